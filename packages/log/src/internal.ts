@@ -11,3 +11,5 @@ export {
   writeLogHeader,
   writeRecord,
 } from './txn-log/log-format.ts'
+export * from './disk/background.ts'
+export * from './disk/fetched-disk.ts'

@@ -54,6 +54,8 @@ export interface ProposalReader {
   readonly end: number
   /** Also returns false if the log ends early because of a gap, damage or a purged file. */
   next(): boolean
+  /** If it exists, call it before each {@link next}. It returns true if the record is not at hand, and then calls `ready` later. */
+  waitsForDisk?(ready: () => void): boolean
   close(): void
 }
 
@@ -83,7 +85,11 @@ export interface LogStore {
   readAfter(after: Zxid): ProposalReader | undefined
   /** The size of the newest snapshot file, and of the log files after the one that holds the transaction after `after`. */
   sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number }
+  /** Provides the two methods above for this zxid, in a form that does not block. Default: they do not block. */
+  surveyAfter?(after: Zxid, ready: (log: OlderLog) => void): void
 }
+
+export type OlderLog = Pick<LogStore, 'readAfter' | 'sizesAfter'>
 
 /** Transfers the whole state to and from other servers. */
 export interface SnapshotStore {

@@ -136,10 +136,11 @@ export class LearnerFeed {
     })
   }
 
-  /** If the image is reading its next part, sending resumes when it has finished. */
+  /** If the image or the log is reading its next part, sending resumes when it has finished. */
   #waitsForDisk(): boolean {
     const bulk = this.#bulk
-    return bulk?.kind === 'image' && bulk.image.waitsForDisk?.(() => this.drained()) === true
+    const source = bulk?.kind === 'image' ? bulk.image : bulk?.reader
+    return source?.waitsForDisk?.(() => this.drained()) === true
   }
 
   /** @returns false: the log has a gap */
@@ -182,6 +183,7 @@ export class LearnerFeed {
     until: number,
   ): 'more' | 'done' | 'broken' {
     while (reader.zxid < last) {
+      if (this.#waitsForDisk()) return 'more'
       if (!reader.next()) {
         reader.close()
         this.#bulk = undefined

@@ -1,7 +1,7 @@
 /** Decides whether a learner that is behind the window gets the log on disk or a snapshot. */
 import type { Zxid } from '@quorate/protocol'
 import type { EngineOptions } from '../engine/engine-options.ts'
-import type { LogStore } from '../engine/engine-ports.ts'
+import type { LogStore, OlderLog } from '../engine/engine-ports.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 
 /** A learner is briefly behind if it lacks at most this many times `commitLogCount` transactions, in log files of at most this size. */
@@ -31,4 +31,10 @@ export function maySendLog({ options, log, window, durable }: LogSituation, afte
   if (isBrief && logBytes <= briefBytesMax) return true
   const limitBytes = Math.floor(snapshotBytes * snapshotSizeFactor)
   return limitBytes === 0 || logBytes <= limitBytes
+}
+
+/** `ready` may be called at once. */
+export function surveyLog(log: LogStore, after: Zxid, ready: (log: OlderLog) => void): void {
+  if (log.surveyAfter === undefined || after <= 0) ready(log)
+  else log.surveyAfter(after, ready)
 }

@@ -9,6 +9,7 @@ import { isMember, refuseLink } from '../parts/peer-limits.ts'
 import type { Membership } from '../quorum/membership.ts'
 import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
+import { surveyLog } from '../parts/log-or-snapshot.ts'
 import { ZabEngine } from './zab-engine.ts'
 import type { ZabHistory } from './zab-ports.ts'
 
@@ -149,6 +150,7 @@ function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
     truncate: (zxid, done, progressed) => log.truncate(zxid, done, progressed),
     readAfter: (after) => log.readAfter(after),
     sizesAfter: (after) => log.sizesAfter(after),
+    surveyAfter: (after, ready) => surveyLog(log, after, ready),
     receiveState: (zxid) => snapshots.receiveState(zxid),
     openImage: (ready) => snapshots.openImage(ready),
     get acceptsStoreFiles() {

@@ -21,7 +21,42 @@ export interface Disk {
   remove(path: string): void
   /** Fsyncs the directory, making creations, renames and removals in it durable. May call `done` before it returns. */
   syncNames(directory: string, done: Done): void
+  /** Without it, a server that is serving makes these calls with the methods above, which block. */
+  readonly background?: DiskBackground | undefined
 }
+
+export interface DiskBackground {
+  /** Calls `done` after it has returned. Calls may overtake each other. */
+  call(call: DiskCall, done: Reply<unknown>): void
+  /** Calls `done`, possibly at once, when no call is in flight, including those on the files that were opened here. */
+  whenIdle(done: () => void): void
+}
+
+/** `makeDirectory` need not create parents. */
+export type DiskCall =
+  | readonly [name: 'list', directory: string]
+  | readonly [name: 'size', path: string]
+  | readonly [name: 'read', path: string, position: number, length: number]
+  | readonly [name: 'openForWrite', path: string, options: WriteOptions]
+  | readonly [name: 'makeDirectory', path: string]
+  | readonly [name: 'rename', from: string, to: string]
+  | readonly [name: 'remove', path: string]
+
+export interface DiskCallResults {
+  list: readonly string[]
+  size: number
+  read: Uint8Array
+  /** None of its methods blocks. */
+  openForWrite: WritableFile
+  makeDirectory: void
+  rename: void
+  remove: void
+}
+
+export type WritableFile = Pick<DiskFile, 'write' | 'sync' | 'close'>
+
+/** Like {@link Done}, with the result on success. */
+export type Reply<T> = (error?: Error, result?: T) => void
 
 export interface WriteOptions {
   readonly truncate: boolean

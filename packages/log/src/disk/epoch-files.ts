@@ -4,6 +4,7 @@
  * A server that forgets an epoch could follow two leaders of one epoch, so both the contents and the directory entry are durable before
  * `done` is called.
  */
+import { inBackground } from './background.ts'
 import type { Disk, Done } from './disk.ts'
 import { readHead } from './read-file.ts'
 import { LogError } from '../log-error.ts'
@@ -57,14 +58,13 @@ export function writeEpoch(
 /** Replaces a file atomically: a crash leaves either the old or the complete new contents. After `done`, the new ones are durable. */
 export function writeFileAtomically(disk: Disk, path: string, bytes: Uint8Array, done: Done): void {
   const temporary = `${path}.tmp`
-  const fill: Step = (filled) => {
-    const file = disk.openForWrite(temporary, { truncate: true })
-    const write: Step = (written) => file.write(bytes, 0, bytes.length, 0, written)
-    inSteps([write, (synced) => file.sync(synced)], closing(file, filled))
-  }
-  const name: Step = (named) => {
-    disk.rename(temporary, path)
-    disk.syncNames(path.slice(0, path.lastIndexOf('/')), named)
-  }
-  inSteps([fill, name], done)
+  const fill: Step = (filled) =>
+    inBackground(disk, ['openForWrite', temporary, { truncate: true }], (error, file) => {
+      if (file === undefined) return filled(error)
+      const write: Step = (written) => file.write(bytes, 0, bytes.length, 0, written)
+      inSteps([write, (synced) => file.sync(synced)], closing(file, filled))
+    })
+  const rename: Step = (renamed) => inBackground(disk, ['rename', temporary, path], renamed)
+  const sync: Step = (synced) => disk.syncNames(path.slice(0, path.lastIndexOf('/')), synced)
+  inSteps([fill, rename, sync], done)
 }

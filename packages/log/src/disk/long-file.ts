@@ -3,17 +3,17 @@
  *
  * A single fsync of hundreds of megabytes would keep the disk busy and delay the fsyncs of the log, which clients are waiting for.
  */
-import type { DiskFile, Done } from './disk.ts'
+import type { Done, WritableFile } from './disk.ts'
 
 const unsyncedBytesDefault = 4 * 1_048_576
 
 export class LongFile {
-  readonly #file: DiskFile
+  readonly #file: WritableFile
   #position = 0
   #unsyncedBytes = 0
 
   /** @param file an empty file */
-  constructor(file: DiskFile) {
+  constructor(file: WritableFile) {
     this.#file = file
   }
 

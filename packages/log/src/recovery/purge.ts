@@ -49,7 +49,9 @@ export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
   const { disk, dataDirectory, logDirectory } = options
   const snapshots = listSnapshots(disk, dataDirectory)
   const count = Math.max(options.retainCount, snapshotRetainCountMin)
-  const kept = snapshots.filter((snapshot) => isReadable(disk, snapshot)).slice(0, count)
+  const kept: SnapshotFile[] = []
+  for (const snapshot of snapshots)
+    if (kept.length < count && isReadable(disk, snapshot)) kept.push(snapshot)
   const oldest = kept.at(-1)
   if (oldest === undefined) return []
   const logs = listLogs(disk, logDirectory)

@@ -14,6 +14,8 @@ import { writeCutSection } from './cut-section.ts'
 import { snapshotName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
+import { inBackground } from '../disk/background.ts'
+import { inSteps, type Step } from '../disk/steps.ts'
 import { LongFile } from '../disk/long-file.ts'
 import { OutcomeSection } from './outcome-section.ts'
 import { snapshotDigestVersion, writeSeal, writeSnapshotHeader } from './snapshot-format.ts'
@@ -114,7 +116,8 @@ export class SnapshotWriter {
 
   /**
    * Prevents the rename to the final name, even by a step in flight, because the snapshot's contents are about to be dropped from the
-   * history. The caller must abort the writer once that step has finished.
+   * history. The caller must abort the writer once that step has finished, and wait for a rename that the disk's background has
+   * already begun.
    */
   revoke(): void {
     this.#isRevoked = true
@@ -130,18 +133,8 @@ export class SnapshotWriter {
     } catch {
       // Some disks report that they are full only on close. The file's contents are no longer needed.
     }
-    if (this.#hasTemporaryFile) this.#removeFile()
-  }
-
-  /** The file may already be gone: a recovery that ran in the meantime removes temporary files as crash leftovers. */
-  #removeFile(): void {
-    try {
-      const names = this.#disk.list(this.#directory)
-      if (names.some((name) => `${this.#directory}/${name}` === this.#temporaryPath))
-        this.#disk.remove(this.#temporaryPath)
-    } catch {
-      // A failed disk may fail the cleanup too. The next start removes the file.
-    }
+    // If the removal fails, the next start repeats it.
+    if (this.#hasTemporaryFile) inBackground(this.#disk, ['remove', this.#temporaryPath], () => {})
   }
 
   /** Closes the file at most once: a file counts as closed even if closing it failed. */
@@ -158,26 +151,36 @@ export class SnapshotWriter {
   #writeSlice(done: StepDone, limits: StepLimits | undefined): void {
     const writer = this.#writer.clear()
     this.#summed = 0
-    if (this.#file === undefined) {
-      this.#file = new LongFile(this.#disk.openForWrite(this.#temporaryPath, { truncate: true }))
-      this.#hasTemporaryFile = true
-      writeSnapshotHeader(writer)
-    }
+    if (this.#file === undefined) writeSnapshotHeader(writer)
     const hasMore = this.#encodeSlice((limits ?? this.#options).sliceBytes)
     if (!hasMore) {
       this.#isEncoded = true
       this.#image.close()
     } else this.#sum()
-    const file = this.#file
     const proceed: Done = (error) => {
-      this.#writtenBytes = file.position
+      this.#writtenBytes = this.#file?.position ?? 0
       if (error === undefined) done(undefined, false)
       else this.#fail(error, done)
     }
-    this.#compress(!hasMore, (error, bytes) => {
-      if (error !== undefined || bytes.length === 0) proceed(error)
-      else file.write(bytes, proceed, limits?.unsyncedBytesMax)
-    })
+    const write: Step = (written) =>
+      this.#compress(!hasMore, (error, bytes) => {
+        if (error !== undefined || bytes.length === 0) written(error)
+        else this.#file!.write(bytes, written, limits?.unsyncedBytesMax)
+      })
+    inSteps([(opened) => this.#openFile(opened), write], proceed)
+  }
+
+  #openFile(done: Done): void {
+    if (this.#file !== undefined) return done()
+    inBackground(
+      this.#disk,
+      ['openForWrite', this.#temporaryPath, { truncate: true }],
+      (error, file) => {
+        this.#file = file && new LongFile(file)
+        this.#hasTemporaryFile = file !== undefined
+        done(error)
+      },
+    )
   }
 
   /** @returns whether there is more */
@@ -239,22 +242,19 @@ export class SnapshotWriter {
   }
 
   #publish(done: StepDone): void {
-    const file = this.#file!
-    file.sync((syncError) => {
-      if (syncError !== undefined) return this.#fail(syncError, done)
-      try {
-        this.#closeFile()
-        if (this.#isRevoked) throw new LogError('SNAPSHOT_REVOKED', 'the snapshot was cancelled')
-        this.#disk.rename(this.#temporaryPath, this.path)
-        this.#hasTemporaryFile = false
-      } catch (error) {
-        return this.#fail(asError(error), done)
-      }
-      this.#disk.syncNames(this.#directory, (error) => {
-        if (error !== undefined) return this.#fail(error, done)
-        this.#isOver = true
-        done(undefined, true)
-      })
+    const rename: Step = (renamed) => {
+      this.#closeFile()
+      if (this.#isRevoked) throw new LogError('SNAPSHOT_REVOKED', 'the snapshot was cancelled')
+      inBackground(this.#disk, ['rename', this.#temporaryPath, this.path], renamed)
+    }
+    const syncName: Step = (synced) => {
+      this.#hasTemporaryFile = false
+      this.#disk.syncNames(this.#directory, synced)
+    }
+    inSteps([(synced) => this.#file!.sync(synced), rename, syncName], (error) => {
+      if (error !== undefined) return this.#fail(error, done)
+      this.#isOver = true
+      done(undefined, true)
     })
   }
 

@@ -22,7 +22,7 @@ export type HistorySettings = Pick<
 }
 
 export type DiskStorage = HistorySettings &
-  Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory'>
+  Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'dataDirectory' | 'logDirectory'>
 
 const codeByReportType: Record<RecoveryReport['type'], LogCode> = {
   tailCut: 'LOG_TAIL_CUT',
@@ -38,7 +38,7 @@ export function changeJournalOf(
 ): ChangeJournal | undefined {
   const settings = journalSettingsOf(storage.journal)
   if (settings.bytesMax === 0) return undefined
-  const disk = isDiskless ? undefined : (settings.disk ?? storage.disk)
+  const disk = isDiskless ? undefined : (settings.disk ?? storage.backgroundDisk ?? storage.disk)
   const { dataDirectory } = storage
   const { platform, group } = options
   return new ChangeJournal({ settings, disk, dataDirectory, platform, driver, group })

@@ -17,6 +17,8 @@ import type { StoreOptions } from './stored/store-options.ts'
 
 export interface DiskHistoryOptions extends LoadPacing {
   readonly disk: Disk
+  /** Shows the same files, for the work that no request waits for. Default: `disk`. */
+  readonly backgroundDisk?: Disk | undefined
   /** dataDir and dataLogDir; their files are in the folder version-2. */
   readonly dataDirectory: string
   readonly logDirectory: string

@@ -12,6 +12,7 @@
 import type {
   Appointment,
   HardState,
+  OlderLog,
   Proposal,
   ProposalReader,
   StateImage,
@@ -20,6 +21,7 @@ import type {
 import {
   adoptReceivedState,
   asError,
+  type Disk,
   LogError,
   LogPlaces,
   type OpenStore,
@@ -28,11 +30,13 @@ import {
   StoreUnusableError,
   versionDirectory,
 } from '@quorate/log'
+import { whenDiskIdle, whenRead } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../journal/change-journal.ts'
 import type { Replayed } from './snapshot-schedule.ts'
+import { FetchedLogReader } from './fetched-log-reader.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
@@ -294,6 +298,34 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     return { ...sizes, snapshotBytes: this.storeStatus()?.diskBytes ?? sizes.snapshotBytes }
   }
 
+  surveyAfter(after: Zxid, ready: (log: OlderLog) => void): void {
+    const options = { ...this.#directories, disk: this.backgroundDisk }
+    if (options.disk.background === undefined) return ready(this)
+    const range = { after, upTo: this.#log.durableZxid }
+    const survey = (disk: Disk): OlderLog => {
+      const sizes = historySizes({ ...options, disk }, after)
+      const isReadable = openHistoryLog({ ...options, disk }, range) !== undefined
+      return {
+        sizesAfter: () => ({
+          ...sizes,
+          snapshotBytes: this.storeStatus()?.diskBytes ?? sizes.snapshotBytes,
+        }),
+        readAfter: () =>
+          isReadable
+            ? new FetchedLogReader(options, { after, upTo: this.#log.durableZxid })
+            : undefined,
+      }
+    }
+    whenRead(options.disk, survey, (error, log) => {
+      if (error !== undefined) this.#fail(error)
+      if (!this.#hasFailed) this.#guarded(() => ready(log!))()
+    })
+  }
+
+  get backgroundDisk(): Disk {
+    return this.#options.backgroundDisk ?? this.#options.disk
+  }
+
   /** Makes all appended transactions durable and closes the log. No method may be called afterwards. */
   close(done: () => void): void {
     this.#exclusively(() =>
@@ -341,8 +373,13 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     )
   }
 
+  /** Also waits for a purge, and for the last call of an aborted snapshot, which may be its rename. */
   #closeLog(closed: () => void): void {
-    this.#log.close(() => this.#keeper.release(closed))
+    this.#log.close(() =>
+      whenDiskIdle(this.backgroundDisk, () => {
+        if (!this.#hasFailed) this.#keeper.release(closed)
+      }),
+    )
   }
 
   /** Wraps a disk callback so that a failed read of the store fails this history, because the callback has no caller to catch it. */

@@ -36,7 +36,7 @@ export interface HistoryRange {
 }
 
 /**
- * The search for a zxid is synchronous and the log may not be cached, so this limit keeps a leader from stalling for long.
+ * This limit bounds the time and the memory that the search for a zxid takes.
  *
  * Compatibility: a learner gets a snapshot if its last transaction is in a log file of more than 64 MiB that is not among the last 16 files
  * that the leader has written since it loaded its history. An Apache ZooKeeper leader may send a DIFF from disk in this case.
@@ -48,7 +48,7 @@ const indexSliceBytes = 4 * 1_048_576
 export function openHistoryLog(
   options: HistoryLogOptions,
   range: HistoryRange,
-): ProposalReader | undefined {
+): HistoryLogReader | undefined {
   if (range.after > range.upTo || searchBytes(options, range.after) > searchBytesMax)
     return undefined
   const exact = new HistoryLogReader(options, { after: range.after - 1, upTo: range.upTo })
@@ -129,7 +129,7 @@ export function historySizes(
   }
 }
 
-class HistoryLogReader implements ProposalReader {
+export class HistoryLogReader implements ProposalReader {
   zxid: Zxid
   #isOver = false
   /** Whether `peek` has read a record that `next` has not returned yet. */

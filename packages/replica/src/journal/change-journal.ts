@@ -6,7 +6,9 @@
  * 2. After a load, it records only once the tree is exact. Its entries stay as far as the tree has passed through them.
  * 3. Like the tree, it may hold uncommitted transactions between terms.
  */
-import { type Acl, counterOf, type Zxid } from '@quorate/protocol'
+import { StepQueue } from '@quorate/log'
+import { FetchedDisk } from '@quorate/log/internal'
+import { type Acl, assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
 import type { ControlChange, Tree, TxnMoment, TxnRecorder } from '@quorate/tree'
 import {
   type Chunk,
@@ -54,6 +56,7 @@ export class ChangeJournal {
   readonly #chunks: ChunkList
   readonly #writer: ChunkWriter
   readonly #chunkBytes: number
+  readonly #diskReads = new StepQueue()
   /** The tree's position. It is updated in place, and is the open chunk's `to`. */
   readonly #position = { zxid: 0, digestHigh: 0, digestLow: 0 }
   #tree: Tree | undefined
@@ -131,6 +134,40 @@ export class ChangeJournal {
     const { isGapOpen, writableFiles } = this.#keeper
     if (!this.keepsGaps || !isGapOpen || this.#open === undefined) return undefined
     return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
+  }
+
+  /** For {@link attempt}. It keeps the chunks that it has fetched. */
+  newView(): FetchedDisk | undefined {
+    const { disk } = this.#parts
+    return disk?.background && new FetchedDisk(disk)
+  }
+
+  /** Runs code that reads this journal, which otherwise blocks for the chunks that are not in memory. See {@link FetchedDisk}. */
+  attempt<T>(read: () => T, view: FetchedDisk | undefined = this.newView()): T | 'missed' {
+    if (view === undefined) return read()
+    const files = this.#keeper.files!
+    assertInvariant(files.view === undefined, 'reads of the journal are not nested')
+    files.view = view
+    try {
+      return view.attempt(read)
+    } finally {
+      files.view = undefined
+    }
+  }
+
+  /** Repeats {@link attempt} until it succeeds. One such read at a time uses the disk. */
+  whenRead<T>(read: () => T, done: (result: T) => void): void {
+    const view = this.newView()
+    let result = this.attempt(read, view)
+    if (result !== 'missed') return done(result)
+    const fetch = (ended: () => void): void =>
+      view!.fetch(() => {
+        if (this.#keeper.files!.isAbandoned) return
+        result = this.attempt(read, view)
+        if (result === 'missed') fetch(ended)
+        else ended()
+      })
+    this.#diskReads.add(fetch, () => done(result as T))
   }
 
   /** The verdict on a position before {@link begin}. */
@@ -343,6 +380,11 @@ export class ChangeJournal {
     const open = this.#open ?? this.#replayed(tree, hasEntry)
     this.#takePosition(tree)
     if (open === undefined || !hasEntry) return
+    assertInvariant(
+      position.zxid > open.lastZxid,
+      'the entries of the journal are in zxid order',
+      position.zxid,
+    )
     const { timeMs } = writer
     if (open.entriesEnd === chunkHeadLength) {
       open.firstMs = timeMs
@@ -430,7 +472,8 @@ export class ChangeJournal {
     const isWritten = chunk.place?.isWritten === true
     if (isWritten) chunk.content = undefined
     else this.#chunks.cache(chunk)
-    this.#writer.clear(isWritten ? this.#reusedBytesMax : 0)
+    if (isWritten) this.#writer.clear(this.#reusedBytesMax)
+    else this.#writer.replaceBuffer(this.#chunkBytes)
     return chunk
   }
 

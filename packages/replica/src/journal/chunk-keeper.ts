@@ -43,8 +43,10 @@ export interface ChunkKeeperParts {
 
 /** A segment has this fraction of the size and of the age that are retained. */
 const segmentCount = 16
-/** Removing a file blocks for a time that grows with its size. */
+/** Removing a file delays the journal's writes for a time that grows with its size. */
 const segmentBytesMax = 16 * 1_048_576
+/** One batch of large writes can add tens of megabytes before the disk gets its turn. */
+const [unwrittenBytesMin, unwrittenBytesMax] = [8 * 1_048_576, 64 * 1_048_576]
 const indexBytesMax = 32 * 1_048_576
 /** The journal takes at most this share of its own size plus the free disk space, but is not limited to less than the minimum. */
 const diskShareMax = 1 / 4
@@ -78,6 +80,10 @@ export class ChunkKeeper {
       files: this.files,
       platform,
       cacheBytes: Math.min(settings.cacheBytes, settings.bytesMax),
+      unwrittenBytesMax: Math.min(
+        Math.max(settings.bytesMax / 4, unwrittenBytesMin),
+        unwrittenBytesMax,
+      ),
       lost: (chunk, reason) => {
         this.isGapOpen = true
         this.#reportDropped(chunk, reason)
@@ -189,11 +195,13 @@ export class ChunkKeeper {
       this.#removeUnusedFiles()
       return true
     }
+    const older = chunks.all.slice(0, chunks.firstLiveIndex)
+    const replaced = older.filter(({ lastZxid }) => lastZxid > chunk.from.zxid)
+    const mayJoin = (older.at(-1)?.to.zxid ?? -1) >= chunk.from.zxid
+    if (!chunks.prefetch([...replaced, ...older.filter(({ isIndexed }) => mayJoin && isIndexed)]))
+      return false
     // Only this server has the notes of the entries that the chunk replaces.
-    const notes = chunks.all
-      .slice(0, chunks.firstLiveIndex)
-      .filter(({ lastZxid }) => lastZxid > chunk.from.zxid)
-      .flatMap((replaced) => chunks.contentOf(replaced)?.notes ?? [])
+    const notes = replaced.flatMap((each) => chunks.contentOf(each)?.notes ?? [])
     if (notes.length > 0) addNotes(chunk, notes, platform)
     const { bytes } = chunk.content!
     chunk.isImported = true

@@ -26,12 +26,13 @@ export interface ChunkListParts {
   readonly files: SegmentFiles | undefined
   readonly platform: Platform
   readonly cacheBytes: number
+  /** How far the chunks that wait for the disk may exceed the cache. */
+  readonly unwrittenBytesMax: number
   /** A chunk has been removed, because it is damaged or because the disk is too slow. */
   lost(chunk: Chunk, reason: string): void
 }
 
-/** How far the chunks that wait for the disk may exceed the cache. */
-const unwrittenBytesMax = 8 * 1_048_576
+const readAheadChunks = 4
 const nowhere: JournalPosition = { zxid: 0, digestHigh: 0, digestLow: 0 }
 
 export class ChunkList {
@@ -118,6 +119,23 @@ export class ChunkList {
     return this.match(this.at(position.zxid), position) !== undefined
   }
 
+  /** Makes sure that {@link contentOf} will not miss these chunks in the present view of the files. @returns false if it would */
+  prefetch(chunks: readonly Chunk[]): boolean {
+    const { files } = this.#parts
+    for (const { place, length } of chunks)
+      if (place?.isWritten === true) files!.prefetch(place, length)
+    return files?.view?.hasMissed !== true
+  }
+
+  /** If the chunk has to be fetched, so are the next few in this direction. */
+  readAhead(chunk: Chunk, step: 1 | -1): void {
+    if (chunk.content !== undefined || this.prefetch([chunk])) return
+    const index = this.#countBefore(chunk.from.zxid)
+    const start = step > 0 ? index + 1 : Math.max(0, index - readAheadChunks)
+    const next = this.#chunks.slice(start, start + readAheadChunks)
+    this.prefetch(next.filter(({ content }) => content === undefined))
+  }
+
   /** Undefined if the chunk is lost. */
   contentOf(chunk: Chunk): ChunkContent | undefined {
     if (chunk.content !== undefined || chunk.place === undefined) return chunk.content
@@ -163,20 +181,24 @@ export class ChunkList {
 
   /** Frees memory. This can remove chunks, so no reader may be in use. */
   evict(): void {
-    const { cacheBytes } = this.#parts
+    const { cacheBytes, unwrittenBytesMax, files } = this.#parts
     this.#evictWritten(undefined)
     for (const chunk of this.#cached) {
       if (this.cachedBytes <= cacheBytes) return
       if (chunk.place === undefined) this.#remove(this.#chunks.indexOf(chunk), 1)
-      else if (this.cachedBytes > cacheBytes + unwrittenBytesMax)
+      else if (this.cachedBytes > cacheBytes + unwrittenBytesMax) {
         this.#lose(chunk, 'the disk is too slow')
+        files!.shed()
+      }
     }
   }
 
   #evictWritten(kept: Chunk | undefined): void {
     for (const chunk of this.#cached) {
       if (this.cachedBytes <= this.#parts.cacheBytes) return
-      if (chunk !== kept && chunk.place?.isWritten === true) this.#uncache(chunk)
+      if (chunk === kept || chunk.place?.isWritten !== true) continue
+      chunk.content!.recycle?.()
+      this.#uncache(chunk)
     }
   }
 

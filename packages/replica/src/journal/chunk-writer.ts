@@ -36,6 +36,7 @@ export type PathFilter = (tree: Tree, bytes: Uint8Array, start: number, end: num
 
 /** The ids of ACLs start at −1. */
 const noAclId = -2
+const sparesMax = 16
 const bufferBytesMin = 1_024
 /** Previous states would double the size of the journal under a heavy load, so they have a budget. */
 const previousBytesPerSecond = 4 * 1_048_576
@@ -54,6 +55,7 @@ export class ChunkWriter implements ChangeRecorder {
   readonly #isRecorded: PathFilter | undefined
   readonly #aclIndexesById = new Map<number, number>()
   readonly #aclVectors: JuteWriter
+  readonly #spares: JuteWriter[] = []
   #writer: JuteWriter
   /** Set from {@link beginEntry} until {@link leaveTree}. */
   #tree: Tree | undefined
@@ -98,6 +100,7 @@ export class ChunkWriter implements ChangeRecorder {
       bytes,
       view: viewOf(bytes),
       foundAt: -1,
+      recycle: undefined,
       acls: [],
       notes: [],
       markers: [],
@@ -108,6 +111,20 @@ export class ChunkWriter implements ChangeRecorder {
     this.#lastAclId = noAclId
     this.#aclIndexesById.clear()
     this.#aclVectors.clear()
+  }
+
+  /** Starts an empty chunk, and leaves the buffer to the previous content until that is recycled. */
+  replaceBuffer(chunkBytes: number): void {
+    const full = this.#writer
+    const isUsual = full.position >= chunkBytes && full.bytes.length <= 4 * chunkBytes
+    if (isUsual)
+      this.content.recycle = () => {
+        if (this.#spares.length < sparesMax) this.#spares.push(full)
+      }
+    this.#writer =
+      this.#spares.pop() ??
+      new JuteWriter(isUsual ? Math.ceil(1.125 * chunkBytes) : bufferBytesMin, this.#platform)
+    this.clear(Infinity)
   }
 
   leaveTree(): void {

@@ -89,6 +89,8 @@ export interface ChunkContent {
   view: DataView
   /** The last result of {@link lastEntryAt}. Readers that keep up all continue near it. */
   foundAt: number
+  /** Lets a later transaction overwrite the bytes. */
+  recycle?: (() => void) | undefined
   readonly acls: readonly (readonly Acl[])[]
   readonly notes: readonly Uint8Array[]
   readonly markers: readonly JournalMarker[]

@@ -181,6 +181,7 @@ export class JournalReader {
       isRead = false
     }
     if (chunk.content === undefined) this.scannedBytes += chunk.length - chunk.entriesEnd
+    chunks.readAhead(chunk, this.#step)
     const content = chunks.contentOf(chunk)
     if (content === undefined) return this.#end(true)
     this.#chunk = chunk

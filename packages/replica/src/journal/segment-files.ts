@@ -5,8 +5,10 @@
  * 2. A segment has either imported chunks or this server's own. It gets no more chunks after a restart or a failed write.
  * 3. No disk error is thrown. Only the segments that are being written stay open.
  */
-import { asError, closing, type Disk, type DiskFile, type Done, handOver } from '@quorate/log'
-import type { Platform } from '@quorate/protocol'
+import { asError, closing, type Disk, type DiskFile, handOver } from '@quorate/log'
+import { type FetchedDisk, inBackground } from '@quorate/log/internal'
+import { assertInvariant, type Platform } from '@quorate/protocol'
+import { isMissing, type SegmentFile, type SegmentWrite, SegmentWriter } from './segment-writer.ts'
 import { type Chunk, chunkHeadLength, type ChunkPlace, readChunkHead } from './chunk.ts'
 
 export interface SegmentFilesParts {
@@ -16,13 +18,12 @@ export interface SegmentFilesParts {
   failed(error: Error): void
 }
 
-interface Segment {
+interface Segment extends SegmentFile {
   readonly number: number
   bytes: number
   /** Where the next chunk goes. */
   sealedBytes: number
   isSynced: boolean
-  file?: DiskFile | undefined
 }
 
 type SegmentKind = 'own' | 'imported'
@@ -35,20 +36,23 @@ export class SegmentFiles {
   bytes = 0
   removedCount = 0
   isAbandoned = false
+  /** While it is set, reads go through it, and throw if they miss. */
+  view: FetchedDisk | undefined
   readonly #parts: SegmentFilesParts
   readonly #directory: string
+  readonly #writer: SegmentWriter
   readonly #segmentsByNumber = new Map<number, Segment>()
   readonly #current: Record<SegmentKind, Segment | undefined> = {
     own: undefined,
     imported: undefined,
   }
   #lastNumber = 0
-  #writingCount = 0
-  #waiters: (() => void)[] = []
+  #isSyncing = false
 
   constructor(parts: SegmentFilesParts) {
     this.#parts = parts
     this.#directory = journalDirectory(parts.dataDirectory)
+    this.#writer = new SegmentWriter(parts.disk, this.#directory, (error) => this.#failed(error))
   }
 
   /** The segment that receives the next chunk of this kind, if it exists already. */
@@ -88,29 +92,44 @@ export class SegmentFiles {
     return this.#withFile(segment, (file) => bytes.subarray(0, file.read(bytes, 0, length, offset)))
   }
 
+  prefetch({ segment, offset }: ChunkPlace, length: number): void {
+    this.view?.prefetch(['read', this.#pathOf(segment), offset, length])
+  }
+
   /** Appends a sealed chunk and sets its place, which a failure removes again. The bytes must not change until the place is written. */
   append(chunk: Chunk, bytes: Uint8Array): void {
+    assertInvariant(chunk.place === undefined, 'a sealed chunk is written once', chunk.from.zxid)
     const segment = this.#segmentFor(chunk.isImported ? 'imported' : 'own')
     const place = { segment: segment.number, offset: segment.sealedBytes, isWritten: false }
     chunk.place = place
     segment.sealedBytes += bytes.length
-    this.#write(segment, place.offset, bytes, (error) => {
-      if (error === undefined) place.isWritten = true
-      else chunk.place = undefined
+    this.#write(segment, {
+      offset: place.offset,
+      bytes,
+      isWanted: () => chunk.place === place,
+      done(error) {
+        if (error === undefined) place.isWritten = true
+        else chunk.place = undefined
+      },
     })
   }
 
   /** Writes the open chunk as it is now. The bytes must not change. */
   writeOpenChunk(bytes: Uint8Array): void {
     const segment = this.#segmentFor('own')
-    this.#write(segment, segment.sealedBytes, bytes, () => {})
+    this.#write(segment, { offset: segment.sealedBytes, bytes, isWanted: () => false, done() {} })
+  }
+
+  /** Frees the memory of the waiting writes, except for those of the sealed chunks that are still kept. */
+  shed(): void {
+    this.#writer.shed()
   }
 
   /** The next chunk of this kind starts a new segment. */
   roll(kind: SegmentKind): void {
     const segment = this.#current[kind]
     this.#current[kind] = undefined
-    if (segment !== undefined) this.whenWritten(() => this.#attempt(() => segment.file?.close()))
+    if (segment !== undefined) this.whenWritten(() => this.#attempt(() => segment.handle?.close()))
   }
 
   /** The segments that hold none of these chunks, and will get no more. */
@@ -126,38 +145,47 @@ export class SegmentFiles {
     this.#segmentsByNumber.delete(number)
     this.bytes -= segment.bytes
     this.removedCount++
-    try {
-      this.#parts.disk.remove(this.#pathOf(number))
-    } catch (error) {
-      if ((error as { readonly code?: unknown }).code !== 'ENOENT') this.#failed(error)
-    }
+    this.#writer.add((done) =>
+      inBackground(this.#parts.disk, ['remove', segment.path], (error) =>
+        done(isMissing(error) ? undefined : error),
+      ),
+    )
   }
 
-  /** Calls `done`, possibly at once, when no write is in flight. */
+  /** Calls `done`, possibly at once, when the writes so far have ended. */
   whenWritten(done: () => void): void {
-    if (this.#writingCount === 0) done()
-    else this.#waiters.push(done)
+    this.#writer.add((ended) => {
+      done()
+      ended()
+    })
   }
 
-  /** Starts to make all completed writes durable. */
+  /** Starts to make all completed writes durable. Later writes do not wait for that. */
   sync(): void {
     const { disk } = this.#parts
     const unsynced = [...this.#segmentsByNumber.values()].filter(({ isSynced }) => !isSynced)
     const syncNext = (error?: Error): void => {
-      if (error !== undefined) return this.#failed(error)
-      const segment = unsynced.pop()
-      if (segment === undefined || this.isAbandoned) return
+      const segment = error === undefined && !this.isAbandoned ? unsynced.pop() : undefined
+      this.#isSyncing = segment !== undefined
+      if (error !== undefined) this.#failed(error)
+      if (segment === undefined) return
       if (!this.#segmentsByNumber.has(segment.number)) return syncNext()
       segment.isSynced = true
-      handOver((synced) => {
-        const file = disk.openForWrite(this.#pathOf(segment.number), { truncate: false })
-        handOver((done) => file.sync(done), closing(file, synced))
-      }, syncNext)
+      // In order with the removals, because opening a removed file would create it again.
+      this.#writer.add((opened) =>
+        inBackground(disk, ['openForWrite', segment.path, { truncate: false }], (failure, file) => {
+          if (file === undefined) syncNext(failure)
+          else handOver((done) => file.sync(done), closing(file, syncNext))
+          opened()
+        }),
+      )
     }
-    if (unsynced.length > 0) handOver((synced) => disk.syncNames(this.#directory, synced), syncNext)
+    if (unsynced.length === 0 || this.#isSyncing) return
+    this.#isSyncing = true
+    handOver((synced) => disk.syncNames(this.#directory, synced), syncNext)
   }
 
-  /** Closes the files. Nothing more is started or reported. */
+  /** Closes the files after the waiting writes. Nothing more is reported. */
   abandon(): void {
     this.isAbandoned = true
     this.roll('own')
@@ -169,7 +197,13 @@ export class SegmentFiles {
   }
 
   #add(number: number): Segment {
-    const segment = { number, bytes: 0, sealedBytes: 0, isSynced: false }
+    const segment = {
+      number,
+      path: this.#pathOf(number),
+      bytes: 0,
+      sealedBytes: 0,
+      isSynced: false,
+    }
     this.#segmentsByNumber.set(number, segment)
     this.#lastNumber = number
     return segment
@@ -179,35 +213,27 @@ export class SegmentFiles {
     return (this.#current[kind] ??= this.#add(this.#lastNumber + 1))
   }
 
-  #write(segment: Segment, offset: number, bytes: Uint8Array, done: Done): void {
-    const { disk } = this.#parts
-    const growth = Math.max(0, offset + bytes.length - segment.bytes)
+  #write(segment: Segment, write: Omit<SegmentWrite, 'file'>): void {
+    const growth = Math.max(0, write.offset + write.bytes.length - segment.bytes)
     segment.bytes += growth
     segment.isSynced = false
     this.bytes += growth
-    this.#writingCount++
-    const write = (written: Done): void => {
-      if (segment.file === undefined) disk.makeDirectory(this.#directory)
-      segment.file ??= disk.openForWrite(this.#pathOf(segment.number), { truncate: true })
-      segment.file.write(bytes, 0, bytes.length, offset, written)
+    const done = (error?: Error): void => {
+      write.done(error)
+      if (error === undefined) return
+      for (const kind of ['own', 'imported'] as const)
+        if (this.#current[kind] === segment) this.roll(kind)
+      // The file was never created.
+      if (segment.handle === undefined && this.#segmentsByNumber.delete(segment.number))
+        this.bytes -= segment.bytes
+      this.#failed(error)
     }
-    handOver(write, (error) => {
-      done(error)
-      if (error !== undefined) {
-        for (const kind of ['own', 'imported'] as const)
-          if (this.#current[kind] === segment) this.roll(kind)
-        // The file was never created.
-        if (segment.file === undefined && this.#segmentsByNumber.delete(segment.number))
-          this.bytes -= segment.bytes
-        this.#failed(error)
-      }
-      if (--this.#writingCount === 0) for (const waiter of this.#waiters.splice(0)) waiter()
-    })
+    this.#writer.write({ ...write, file: segment, done })
   }
 
   #withFile<T>(number: number, read: (file: DiskFile) => T): T | undefined {
     return this.#attempt(() => {
-      const file = this.#parts.disk.openForRead(this.#pathOf(number))
+      const file = (this.view ?? this.#parts.disk).openForRead(this.#pathOf(number))
       try {
         return read(file)
       } finally {
@@ -220,6 +246,7 @@ export class SegmentFiles {
     try {
       return run()
     } catch (error) {
+      if (this.view?.hasMissed === true) throw error
       this.#failed(error)
       return undefined
     }

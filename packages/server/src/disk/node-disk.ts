@@ -25,6 +25,7 @@ import {
   reserveDescriptors,
   withDescriptor,
 } from '../network/descriptor-reserve.ts'
+import { BackgroundFiles } from './background-files.ts'
 import { DirectFile, type DirectFileOptions } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
 
@@ -33,13 +34,17 @@ export interface NodeDiskOptions extends DirectFileOptions {
   readonly isLogDirect?: boolean
   /** Called after a file was opened for writing, renamed to this path, or removed. */
   readonly onFileChanged?: (path: string) => void
+  /** Whether the disk has a `background`. The other options do not apply to its calls. */
+  readonly hasBackground?: boolean
 }
 
 export class NodeDisk implements Disk {
+  readonly background: BackgroundFiles | undefined
   readonly #options: NodeDiskOptions
 
   constructor(options: NodeDiskOptions) {
     this.#options = options
+    this.background = options.hasBackground === true ? new BackgroundFiles() : undefined
     reserveDescriptors()
   }
 
@@ -91,6 +96,7 @@ export class NodeDisk implements Disk {
   }
 
   syncNames(directory: string, done: Done): void {
+    if (this.background !== undefined) return this.background.syncNames(directory, done)
     syncNames(directory, this.#options.chooseSyncMode(), done)
   }
 }

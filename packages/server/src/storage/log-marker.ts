@@ -8,10 +8,18 @@
  * The marker only leads to warnings and to the log directory, so it is written without an fsync, a failed write is ignored, and an
  * unreadable marker counts as absent. ZooKeeper ignores the file.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { logName, parseLogName, versionDirectory } from '@quorate/log'
+import { readFileSync } from 'node:fs'
+import {
+  closing,
+  type Disk,
+  type Done,
+  logName,
+  parseLogName,
+  StepQueue,
+  versionDirectory,
+} from '@quorate/log'
+import { inBackground } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
-import { withDescriptor } from '../network/descriptor-reserve.ts'
 
 export interface Directories {
   readonly dataDir: string
@@ -43,31 +51,51 @@ export function readLogMarker(dataDir: string): LogMarker | undefined {
 
 /** Keeps the marker up to date while a server runs. */
 export class LogMarkerWriter {
+  readonly #disk: Disk
   readonly #directories: Directories
+  readonly #updates = new StepQueue()
+  #waitingPath: string | undefined
   #written: string | undefined
 
-  constructor(directories: Directories) {
+  constructor(disk: Disk, directories: Directories) {
+    this.#disk = disk
     this.#directories = directories
   }
 
   /** Call this after a file was opened for writing, renamed or removed. Only logs and complete snapshots matter. */
   fileChanged(path: string): void {
     if (!/\/(log\.[0-9a-f]+|snapshot\.[0-9a-f]+(\.gz|\.snappy)?)$/.test(path)) return
+    const isQueued = this.#waitingPath !== undefined
+    this.#waitingPath = path
+    if (isQueued) return
+    this.#updates.add(
+      (done) => this.#update(done),
+      (error) => {
+        // The next change tries again.
+        if (error !== undefined) this.#written = undefined
+      },
+    )
+  }
+
+  #update(done: Done): void {
+    const disk = this.#disk
     const { dataDir, dataLogDir } = this.#directories
-    try {
-      const names = withDescriptor(() => readdirSync(versionDirectory(dataLogDir)))
+    const isNewDatabase = this.#waitingPath!.endsWith('/snapshot.0')
+    this.#waitingPath = undefined
+    inBackground(disk, ['list', versionDirectory(dataLogDir)], (error, names = []) => {
       const newest = names.reduce((max, name) => Math.max(max, parseLogName(name) ?? -1), -1)
-      const newestLog = newest < 0 ? null : logName(newest)
-      const text = logMarkerText(dataLogDir, newestLog, dataDir)
-      if (text === this.#written) return
-      // A new database has nothing to record, and a marker from before it no longer applies.
-      if (newestLog === null && path.endsWith('/snapshot.0'))
-        rmSync(logMarkerPath(dataDir), { force: true })
-      else withDescriptor(() => writeFileSync(logMarkerPath(dataDir), text))
+      const text = logMarkerText(dataLogDir, newest < 0 ? null : logName(newest), dataDir)
+      if (error !== undefined || text === this.#written) return done(error)
       this.#written = text
-    } catch {
-      // The next change tries again.
-    }
+      const path = logMarkerPath(dataDir)
+      // A new database has nothing to record, and a marker from before it no longer applies.
+      if (newest < 0 && isNewDatabase) return inBackground(disk, ['remove', path], () => done())
+      inBackground(disk, ['openForWrite', path, { truncate: true }], (failure, file) => {
+        const bytes = Buffer.from(text)
+        if (file === undefined) done(failure)
+        else file.write(bytes, 0, bytes.length, 0, closing(file, done))
+      })
+    })
   }
 }
 

@@ -1,6 +1,7 @@
 /** The log, snapshots and store of one replica: a server's only one, or one group of a partitioned server. */
 import type { LogCode } from '@quorate/consensus'
 import type { Disk } from '@quorate/log'
+import { whenDiskIdle } from '@quorate/log/internal'
 import type { DiskStorage, ServerReplica } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
 import { isDiskFull } from '../disk/disk-full.ts'
@@ -40,7 +41,8 @@ export class ReplicaFiles {
   /** @throws ServerError STORAGE_UNAVAILABLE */
   constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
-    const marker = new LogMarkerWriter(config)
+    this.snapshots = new SnapshotKeeper(parts)
+    const marker = new LogMarkerWriter(this.snapshots.disk, config)
     this.disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
       onFileChanged: (path) => marker.fileChanged(path),
@@ -49,16 +51,15 @@ export class ReplicaFiles {
       onSynced: parts.synced,
     })
     this.stores = parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk)
-    this.snapshots = new SnapshotKeeper(parts)
     this.storage = {
       ...storageOf(config, this.disk, {
         digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
         softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),
       }),
+      backgroundDisk: this.snapshots.disk,
       store: this.stores?.options,
       journal: {
         ...config.history,
-        disk: this.snapshots.disk,
         freeBytes: freeSpaceProbe(machine, config.dataDir),
         isDiskFull,
       },
@@ -74,7 +75,8 @@ export class ReplicaFiles {
     return {
       log: {
         write(line) {
-          if (line.code === 'SNAPSHOT_SKIPPED') snapshots.skipped(String(line.fields?.['file']))
+          if (line.code === 'SNAPSHOT_SKIPPED')
+            snapshots.purger.skipped(String(line.fields?.['file']))
           log.write(line)
         },
       },
@@ -86,6 +88,7 @@ export class ReplicaFiles {
   /** Call this after the replica has stopped or failed. It resolves when the files no longer change. */
   async close(replica: ServerReplica): Promise<void> {
     await new Promise<void>((resolve) => replica.whenLogIdle(resolve))
+    await new Promise<void>((resolve) => whenDiskIdle(this.snapshots.disk, resolve))
     await this.stores?.files.close()
   }
 }

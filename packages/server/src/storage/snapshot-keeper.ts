@@ -1,5 +1,5 @@
 /**
- * Writes the snapshots that the replica asks for, and removes old snapshots and logs.
+ * Writes the snapshots that the replica asks for.
  *
  * Compatibility: a snapshot that cannot be written is logged and retried at the next snapshot, since all of its data
  * is also in the log; Apache ZooKeeper stops with exit code 10.
@@ -7,9 +7,6 @@
 import type { LogCode } from '@quorate/consensus'
 import {
   type Disk,
-  purge,
-  purgeableBytes,
-  type PurgeOptions,
   snappyStreamCompressor,
   SnapshotWriter,
   type SnapshotWriterOptions,
@@ -23,28 +20,21 @@ import type { Machine } from '../machine.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
+import { Purger } from './purger.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 import { SnapshotPacer } from './snapshot-pacer.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
 
-/** With RocksDB, checkpoints replace snapshots and do not pass through this class, so the size of old logs is checked periodically. */
-const sizeCheckIntervalMs = 5_000
-
 export class SnapshotKeeper {
   /** The last snapshot that ended, and why it failed if it did. */
   last: { readonly path: string; readonly error: Error | undefined } | undefined
+  readonly purger: Purger
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
-  /** Snapshots are large and no request waits for them, so their fsyncs never block the event loop. */
+  /** Snapshots are large and no request waits for them, so their file calls never block the event loop. */
   readonly #disk: Disk
-  /** The paths of snapshots that failed to load. */
-  readonly #unloadable = new Set<string>()
-  #purgeTimer: NodeJS.Timeout | undefined
-  #sizeTimer: NodeJS.Timeout | undefined
-  /** Whether a size-triggered purge may run. False until a periodic purge succeeds, and again after a failure, to limit warnings. */
-  #mayPurgeEarly = false
   #job: SnapshotJob | undefined
 
   constructor(parts: {
@@ -56,26 +46,13 @@ export class SnapshotKeeper {
     this.#config = parts.config
     this.#log = parts.log
     this.#meters = parts.meters
-    this.#disk = parts.machine.openDisk({ chooseSyncMode: () => 'threaded' })
+    this.#disk = parts.machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
+    this.purger = new Purger(this.#disk, parts.config, parts.log)
   }
 
   /** The disk that holds the snapshots. */
   get disk(): Disk {
     return this.#disk
-  }
-
-  /**
-   * Purges now and then periodically, if purging is enabled. The first purge is immediate because the server may not run for a whole
-   * interval.
-   */
-  startPurging(): void {
-    if (this.#config.purgeIntervalMs === 0) return
-    this.purge()
-    // A timer cannot wait longer than 2^31 - 1 ms.
-    const intervalMs = Math.min(this.#config.purgeIntervalMs, 0x7fff_ffff)
-    this.#purgeTimer = setInterval(() => this.purge(), intervalMs)
-    if (isStoredMode(this.#config))
-      this.#sizeTimer = setInterval(() => this.#purgeIfLarge(), sizeCheckIntervalMs)
   }
 
   take(image: SnapshotImage, ended: () => void): void {
@@ -93,7 +70,7 @@ export class SnapshotKeeper {
       if (error === undefined) this.#removeOtherExports(writer.path)
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
-      this.#purgeIfLarge()
+      this.purger.purgeIfLarge()
       ended()
     }
     this.#job = new SnapshotJob(writer, jobEnded, new SnapshotPacer(image))
@@ -119,13 +96,8 @@ export class SnapshotKeeper {
         if (name.startsWith('snapshot.') && `${directory}/${name}` !== keptPath)
           this.#disk.remove(`${directory}/${name}`)
     } catch (error) {
-      this.#reportNotPurged(error)
+      this.purger.reportFailure(error as Error)
     }
-  }
-
-  #reportNotPurged(error: unknown): void {
-    const message = `Cannot remove old snapshots and logs (${(error as Error).message}). Fix the disk error or remove the files manually.`
-    this.#log.write({ level: 'warn', code: 'PURGE_FAILED', message })
   }
 
   #reportWritten(writer: SnapshotWriter, durationMs: number): void {
@@ -146,54 +118,6 @@ export class SnapshotKeeper {
     })
   }
 
-  /**
-   * Records a snapshot that failed to load, so that recovery used an older one. The file may still look valid, and must not displace the
-   * older one from the snapshots that a purge keeps.
-   */
-  skipped(path: string): void {
-    this.#unloadable.add(path)
-  }
-
-  /** Removes the files that recovery from the retained snapshots does not need. */
-  purge(): void {
-    this.#mayPurgeEarly = false
-    try {
-      const files = purge(this.#purgeOptions())
-      this.#mayPurgeEarly = this.#config.purgeIntervalMs !== 0
-      if (files.length === 0) return
-      const message = `Removed ${files.length} old snapshot and log files.`
-      this.#log.write({
-        level: 'info',
-        code: 'PURGED',
-        message,
-        fields: { files: files.map((file) => file.name) },
-      })
-    } catch (error) {
-      this.#reportNotPurged(error)
-    }
-  }
-
-  #purgeIfLarge(): void {
-    const { purgeSizeBytes = 0 } = this.#config
-    if (!this.#mayPurgeEarly || purgeSizeBytes === 0) return
-    try {
-      if (purgeableBytes(this.#purgeOptions()) >= purgeSizeBytes) this.purge()
-    } catch (error) {
-      this.#mayPurgeEarly = false
-      this.#reportNotPurged(error)
-    }
-  }
-
-  #purgeOptions(): PurgeOptions {
-    const { dataDir, dataLogDir, snapRetainCount } = this.#config
-    return {
-      disk: this.#disk,
-      dataDirectory: versionDirectory(dataDir),
-      logDirectory: versionDirectory(dataLogDir),
-      retainCount: snapRetainCount + this.#unloadable.size,
-    }
-  }
-
   /** Aborts the snapshot in progress, if any, without calling its `ended`. */
   abort(): void {
     this.#job?.stop()
@@ -201,8 +125,7 @@ export class SnapshotKeeper {
   }
 
   stop(): void {
-    clearInterval(this.#purgeTimer)
-    clearInterval(this.#sizeTimer)
+    this.purger.stop()
     this.abort()
   }
 }

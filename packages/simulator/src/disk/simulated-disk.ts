@@ -4,12 +4,14 @@
  */
 import {
   type Disk,
+  type DiskBackground,
   DiskError,
   type DiskFile,
   type Done,
   MemoryDisk,
   type WriteOptions,
 } from '@quorate/log'
+import { callBlocking, CallsInFlight } from '@quorate/log/internal'
 import type { Part } from '../event-log.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -50,6 +52,23 @@ export class SimulatedDisk implements Disk {
   readonly conditions: DiskConditions
   /** Called when a directory's entries have become durable. */
   onDirectorySynced: ((directory: string) => void) | undefined
+  /** A call takes effect when it completes. */
+  readonly background: DiskBackground = {
+    call: (call, done) => {
+      const tracked = this.#calls.track(done)
+      const delayUs = this.#random.between(20, this.conditions.writeMostUs)
+      this.#host.after(
+        delayUs,
+        'input',
+        'the call % on % ends',
+        () => callBlocking(this, call, tracked),
+        call[0],
+        call[1],
+      )
+    },
+    whenIdle: (done) => this.#calls.whenIdle(done),
+  }
+  #calls = new CallsInFlight()
   readonly #host: Host
   readonly #world: World
   readonly #random: Prng
@@ -274,6 +293,7 @@ export class SimulatedDisk implements Disk {
   }
 
   #forgetQueue(): void {
+    this.#calls = new CallsInFlight()
     this.#lastCompletionUs = 0
     this.#interruptions.clear()
   }

@@ -11,7 +11,7 @@ import { long, type Zxid } from '@quorate/protocol'
 import type { ProposalReader } from '../../engine/engine-ports.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
-import { maySendLog } from '../../parts/log-or-snapshot.ts'
+import { maySendLog, surveyLog } from '../../parts/log-or-snapshot.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
 import { openImageFor } from '../../parts/state-transfer.ts'
 import { dataOf, hex, Message } from '../network/messages.ts'
@@ -77,21 +77,26 @@ export class LogSender {
 
   /** Handles a peer whose last shared entry, if there is one, is older than the entries in memory. */
   #sendOlder(peerLast: Zxid, hint: Zxid): void {
-    const reader = hint === peerLast ? this.#readDisk(peerLast) : undefined
-    if (reader === undefined) return this.#sendSnapshot(peerLast)
+    const { options, ports, log } = this.#server
+    if (hint !== peerLast || options.forceSnapshotSync || !this.#parts.mayReadDisk)
+      return this.#sendSnapshot(peerLast)
+    this.#isMatching = false
+    surveyLog(ports.log, peerLast, (older) => {
+      if (this.#parts.channel.packets.isOver) return
+      const situation = { options, log: older, window: log.window, durable: log.syncs.durable }
+      const reader = maySendLog(situation, peerLast) ? older.readAfter(peerLast) : undefined
+      if (reader === undefined) this.#sendSnapshot(peerLast)
+      else this.#sendFromDisk(peerLast, reader)
+    })
+  }
+
+  #sendFromDisk(peerLast: Zxid, reader: ProposalReader): void {
     const last = this.#server.log.window.floor
     this.#report('diff-from-disk', peerLast, peerLast)
     this.feed.send(Message.append, peerLast)
     this.feed.awaitBulkTransfer()
     this.#stream(peerLast, last)
     this.feed.begin({ kind: 'log', reader, last })
-  }
-
-  #readDisk(after: Zxid): ProposalReader | undefined {
-    const { options, ports, log } = this.#server
-    if (options.forceSnapshotSync || !this.#parts.mayReadDisk) return undefined
-    const situation = { options, log: ports.log, window: log.window, durable: log.syncs.durable }
-    return maySendLog(situation, after) ? ports.log.readAfter(after) : undefined
   }
 
   #sendSnapshot(peerLast: Zxid): void {

@@ -2,8 +2,8 @@
 import { makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
 import type { LearnerHandler } from './learner-handler.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
-import type { StateImage } from '../../engine/engine-ports.ts'
-import { maySendLog } from '../../parts/log-or-snapshot.ts'
+import type { OlderLog, StateImage } from '../../engine/engine-ports.ts'
+import { maySendLog, surveyLog } from '../../parts/log-or-snapshot.ts'
 import { openImageFor } from '../../parts/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
 
@@ -23,6 +23,17 @@ export class LearnerSync {
 
   /** Queues everything that the learner lacks, then NEWLEADER. Later proposals and commits follow. */
   begin(handler: LearnerHandler): void {
+    const { ports, window } = this.#parts
+    if (handler.peerLastZxid >= window.floor) return this.#begin(handler, undefined)
+    // The learner waits as it does for a snapshot.
+    handler.cancelSnapshot = () => {}
+    surveyLog(ports.history, handler.peerLastZxid, (log) => {
+      handler.cancelSnapshot = undefined
+      if (!handler.isGone) this.#begin(handler, log)
+    })
+  }
+
+  #begin(handler: LearnerHandler, log: OlderLog | undefined): void {
     const { options, ports, window } = this.#parts
     const plan = planSync({
       peerLastZxid: handler.peerLastZxid,
@@ -30,7 +41,7 @@ export class LearnerSync {
       isSnapshotForced: options.forceSnapshotSync,
       verifiesTruncation: handler.isQuorate,
       mayKeepOutstanding: this.#mayKeepOutstanding(handler),
-      isDiskAllowed: this.#isDiskAllowed(handler),
+      isDiskAllowed: log !== undefined && this.#isDiskAllowed(handler, log),
     })
     switch (plan.kind) {
       case 'diff':
@@ -38,7 +49,7 @@ export class LearnerSync {
         this.#report(handler, plan)
         return this.#sendFromWindow(handler, plan)
       case 'diff-from-disk':
-        return this.#sendFromDisk(handler, plan)
+        return this.#sendFromDisk(handler, plan, log!)
       case 'snap':
         this.#report(handler, plan)
         if (!this.#shouldDelaySnapshot(handler)) return this.#sendSnapshot(handler)
@@ -51,10 +62,10 @@ export class LearnerSync {
     this.#needingSnapshot.add(serverId)
   }
 
-  #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler): boolean {
-    const { options, ports, window, logSync } = this.#parts
+  #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler, log: OlderLog): boolean {
+    const { options, window, logSync } = this.#parts
     if (this.#needingSnapshot.has(serverId)) return false
-    return maySendLog({ options, log: ports.history, window, durable: logSync.durable }, after)
+    return maySendLog({ options, log, window, durable: logSync.durable }, after)
   }
 
   /** Whether the learner may keep outstanding proposals. It has applied them, so a reconfiguration among them would be active too early. */
@@ -75,9 +86,10 @@ export class LearnerSync {
   #sendFromDisk(
     handler: LearnerHandler,
     plan: SyncPlan & { readonly kind: 'diff-from-disk' },
+    log: OlderLog,
   ): void {
-    const { ports, window } = this.#parts
-    const reader = ports.history.readAfter(plan.sendAfter)
+    const { window } = this.#parts
+    const reader = log.readAfter(plan.sendAfter)
     this.#report(handler, reader === undefined ? { kind: 'snap' } : plan)
     if (reader === undefined) return this.#sendSnapshot(handler)
     handler.feed.send(PacketType.diff, plan.zxid)

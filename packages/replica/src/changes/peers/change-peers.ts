@@ -49,7 +49,9 @@ export class ChangePeers {
       journal.keepsGaps = true
     }
     this.#answerers = [
-      answererOf(chunksBefore, (until, done) => done(exportChunks(journal, until, host.isInTerm))),
+      answererOf(chunksBefore, (until, done) =>
+        journal.whenRead(() => exportChunks(journal, until, host.isInTerm), done),
+      ),
       answererOf(writersOf, (changes, done) =>
         search.findHere(changes, (found) => done(found.map((it) => it ?? unknownWriter))),
       ),

@@ -129,26 +129,34 @@ export class GapFiller {
     const { journal, tickTimeMs } = this.#parts
     link.ask(chunksBefore, gap, Math.max(silenceMsMin, tickTimeMs), (answer) => {
       if (typeof answer === 'string') return failed(answer)
-      if (!this.#import(answer)) return failed('none')
-      this.#progressAtMs = this.#parts.driver.monotonicMs
-      this.#links.delete(link)
-      this.#cancel()
-      this.#links.add(link)
-      this.#after(pauseMs, () => {
-        if (journal.gap === undefined) this.#askAll()
-        else this.#ask(link, journal.gap, () => this.#askAll())
-      })
+      const left = [...answer.chunks]
+      journal.whenRead(
+        () => this.#import(left),
+        () => {
+          if (!this.#links.has(link)) return
+          if (left.length === answer.chunks.length) failed('none')
+          else this.#continueWith(link)
+        },
+      )
     })
   }
 
-  /** The journal also refuses the chunks that lie beyond the gap. @returns whether it took any */
-  #import({ chunks }: Chunks): boolean {
-    const before = this.#copiedBytes
-    for (const chunk of chunks) {
-      if (chunk === null || !this.#parts.journal.importChunk(chunk)) break
-      this.#copiedBytes += chunk.length
-    }
-    return this.#copiedBytes > before
+  #continueWith(link: MemberLink): void {
+    const { journal, driver } = this.#parts
+    this.#progressAtMs = driver.monotonicMs
+    this.#links.delete(link)
+    this.#cancel()
+    this.#links.add(link)
+    this.#after(pauseMs, () => {
+      if (journal.gap === undefined) this.#askAll()
+      else this.#ask(link, journal.gap, () => this.#askAll())
+    })
+  }
+
+  /** Removes the chunks that the journal takes. It also refuses those that lie beyond the gap. */
+  #import(chunks: (Uint8Array | null)[]): void {
+    while (chunks[0] && this.#parts.journal.importChunk(chunks[0]))
+      this.#copiedBytes += chunks.shift()!.length
   }
 
   #retryLater(gap: JournalPosition, lackingIds: ReadonlySet<number>): void {

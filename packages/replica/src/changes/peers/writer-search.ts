@@ -65,18 +65,26 @@ export class WriterSearch {
     const { journal, driver } = this.#parts
     const writers: (Writer | undefined)[] = []
     let notes: readonly Uint8Array[] = []
-    const advance = (): void => {
-      for (let lookups = 0; writers.length < changes.length;) {
+    let lookups = 0
+    const lookUp = (): void => {
+      while (writers.length < changes.length) {
         const change = changes[writers.length]!
         let writer = writerIn(notes, change)
         if (writer === undefined) {
-          if (lookups++ === lookupsPerTurn) return void driver.after(0, advance)
+          if (lookups === lookupsPerTurn) return
           notes = journal.notesAt(change.zxid)
+          lookups++
           writer = writerIn(notes, change)
         }
         writers.push(writer)
       }
-      done(writers)
+    }
+    const advance = (): void => {
+      lookups = 0
+      journal.whenRead(lookUp, () => {
+        if (writers.length === changes.length) done(writers)
+        else driver.after(0, advance)
+      })
     }
     advance()
   }

@@ -51,7 +51,7 @@ export interface ChangePorts extends SchedulerPorts {
 export interface ChangeServiceParts {
   readonly source: ChangeSource
   readonly ports: ChangePorts
-  readonly clock: { readonly nowMs: number }
+  readonly clock: { readonly nowMs: number; after(delayMs: number, run: () => void): void }
   readonly counters: { change_streams_waiting: number; changes_delivered: number }
 }
 
@@ -69,6 +69,7 @@ interface PendingStream extends Job {
 
 /** Under heavy writes a progress cursor is sent sooner, so that the reader's cursor stays well within the retained history. */
 const progressBytes = 16 * 1_048_576
+const diskWaitMs = 1_000
 
 export class ChangeService {
   readonly #parts: ChangeServiceParts
@@ -154,16 +155,25 @@ export class ChangeService {
     const scheduler = this.#scheduler
     const before = query.before === null ? undefined : readHistoryCursor(query.before)
     let isCancelled = false
+    let runCount = 0
     const answer = (page: HistoryPage): void => {
       if (!isCancelled) done(encode(historyPage, page))
     }
+    // The connection's pings wait behind this request, so a stalled disk must not hold it. The client asks again.
+    const giveUp = (runCountBefore: number): void => {
+      if (runCount > runCountBefore) return
+      scheduler.cancel(job)
+      answer(this.#historyRefusal(ChangeStatus.later))
+    }
     const run = (): void => {
+      const count = ++runCount
       const builder = new HistoryBuilder(this.#source, query)
       const page = scheduler.measure(() => {
         const from = before && this.#cursors.admit(before, job.isSynced)
         return typeof from === 'string' ? from : builder.build(from)
-      })
+      }, job)
       scheduler.charge(builder.costBytes)
+      if (page === 'missed') return this.#parts.clock.after(diskWaitMs, () => giveUp(count))
       if (typeof page === 'object') this.#addWriters(page, answer, withoutWriters)
       else if (page === 'ahead' && !job.isSynced) scheduler.enqueueAfterSync(job)
       else answer(this.#historyRefusal(this.#statusOf(page)))
@@ -216,12 +226,12 @@ export class ChangeService {
     for (const request of this.#pendingByRequest.keys()) this.cancel(request)
   }
 
-  #build(request: StreamRequest, cursor: Cursor, isSynced = false): StreamPage | CursorProblem {
+  #build(request: StreamRequest, cursor: Cursor, job?: Job): StreamPage | CursorProblem | 'missed' {
     const { identities } = request.reader
     return this.#scheduler.measure(() => {
-      const from = this.#cursors.admit(cursor, isSynced)
+      const from = this.#cursors.admit(cursor, job?.isSynced === true)
       return typeof from === 'string' ? from : this.#pages.build(request, from, identities)
-    })
+    }, job)
   }
 
   #delivered({ bytes, count }: StreamPage): Uint8Array {
@@ -264,7 +274,8 @@ export class ChangeService {
 
   #continue(stream: PendingStream): void {
     const { request, ifIdle } = stream
-    const page = this.#build(request, stream.cursor, stream.isSynced)
+    const page = this.#build(request, stream.cursor, stream)
+    if (page === 'missed') return
     if (page === 'ahead' && !stream.isSynced) return this.#scheduler.enqueueAfterSync(stream)
     if (typeof page === 'object' && ifIdle !== 'end' && isIdle(page)) {
       // If the request ended here, the next one would be queued too, and many idle streams would use up the budget for ever.

@@ -60,8 +60,14 @@ export class IdleStreams<S extends IdleStream> {
     const journal = this.#journal
     const position = this.#position
     if (this.#streamsByHash.size === 0 || journal.lastEntryZxid <= position.zxid) return
-    if (position.zxid < journal.begin.zxid) return this.wakeIf(() => true)
-    const entries = journal.readAfter(position.zxid)
+    if (position.zxid < journal.begin.zxid || journal.attempt(this.#readEntries) !== true)
+      this.wakeIf(() => true)
+  }
+
+  /** @returns false if a chunk is lost */
+  readonly #readEntries = (): boolean => {
+    const position = this.#position
+    const entries = this.#journal.readAfter(position.zxid)
     while (this.#streamsByHash.size > 0 && entries.nextEntry()) {
       this.#position.zxid = entries.zxid - 1
       while (entries.nextChange())
@@ -69,7 +75,7 @@ export class IdleStreams<S extends IdleStream> {
       this.#position = stampedAfter(entries)
     }
     this.scannedBytes += entries.scannedBytes
-    if (entries.isBroken) this.wakeIf(() => true)
+    return !entries.isBroken
   }
 
   readonly #wakeAll = (hash: number): void => {

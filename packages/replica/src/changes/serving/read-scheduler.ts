@@ -3,7 +3,10 @@
  *
  * 1. No job runs between terms, when the journal may hold uncommitted transactions, or while its reader is blocked.
  * 2. At most one sync with the leader is in flight, and it covers only the jobs that waited when it began.
+ * 3. One job at a time fetches chunks of the journal. It keeps them until it has run.
  */
+import type { FetchedDisk } from '@quorate/log/internal'
+import { assertInvariant } from '@quorate/protocol'
 import { blockingReadsOf, type ChangeReader, type ChangeSource } from './change-source.ts'
 
 export interface Job {
@@ -32,6 +35,8 @@ export class ReadScheduler {
   readonly #blockedByReader = new Map<ChangeReader, Set<Job>>()
   #unsynced = new Set<Job>()
   #syncing: Set<Job> | undefined
+  readonly #awaitingDisk = new Set<Job>()
+  #diskUser: { readonly job: Job; readonly view: FetchedDisk; isCancelled: boolean } | undefined
   #spentBytes = 0
   #isInTerm = false
 
@@ -59,11 +64,19 @@ export class ReadScheduler {
     return this.#hasBudget() && reader.isBlocked !== true
   }
 
-  /** Builds one page, and charges its fixed cost and what it reads from the disk. */
-  measure<T>(build: () => T): T {
+  /** Builds one page, and charges its fixed cost and what it reads from the disk. After a miss, the job runs again later. */
+  measure<T>(build: () => T, job?: Job): T | 'missed' {
+    assertInvariant(this.#isInTerm || job === undefined, 'pages are built only during a term')
     const before = this.#diskCostBytes
-    const result = build()
+    const user = this.#diskUser?.job === job ? this.#diskUser : undefined
+    const result = this.#source.journal.attempt(build, user?.view)
     this.charge(pageCostBytes + this.#diskCostBytes - before)
+    if (user === undefined) {
+      if (result === 'missed' && job !== undefined) this.#awaitingDisk.add(job)
+      if (this.#diskUser === undefined) this.#passDiskOn()
+    } else if (result !== 'missed') this.#passDiskOn()
+    else
+      user.view.fetch(() => (user.isCancelled ? this.#passDiskOn() : this.#enqueueSoon(user.job)))
     return result
   }
 
@@ -92,6 +105,7 @@ export class ReadScheduler {
   cancel(job: Job): void {
     const { reader } = job
     const jobs = this.#jobsOf(reader)
+    this.#leaveDisk(job)
     this.#unsynced.delete(job)
     this.#syncing?.delete(job)
     if (jobs?.delete(job) !== true || jobs.size > 0) return
@@ -117,6 +131,7 @@ export class ReadScheduler {
       this.#readyByReader.delete(reader)
       if (reader.isBlocked === true) {
         this.#blockedByReader.set(reader, jobs)
+        if (this.#diskUser !== undefined && jobs.has(this.#diskUser.job)) this.#passDiskOn()
         continue
       }
       const job = jobs.values().next().value!
@@ -124,6 +139,31 @@ export class ReadScheduler {
       if (jobs.size > 0) this.#readyByReader.set(reader, jobs)
       job.run()
     }
+  }
+
+  #enqueueSoon(job: Job): void {
+    this.enqueue(job)
+    if (this.#blockedByReader.has(job.reader)) this.#passDiskOn()
+    else this.#ports.requestTurnEnd()
+  }
+
+  #passDiskOn(): void {
+    this.#diskUser = undefined
+    for (const job of this.#awaitingDisk) {
+      this.#awaitingDisk.delete(job)
+      this.enqueue(job)
+      if (this.#blockedByReader.has(job.reader)) continue
+      this.#diskUser = { job, view: this.#source.journal.newView()!, isCancelled: false }
+      return this.#ports.requestTurnEnd()
+    }
+  }
+
+  #leaveDisk(job: Job): void {
+    const user = this.#diskUser
+    this.#awaitingDisk.delete(job)
+    if (user?.job !== job) return
+    if (user.view.hasMissed) user.isCancelled = true
+    else this.#passDiskOn()
   }
 
   get #diskCostBytes(): number {

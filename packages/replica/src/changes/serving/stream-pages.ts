@@ -50,6 +50,7 @@ export class StreamPages {
     const access = new ReaderAccess(source, identities, query.view)
     const { view } = query
     const builder = new PageBuilder({ source, query, cursor: from, access, out })
+    this.#shared = undefined
     out.clear()
     const problem = builder.build()
     this.#charge(builder.costBytes)

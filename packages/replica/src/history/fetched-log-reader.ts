@@ -1,0 +1,76 @@
+/** Reads a member's log as `openHistoryLog` does, in the disk's background. A log that cannot be opened ends at once. */
+import type { ProposalReader } from '@quorate/consensus'
+import { FetchedDisk } from '@quorate/log/internal'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import {
+  type HistoryLogOptions,
+  type HistoryLogReader,
+  type HistoryRange,
+  openHistoryLog,
+} from './history-log-reader.ts'
+
+export class FetchedLogReader implements ProposalReader {
+  zxid: Zxid
+  bytes: Uint8Array = new Uint8Array(0)
+  start = 0
+  end = 0
+  readonly #view: FetchedDisk
+  readonly #options: HistoryLogOptions
+  readonly #range: HistoryRange
+  #reader: HistoryLogReader | undefined
+  /** Undefined until the record after the current one has been looked for. */
+  #hasNext: boolean | undefined
+  #fetchedAtZxid: Zxid
+  #isClosed = false
+
+  constructor(options: HistoryLogOptions, range: HistoryRange) {
+    this.#view = new FetchedDisk(options.disk)
+    this.#options = { ...options, disk: this.#view }
+    this.#range = range
+    this.zxid = this.#fetchedAtZxid = range.after
+  }
+
+  waitsForDisk(ready: () => void): boolean {
+    const view = this.#view
+    if (this.#hasNext !== undefined) return false
+    if (view.hasMissed) return true
+    const hasNext = view.attempt(this.#lookAhead)
+    if (hasNext !== 'missed') {
+      this.#hasNext = hasNext
+      return false
+    }
+    if (this.zxid > this.#fetchedAtZxid) view.forget()
+    this.#fetchedAtZxid = this.zxid
+    view.fetch(() => {
+      if (!this.#isClosed) ready()
+    })
+    return true
+  }
+
+  next(): boolean {
+    const reader = this.#reader!
+    assertInvariant(this.#hasNext !== undefined, 'a record is fetched before it is read', this.zxid)
+    if (!this.#hasNext || !reader.next()) return false
+    this.#hasNext = undefined
+    this.zxid = reader.zxid
+    this.bytes = reader.bytes
+    this.start = reader.start
+    this.end = reader.end
+    return true
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#reader?.close()
+  }
+
+  readonly #lookAhead = (): boolean => {
+    try {
+      const reader = this.#reader ?? openHistoryLog(this.#options, this.#range)
+      if (!this.#view.hasMissed) this.#reader = reader
+    } catch {
+      // The learner gets a snapshot instead.
+    }
+    return this.zxid < this.#range.upTo && this.#reader?.peek() !== undefined
+  }
+}

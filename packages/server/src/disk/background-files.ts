@@ -1,0 +1,204 @@
+/**
+ * The file calls that no request waits for, on Node's thread pool.
+ *
+ * 1. Only a few run at once, so a stalled volume cannot take the threads that the transaction log needs.
+ * 2. The calls on one file run in order. Adjacent writes share a system call, because each call takes an event-loop iteration.
+ */
+import * as fs from 'node:fs'
+import { mkdir, readdir, rename, stat, unlink } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { promisify } from 'node:util'
+import { isMainThread } from 'node:worker_threads'
+import type { DiskBackground, DiskCall, DiskFile, Done, Reply } from '@quorate/log'
+import { CallsInFlight } from '@quorate/log/internal'
+import { reserveDescriptors, withDescriptor } from '../network/descriptor-reserve.ts'
+
+const { O_RDONLY, O_WRONLY, O_CREAT, O_TRUNC } = fs.constants
+/** The pool has four threads, unless the launcher has enlarged it. */
+let freeTurns = isMainThread ? 3 : 2
+const waitingTurns: (() => void)[] = []
+
+/** Runs file calls when it is their turn. They must not overlap each other. */
+export async function inTurn<T>(run: () => Promise<T>): Promise<T> {
+  if (freeTurns > 0) freeTurns--
+  else await new Promise<void>((resolve) => waitingTurns.push(resolve))
+  try {
+    return await run()
+  } finally {
+    if (waitingTurns.length === 0) freeTurns++
+    else waitingTurns.shift()!()
+  }
+}
+
+export class BackgroundFiles implements DiskBackground {
+  readonly #calls = new CallsInFlight()
+
+  call(call: DiskCall, done: Reply<unknown>): void {
+    this.report(
+      inTurn(() => this.#resultOf(call)),
+      done,
+    )
+  }
+
+  whenIdle(done: () => void): void {
+    this.#calls.whenIdle(done)
+  }
+
+  syncNames(directory: string, done: Done): void {
+    this.report(
+      inTurn(() => syncNames(directory)),
+      done,
+    )
+  }
+
+  /** An exception from `done` is uncaught, as in any other I/O callback. */
+  report(work: Promise<unknown>, done: Reply<unknown>): void {
+    const tracked = this.#calls.track(done)
+    work.then(
+      (result) => process.nextTick(tracked, undefined, result),
+      (error) => process.nextTick(tracked, error),
+    )
+  }
+
+  async #resultOf(call: DiskCall): Promise<unknown> {
+    const path = call[1]
+    switch (call[0]) {
+      case 'list':
+        return readdir(path)
+          .catch(on('EMFILE', () => withDescriptor(() => fs.readdirSync(path))))
+          .catch(on('ENOENT', () => []))
+      case 'size':
+        return (await stat(path)).size
+      case 'read':
+        return withFile(path, (descriptor) => read(descriptor, call[2], call[3]))
+      case 'openForWrite':
+        return new BackgroundFile(
+          await open(path, O_WRONLY | O_CREAT | (call[2].truncate ? O_TRUNC : 0)),
+          this,
+        )
+      case 'makeDirectory':
+        return mkdir(path).then(
+          () => syncNames(dirname(path)),
+          on('EEXIST', () => {}),
+        )
+      case 'rename':
+        return rename(path, call[2])
+      case 'remove':
+        return unlink(path)
+    }
+  }
+}
+
+interface WriteBatch {
+  readonly buffers: Uint8Array[]
+  readonly written: Promise<unknown>
+  end: number
+}
+
+class BackgroundFile implements Pick<DiskFile, 'write' | 'sync' | 'close'> {
+  readonly #descriptor: number
+  readonly #files: BackgroundFiles
+  #last: Promise<unknown> = Promise.resolve()
+  /** The last call, if it is a write that has not started. */
+  #batch: WriteBatch | undefined
+
+  constructor(descriptor: number, files: BackgroundFiles) {
+    this.#descriptor = descriptor
+    this.#files = files
+  }
+
+  write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
+    if (this.#batch?.end !== position) {
+      const buffers: Uint8Array[] = []
+      const written = this.#append(() => {
+        if (this.#batch?.buffers === buffers) this.#batch = undefined
+        return writeAll(this.#descriptor, buffers, position)
+      })
+      this.#batch = { buffers, written, end: position }
+    }
+    this.#batch.buffers.push(source.subarray(start, end))
+    this.#batch.end += end - start
+    this.#files.report(this.#batch.written, done)
+  }
+
+  sync(done: Done): void {
+    this.#files.report(
+      this.#append(() => promisify(fs.fdatasync)(this.#descriptor)),
+      done,
+    )
+  }
+
+  close(): void {
+    this.#files.report(
+      this.#append(() => close(this.#descriptor)),
+      () => {},
+    )
+  }
+
+  #append(run: () => Promise<unknown>): Promise<unknown> {
+    const start = (): Promise<unknown> => inTurn(run)
+    this.#batch = undefined
+    return (this.#last = this.#last.then(start, start))
+  }
+}
+
+/** A handler for rejections with one error code. */
+function on<T>(code: string, handle: () => T): (error: NodeJS.ErrnoException) => T {
+  return (error) => {
+    if (error.code !== code) throw error
+    return handle()
+  }
+}
+
+/** A reserved descriptor can be taken only synchronously, or a new connection could get it first. */
+function open(path: string, flags: number): Promise<number> {
+  const fromReserve = (): number => withDescriptor(() => fs.openSync(path, flags, 0o644))
+  return promisify(fs.open)(path, flags, 0o644).catch(on('EMFILE', fromReserve))
+}
+
+function close(descriptor: number): Promise<void> {
+  return promisify(fs.close)(descriptor).finally(reserveDescriptors)
+}
+
+async function withFile<T>(path: string, use: (descriptor: number) => Promise<T>): Promise<T> {
+  const descriptor = await open(path, O_RDONLY)
+  return use(descriptor).finally(() => close(descriptor))
+}
+
+/** Some file systems, such as shared folders, do not support fsync on directories. */
+function syncNames(directory: string): Promise<void> {
+  return withFile(directory, promisify(fs.fsync)).catch(on('EINVAL', () => {}))
+}
+
+async function read(descriptor: number, position: number, length: number): Promise<Uint8Array> {
+  const bytes = Buffer.allocUnsafeSlow(length)
+  let at = 0
+  while (at < length) {
+    const { bytesRead } = await promisify(fs.read)(
+      descriptor,
+      bytes,
+      at,
+      length - at,
+      position + at,
+    )
+    if (bytesRead === 0) break
+    at += bytesRead
+  }
+  return bytes.subarray(0, at)
+}
+
+const writev = promisify(fs.writev)
+
+async function writeAll(
+  descriptor: number,
+  buffers: Uint8Array[],
+  position: number,
+): Promise<void> {
+  const { bytesWritten } = await writev(descriptor, buffers, position)
+  if (bytesWritten === buffers.reduce((sum, { length }) => sum + length, 0)) return
+  await writeAll(
+    descriptor,
+    [Buffer.concat(buffers).subarray(bytesWritten)],
+    position + bytesWritten,
+  )
+}

@@ -1,0 +1,110 @@
+/** Removes the snapshots and logs that recovery from the retained snapshots does not need, in the disk's background. */
+import type { LogCode } from '@quorate/consensus'
+import { type DataFile, type Disk, fileSize, findPurgeable, versionDirectory } from '@quorate/log'
+import { inBackground, whenRead } from '@quorate/log/internal'
+import type { ServerConfig } from '../config/server-config.ts'
+import type { LogSink } from '../logging/server-log.ts'
+import { isStoredMode } from './tree-stores.ts'
+
+/** With RocksDB, checkpoints replace snapshots, so the size of old logs is checked periodically. */
+const sizeCheckIntervalMs = 5_000
+
+export class Purger {
+  readonly #disk: Disk
+  readonly #config: ServerConfig
+  readonly #log: LogSink<LogCode>
+  /** The paths of snapshots that failed to load. */
+  readonly #unloadable = new Set<string>()
+  readonly #timers: NodeJS.Timeout[] = []
+  /** Whether a size-triggered purge may run. False until the first periodic purge, and from a failure to the next, to limit warnings. */
+  #mayPurgeEarly = false
+  #isRunning = false
+  /** The next purge acts if it frees this much. */
+  #dueBytes = Infinity
+
+  constructor(disk: Disk, config: ServerConfig, log: LogSink<LogCode>) {
+    this.#disk = disk
+    this.#config = config
+    this.#log = log
+  }
+
+  /** Does nothing unless purging is enabled. The first purge is immediate because the server may not run for a whole interval. */
+  start(): void {
+    if (this.#config.purgeIntervalMs === 0) return
+    const purge = (): void => {
+      this.#mayPurgeEarly = true
+      this.#request(0)
+    }
+    purge()
+    // A timer cannot wait longer than 2^31 - 1 ms.
+    this.#timers.push(setInterval(purge, Math.min(this.#config.purgeIntervalMs, 0x7fff_ffff)))
+    if (isStoredMode(this.#config))
+      this.#timers.push(setInterval(() => this.purgeIfLarge(), sizeCheckIntervalMs))
+  }
+
+  purgeIfLarge(): void {
+    const { purgeSizeBytes = 0 } = this.#config
+    if (this.#mayPurgeEarly && purgeSizeBytes > 0) this.#request(purgeSizeBytes)
+  }
+
+  /**
+   * Records a snapshot that failed to load, so that recovery used an older one. The file may still look valid, and must not displace the
+   * older one from the snapshots that a purge keeps.
+   */
+  skipped(path: string): void {
+    this.#unloadable.add(path)
+  }
+
+  stop(): void {
+    for (const timer of this.#timers) clearInterval(timer)
+  }
+
+  reportFailure({ message: cause }: Error): void {
+    const message = `Cannot remove old snapshots and logs (${cause}). Fix the disk error or remove the files manually.`
+    this.#log.write({ level: 'warn', code: 'PURGE_FAILED', message })
+  }
+
+  #request(bytesMin: number): void {
+    this.#dueBytes = Math.min(this.#dueBytes, bytesMin)
+    if (this.#isRunning || this.#dueBytes === Infinity) return
+    const dueBytes = this.#dueBytes
+    this.#dueBytes = Infinity
+    this.#isRunning = true
+    whenRead(
+      this.#disk,
+      (disk) => this.#find(disk, dueBytes),
+      (error, files) => (files === undefined ? this.#ended(error) : this.#remove(files, 0)),
+    )
+  }
+
+  #find(disk: Disk, bytesMin: number): readonly DataFile[] {
+    const { dataDir, dataLogDir, snapRetainCount } = this.#config
+    const files = findPurgeable({
+      disk,
+      dataDirectory: versionDirectory(dataDir),
+      logDirectory: versionDirectory(dataLogDir),
+      retainCount: snapRetainCount + this.#unloadable.size,
+    })
+    const bytes = bytesMin && files.reduce((sum, { path }) => sum + fileSize(disk, path), 0)
+    return bytes >= bytesMin ? files : []
+  }
+
+  /** One at a time and in order, so that the remaining log never has a gap. */
+  #remove(files: readonly DataFile[], index: number): void {
+    if (index < files.length)
+      return inBackground(this.#disk, ['remove', files[index]!.path], (error) =>
+        error === undefined ? this.#remove(files, index + 1) : this.#ended(error),
+      )
+    const message = `Removed ${files.length} old snapshot and log files.`
+    const fields = { files: files.map(({ name }) => name) }
+    if (files.length > 0) this.#log.write({ level: 'info', code: 'PURGED', message, fields })
+    this.#ended(undefined)
+  }
+
+  #ended(error: Error | undefined): void {
+    this.#isRunning = false
+    if (error === undefined) return this.#request(Infinity)
+    this.#mayPurgeEarly = false
+    this.reportFailure(error)
+  }
+}
