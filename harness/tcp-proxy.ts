@@ -1,4 +1,4 @@
-/** A TCP proxy on the loopback interface that can cut connections and drop their traffic. */
+/** A TCP proxy on the loopback interface that can cut connections, and delay or drop their traffic. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 
@@ -14,6 +14,8 @@ export interface ProxyOptions {
   /** Default: any free port. */
   readonly listenPort?: number
   readonly allowHalfOpen?: boolean
+  /** Added in each direction. */
+  readonly delayMs?: number
   /** Called for each new connection. Undefined leaves it intact. */
   readonly nextCut?: () => Cut | undefined
   /** Replaces the forwarding of a connection. `dial` connects to the server. The proxy ignores errors and closes both sockets. */
@@ -27,8 +29,10 @@ export class TcpProxy implements AsyncDisposable {
   readonly #sockets = new Set<Socket>()
   readonly #upstreams = new WeakSet<Socket>()
   readonly #muted = new WeakSet<Socket>()
+  readonly #delayMs: number
 
   private constructor(port: number, options: ProxyOptions) {
+    this.#delayMs = options.delayMs ?? 0
     const { host = '127.0.0.1', allowHalfOpen = false } = options
     const dial = (): Socket => this.#track(connect({ host, port, allowHalfOpen, noDelay: true }))
     this.#server = createServer({ allowHalfOpen, noDelay: true }, (client) => {
@@ -88,17 +92,20 @@ export class TcpProxy implements AsyncDisposable {
   }
 
   #pipe(from: Socket, to: Socket, bytesMax: number): void {
+    const later = (run: () => void): void =>
+      this.#delayMs > 0 ? void setTimeout(run, this.#delayMs) : run()
     let left = bytesMax
     from.on('data', (bytes: Buffer) => {
       if (left <= 0 || this.#muted.has(from)) return
-      if (bytes.length < left) to.write(bytes)
+      if (bytes.length < left) later(() => to.write(bytes))
       else {
         this.cutCount++
-        to.end(bytes.subarray(0, left))
+        const rest = bytes.subarray(0, left)
+        later(() => to.end(rest))
         from.destroy()
       }
       left -= bytes.length
     })
-    from.on('close', (hadError) => (hadError ? to.destroy() : to.destroySoon()))
+    from.on('close', (hadError) => later(() => (hadError ? to.destroy() : to.destroySoon())))
   }
 }

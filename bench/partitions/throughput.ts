@@ -1,10 +1,8 @@
 /** The parts that measure request rates. */
-import { join } from 'node:path'
-import { runChecked } from '../../harness/run-program.ts'
+import { slowDiskWrapper } from '../../harness/slow-disk.ts'
 import { cpuUsPerOperation, rateOf, zkbench } from '../load/zkbench.ts'
 import type { Report } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
-import { scratchDirectory } from '../runner/scratch.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { accessPatterns, throughputLoads } from './partition-report.ts'
 import { type Part, type Setup, unitPaths, withEnsemble } from './plan.ts'
@@ -51,16 +49,14 @@ export const throughput: Part = async (plan, reporter) => {
 
 /** Whether groups add write capacity where each group's log, not the CPU, is the limit. */
 export const slowDisk: Part = async (plan, reporter) => {
-  using directory = scratchDirectory(plan)
-  const library = join(directory.path, 'slow-disk.so')
-  const flags = ['-O2', '-shared', '-fPIC', `-DBYTES_PER_SECOND=${slowDiskBytesPerSecond}`]
-  await runChecked(['cc', ...flags, '-o', library, join(import.meta.dirname, 'slow-disk.c')])
+  // A fixed delay would not limit a log, because group commit would only form larger batches.
+  const wrapper = await slowDiskWrapper({ bytesPerSecond: slowDiskBytesPerSecond })
   const units = unitPaths(4)
   const load = { roots: units.join(','), size: 1_024, keys: 5, conns: 24, pipeline: 2, reads: 0 }
   const slow = {
     units,
-    wrapper: () => ['env', `LD_PRELOAD=${library}`],
-    // The library acts on fdatasync, which a direct log does not call.
+    wrapper: () => wrapper,
+    // A direct log writes its last block again for each fsync.
     settings: ['quorate.directLog=false'],
   }
   for (const [name, setup] of [

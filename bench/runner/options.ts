@@ -1,6 +1,7 @@
 /** The command line of a benchmark. The option `warmUp` is written `--warm-up`. */
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
+import type { ConditionOptions } from '../servers/conditions.ts'
 import { resultsDirectory } from './results.ts'
 
 export interface Option<Value> {
@@ -11,7 +12,7 @@ export interface Option<Value> {
   parse(text: string): Value | undefined
 }
 
-export interface CommonOptions {
+export interface CommonOptions extends ConditionOptions {
   /** The directory for the servers' data. It should be on the disk that is to be measured. */
   readonly scratch: string
   /** The directory for results. */
@@ -76,7 +77,14 @@ function list<Item>(
 export function parseOptions<Own extends Readonly<Record<string, Declaration>>>(
   own: Own,
 ): Values<Own> {
-  const all = { ...own, scratch: tmpdir(), results: resultsDirectory, output: '' }
+  const all = {
+    ...own,
+    fsyncMs: zeroOrMore(0),
+    rttMs: zeroOrMore(0),
+    scratch: tmpdir(),
+    results: resultsDirectory,
+    output: '',
+  }
   const options = Object.entries<Declaration>(all).map(([key, declared]) => ({
     key,
     flag: key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),

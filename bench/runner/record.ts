@@ -30,7 +30,9 @@ export async function record(
   const time = environment.startedAt.slice(0, 16).replace('T', '-').replace(':', '')
   const path = options.output || join(options.results, folder, `${time}-${environment.host}.jsonl`)
   const partialPath = `${path}.${process.pid}.partial`
-  const saves = options.save !== false || options.output !== ''
+  // The docs take their figures from the newest file, so a run under other conditions is saved only on request.
+  const saves =
+    (options.save !== false && !options.fsyncMs && !options.rttMs) || options.output !== ''
   if (saves && existsSync(path)) throw new Error(`${path} exists; results are not overwritten.`)
   if (saves) mkdirSync(dirname(path), { recursive: true })
 

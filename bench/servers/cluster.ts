@@ -3,6 +3,7 @@ import { ServerGroup } from '../../harness/server-group.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import type { Report, Reporter } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
+import { type ConditionOptions, Conditions } from './conditions.ts'
 import type { System } from './systems.ts'
 
 export class Cluster extends ServerGroup<ServerProcess> {
@@ -32,15 +33,16 @@ export class Cluster extends ServerGroup<ServerProcess> {
 
 /** Calls `use` with `size` new servers that have not been started, and removes them afterwards. If `use` fails, their logs are printed. */
 export async function withCluster<Result>(
-  options: { readonly scratch: string },
+  options: ConditionOptions & { readonly scratch: string },
   system: System,
   size: number,
   use: (cluster: Cluster) => Promise<Result>,
 ): Promise<Result> {
   using directory = scratchDirectory(options)
+  using conditions = new Conditions(options)
   await using cluster = new Cluster(
     system,
-    await system.create(size, directory.path),
+    await system.create(size, directory.path, conditions),
     directory.path,
   )
   try {

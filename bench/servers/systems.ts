@@ -9,12 +9,13 @@ import { repositoryRoot } from '../../harness/repository.ts'
 import { runChecked } from '../../harness/run-program.ts'
 import { serverKind, ServerProcess } from '../../harness/server-process.ts'
 import type { Figures } from '../runner/results.ts'
+import type { Conditions } from './conditions.ts'
 
 export interface System {
   /** The name in results files and tables. */
   readonly name: string
   /** Writes the files of `size` servers under `directory`, and starts none of them. */
-  create(size: number, directory: string): Promise<readonly ServerProcess[]>
+  create(size: number, directory: string, conditions: Conditions): Promise<readonly ServerProcess[]>
   /** What zkbench needs to reach these servers, unless that is the ZooKeeper protocol on their client ports. */
   zkbenchOptions?(servers: readonly ServerProcess[]): Figures
   isLeader(server: ServerProcess): Promise<boolean>
@@ -90,14 +91,23 @@ function zooKeeperCompatible(
   { settings = [], wrapper = () => [] }: SystemOptions,
 ): System {
   const configuration = [...timeouts, ...settings]
-  const kindOf = (index: number) => serverKind(name, [...wrapper(index), ...command, '{config}'])
   return {
     name,
-    async create(size, directory) {
+    async create(size, directory, conditions) {
+      const slowed = [...(await conditions.wrapper('libc')), ...command, '{config}']
+      const kindOf = (index: number) => serverKind(name, [...wrapper(index), ...slowed])
       const options = { configuration, directory }
       if (size === 1) return [new ServerProcess(kindOf(0), { port: await freePort() }, options)]
       const voters = Array.from({ length: size }, (_, index) => kindOf(index))
-      return (await Ensemble.create({ ...options, voters })).members
+      const { members } = await Ensemble.create({ ...options, voters })
+      for (const { id, address, settings: ports } of members) {
+        const quorumPort = await conditions.distantPort(ports.quorumPort)
+        const line = `127.0.0.1:${quorumPort}:${await conditions.distantPort(ports.electionPort)};${address}`
+        for (const other of members)
+          if (other.id !== id && quorumPort !== ports.quorumPort)
+            other.configure(`server.${id}`, line)
+      }
+      return members
     },
     isLeader: async (server) => (await server.state())?.mode === 'leader',
     version: async ({ port }) =>
@@ -127,16 +137,20 @@ export function etcd(
 ): System {
   return {
     name: 'etcd',
-    async create(size, directory) {
+    async create(size, directory, conditions) {
+      const slowed = [...(await conditions.wrapper('go')), program]
       const voters = Array.from({ length: size }, (_, index) => ({
         name: 'etcd',
         command() {
-          const own = etcdArguments(members[index]!, members)
-          const [command, ...args] = [...wrapper(index), program, ...own, ...settings]
+          const own = etcdArguments(members[index]!, peerPorts)
+          const [command, ...args] = [...wrapper(index), ...slowed, ...own, ...settings]
           return { command: command!, args }
         },
       }))
       const { members }: Ensemble = await Ensemble.create({ voters, directory })
+      const peerPorts: number[] = await Promise.all(
+        members.map((it) => conditions.distantPort(it.settings.quorumPort)),
+      )
       return members
     },
     zkbenchOptions: () => ({ proto: 'etcd' }),
@@ -152,16 +166,15 @@ export function etcd(
   }
 }
 
-function etcdArguments(member: EnsembleMember, all: readonly EnsembleMember[]): string[] {
-  const peerUrl = ({ settings }: EnsembleMember): string => url(settings.quorumPort)
+function etcdArguments(member: EnsembleMember, peerPorts: readonly number[]): string[] {
   return [
     `--name=s${member.id}`,
     `--data-dir=${join(member.directory, 'etcd')}`,
     `--listen-client-urls=${url(member.port)}`,
     `--advertise-client-urls=${url(member.port)}`,
-    `--listen-peer-urls=${peerUrl(member)}`,
-    `--initial-advertise-peer-urls=${peerUrl(member)}`,
-    `--initial-cluster=${all.map((each) => `s${each.id}=${peerUrl(each)}`).join(',')}`,
+    `--listen-peer-urls=${url(member.settings.quorumPort)}`,
+    `--initial-advertise-peer-urls=${url(peerPorts[member.id - 1]!)}`,
+    `--initial-cluster=${peerPorts.map((port, index) => `s${index + 1}=${url(port)}`).join(',')}`,
     // etcd keeps every revision until it is compacted, and the default quota of 2 GiB would stop the writes.
     '--quota-backend-bytes=8589934592',
     '--log-level=warn',

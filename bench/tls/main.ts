@@ -43,8 +43,8 @@ function overTls(system: System): System {
   return {
     ...system,
     name: `${system.name} with TLS`,
-    async create(size, directory) {
-      const servers = await system.create(size, directory)
+    async create(size, directory, conditions) {
+      const servers = await system.create(size, directory, conditions)
       for (const server of servers) {
         securePortByServer.set(server, await freePort())
         server.configure('secureClientPort', String(securePortByServer.get(server)))

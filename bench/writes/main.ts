@@ -1,0 +1,112 @@
+/** Compares write rates on slow disks and long links. bench/README.md describes the method. */
+import { resolve } from 'node:path'
+import { setTimeout as elapsed } from 'node:timers/promises'
+import { ZooKeeper } from '@quorate/client'
+import { cpuUsPerOperation, rateOf, timedStart, zkbench } from '../load/zkbench.ts'
+import { median, type Medians } from '../runner/medians.ts'
+import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
+import { record, type Reporter, rounds } from '../runner/record.ts'
+import { type Cluster, withCluster } from '../servers/cluster.ts'
+import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
+
+const places = {
+  standalone: { servers: 1 },
+  local: { servers: 3 },
+  'fsync-2': { servers: 3, fsyncMs: 2 },
+  'fsync-20': { servers: 3, fsyncMs: 20 },
+  'rtt-2': { servers: 3, rttMs: 2 },
+  'rtt-100': { servers: 3, rttMs: 100 },
+}
+const loads = {
+  '20x64': { conns: 20, pipeline: 64 },
+  '20x64+light': { conns: 20, pipeline: 64 },
+  '50x1': { conns: 50, pipeline: 1 },
+  '1x1': { conns: 1, pipeline: 1 },
+}
+
+const options = parseOptions({
+  other: '',
+  only: someOf(Object.keys(places) as (keyof typeof places)[]),
+  loads: someOf(Object.keys(loads) as (keyof typeof loads)[]),
+  pairs: count(6),
+  seconds: positive(2),
+  warmUp: zeroOrMore(10),
+  size: zeroOrMore(1_024),
+  ...javaOptions,
+})
+const own = quorate('Quorate')
+const other =
+  options.other === ''
+    ? zooKeeper(options)
+    : quorate('Other build', { checkout: resolve(options.other) })
+const writes = { size: options.size, reads: 0 }
+
+/** @returns the median latency */
+async function writeLightly(cluster: Cluster, done: AbortSignal): Promise<number> {
+  await using zk = new ZooKeeper(cluster.first.address)
+  const latenciesMs: number[] = []
+  await zk.createIfAbsent('/light', '')
+  while (!done.aborted) {
+    const sentMs = performance.now()
+    await zk.set('/light', 'value')
+    latenciesMs.push(performance.now() - sentMs)
+    await elapsed(50)
+  }
+  return median(latenciesMs)!
+}
+
+async function measure(
+  place: string,
+  clusters: readonly Cluster[],
+  reporter: Reporter,
+): Promise<void> {
+  for (const cluster of clusters) {
+    await timedStart(cluster)
+    await zkbench(cluster, 'load', { ...writes, ...loads['20x64'], secs: options.warmUp })
+  }
+  for (const name of options.loads)
+    for (const [cluster, pair] of rounds(options.pairs, clusters)) {
+      const done = new AbortController()
+      const load = { ...writes, ...loads[name], warm: 0.7, secs: options.seconds }
+      const [figures, lightMs] = await Promise.all([
+        zkbench(cluster, 'load', load).finally(() => done.abort()),
+        name.endsWith('+light') ? writeLightly(cluster, done.signal) : undefined,
+      ])
+      reporter(cluster.system.name, pair)(`${place}, ${name}`, {
+        ...rateOf(figures),
+        cpuUsPerWrite: cpuUsPerOperation(figures),
+        ...(lightMs !== undefined && { lightMs }),
+      })
+    }
+}
+
+function render(medians: Medians): string {
+  const rows = options.only.flatMap((place) =>
+    options.loads.map((load) => {
+      const key = { case: `${place}, ${load}`, figure: 'perSecond' }
+      const others = medians.values(other.name, key)
+      const ratio = median(medians.values(own.name, key).map((rate, pair) => rate / others[pair]!))!
+      return `| ${key.case} | ${medians.withRange(own.name, key)} | ${medians.withRange(other.name, key)} | ${ratio.toFixed(2)} |`
+    }),
+  )
+  return [
+    `| Writes per second | ${own.name} | ${other.name} | Median ratio |`,
+    '| --- | --: | --: | --: |',
+    ...rows,
+  ].join('\n')
+}
+
+await record(
+  { ...options, save: options.other === '' },
+  { folder: 'writes', render },
+  async (reporter) => {
+    for (const place of options.only) {
+      const setup = { ...options, ...places[place] }
+      await withCluster(setup, own, setup.servers, (first) =>
+        withCluster(setup, other, setup.servers, (second) =>
+          measure(place, [first, second], reporter),
+        ),
+      )
+    }
+  },
+)

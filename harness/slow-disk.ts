@@ -1,0 +1,61 @@
+/** Slows down or stalls the file calls of a server that uses the C library. Needs Linux and a C compiler. */
+import { join } from 'node:path'
+import { runChecked } from './run-program.ts'
+import { scratchDirectory } from './scratch.ts'
+
+export const fileCallKinds = [
+  'open',
+  'read',
+  'write',
+  'sync',
+  'close',
+  'list',
+  'stat',
+  'rename',
+  'remove',
+] as const
+
+export interface SlowDisk {
+  /** Added to each fsync, and to each write that is durable by itself. */
+  readonly fsyncMs?: number
+  /** Gives each file a disk of its own with this bandwidth, which its fsyncs wait for. */
+  readonly bytesPerSecond?: number
+  /**
+   * Calls on paths that contain `part` wait while `directory` has a file that is named after their kind. Each prints a line such as
+   * `stalled write on thread 0: PATH`, where 0 is the main thread.
+   */
+  readonly stalls?: { readonly directory: string; readonly part: string }
+}
+
+let library: Promise<string> | undefined
+
+async function compile(): Promise<string> {
+  const path = join(scratchDirectory('slow-disk'), 'slow-disk.so')
+  await runChecked([
+    'cc',
+    '-O2',
+    '-shared',
+    '-fPIC',
+    '-o',
+    path,
+    join(import.meta.dirname, 'slow-disk.c'),
+  ])
+  return path
+}
+
+/** A command to put in front of the server's. */
+export async function slowDiskWrapper({
+  fsyncMs = 0,
+  bytesPerSecond = 0,
+  stalls,
+}: SlowDisk): Promise<readonly string[]> {
+  return [
+    'env',
+    `LD_PRELOAD=${await (library ??= compile())}`,
+    `DISK_FSYNC_US=${Math.round(1_000 * fsyncMs)}`,
+    `DISK_BYTES_PER_SECOND=${bytesPerSecond}`,
+    ...(stalls
+      ? [`DISK_STALL_DIRECTORY=${stalls.directory}`, `DISK_STALLED_PART=${stalls.part}`]
+      : []),
+  ]
+}
