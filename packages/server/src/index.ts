@@ -25,6 +25,7 @@ export { type EndedSession, lastConnectionOf } from './diagnosis/session-history
 export type { Machine } from './machine.ts'
 export type {
   EnsembleView,
+  FileRange,
   InspectedServer,
   ListedConnection,
   ServerMode,

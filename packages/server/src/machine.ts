@@ -11,7 +11,7 @@ import {
   type ConfigurationDisk,
   NodeConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
-import { inTurn } from './disk/background-files.ts'
+import { inPoolShare } from './disk/pool-shares.ts'
 import { NodeDisk, type NodeDiskOptions } from './disk/node-disk.ts'
 import type { LogLine } from './logging/server-log.ts'
 import type { DirectoryTree } from './storage/group-directories.ts'
@@ -51,7 +51,7 @@ export const thisMachine: Machine = {
   openDisk: (options) => new NodeDisk(options),
   configurationDisk: new NodeConfigurationDisk('threaded'),
   async freeBytes(directory) {
-    const { bavail, bsize, files, ffree } = await inTurn(() => statfs(directory))
+    const { bavail, bsize, files, ffree } = await inPoolShare(() => statfs(directory))
     // A file system that allocates inodes dynamically may report a total of 0.
     const takesFiles = files === 0 || ffree > 0
     return takesFiles ? bavail * bsize : 0

@@ -248,7 +248,7 @@ export class Server implements RunningServer {
     return new ServerInspection({
       config: this.#config,
       meters: this.#meters,
-      disk: this.#files.disk,
+      disk: this.#files.snapshots.disk,
       stores: this.#files.stores?.files,
       partitions: this.#partitions,
       backups: this.#backups,

@@ -86,8 +86,8 @@ export const commands: readonly Command[] = [
   },
   {
     names: ['stats', 'stat'],
-    run: (inspection) => ({
-      ...server.serverStats(inspection),
+    run: async (inspection) => ({
+      ...(await server.serverStats(inspection)),
       ...clients.briefConnections(inspection),
     }),
   },

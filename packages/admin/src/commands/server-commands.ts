@@ -1,5 +1,4 @@
 /** The admin commands about the server as a whole. */
-import { statSync } from 'node:fs'
 import { digestVersion, formatZxid } from '@quorate/protocol'
 import { type InspectedServer, javaAverage, monitorValues } from '@quorate/server'
 import { type CommandFields, Entries, NumberText } from './command-json.ts'
@@ -23,8 +22,9 @@ export function configuration(server: InspectedServer): CommandFields {
   }
 }
 
-export function dirs(server: InspectedServer): CommandFields {
-  const { dataDirBytes, dataLogDirBytes } = server.directorySizes()
+export async function dirs(server: InspectedServer): Promise<CommandFields> {
+  const { dataDirBytes, dataLogDirBytes } =
+    (await server.measureDirectories?.()) ?? server.directorySizes()
   return { datadir_size: dataDirBytes, logdir_size: dataLogDirBytes }
 }
 
@@ -43,12 +43,11 @@ function digestFields(digests: ReturnType<InspectedServer['digests']>): CommandF
 }
 
 /** As in Apache ZooKeeper, −1 stands for an unknown value. */
-export function lastSnapshot(server: InspectedServer): CommandFields {
-  const snapshot = server.lastSnapshot()
-  const file = snapshot && statSync(snapshot.path, { throwIfNoEntry: false })
+export async function lastSnapshot(server: InspectedServer): Promise<CommandFields> {
+  const { lastSnapshotZxid = -1, lastSnapshotMs } = (await server.fileRange?.()) ?? {}
   return {
-    zxid: formatZxid(snapshot?.zxid ?? -1),
-    timestamp: file === undefined ? -1 : Math.floor(file.mtimeMs / 1_000),
+    zxid: formatZxid(lastSnapshotZxid),
+    timestamp: lastSnapshotMs === undefined ? -1 : Math.floor(lastSnapshotMs / 1_000),
   }
 }
 
@@ -61,9 +60,9 @@ export function monitor(server: InspectedServer): CommandFields {
   )
 }
 
-export function serverStats(server: InspectedServer): CommandFields {
+export async function serverStats(server: InspectedServer): Promise<CommandFields> {
+  const sizes = (await server.measureDirectories?.()) ?? server.directorySizes()
   const view = server.view()
-  const sizes = server.directorySizes()
   const proposals = server.ensemble?.leading?.proposalBytes
   const responses = bufferSizes({
     last: view.lastReplyBytes,

@@ -5,8 +5,8 @@
  * and the default ACL grants those to all clients.
  */
 import { Readable } from 'node:stream'
-import { type DiskFile, fileSize } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
+import { callInBackground, openReadable, type ReadableFile } from '@quorate/server/internal'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireAdministrator, requireWritable } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
@@ -75,7 +75,7 @@ function snapshotCommand(context: AdminContext): Command {
     const write = isStreaming && isPartitioned(context) ? writePartitionedSnapshot : writeSnapshot
     const snapshot = await cooldown.run<WrittenSnapshot>(() => write(context))
     if (isStreaming) return sendSnapshot(context, request, reply, snapshot)
-    describeSnapshot(context, reply, snapshot)
+    await describeSnapshot(context, reply, snapshot)
     return sendCommand(reply, 'snapshot')
   }
 }
@@ -128,34 +128,41 @@ async function writeSnapshot(context: AdminContext): Promise<WrittenSnapshot> {
 }
 
 /** Sets the headers, and returns the size. */
-function describeSnapshot(
+async function describeSnapshot(
   context: AdminContext,
   reply: FastifyReply,
   { zxid, path }: WrittenSnapshot,
-): number {
-  const size = fileSize(context.requireOperations().snapshots.disk, path)
+): Promise<number> {
+  const size = await callInBackground(context.requireOperations().snapshots.disk, ['size', path])
   void reply.headers({ last_zxid: `0x${formatZxid(zxid)}`, snapshot_size: size })
   return size
 }
 
-function sendSnapshot(
+async function sendSnapshot(
   context: AdminContext,
   request: FastifyRequest,
   reply: FastifyReply,
   snapshot: WrittenSnapshot,
-): FastifyReply {
+): Promise<FastifyReply> {
   const { disk } = context.requireOperations().snapshots
+  let size: number
+  let stream: Readable
   try {
-    const size = describeSnapshot(context, reply, snapshot)
-    if (request.raw.socket.destroyed) return reply.send()
+    size = await describeSnapshot(context, reply, snapshot)
     // An open file stays readable when it is removed, here or by a purge.
-    const stream = fileStream(disk.openForRead(snapshot.path))
-    reply.raw.once('close', () => stream.destroy())
-    request.raw.socket.setTimeout(stalledMsMax)
-    return reply.type('application/octet-stream').header('content-length', size).send(stream)
+    stream = fileStream(await openReadable(disk, snapshot.path))
   } finally {
-    if (snapshot.isTemporary === true) disk.remove(snapshot.path)
+    // If the removal fails, the next start repeats it.
+    if (snapshot.isTemporary === true)
+      await callInBackground(disk, ['remove', snapshot.path]).catch(() => {})
   }
+  if (request.raw.socket.destroyed) {
+    stream.destroy()
+    return reply.send()
+  }
+  reply.raw.once('close', () => stream.destroy())
+  request.raw.socket.setTimeout(stalledMsMax)
+  return reply.type('application/octet-stream').header('content-length', size).send(stream)
 }
 
 /**
@@ -226,14 +233,12 @@ class Cooldown {
 
 const chunkBytes = 262_144
 
-/** Streams a file at the reader's pace, one chunk per event-loop iteration. The stream closes the file when it ends or is destroyed. */
-function fileStream(file: DiskFile): Readable {
+/** Streams a file at the reader's pace. The stream closes the file when it ends or is destroyed. */
+function fileStream(file: ReadableFile): Readable {
   let position = 0
-  let next: NodeJS.Immediate | undefined
   const stream: Readable = new Readable({
-    read: () => void (next = setImmediate(readChunk)),
+    read: () => void readChunk(),
     destroy: (error, done) => {
-      clearImmediate(next)
       try {
         file.close()
       } catch {
@@ -242,12 +247,11 @@ function fileStream(file: DiskFile): Readable {
       done(error)
     },
   })
-  function readChunk(): void {
+  async function readChunk(): Promise<void> {
     try {
-      const chunk = Buffer.allocUnsafe(chunkBytes)
-      const length = file.read(chunk, 0, chunkBytes, position)
-      position += length
-      stream.push(length === 0 ? null : chunk.subarray(0, length))
+      const chunk = await file.read({ position, length: chunkBytes })
+      position += chunk.length
+      stream.push(chunk.length === 0 ? null : chunk)
     } catch (error) {
       stream.destroy(error as Error)
     }

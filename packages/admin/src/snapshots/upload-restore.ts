@@ -26,6 +26,7 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
+import { callInBackground } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -63,8 +64,8 @@ export async function restoreUpload(
     throw refusal('SNAPSHOT_NOT_WRITTEN', `Cannot restore the snapshot: ${message}.`, { cause })
   } finally {
     scratch?.remove()
-    for (const name of disk.list(directory))
-      if (name === uploadName || name === stagedName) disk.remove(`${directory}/${name}`)
+    for (const path of [upload, staged])
+      await callInBackground(disk, ['remove', path]).catch(() => {})
   }
 }
 
@@ -88,7 +89,7 @@ async function receive(
       )
   }
   check(Number(body.headers['content-length'] ?? 0))
-  const file = disk.openForWrite(path, { truncate: true })
+  const file = await callInBackground(disk, ['openForWrite', path, { truncate: true }])
   try {
     let position = 0
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {

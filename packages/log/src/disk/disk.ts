@@ -72,6 +72,8 @@ export interface DiskFile {
   size(): number
   /** Reads up to `end - start` bytes from `position` and returns how many were read; fewer only at the end of the file. */
   read(target: Uint8Array, start: number, end: number, position: number): number
+  /** A hint that a {@link read} of exactly this range follows. */
+  willRead?(range: { readonly position: number; readonly length: number }): void
   /**
    * Writes all of `source[start, end)` at `position`, extending the file if needed, and then calls `done`, possibly before it returns.
    * `source` must not change until then. The data is not durable until a `sync`.

@@ -12,6 +12,8 @@ import type { Disk, DiskCall, DiskCallResults, DiskFile, Reply } from './disk.ts
 
 type ReadCall = DiskCall & { readonly 0: 'list' | 'size' | 'read' }
 
+/** The sizes of thousands of files must not queue up ahead of the disk's other work. */
+const callsInFlightMax = 8
 const notFetched = new Error('the result of this file call has not been fetched yet')
 
 function readOnly(): never {
@@ -27,6 +29,7 @@ export class FetchedDisk implements Disk {
   readonly #disk: Disk
   readonly #resultByKey = new Map<string, unknown>()
   readonly #missedByKey = new Map<string, ReadCall>()
+  #unusedKeys: Set<string> | undefined
 
   constructor(disk: Disk) {
     this.#disk = disk
@@ -50,23 +53,32 @@ export class FetchedDisk implements Disk {
   /** Counts as a miss unless the call's result is at hand. */
   prefetch(call: ReadCall): void {
     const key = call.join(' ')
+    this.#unusedKeys?.delete(key)
     if (this.#disk.background !== undefined && !this.#resultByKey.has(key))
       this.#missedByKey.set(key, call)
   }
 
   fetch(done: () => void): void {
     assertInvariant(this.hasMissed, 'only missed results are fetched')
-    for (const [key, call] of this.#missedByKey)
+    const waiting = [...this.#missedByKey].toReversed()
+    const fetchNext = (): void => {
+      if (waiting.length === 0) return
+      const [key, call] = waiting.pop()!
       inBackground(this.#disk, call, (error, result) => {
         this.#resultByKey.set(key, error ?? result)
         this.#missedByKey.delete(key)
-        if (!this.hasMissed) done()
+        if (this.hasMissed) fetchNext()
+        else done()
       })
+    }
+    for (let count = 0; count < callsInFlightMax; count++) fetchNext()
   }
 
-  /** Frees the results so far. */
-  forget(): void {
-    this.#resultByKey.clear()
+  /** Frees the bytes that have not been asked for since the previous call, so that code which advances through a file keeps few. */
+  forgetUnused(): void {
+    for (const key of this.#unusedKeys ?? [])
+      if (this.#resultByKey.get(key) instanceof Uint8Array) this.#resultByKey.delete(key)
+    this.#unusedKeys = new Set(this.#resultByKey.keys())
   }
 
   list(directory: string): readonly string[] {
@@ -83,6 +95,7 @@ export class FetchedDisk implements Disk {
         target.set(bytes, start)
         return bytes.length
       },
+      willRead: ({ position, length }) => this.prefetch(['read', path, position, length]),
       write: readOnly,
       sync: readOnly,
       truncate: readOnly,
@@ -91,10 +104,10 @@ export class FetchedDisk implements Disk {
   }
 
   #resultOf<Call extends ReadCall>(call: Call): DiskCallResults[Call[0]] {
+    this.prefetch(call)
     const result = this.#resultByKey.get(call.join(' '))
     if (result instanceof Error) throw result
     if (result !== undefined) return result as DiskCallResults[Call[0]]
-    this.prefetch(call)
     throw notFetched
   }
 }
@@ -109,8 +122,9 @@ export function whenRead<T>(disk: Disk, read: (view: FetchedDisk) => T, done: Re
     } catch (error) {
       return done(asError(error))
     }
-    if (result === 'missed') view.fetch(attempt)
-    else done(undefined, result)
+    if (result !== 'missed') return done(undefined, result)
+    view.forgetUnused()
+    view.fetch(attempt)
   }
   attempt()
 }

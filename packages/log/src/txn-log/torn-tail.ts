@@ -121,6 +121,8 @@ function rewrite(file: DiskFile, end: number, done: Done): void {
 /** The offset just after the last non-zero byte in `[from, size)`, or `from` if all are zero. */
 export function findDataEnd(file: DiskFile, from: number, size: number): number {
   const chunk = new Uint8Array(Math.min(chunkBytesDefault, size - from))
+  for (let position = from; position < size; position += chunk.length)
+    file.willRead?.({ position, length: Math.min(chunk.length, size - position) })
   let end = from
   for (let at = from; at < size;) {
     const count = file.read(chunk, 0, Math.min(chunk.length, size - at), at)

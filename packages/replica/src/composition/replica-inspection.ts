@@ -3,15 +3,18 @@ import type { SessionId, Zxid } from '@quorate/protocol'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskHistory } from '../history/disk-history.ts'
-import { type LogCursor, type LogPage, readLogPage } from '../history/log-page.ts'
+import { fetchLogPage, type LogCursor, type LogPage } from '../history/log-page.ts'
 import { type KeeperFlags, keeperFlags } from '../keeper/keeper-flags.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { RequestLatenciesView } from '../monitoring/request-latencies.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
 import type { TermHost } from './term-host.ts'
 
+const logReadCountMax = 32
+
 export class ReplicaInspection {
   readonly #terms: TermHost
+  #logReadCount = 0
 
   constructor(terms: TermHost) {
     this.#terms = terms
@@ -35,15 +38,23 @@ export class ReplicaInspection {
 
   /**
    * Reads the next committed transactions from the log, after a barrier. `done` receives undefined if this replica has no leader or no
-   * log. It is not called if the term ends first.
+   * log, or if its disk fails or too many reads wait for it. It is not called if the term ends before the barrier.
+   * @param started called at the barrier
    */
-  readLog(after: LogCursor, done: (page: LogPage | undefined) => void): void {
+  readLog(after: LogCursor, done: (page: LogPage | undefined) => void, started?: () => void): void {
     const terms = this.#terms
     const { history } = terms.deployment
     if (!(history instanceof DiskHistory)) return done(undefined)
-    const { platform } = terms.options
-    const read = (): void =>
-      done(readLogPage(history, { after, committedZxid: terms.tree.lastZxid }, platform))
+    const read = (): void => {
+      if (this.#logReadCount === logReadCountMax) return done(undefined)
+      this.#logReadCount++
+      started?.()
+      const range = { after, committedZxid: terms.tree.lastZxid, durableZxid: history.durableZxid }
+      fetchLogPage(history.backgroundFiles, range, (page) => {
+        this.#logReadCount--
+        done(page)
+      })
+    }
     if (!terms.barrier(read)) done(undefined)
   }
 

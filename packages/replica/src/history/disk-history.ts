@@ -299,7 +299,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   surveyAfter(after: Zxid, ready: (log: OlderLog) => void): void {
-    const options = { ...this.#directories, disk: this.backgroundDisk }
+    const options = this.backgroundFiles
     if (options.disk.background === undefined) return ready(this)
     const range = { after, upTo: this.#log.durableZxid }
     const survey = (disk: Disk): OlderLog => {
@@ -322,8 +322,9 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     })
   }
 
-  get backgroundDisk(): Disk {
-    return this.#options.backgroundDisk ?? this.#options.disk
+  /** For reads that must not block. It is unsupported, and may change in any release. */
+  get backgroundFiles(): HistoryLogOptions {
+    return { ...this.#directories, disk: this.#options.backgroundDisk ?? this.#options.disk }
   }
 
   /** Makes all appended transactions durable and closes the log. No method may be called afterwards. */
@@ -376,7 +377,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   /** Also waits for a purge, and for the last call of an aborted snapshot, which may be its rename. */
   #closeLog(closed: () => void): void {
     this.#log.close(() =>
-      whenDiskIdle(this.backgroundDisk, () => {
+      whenDiskIdle(this.backgroundFiles.disk, () => {
         if (!this.#hasFailed) this.#keeper.release(closed)
       }),
     )

@@ -20,14 +20,13 @@ export class FetchedLogReader implements ProposalReader {
   #reader: HistoryLogReader | undefined
   /** Undefined until the record after the current one has been looked for. */
   #hasNext: boolean | undefined
-  #fetchedAtZxid: Zxid
   #isClosed = false
 
   constructor(options: HistoryLogOptions, range: HistoryRange) {
     this.#view = new FetchedDisk(options.disk)
     this.#options = { ...options, disk: this.#view }
     this.#range = range
-    this.zxid = this.#fetchedAtZxid = range.after
+    this.zxid = range.after
   }
 
   waitsForDisk(ready: () => void): boolean {
@@ -39,8 +38,7 @@ export class FetchedLogReader implements ProposalReader {
       this.#hasNext = hasNext
       return false
     }
-    if (this.zxid > this.#fetchedAtZxid) view.forget()
-    this.#fetchedAtZxid = this.zxid
+    view.forgetUnused()
     view.fetch(() => {
       if (!this.#isClosed) ready()
     })

@@ -42,7 +42,7 @@ export interface HistoryRange {
  * that the leader has written since it loaded its history. An Apache ZooKeeper leader may send a DIFF from disk in this case.
  */
 const searchBytesMax = 64 * 1_048_576
-const indexSliceBytes = 4 * 1_048_576
+export const indexSliceBytes: number = 4 * 1_048_576
 
 /** Returns undefined if the log does not continue from `after`, or if the search would take too long. */
 export function openHistoryLog(
@@ -87,7 +87,8 @@ export function indexHistoryLog(options: HistoryLogOptions, zxid: Zxid): boolean
   }
 }
 
-function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, zxid: Zxid): number {
+/** The most bytes that must be read to find `zxid`. */
+export function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, zxid: Zxid): number {
   const holder = listLogs(disk, logDirectory).findLast((log) => log.zxid <= zxid)
   if (holder === undefined) return 0
   const size = fileSize(disk, holder.path)

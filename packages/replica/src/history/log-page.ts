@@ -1,7 +1,20 @@
 /** Reads committed transactions from a replica's log in pages, for the archive of scheduled backups. */
 import type { ProposalReader } from '@quorate/consensus'
-import { frameLength, txnZxid, writeRecord } from '@quorate/log/internal'
+import {
+  type FetchedDisk,
+  frameLength,
+  txnZxid,
+  whenRead,
+  writeRecord,
+} from '@quorate/log/internal'
 import { counterOf, JuteWriter, type Platform, readUint32, type Zxid } from '@quorate/protocol'
+import {
+  type HistoryLogOptions,
+  indexHistoryLog,
+  indexSliceBytes,
+  openHistoryLog,
+  searchBytes,
+} from './history-log-reader.ts'
 
 /** A place in a log. The checksum is that of the transaction with this zxid, if the log has it. */
 export interface LogCursor {
@@ -38,9 +51,38 @@ export interface PagedLog {
   indexToward(zxid: Zxid): boolean
 }
 
-/** A page ends with the record that reaches this size. It is read in one event-loop iteration. */
+/** A page ends with the record that reaches this size. It is built in one event-loop iteration. */
 const pageBytes = 512 * 1_024
 const noRecords = new Uint8Array(0)
+
+/** Reads a page in the disk's background. `done` receives undefined if the directories cannot be listed. */
+export function fetchLogPage(
+  files: HistoryLogOptions,
+  range: { readonly after: LogCursor; readonly committedZxid: Zxid; readonly durableZxid: Zxid },
+  done: (page: LogPage | undefined) => void,
+): void {
+  const { durableZxid } = range
+  let searchBytesAtStart = 0
+  const logOn = (disk: FetchedDisk): PagedLog => ({
+    durableZxid,
+    readAfter: (after) =>
+      disk.hasMissed ? undefined : openHistoryLog({ ...files, disk }, { after, upTo: durableZxid }),
+    // Each attempt continues the index, so a slice is counted over all of them.
+    indexToward(zxid) {
+      const leftBytes = searchBytes({ ...files, disk }, zxid)
+      searchBytesAtStart = Math.max(searchBytesAtStart, leftBytes)
+      return (
+        searchBytesAtStart - leftBytes >= indexSliceBytes ||
+        indexHistoryLog({ ...files, disk }, zxid)
+      )
+    },
+  })
+  whenRead(
+    files.disk,
+    (disk) => readLogPage(logOn(disk), range, files.platform),
+    (_error, page) => done(page),
+  )
+}
 
 /** @param committedZxid the last committed transaction, after a barrier */
 export function readLogPage(

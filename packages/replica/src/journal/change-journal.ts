@@ -62,6 +62,8 @@ export class ChangeJournal {
   #tree: Tree | undefined
   /** Undefined unless the journal records. */
   #open: Chunk | undefined
+  /** The last entry before the open chunk, so that a cursor of the present needs no read. */
+  #sealedEntry: EntryMoment | undefined
   #replay: ReplayCheck | undefined
   #isTreeExact = false
   /** Whether the open chunk has entries or notes that have not been written. */
@@ -198,8 +200,10 @@ export class ChangeJournal {
   /** The last entry after {@link begin} that is not after the zxid. */
   lastEntry(zxid: Zxid): EntryMoment | undefined {
     const open = this.#open
-    if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
-      return { zxid: open.lastZxid, timeMs: open.lastMs }
+    if (open !== undefined && zxid >= open.lastZxid) {
+      if (hasEntries(open)) return { zxid: open.lastZxid, timeMs: open.lastMs }
+      if ((this.#sealedEntry?.zxid ?? 0) > this.begin.zxid) return this.#sealedEntry
+    }
     return this.#chunks.lastEntry(Math.min(zxid, this.#position.zxid))
   }
 
@@ -252,7 +256,9 @@ export class ChangeJournal {
    * @returns false if there is no gap, or if the bytes are damaged or do not lead to it
    */
   importChunk(exported: Uint8Array): boolean {
-    return this.gap !== undefined && this.#keeper.import(exported)
+    if (this.gap === undefined || !this.#keeper.import(exported)) return false
+    this.#sealedEntry ??= this.#chunks.lastEntry(this.#open!.from.zxid)
+    return true
   }
 
   /** Gives up the {@link gap}, and drops the changes before it. */
@@ -423,6 +429,7 @@ export class ChangeJournal {
     this.#sealedZxid = last === undefined ? 0 : position.zxid
     this.#replay = undefined
     this.#keeper.resume(open)
+    this.#sealedEntry = this.#chunks.lastEntry(position.zxid)
   }
 
   #openChunk(from: JournalPosition, fromMs: number): Chunk {
@@ -465,6 +472,7 @@ export class ChangeJournal {
     this.#open = undefined
     this.#isDirty = false
     this.#sealedZxid = chunk.to.zxid
+    if (hasEntries(chunk)) this.#sealedEntry = { zxid: chunk.lastZxid, timeMs: chunk.lastMs }
     this.#segmentBytes += bytes.length
     chunk.to = this.end
     this.#keeper.writableFiles?.append(chunk, bytes)

@@ -2,16 +2,17 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { LogPlaces, MemoryDisk, rethrow, TxnLog } from '@quorate/log'
 import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
-import { indexHistoryLog, openHistoryLog } from '../../src/history/history-log-reader.ts'
-import { type LogCursor, readLogPage } from '../../src/history/log-page.ts'
+import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
+import { FetchedLogReader } from '../../src/history/fetched-log-reader.ts'
+import { fetchLogPage, type LogCursor, type LogPage } from '../../src/history/log-page.ts'
 
 /** A checksum that is quick for large records. */
 function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
   return purePlatform.adler32(1, bytes, start, start + 32)
 }
 
-/** Reads a log that has the zxids 3 to 9. */
-function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
+/** A log that has the zxids 3 to 9. */
+function filesOf({ time = 0, dataBytes = 1, rolls = false }) {
   const [disk, platform] = [new MemoryDisk(), { ...purePlatform, adler32: sumOfHeader }]
   disk.makeDirectory('/log')
   const writer = new TxnLog(disk, '/log', { platform })
@@ -19,19 +20,26 @@ function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
     const body = { type: OpCode.setData, path: '/a', data: new Uint8Array(dataBytes), version: 1 }
     const header = { clientId: 1n as SessionId, cxid: 0, zxid, time, type: body.type }
     writer.append(zxid, encode(txn, { header, body, digest: undefined }))
+    if (rolls) writer.roll()
   }
   writer.close(rethrow)
-  const files = {
-    disk,
+  return {
+    disk: new DeferredDisk(disk),
     platform,
     dataDirectory: '/log',
     logDirectory: '/log',
     places: new LogPlaces(),
   }
-  const indexToward = (zxid: number) => indexHistoryLog(files, zxid)
-  const readAfter = (after: number) => openHistoryLog(files, { after, upTo: durableZxid })
-  return (after: LogCursor, committedZxid: number) =>
-    readLogPage({ durableZxid, readAfter, indexToward }, { after, committedZxid }, platform).head
+}
+
+function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
+  const files = filesOf({ time, dataBytes })
+  return (after: LogCursor, committedZxid: number) => {
+    let page: LogPage | undefined
+    fetchLogPage(files, { after, committedZxid, durableZxid }, (fetched) => (page = fetched))
+    files.disk.finish()
+    return page!.head
+  }
 }
 
 function tailOf(head: ReturnType<ReturnType<typeof readerOf>>): LogCursor {
@@ -54,7 +62,8 @@ it('finds a transaction in a large file after several slices', () => {
   const read = readerOf({ dataBytes: 10_000_000 })
   const pending = { type: 'records', tail: { zxid: 8 }, committedZxid: 9, isPending: true }
   assert.deepEqual(read({ zxid: 8 }, 9), pending)
-  assert.equal(tailOf(read({ zxid: 8 }, 9)).zxid, 9)
+  const later = Array.from({ length: 5 }, () => tailOf(read({ zxid: 8 }, 9)).zxid)
+  assert.equal(later.at(-1), 9)
 })
 
 it('does not continue the log of another history', () => {
@@ -62,4 +71,27 @@ it('does not continue the log of another history', () => {
   assert.equal(tailOf(readerOf()(tail, 9)).zxid, 9)
   assert.deepEqual(readerOf({ time: 1 })(tail, 9), { type: 'foreign' })
   assert.deepEqual(readerOf()(tail, 5), { type: 'foreign' })
+})
+
+function zxidsForLearner(files: ReturnType<typeof filesOf>, afterEach = () => {}): number[] {
+  const reader = new FetchedLogReader(files, { after: 3, upTo: 9 })
+  const zxids: number[] = []
+  for (; ; afterEach()) {
+    while (reader.waitsForDisk(() => {})) files.disk.finish()
+    if (!reader.next()) return zxids
+    zxids.push(reader.zxid)
+  }
+}
+
+it('reads large records for a learner across files, in the background', () => {
+  assert.deepEqual(
+    zxidsForLearner(filesOf({ dataBytes: 1_500_000, rolls: true })),
+    [4, 5, 6, 7, 8, 9],
+  )
+})
+
+it('ends the log for a learner before a file that is purged meanwhile', () => {
+  const files = filesOf({ rolls: true })
+  const purge = () => files.disk.background.call(['remove', '/log/log.7'], () => {})
+  assert.deepEqual(zxidsForLearner(files, purge), [4, 5, 6])
 })

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import type { LogCursor, LogPage } from '@quorate/replica/internal'
-import type { GroupZxids } from '@quorate/log/internal'
+import { type GroupZxids, inBackground } from '@quorate/log/internal'
 import { type MergedImage, writeMergedSnapshot } from '../partitions/merged-snapshot.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
@@ -27,7 +27,7 @@ export interface SourceSnapshot {
 
 /** A member that needs longer to catch up with the leader leaves the backups to another one. */
 const answerMsMax = 10_000
-/** A replica forgets a read when its term ends. */
+/** A replica forgets a read if its term ends before the read has started. */
 const repeatMs = 500
 const moveWaitMsMax = 30_000
 const movePollMs = 50
@@ -69,7 +69,9 @@ export class BackupSource {
     let page = await this.#readReplica(group, after)
     if (page === undefined) {
       const subject = group === 0 ? 'this server' : `group ${group}`
-      throw new Error(`Cannot read the log: ${subject} has no leader, or is far behind it`)
+      throw new Error(
+        `Cannot read the log: ${subject} has no leader, is far behind it, or has a stalled disk`,
+      )
     }
     const record = this.#parts.partitions?.node.placement.groups.find(({ id }) => id === group)
     for (const serverId of record?.hosts ?? [])
@@ -100,7 +102,9 @@ export class BackupSource {
     const { disk } = snapshots
     const place = { disk, dataDir, signal: this.#signal }
     const { path, image, starts } = await writeMergedSnapshot(() => this.#open(partitions), place)
-    return { path, zxid: image.zxid, starts, release: () => disk.remove(path) }
+    // If the removal fails, the next start repeats it.
+    const release = (): void => inBackground(disk, ['remove', path], () => {})
+    return { path, zxid: image.zxid, starts, release }
   }
 
   /** A restore rebuilds a moved unit from the whole move in its new group's log, so the snapshot is taken between moves. */
@@ -152,8 +156,10 @@ export class BackupSource {
     const { driver, partitions } = this.#parts
     const { promise, resolve } = Promise.withResolvers<LogPage | undefined>()
     const timer = setTimeout(() => resolve(undefined), answerMsMax).unref()
+    let isStarted = false
     const read = (): void => {
-      if (group === 0) return driver.replica.inspection.readLog(after, resolve)
+      if (group === 0)
+        return driver.replica.inspection.readLog(after, resolve, () => (isStarted = true))
       partitions!.node.groups.call(
         group,
         'readLog',
@@ -165,7 +171,10 @@ export class BackupSource {
     }
     // Requests are served between two pages.
     setImmediate(() => driver.enter(read))
-    const repeat = (): void => (this.#signal.aborted ? resolve(undefined) : driver.enter(read))
+    const repeat = (): void => {
+      if (this.#signal.aborted) resolve(undefined)
+      else if (!isStarted) driver.enter(read)
+    }
     const repeater = group === 0 ? setInterval(repeat, repeatMs).unref() : undefined
     return promise.finally(() => {
       clearTimeout(timer)

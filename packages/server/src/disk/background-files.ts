@@ -7,27 +7,60 @@
 import * as fs from 'node:fs'
 import { mkdir, readdir, rename, stat, unlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { isMainThread } from 'node:worker_threads'
-import type { DiskBackground, DiskCall, DiskFile, Done, Reply } from '@quorate/log'
-import { CallsInFlight } from '@quorate/log/internal'
+import type {
+  Disk,
+  DiskBackground,
+  DiskCall,
+  DiskCallResults,
+  Done,
+  Reply,
+  WritableFile,
+} from '@quorate/log'
+import { CallsInFlight, inBackground, whenRead } from '@quorate/log/internal'
+import { assertInvariant } from '@quorate/protocol'
 import { reserveDescriptors, withDescriptor } from '../network/descriptor-reserve.ts'
+import { inPoolShare } from './pool-shares.ts'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_TRUNC } = fs.constants
-/** The pool has four threads, unless the launcher has enlarged it. */
-let freeTurns = isMainThread ? 3 : 2
-const waitingTurns: (() => void)[] = []
 
-/** Runs file calls when it is their turn. They must not overlap each other. */
-export async function inTurn<T>(run: () => Promise<T>): Promise<T> {
-  if (freeTurns > 0) freeTurns--
-  else await new Promise<void>((resolve) => waitingTurns.push(resolve))
-  try {
-    return await run()
-  } finally {
-    if (waitingTurns.length === 0) freeTurns++
-    else waitingTurns.shift()!()
+/** It stays readable when it is removed. */
+export interface ReadableFile {
+  /** Returns fewer bytes only at the end of the file. */
+  read(range: { readonly position: number; readonly length: number }): Promise<Uint8Array>
+  close(): void
+}
+
+export function callInBackground<Call extends DiskCall>(
+  disk: Disk,
+  call: Call,
+): Promise<DiskCallResults[Call[0]]> {
+  return replyOf((done) => inBackground(disk, call, done))
+}
+
+/** See `FetchedDisk` for what `run` may do. */
+export function readInBackground<T>(disk: Disk, run: (view: Disk) => T): Promise<T> {
+  return replyOf((done) => whenRead(disk, run, done))
+}
+
+export async function openReadable(disk: Disk, path: string): Promise<ReadableFile> {
+  if (disk.background instanceof BackgroundFiles)
+    return new BackgroundFile(await inPoolShare(() => open(path, O_RDONLY)), disk.background)
+  const file = disk.openForRead(path)
+  return {
+    async read({ position, length }) {
+      const bytes = new Uint8Array(length)
+      return setImmediate(bytes.subarray(0, file.read(bytes, 0, length, position)))
+    },
+    close: () => file.close(),
   }
+}
+
+function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    start((error, result) => (error === undefined ? resolve(result as T) : reject(error))),
+  )
 }
 
 export class BackgroundFiles implements DiskBackground {
@@ -35,7 +68,7 @@ export class BackgroundFiles implements DiskBackground {
 
   call(call: DiskCall, done: Reply<unknown>): void {
     this.report(
-      inTurn(() => this.#resultOf(call)),
+      inPoolShare(() => this.#resultOf(call)),
       done,
     )
   }
@@ -46,7 +79,7 @@ export class BackgroundFiles implements DiskBackground {
 
   syncNames(directory: string, done: Done): void {
     this.report(
-      inTurn(() => syncNames(directory)),
+      inPoolShare(() => syncNames(directory)),
       done,
     )
   }
@@ -95,16 +128,21 @@ interface WriteBatch {
   end: number
 }
 
-class BackgroundFile implements Pick<DiskFile, 'write' | 'sync' | 'close'> {
+class BackgroundFile implements ReadableFile, WritableFile {
   readonly #descriptor: number
   readonly #files: BackgroundFiles
   #last: Promise<unknown> = Promise.resolve()
   /** The last call, if it is a write that has not started. */
   #batch: WriteBatch | undefined
+  #isClosed = false
 
   constructor(descriptor: number, files: BackgroundFiles) {
     this.#descriptor = descriptor
     this.#files = files
+  }
+
+  read({ position, length }: Parameters<ReadableFile['read']>[0]): Promise<Uint8Array> {
+    return this.#append(() => read(this.#descriptor, position, length))
   }
 
   write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
@@ -133,10 +171,12 @@ class BackgroundFile implements Pick<DiskFile, 'write' | 'sync' | 'close'> {
       this.#append(() => close(this.#descriptor)),
       () => {},
     )
+    this.#isClosed = true
   }
 
-  #append(run: () => Promise<unknown>): Promise<unknown> {
-    const start = (): Promise<unknown> => inTurn(run)
+  #append<T>(run: () => Promise<T>): Promise<T> {
+    assertInvariant(!this.#isClosed, 'a descriptor is not used after its file is closed')
+    const start = (): Promise<T> => inPoolShare(run)
     this.#batch = undefined
     return (this.#last = this.#last.then(start, start))
   }

@@ -2,7 +2,7 @@
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
 import { dump, wchc, wchp, wchs } from './list-words.ts'
-import type { EphemeralListing, InspectedServer } from './inspected-server.ts'
+import type { DirectorySizes, EphemeralListing, InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
 import type { FourLetterWord, KeeperWord } from './word.ts'
 
@@ -16,7 +16,7 @@ export function notWhitelisted(word: FourLetterWord): string {
 
 /**
  * @param argument the `argumentLength` bytes that followed the word
- * @returns a promise only for `dump` on a partitioned server, which has to ask the groups
+ * @returns a promise for the words that read the disk, and for `dump` on a partitioned server, which has to ask the groups
  */
 export function answerWord(
   word: Exclude<FourLetterWord, KeeperWord | 'admn'>,
@@ -54,6 +54,13 @@ export function answerWord(
         server.isServing ? dump(server, listing) : `${notServing}\n`
       return (server.isServing ? server.listEphemerals?.()?.then(answer) : undefined) ?? answer()
     }
+    case 'conf':
+    case 'dirs': {
+      if (!server.isServing) return `${notServing}\n`
+      const answer = (sizes: DirectorySizes): string =>
+        word === 'conf' ? conf(server, sizes) : dirs(sizes)
+      return server.measureDirectories?.().then(answer) ?? answer(server.directorySizes())
+    }
     default:
       return server.isServing ? answers[word](server) : `${notServing}\n`
   }
@@ -61,15 +68,24 @@ export function answerWord(
 
 type PlainWord = Exclude<
   FourLetterWord,
-  KeeperWord | 'admn' | 'ruok' | 'envi' | 'gtmk' | 'stmk' | 'isro' | 'hash' | 'auto' | 'dump'
+  | KeeperWord
+  | 'admn'
+  | 'ruok'
+  | 'envi'
+  | 'gtmk'
+  | 'stmk'
+  | 'isro'
+  | 'hash'
+  | 'auto'
+  | 'dump'
+  | 'conf'
+  | 'dirs'
 >
 
 /** The words that need a serving server and nothing else. */
 const answers: Readonly<Record<PlainWord, (server: InspectedServer) => string>> = {
-  conf,
   cons,
   crst,
-  dirs,
   mntr,
   srst(server) {
     server.resetServerStats()

@@ -141,7 +141,12 @@ export interface InspectedServer {
   listEphemerals?(): Promise<EphemeralListing> | undefined
   watches(): WatchesView
   connections(): Iterable<ListedConnection>
+  /** It blocks on the disk, as {@link lastSnapshot} does. */
   directorySizes(): DirectorySizes
+  /** Like {@link directorySizes}, without blocking. If the disk takes more than 2 s, the result is the previous one, or else zeros. */
+  measureDirectories?(): Promise<DirectorySizes>
+  /** Waits no longer than {@link measureDirectories}. It rejects if a directory cannot be listed. */
+  fileRange?(): Promise<FileRange>
   /** The snapshot file with the highest zxid, if there is one. */
   lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined
   /** The tree's digest at some zxids, oldest first; the digest as a signed 64-bit number. */
@@ -153,4 +158,12 @@ export interface InspectedServer {
   /** Lines of `envi`: names and values. */
   environment(): Iterable<readonly [name: string, value: string]>
   resetServerStats(): void
+}
+
+/** The oldest log and the newest snapshot. A field is undefined if there is no such file, or if it is unknown. */
+export interface FileRange {
+  readonly firstLogZxid?: Zxid | undefined
+  readonly lastSnapshotZxid?: Zxid | undefined
+  /** When the snapshot was written, since the Unix epoch. */
+  readonly lastSnapshotMs?: number | undefined
 }

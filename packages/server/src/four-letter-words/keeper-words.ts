@@ -1,5 +1,4 @@
 /** Answers the words of ClickHouse Keeper, in Keeper's format. A zxid stands for a log index, and its epoch for the term. */
-import { listLogs } from '@quorate/log'
 import { epochOf } from '@quorate/protocol'
 import { keeperApiVersion } from '@quorate/replica/internal'
 import type { ReplicaDriver } from '../replica-driver.ts'
@@ -35,15 +34,16 @@ export class KeeperWords {
     return this.#control.answer(word, remoteAddress)
   }
 
-  #logInfo(): string {
-    const { inspection, snapshots, driver } = this.#parts
+  async #logInfo(): Promise<string> {
+    const { inspection, driver } = this.#parts
     if (inspection.mode === 'read-only' && inspection.ensemble !== undefined)
       return 'This server has no leader, so it does not know which transactions are committed. Ask a member that is part of the quorum.\n'
     const committed = driver.replica.lastZxid
     // The tree can be ahead of the log, such as after a snapshot has been installed.
     const last = Math.max(committed, driver.replica.inspection.lastLoggedZxid)
     try {
-      const first = listLogs(snapshots.disk, inspection.configuration.dataLogDir)[0]?.zxid ?? 0
+      const { firstLogZxid: first = 0, lastSnapshotZxid = 0 } =
+        (await inspection.fileRange?.()) ?? {}
       return lines({
         first_log_idx: first,
         first_log_term: epochOf(first),
@@ -53,10 +53,7 @@ export class KeeperWords {
         leader_committed_log_idx: committed,
         target_committed_log_idx: committed,
         // With RocksDB, a requested snapshot is not among the files that recovery uses.
-        last_snapshot_idx: Math.max(
-          inspection.lastSnapshot()?.zxid ?? 0,
-          this.#control.snapshotZxid,
-        ),
+        last_snapshot_idx: Math.max(lastSnapshotZxid, this.#control.snapshotZxid),
       })
     } catch (error) {
       // An exception would stop the server.

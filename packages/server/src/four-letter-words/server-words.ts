@@ -2,7 +2,7 @@
 import { formatZxid } from '@quorate/protocol'
 import type { ServerView } from '@quorate/replica'
 import { briefConnection } from './connection-words.ts'
-import type { InspectedServer } from './inspected-server.ts'
+import type { DirectorySizes, InspectedServer } from './inspected-server.ts'
 import { javaAverage } from './java-text.ts'
 
 export function srvr(server: InspectedServer): string {
@@ -78,9 +78,8 @@ function proposalSizes({ ensemble }: InspectedServer): string {
   return `Proposal sizes last/min/max: ${last}/${min}/${max}\n`
 }
 
-export function conf(server: InspectedServer): string {
+export function conf(server: InspectedServer, sizes: DirectorySizes): string {
   const configuration = server.configuration
-  const sizes = server.directorySizes()
   const text = lines([
     ['clientPort', configuration.clientPort],
     // Apache prints -1 for a port that is not set.
@@ -113,8 +112,7 @@ function ensembleLines({ ensemble, mode }: InspectedServer): string {
   return mode === 'read-only' ? text : `${text}membership: \n${ensemble.membershipText}`
 }
 
-export function dirs(server: InspectedServer): string {
-  const sizes = server.directorySizes()
+export function dirs(sizes: DirectorySizes): string {
   return `datadir_size: ${sizes.dataDirBytes}\nlogdir_size: ${sizes.dataLogDirBytes}\n`
 }
 

@@ -1,6 +1,6 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
-import { directorySizes, type Disk, listSnapshots, versionDirectory } from '@quorate/log'
+import { type Disk, listSnapshots, versionDirectory } from '@quorate/log'
 import type { PartitionNode } from '@quorate/partition'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
@@ -15,6 +15,8 @@ import type { ClientPort, ServedConnection } from '../network/client-port/client
 import type { SocketLink } from '../network/client-port/socket-link.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { Digest, DigestHistory } from './digest-history.ts'
+import { readInBackground } from '../disk/background-files.ts'
+import { fileRangeOf, sharedMeasurement, totalSizes } from './file-figures.ts'
 import { groupFiguresOf, type HostedFigures, type ReportedGroup } from './group-figures.ts'
 import { figuresOf, type MeasuredReplica, type ReplicaFigures } from './replica-figures.ts'
 import { MemberMeters } from '../ensemble/member-meters.ts'
@@ -24,6 +26,7 @@ import type {
   DirectorySizes,
   EnsembleView,
   EphemeralListing,
+  FileRange,
   HealthView,
   InspectedServer,
   ListedConnection,
@@ -35,6 +38,8 @@ import type { ServerHealth } from './server-health.ts'
 import type { ServerMeters, SummaryView } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
+import { GroupDirectories, realDirectoryTree } from '../storage/group-directories.ts'
+import type { Directories } from '../storage/log-marker.ts'
 import { StoreFiles } from '../storage/rocksdb/store-files.ts'
 import type { MachineStores } from '../storage/tree-stores.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
@@ -62,6 +67,14 @@ export interface InspectionSources {
 export class ServerInspection implements InspectedServer {
   readonly version: string = serverVersion()
   traceMask = 306n
+  readonly measureDirectories: () => Promise<DirectorySizes> = sharedMeasurement(
+    () => this.#measureDirectories(),
+    { dataDirBytes: 0, dataLogDirBytes: 0 },
+  )
+  readonly fileRange: () => Promise<FileRange> = sharedMeasurement(
+    () => fileRangeOf(this.#sources.disk, this.#sources.config),
+    {},
+  )
   readonly #sources: InspectionSources
 
   constructor(sources: InspectionSources) {
@@ -191,20 +204,33 @@ export class ServerInspection implements InspectedServer {
 
   directorySizes(): DirectorySizes {
     const { disk, config, stores, partitions } = this.#sources
-    let [dataBytes, logBytes] = [stores?.diskBytes() ?? 0, 0]
     const groups = partitions?.groupDirectories ?? []
+    let storeBytes = stores?.diskBytes() ?? 0
     if (stores !== undefined)
-      for (const { dataDir } of groups) dataBytes += new StoreFiles(dataDir).sizeBytes()
-    for (const { dataDir, dataLogDir } of [config, ...groups]) {
-      const directories = { data: versionDirectory(dataDir), log: versionDirectory(dataLogDir) }
-      const sizes = directorySizes(disk, directories)
-      dataBytes += sizes.dataBytes
-      logBytes += sizes.logBytes
-    }
-    // If both are the same directory, Apache ZooKeeper reports its total size for each.
-    if (versionDirectory(config.dataDir) !== versionDirectory(config.dataLogDir))
-      return { dataDirBytes: dataBytes, dataLogDirBytes: logBytes }
-    return { dataDirBytes: dataBytes + logBytes, dataLogDirBytes: dataBytes + logBytes }
+      for (const { dataDir } of groups) storeBytes += new StoreFiles(dataDir).sizeBytes()
+    return totalSizes(disk, [config, ...groups], storeBytes)
+  }
+
+  async #measureDirectories(): Promise<DirectorySizes> {
+    const { disk, config, stores } = this.#sources
+    const groups = await this.#groupDirectories()
+    let storeBytes = (await stores?.measureDiskBytes?.()) ?? stores?.diskBytes() ?? 0
+    if (stores !== undefined)
+      for (const { dataDir } of groups) storeBytes += await new StoreFiles(dataDir).measureBytes()
+    return readInBackground(disk, (view) => totalSizes(view, [config, ...groups], storeBytes))
+  }
+
+  async #groupDirectories(): Promise<readonly Directories[]> {
+    const { disk, config, partitions } = this.#sources
+    if (partitions === undefined || disk.background === undefined)
+      return partitions?.groupDirectories ?? []
+    return readInBackground(disk, (view) => {
+      const groups = new GroupDirectories(view, config, {
+        ...realDirectoryTree,
+        list: (path) => view.list(path),
+      })
+      return groups.stored().map((group) => groups.of(group))
+    }).catch(() => [])
   }
 
   groupDigests(): readonly (readonly [number, Iterable<Digest>])[] {

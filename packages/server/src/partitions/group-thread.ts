@@ -2,6 +2,7 @@
 import { Worker } from 'node:worker_threads'
 import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
+import { startSharingPool } from '../disk/pool-shares.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { FromGroup, GroupSetup, ToGroup } from './group-messages.ts'
 import { type GroupHost, HostedGroup } from './hosted-group.ts'
@@ -54,11 +55,14 @@ export class GroupThread extends HostedGroup implements LocalReplica {
   #spawn(setup: GroupSetup): Worker {
     const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
     // A thread inherits the options of its process, and `--input-type` forbids a file as the entry point.
-    const worker = new Worker(`import(${JSON.stringify(file.href)})`, {
-      eval: true,
-      workerData: setup,
-      name: `group ${setup.group}`,
-    })
+    const worker = startSharingPool(
+      () =>
+        new Worker(`import(${JSON.stringify(file.href)})`, {
+          eval: true,
+          workerData: setup,
+          name: `group ${setup.group}`,
+        }),
+    )
     worker.on('error', (cause: Error) => {
       const message = `The thread of group ${setup.group} has failed: ${cause.stack ?? cause.message}`
       this.#host.failed(

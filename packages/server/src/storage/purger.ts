@@ -93,7 +93,9 @@ export class Purger {
   #remove(files: readonly DataFile[], index: number): void {
     if (index < files.length)
       return inBackground(this.#disk, ['remove', files[index]!.path], (error) =>
-        error === undefined ? this.#remove(files, index + 1) : this.#ended(error),
+        error === undefined || isMissing(error)
+          ? this.#remove(files, index + 1)
+          : this.#ended(error),
       )
     const message = `Removed ${files.length} old snapshot and log files.`
     const fields = { files: files.map(({ name }) => name) }
@@ -107,4 +109,9 @@ export class Purger {
     this.#mayPurgeEarly = false
     this.reportFailure(error)
   }
+}
+
+/** The installation of a snapshot, or an operator, may remove files after a purge has listed them. */
+function isMissing(error: NodeJS.ErrnoException): boolean {
+  return error.code === 'ENOENT'
 }

@@ -7,6 +7,7 @@ import { descriptorSharesOf } from '../network/descriptor-shares.ts'
 import { loadBinding } from './rocksdb/binding.ts'
 import { defaultBudgetBytes, memorySharesOf } from './rocksdb/memory-shares.ts'
 import { RocksDirectory, type RocksDirectoryOptions } from './rocksdb/rocks-directory.ts'
+import { StoreFiles } from './rocksdb/store-files.ts'
 
 /** The stores in one data directory, for one run of a server. */
 export interface MachineStores {
@@ -17,6 +18,8 @@ export interface MachineStores {
   hasFiles(): boolean
   /** The disk space of all stores and checkpoints. */
   diskBytes(): number
+  /** Like `diskBytes`, without blocking. */
+  measureDiskBytes?(): Promise<number>
   /** Closes what is still open, and resolves when the directory no longer changes. */
   close(): Promise<void>
 }
@@ -36,6 +39,7 @@ function openRocksStores(options: RocksDirectoryOptions): MachineStores {
     checkAvailable: () => void loadBinding(),
     hasFiles: () => directory.hasFiles(),
     diskBytes: () => directory.diskBytes(),
+    measureDiskBytes: () => new StoreFiles(options.dataDir).measureBytes(),
     close: async () => {
       directory.close()
       await directory.whenIdle()

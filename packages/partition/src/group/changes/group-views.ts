@@ -169,9 +169,14 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
       ? this.args.listing?.hiddenUntil
       : this.hiddenUntil && this.text(this.hiddenUntil)
     if (isCaughtUp) return { departed, isCaughtUp, hiddenUntil, partEnd: this.#end(hasWalkEnded) }
-    const next = this.#stop && journal.readAfter(end.zxid)
-    const isAtStop = next?.nextEntry() === true && next.zxid === this.#stop!.position.zxid
-    return { departed, isCaughtUp, hiddenUntil, stop: isAtStop ? this.#stop : undefined }
+    const stop = this.#stop
+    const nextZxid = (): Zxid | undefined => {
+      const next = journal.readAfter(end.zxid)
+      return next.nextEntry() ? next.zxid : undefined
+    }
+    // An entry at which the page has stopped is in memory. If the page was full before it, the next page reports the marker.
+    const isAtStop = stop !== undefined && journal.attempt(nextZxid) === stop.position.zxid
+    return { departed, isCaughtUp, hiddenUntil, stop: isAtStop ? stop : undefined }
   }
 
   #stopsAt(marker: Placed): boolean {

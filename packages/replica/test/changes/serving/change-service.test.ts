@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe, test, type TestContext } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
 import {
   Capability,
@@ -14,6 +14,8 @@ import {
   Xid,
 } from '@quorate/protocol'
 import { encodeCursor, readCursor } from '../../../src/changes/serving/cursor.ts'
+import { IdleStreams } from '../../../src/changes/serving/idle-streams.ts'
+import { ReadScheduler } from '../../../src/changes/serving/read-scheduler.ts'
 import { createFrame, joined, noRecord, ping, setData } from '../../replica-fixture.ts'
 import {
   caughtUp,
@@ -23,6 +25,7 @@ import {
   multi,
   pending,
   put,
+  type Scene,
   scene,
   StreamClient,
   waitingCount,
@@ -273,7 +276,7 @@ describe('a slow or greedy reader', () => {
     )
   })
 
-  test('pays for the files that are read to refuse its cursors', () => {
+  test('pays for the files that are read to refuse its cursors', (t) => {
     const { world, leader, owner, writer } = scene({
       limits: { turnBytes: 100_000 },
       journal: { chunkBytes: 100_000, cacheBytes: 1 },
@@ -288,7 +291,62 @@ describe('a slow or greedy reader', () => {
     const journal = leader.member.changeJournal!
     const countBefore = journal.status().readChunkCount
     for (const [streamId, cursor] of cursors.entries()) owner.askInThisTurn({ cursor, streamId })
-    assert.equal(journal.status().readChunkCount - countBefore, 1)
+    const readCount = () => journal.status().readChunkCount - countBefore
+    assert.equal(readCount(), 0)
+    // Each read is charged by itself, and costs the whole budget of an iteration.
+    const chargedReads: number[] = []
+    t.mock.method(ReadScheduler.prototype, 'charge', (costBytes: number) => {
+      if (costBytes >= 100_000) chargedReads.push(readCount())
+    })
+    for (const _ of cursors) assert.equal(owner.nextPush().status, ChangeStatus.foreign)
+    assert.deepEqual(chargedReads, [1, 2, 3, 4])
+  })
+})
+
+describe('while the disk stalls', () => {
+  const journal = { chunkBytes: 1_000, cacheBytes: 1 }
+
+  /** Returns a function that ends the stall. */
+  function stall(t: TestContext, { disk }: Scene['leader']): () => void {
+    const held = t.mock.method(disk.background, 'call', () => {}).mock
+    const blocking = t.mock.method(disk, 'openForRead').mock
+    return () => {
+      assert.equal(blocking.callCount(), 0)
+      held.restore()
+      for (const call of held.calls) disk.background.call(call.arguments[0]!, call.arguments[1]!)
+    }
+  }
+
+  test('a new stream starts, an older one waits, and a history is put off', (t) => {
+    const { world, leader, owner, writer } = scene({ journal })
+    owner.open()
+    setData(writer, '/app', 'x'.repeat(2_000))
+    world.run(4_000)
+    const end = stall(t, leader)
+    assert.equal(new StreamClient(leader).ask().flags, caughtUp)
+    assert.equal(owner.ask().flags, pending)
+    assert.equal(new StreamClient(leader).historyPage('/app').status, ChangeStatus.later)
+    end()
+    assert.equal(owner.nextPush().changes.length, 1)
+  })
+
+  test('an idle stream misses no change that has left memory before it was scanned', (t) => {
+    const { world, leader, writer } = scene({ journal })
+    const reader = new StreamClient(leader).open()
+    reader.ask({ flags: waits })
+    const scan = t.mock.method(IdleStreams.prototype, 'scan', () => {}).mock
+    put(writer, '/app/a')
+    put(writer, '/other', 'x'.repeat(2_000))
+    world.run(2_000)
+    const end = stall(t, leader)
+    scan.restore()
+    put(writer, '/app/b')
+    assert.deepEqual(reader.pushes(), [])
+    end()
+    assert.deepEqual(
+      reader.nextPush().changes.map(({ path }) => path),
+      ['/app/a', '/app/b'],
+    )
   })
 })
 

@@ -11,10 +11,11 @@
  */
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
-import { copyFile, link, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises'
+import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/promises'
 import { rethrow } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { makeDurableDirectory, syncNames } from '../../disk/durable-directory.ts'
+import { inPoolShare } from '../../disk/pool-shares.ts'
 import { withDescriptor } from '../../network/descriptor-reserve.ts'
 import { releaseDatabase } from './database.ts'
 
@@ -44,6 +45,19 @@ export class StoreFiles {
       else for (const name of namesIn(path)) visit(`${path}/${name}`)
     }
     visit(this.#root)
+    return [...sizeByInode.values()].reduce((sum, size) => sum + size, 0)
+  }
+
+  /** Like {@link sizeBytes}, without blocking. What cannot be read counts as 0. */
+  async measureBytes(): Promise<number> {
+    const sizeByInode = new Map<number, number>()
+    const paths = [this.#root]
+    for (const path of paths)
+      await inPoolShare(async () => {
+        const stats = await stat(path)
+        if (stats.isFile()) sizeByInode.set(stats.ino, stats.size)
+        else for (const name of await readdir(path)) paths.push(`${path}/${name}`)
+      }).catch(() => {})
     return [...sizeByInode.values()].reduce((sum, size) => sum + size, 0)
   }
 
