@@ -45,15 +45,10 @@ function isReadable(disk: Disk, snapshot: SnapshotFile): boolean {
 }
 
 /** An error is thrown only at the end, so that a `FetchedDisk` fetches all files together. */
-function newestReadable(
-  disk: Disk,
-  snapshots: readonly SnapshotFile[],
-  count: number,
-): SnapshotFile[] {
+function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): SnapshotFile[] {
   const kept: SnapshotFile[] = []
   const errors: unknown[] = []
   for (const snapshot of snapshots) {
-    if (kept.length + errors.length === count) break
     try {
       if (isReadable(disk, snapshot)) kept.push(snapshot)
     } catch (error) {
@@ -69,7 +64,7 @@ export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
   const { disk, dataDirectory, logDirectory } = options
   const snapshots = listSnapshots(disk, dataDirectory)
   const count = Math.max(options.retainCount, snapshotRetainCountMin)
-  const oldest = newestReadable(disk, snapshots, count).at(-1)
+  const oldest = readableOf(disk, snapshots).slice(0, count).at(-1)
   if (oldest === undefined) return []
   const logs = listLogs(disk, logDirectory)
   const firstNeeded = logs.findLast((log) => log.zxid <= oldest.zxid)?.zxid ?? 0

@@ -298,7 +298,11 @@ describe('a slow or greedy reader', () => {
     t.mock.method(ReadScheduler.prototype, 'charge', (costBytes: number) => {
       if (costBytes >= 100_000) chargedReads.push(readCount())
     })
-    for (const _ of cursors) assert.equal(owner.nextPush().status, ChangeStatus.foreign)
+    world.run(100)
+    assert.deepEqual(
+      owner.pushes().map(({ page }) => page.status),
+      cursors.map(() => ChangeStatus.foreign),
+    )
     assert.deepEqual(chargedReads, [1, 2, 3, 4])
   })
 })
