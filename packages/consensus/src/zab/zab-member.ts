@@ -127,7 +127,7 @@ export class ZabMember implements Engine {
 }
 
 function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
-  return {
+  const history: ZabHistory = {
     get lastZxid() {
       return log.lastZxid
     },
@@ -159,4 +159,6 @@ function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
     openFileImage: (ready) => snapshots.openFileImage?.(ready),
     writeEpoch: (name, epoch, done) => hardState.writeEpoch(name, epoch, done),
   }
+  // V8 keeps a literal with getters in a slow hash table, unless it is a prototype.
+  return Object.create(history) as ZabHistory
 }

@@ -15,10 +15,10 @@ export function crc32(seed: number, bytes: Uint8Array, start: number, end: numbe
   return ~crc >>> 0
 }
 
-/** Like `crc32`, for a whole view whose length is a multiple of four. Reads one word at a time. */
-export function crc32OfWords(seed: number, words: DataView): number {
+/** Like `crc32`, for the first `end` bytes of a view, a multiple of four. Reads one word at a time. */
+export function crc32OfWords(seed: number, words: DataView, end: number = words.byteLength): number {
   let crc = ~seed
-  for (let at = 0, end = words.byteLength; at < end; at += 4)
+  for (let at = 0; at < end; at += 4)
     crc = crcStep(crc ^ words.getInt32(at, true))
   return ~crc >>> 0
 }

@@ -9,6 +9,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
+import { viewSlackBytes } from '@quorate/tree/internal'
 import {
   aclEntries,
   type ChunkContent,
@@ -305,7 +306,8 @@ export class ChunkWriter implements ChangeRecorder {
 
   /** Also makes the content follow the writer to a larger buffer. */
   #reserve(length: number): number {
-    const at = this.#writer.reserve(length)
+    const at = this.#writer.reserve(length + viewSlackBytes)
+    this.#writer.position -= viewSlackBytes
     const { bytes } = this.#writer
     if (bytes !== this.content.bytes) {
       this.content.bytes = bytes

@@ -86,12 +86,13 @@ export class EnsembleDeployment implements Deployment {
       consensus,
       { ...engine, isDiskless },
       {
-        clock: {
+        // A literal with a getter would be slow to read.
+        clock: new (class {
+          readonly after: ServerDriver['after'] = (delayMs, run) => driver.after(delayMs, run)
           get nowMs(): number {
             return driver.monotonicMs
-          },
-          after: (delayMs, run) => driver.after(delayMs, run),
-        },
+          }
+        })(),
         log: history,
         snapshots: history,
         hardState: history,

@@ -163,7 +163,7 @@ function sessionIdOf(watcher: Watcher): SessionId {
 }
 
 function countersOf(stats: ReplicaStats): ReplicaCounters {
-  return {
+  const counters: Omit<ReplicaCounters, 'long_watch_path_bytes'> = {
     change_streams_waiting: 0,
     changes_delivered: 0,
     commit_count: 0,
@@ -185,8 +185,10 @@ function countersOf(stats: ReplicaStats): ReplicaCounters {
     stale_sessions_expired: 0,
     watch_bytes: 0,
     watches_refused: 0,
-    get long_watch_path_bytes(): number {
-      return stats.watches?.longPathBytes ?? 0
-    },
   }
+  // A getter in the literal would make every counter slow to update.
+  return Object.defineProperty(counters as ReplicaCounters, 'long_watch_path_bytes', {
+    enumerable: true,
+    get: () => stats.watches?.longPathBytes ?? 0,
+  })
 }

@@ -10,6 +10,7 @@ import {
   statLength,
   writeMultiHeader,
 } from '@quorate/protocol'
+import { viewSlackBytes } from '../store/node-digest.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -154,7 +155,8 @@ export class TxnResult implements ApplyObserver {
 
   /** The node is absent only during replay over a fuzzy snapshot, and no client receives that result. */
   #writeStat(node: number): void {
-    const at = this.body.reserve(statLength)
+    const at = this.body.reserve(statLength + viewSlackBytes)
+    this.body.position -= viewSlackBytes
     const { bytes } = this.body
     if (bytes !== this.#viewed) {
       this.#viewed = bytes

@@ -24,9 +24,15 @@ export interface DigestedStat {
   readonly ownerLow: number
 }
 
+/**
+ * The bytes to leave unused at the end of a frequently written DataView. V8's Maglev compiler takes a write there to be out of bounds, and
+ * that call is then never inlined again.
+ */
+export const viewSlackBytes = 8
+
 export class NodeDigester {
   readonly #platform: Platform
-  readonly #stat = new DataView(new ArrayBuffer(60))
+  readonly #stat = new DataView(new ArrayBuffer(60 + viewSlackBytes))
 
   constructor(platform: Platform) {
     this.#platform = platform
@@ -53,7 +59,7 @@ export class NodeDigester {
     stat.setInt32(48, node.aversion)
     stat.setInt32(52, node.ownerHigh)
     stat.setInt32(56, node.ownerLow)
-    return crc32OfWords(contentCrc, stat)
+    return crc32OfWords(contentCrc, stat, 60)
   }
 }
 

@@ -18,7 +18,7 @@ import type { RoleParts } from '../role-parts.ts'
 
 export interface LearnedHistoryOwner {
   /** Nothing more is delivered. */
-  readonly isOver: boolean
+  readonly life: { readonly isOver: boolean }
   deliver(proposal: Proposal): void
   sendAck(zxid: Zxid): void
   /**
@@ -72,11 +72,11 @@ export class LearnedHistory {
   /** Handles a COMMIT. */
   commit(zxid: Zxid): void {
     const { window } = this.#parts
-    for (let head = window.head; this.isCumulative && !this.#owner.isOver; head = window.head) {
+    for (let head = window.head; this.isCumulative && !this.#owner.life.isOver; head = window.head) {
       if (head === undefined || head.zxid >= zxid) break
       this.commitOne(head.zxid)
     }
-    if (!this.#owner.isOver) this.commitOne(zxid)
+    if (!this.#owner.life.isOver) this.commitOne(zxid)
   }
 
   /** Delivers this transaction, which must be the next one. */

@@ -77,11 +77,8 @@ export class Learner implements ChannelOwner {
     const mayServe = parts.options.hasObserverMasters && !isObserver
     this.#observerMaster = mayServe ? new ObserverMaster(parts) : undefined
     this.#life = new RoleLife(parts.ports.clock)
-    const life = this.#life
     this.#history = new LearnedHistory(parts, {
-      get isOver() {
-        return life.isOver
-      },
+      life: this.#life,
       deliver: (proposal) => this.#deliver(proposal),
       sendAck: (zxid) => {
         const showsProgress =
@@ -117,7 +114,7 @@ export class Learner implements ChannelOwner {
         ),
     })
     this.#packets = new HistoryPackets({
-      life,
+      life: this.#life,
       window: parts.window,
       history: this.#history,
       membership: this.#membership,
