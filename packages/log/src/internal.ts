@@ -13,3 +13,4 @@ export {
 } from './txn-log/log-format.ts'
 export * from './disk/background.ts'
 export * from './disk/fetched-disk.ts'
+export { readFile } from './disk/read-file.ts'

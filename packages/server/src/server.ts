@@ -449,7 +449,7 @@ export class Server implements RunningServer {
     // The first write may have failed already.
     if (this.#stopping !== undefined) return this.#closePorts()
     // Also on a full disk: purging may free the space that the server is waiting for.
-    this.#files.snapshots.purger.start()
+    this.#files.snapshots.purger.start(this.#driver.replica.changeJournal)
     for (const agent of [this.operations.autopilot, this.operations.load, this.#backups])
       agent?.start()
     this.operations.loadHistory.start()

@@ -53,7 +53,8 @@ import { WatchTable } from './watches/watch-table.ts'
 /** Follows the transactions that trees apply. See {@link ChangeRecorder}. */
 export interface TxnRecorder {
   readonly changes: ChangeRecorder
-  txnStarting(tree: Tree, moment: TxnMoment): void
+  /** @param start where the transaction starts in the bytes of its operations */
+  txnStarting(tree: Tree, moment: TxnMoment, start: number): void
   /** @param controlChanges undefined unless it is a partition transaction */
   txnApplied(controlChanges: readonly ControlChange[] | undefined): void
 }
@@ -269,7 +270,7 @@ export class Tree extends DeprecatedTreeMembers {
     const moment = { sessionHigh, sessionLow, cxid, zxid, timeMs }
     this.result.begin(type, this.outcomes.hasNotes)
     const { recorder } = this.#options
-    recorder?.txnStarting(this, moment)
+    recorder?.txnStarting(this, moment, start)
     const { control, trackers } = this.#state
     if (type === OpCode.partition) {
       this.#requirePartitionsAllowed(`transaction 0x${zxid.toString(16)}`)

@@ -29,6 +29,7 @@ export class FetchedDisk implements Disk {
   readonly #disk: Disk
   readonly #resultByKey = new Map<string, unknown>()
   readonly #missedByKey = new Map<string, ReadCall>()
+  #awaited: ((done: () => void) => void) | undefined
   #unusedKeys: Set<string> | undefined
 
   constructor(disk: Disk) {
@@ -36,7 +37,13 @@ export class FetchedDisk implements Disk {
   }
 
   get hasMissed(): boolean {
-    return this.#missedByKey.size > 0
+    return this.#missedByKey.size > 0 || this.#awaited !== undefined
+  }
+
+  /** Misses, and makes the next {@link fetch} wait for this too. */
+  waitFor(awaited: (done: () => void) => void): never {
+    this.#awaited = awaited
+    throw notFetched
   }
 
   /** @returns 'missed' if `read` has to be repeated after a {@link fetch} */
@@ -60,6 +67,12 @@ export class FetchedDisk implements Disk {
 
   fetch(done: () => void): void {
     assertInvariant(this.hasMissed, 'only missed results are fetched')
+    if (this.#awaited !== undefined)
+      return this.#awaited(() => {
+        this.#awaited = undefined
+        if (this.hasMissed) this.fetch(done)
+        else done()
+      })
     const waiting = [...this.#missedByKey].toReversed()
     const fetchNext = (): void => {
       if (waiting.length === 0) return
@@ -79,6 +92,12 @@ export class FetchedDisk implements Disk {
     for (const key of this.#unusedKeys ?? [])
       if (this.#resultByKey.get(key) instanceof Uint8Array) this.#resultByKey.delete(key)
     this.#unusedKeys = new Set(this.#resultByKey.keys())
+  }
+
+  /** Makes the view fetch this directory and its files again. */
+  forget(directory: string): void {
+    for (const key of this.#resultByKey.keys())
+      if (key.startsWith(directory, key.indexOf(' ') + 1)) this.#resultByKey.delete(key)
   }
 
   list(directory: string): readonly string[] {

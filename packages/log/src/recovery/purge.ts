@@ -25,6 +25,8 @@ export interface PurgeOptions {
   readonly logDirectory: string
   /** The number of snapshots to keep. A smaller value is raised to {@link snapshotRetainCountMin}. */
   readonly retainCount: number
+  /** The log is also kept from this transaction on. */
+  readonly keptZxid?: number | undefined
 }
 
 /** The errors from opening another user's file or a broken symbolic link. */
@@ -67,7 +69,8 @@ export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
   const oldest = readableOf(disk, snapshots).slice(0, count).at(-1)
   if (oldest === undefined) return []
   const logs = listLogs(disk, logDirectory)
-  const firstNeeded = logs.findLast((log) => log.zxid <= oldest.zxid)?.zxid ?? 0
+  const keptZxid = Math.min(oldest.zxid, options.keptZxid ?? Infinity)
+  const firstNeeded = logs.findLast((log) => log.zxid <= keptZxid)?.zxid ?? 0
   return [
     ...snapshots.filter((snapshot) => snapshot.zxid < oldest.zxid),
     ...logs.filter((log) => log.zxid < firstNeeded),

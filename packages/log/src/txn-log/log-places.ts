@@ -21,6 +21,16 @@ export class LogPlaces {
     return this.#placesByPath.get(path)?.findLast((place) => place.zxid <= zxid)
   }
 
+  /** Like {@link find}, in all files. */
+  lastUpTo(zxid: Zxid): LogPlace | undefined {
+    let last: LogPlace | undefined
+    for (const path of this.#placesByPath.keys()) {
+      const place = this.find(path, zxid)
+      if (place !== undefined && place.zxid > (last?.zxid ?? 0)) last = place
+    }
+    return last
+  }
+
   /** The most bytes that must be read to reach `zxid` in a file of this size. */
   searchBytes(path: string, zxid: Zxid, sizeBytes: number): number {
     const next = this.#placesByPath.get(path)?.find((place) => place.zxid > zxid)

@@ -16,10 +16,13 @@ export function crc32(seed: number, bytes: Uint8Array, start: number, end: numbe
 }
 
 /** Like `crc32`, for the first `end` bytes of a view, a multiple of four. Reads one word at a time. */
-export function crc32OfWords(seed: number, words: DataView, end: number = words.byteLength): number {
+export function crc32OfWords(
+  seed: number,
+  words: DataView,
+  end: number = words.byteLength,
+): number {
   let crc = ~seed
-  for (let at = 0; at < end; at += 4)
-    crc = crcStep(crc ^ words.getInt32(at, true))
+  for (let at = 0; at < end; at += 4) crc = crcStep(crc ^ words.getInt32(at, true))
   return ~crc >>> 0
 }
 

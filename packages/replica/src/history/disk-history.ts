@@ -185,7 +185,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** The first recovery. */
   start(done: () => void): void {
-    this.changeJournal?.start()
+    const { logDirectory: directory, places } = this.#directories
+    this.changeJournal?.start({ directory, places: places!, writer: this })
     this.#exclusively((finish) =>
       this.#load('recovered', undefined, () => this.#openEngineFiles(() => finish(done))),
     )
@@ -376,6 +377,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** Also waits for a purge, and for the last call of an aborted snapshot, which may be its rename. */
   #closeLog(closed: () => void): void {
+    this.changeJournal?.leaveLog()
     this.#log.close(() =>
       whenDiskIdle(this.backgroundFiles.disk, () => {
         if (!this.#hasFailed) this.#keeper.release(closed)
@@ -508,6 +510,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     if (failure !== undefined) this.#fail(failure)
     if (this.#hasFailed) return
     this.#replayed = { replayedCount: 0, replayedBytes: 0 }
+    this.changeJournal?.logRemoved()
     this.#adopt(tree, zxid, [])
     this.#options.observer?.loaded(tree, 'replaced')
     installed()

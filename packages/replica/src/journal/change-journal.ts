@@ -10,21 +10,25 @@ import { StepQueue } from '@quorate/log'
 import { FetchedDisk } from '@quorate/log/internal'
 import { type Acl, assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
 import type { ControlChange, Tree, TxnMoment, TxnRecorder } from '@quorate/tree'
+import { withValues } from './borrowed-values.ts'
 import {
   type Chunk,
   chunkHeadLength,
   chunkOf,
+  ChunkVersion,
   type EntryMoment,
   hasEntries,
   hasSameDigest,
   type JournalMarker,
   type JournalPosition,
+  sizeOf,
 } from './chunk.ts'
 import { ChunkKeeper, type ChunkKeeperParts } from './chunk-keeper.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { ChunkWriter } from './chunk-writer.ts'
 import type { JournalHooks } from './journal-hooks.ts'
-import { JournalReader } from './journal-reader.ts'
+import { JournalReader, type PathTest } from './journal-reader.ts'
+import type { LendingLog } from './log-loans.ts'
 import { ReplayCheck } from './replay-check.ts'
 
 export interface ChangeJournalParts extends ChunkKeeperParts {
@@ -43,6 +47,9 @@ export interface JournalStatus {
   readonly readChunkCount: number
   readonly removedSegmentCount: number
 }
+
+/** A chunk's borrowed values are read at once, so they are limited to this multiple of its size. */
+const chunksPerLoan = 6
 
 export class ChangeJournal {
   /** For the options of every tree that the replica loads. */
@@ -70,6 +77,7 @@ export class ChangeJournal {
   #isDirty = false
   #sealedZxid: Zxid = 0
   #flushedMs = -Infinity
+  #loanBytesMax = 0
   #segmentBytes = 0
   /** The time of the segment's first entry. */
   #segmentMs = Infinity
@@ -77,16 +85,21 @@ export class ChangeJournal {
   constructor(parts: ChangeJournalParts) {
     const { group } = parts
     this.#parts = parts
-    this.#keeper = new ChunkKeeper(parts, () => this.#writeOpenChunk())
+    this.#keeper = new ChunkKeeper(
+      parts,
+      () => this.#writeOpenChunk(),
+      () => this.stopBorrowing(),
+    )
     this.#chunks = this.#keeper.chunks
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
+      parts.settings.referredBytesMin,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
     this.recorder = {
       changes: this.#writer,
-      txnStarting: (tree, moment) => this.#txnStarting(tree, moment),
+      txnStarting: (tree, moment, start) => this.#txnStarting(tree, moment, start),
       txnApplied: (controlChanges) => this.#txnApplied(controlChanges),
     }
   }
@@ -114,6 +127,12 @@ export class ChangeJournal {
   /** The total that has been read from the files. */
   get readBytes(): number {
     return this.#chunks.readBytes
+  }
+
+  /** A purge must keep the log from this transaction on. */
+  get neededLogZxid(): Zxid {
+    const { loans } = this.#keeper
+    return (loans && this.#chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
   }
 
   /** Whether the last transaction has an entry. */
@@ -208,13 +227,13 @@ export class ChangeJournal {
   }
 
   /** The entries after a zxid that {@link check} has accepted, oldest first. */
-  readAfter(zxid: Zxid): JournalReader {
-    return new JournalReader(this.#chunks, zxid, 1)
+  readAfter(zxid: Zxid, needsValue?: PathTest): JournalReader {
+    return new JournalReader(this.#chunks, zxid, 1, needsValue)
   }
 
   /** The entries between {@link begin} and a zxid, excluding both, newest first. */
-  readBefore(zxid: Zxid): JournalReader {
-    return new JournalReader(this.#chunks, zxid - 1, -1)
+  readBefore(zxid: Zxid, needsValue?: PathTest): JournalReader {
+    return new JournalReader(this.#chunks, zxid - 1, -1, needsValue)
   }
 
   /** The last ACL of the node that was created at this path and zxid. Undefined unless it is deleted and its ACL had been changed. */
@@ -247,8 +266,18 @@ export class ChangeJournal {
     const chunks = this.#chunks
     const chunk = chunks.leadingTo(until.zxid)
     if (chunk === undefined || chunks.match(chunk, until) === undefined) return undefined
-    if (chunk === this.#open) return this.#writer.encode(chunk).slice()
-    return chunks.contentOf(chunk)?.bytes.slice(0, chunk.length)
+    if (chunk === this.#open) this.#writer.encode(chunk)
+    const content = chunks.contentOf(chunk)
+    if (content === undefined || chunk.version !== ChunkVersion.borrowsValues)
+      return content?.bytes.slice(0, chunk.length)
+    const values = chunks.valuesOf(chunk, content)
+    return values && withValues(chunk, content, values, this.#parts.platform)
+  }
+
+  /** Someone reads the changes, so for a while their values are recorded too. */
+  stopBorrowing(): void {
+    this.#keeper.loans?.pause()
+    this.#writer.loan = undefined
   }
 
   /**
@@ -281,8 +310,20 @@ export class ChangeJournal {
   // Calls from the history.
 
   /** Reads the files. Call it before the first tree is loaded. */
-  start(): void {
+  start(log: LendingLog): void {
+    if (this.#keeper.loans !== undefined) this.#keeper.loans.log = log
     this.#keeper.load()
+  }
+
+  /** The log's files may change until the next term starts. */
+  leaveLog(): void {
+    if (this.#keeper.loans !== undefined) this.#keeper.loans.isLogOpen = false
+  }
+
+  /** The changes whose values were only in the log become a part of the gap before the new tree. */
+  logRemoved(): void {
+    const { loans } = this.#keeper
+    if (loans !== undefined) this.#chunks.remove(this.#chunks.all.filter(loans.isBorrowing))
   }
 
   /** The tree is about to be replaced. */
@@ -302,6 +343,7 @@ export class ChangeJournal {
   termStarting(tree: Tree): void {
     this.#follow(tree)
     if (this.#open === undefined) this.#resume(this.#parts.driver.wallMs)
+    if (this.#keeper.loans !== undefined) this.#keeper.loans.isLogOpen = true
   }
 
   /**
@@ -329,10 +371,17 @@ export class ChangeJournal {
     const isOld = this.#parts.driver.wallMs - this.#segmentMs >= keeper.segmentMs
     const isFull =
       this.#writer.length >= this.#chunkBytes || this.#segmentBytes >= keeper.segmentBytes
-    if (isOld || isFull) this.#nextChunk(isOld)
+    if (this.#open.loan?.valuesLength === 0) this.#open.loan = this.#writer.loan = undefined
+    if (isOld || isFull || this.#open.loan !== undefined) this.#nextChunk(isOld)
     else if (this.#isDirty) this.#writeOpenChunk()
     keeper.retain()
     if (this.#chunks.firstLiveIndex > 0 && this.gap === undefined) keeper.closeGap()
+    keeper.loans?.freeMemory()
+    const due = keeper.writableFiles && keeper.loans!.dueSegmentOf(this.#chunks.all)
+    if (due === undefined) return
+    if (due === keeper.files!.current('own')?.number) this.#nextChunk(true)
+    else
+      keeper.loans!.copyValues(this.#chunks.withLoanIn(due), () => this.#chunks.loseValuesIn(due))
   }
 
   /** Starts the last write. It need not complete, because the next start replays what the files lack. */
@@ -343,6 +392,7 @@ export class ChangeJournal {
 
   /** Nothing more is written or called. */
   abandon(): void {
+    this.leaveLog()
     this.#keeper.abandon()
   }
 
@@ -369,10 +419,14 @@ export class ChangeJournal {
     this.#position.digestLow = digest.low
   }
 
-  #txnStarting(tree: Tree, moment: TxnMoment): void {
+  #txnStarting(tree: Tree, moment: TxnMoment, start: number): void {
     this.#follow(tree)
-    if (this.#writer.length >= this.#chunkBytes && this.#open !== undefined) this.#nextChunk()
-    this.#writer.beginEntry(tree, moment)
+    const { length, sharedBytes, loan } = this.#writer
+    const isFull =
+      length - sharedBytes >= this.#chunkBytes ||
+      (loan !== undefined && loan.valuesLength > this.#loanBytesMax)
+    if (isFull && this.#open !== undefined) this.#nextChunk()
+    this.#writer.beginEntry(tree, moment, start)
   }
 
   #txnApplied(controlChanges: readonly ControlChange[] | undefined): void {
@@ -434,6 +488,7 @@ export class ChangeJournal {
 
   #openChunk(from: JournalPosition, fromMs: number): Chunk {
     const head = {
+      version: ChunkVersion.plain,
       length: 0,
       entriesEnd: chunkHeadLength,
       bodyCrc: 0,
@@ -452,9 +507,17 @@ export class ChangeJournal {
   }
 
   #nextChunk(endsSegment = false): void {
-    const { to, lastZxid, lastMs } = this.#seal()
+    const sealed = this.#seal()
+    const { to, lastZxid, lastMs } = sealed
     if (endsSegment || this.#segmentBytes >= this.#keeper.segmentBytes) this.#startSegment()
     this.#chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
+    const { writableFiles, loans, segmentBytes } = this.#keeper
+    this.#open!.loan = this.#writer.loan =
+      writableFiles && loans!.next(sizeOf(sealed), this.#tree!.lastZxid)
+    this.#loanBytesMax = Math.min(
+      chunksPerLoan * this.#chunkBytes,
+      segmentBytes - this.#segmentBytes,
+    )
     if (this.#segmentBytes === 0) this.#keeper.retain()
     else this.#keeper.evict()
   }
@@ -473,7 +536,8 @@ export class ChangeJournal {
     this.#isDirty = false
     this.#sealedZxid = chunk.to.zxid
     if (hasEntries(chunk)) this.#sealedEntry = { zxid: chunk.lastZxid, timeMs: chunk.lastMs }
-    this.#segmentBytes += bytes.length
+    if (chunk.loan?.valuesLength === 0) chunk.loan = undefined
+    this.#segmentBytes += sizeOf(chunk)
     chunk.to = this.end
     this.#keeper.writableFiles?.append(chunk, bytes)
     // Reusing one buffer keeps it in the CPU's cache. A reader finds the chunk in the operating system's.

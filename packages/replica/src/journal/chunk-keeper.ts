@@ -12,18 +12,21 @@ import type { ReplicaReport } from '../driver-port.ts'
 import {
   addNotes,
   type Chunk,
+  ChunkVersion,
   hasEntries,
   hasSameDigest,
   type JournalPosition,
   lastPositionIn,
   readChunkContent,
   readChunkHead,
+  sizeOf,
   truncateChunk,
   writeHead,
 } from './chunk.ts'
 import { ChunkList } from './chunk-list.ts'
 import { JournalIndex } from './journal-index.ts'
 import type { JournalSettings } from './journal-settings.ts'
+import { LogLoans } from './log-loans.ts'
 import { SegmentFiles } from './segment-files.ts'
 
 export interface JournalDriver {
@@ -57,6 +60,7 @@ const failureReportIntervalMs = 60_000
 export class ChunkKeeper {
   readonly chunks: ChunkList
   readonly files: SegmentFiles | undefined
+  readonly loans: LogLoans | undefined
   index: JournalIndex = new JournalIndex()
   /** Whether the changes before the live chunks are missing for a reason other than retention. */
   isGapOpen = false
@@ -69,14 +73,17 @@ export class ChunkKeeper {
   #pausedUntilMs = -Infinity
   #failureReportedMs = -Infinity
 
-  constructor(parts: ChunkKeeperParts, writeOpenChunk: () => void) {
+  constructor(parts: ChunkKeeperParts, writeOpenChunk: () => void, stopBorrowing: () => void) {
     const { settings, disk, dataDirectory, platform } = parts
     const failed = (error: Error): void => this.#diskFailed(error)
     this.#parts = parts
     this.#writeOpenChunk = writeOpenChunk
     this.#bytesMax = settings.bytesMax
     this.files = disk && new SegmentFiles({ disk, dataDirectory, platform, failed })
+    this.loans = disk && new LogLoans({ ...parts, disk, files: this.files! })
     this.chunks = new ChunkList({
+      loans: this.loans,
+      stopBorrowing,
       files: this.files,
       platform,
       cacheBytes: Math.min(settings.cacheBytes, settings.bytesMax),
@@ -187,7 +194,7 @@ export class ChunkKeeper {
     const files = this.files!
     const chunk = this.#chunkLeadingTo(chunks.begin, new Uint8Array(exported))
     if (chunk === undefined) return false
-    const liveBytes = chunks.live.reduce((sum, { length }) => sum + length, chunk.length)
+    const liveBytes = chunks.live.reduce((sum, each) => sum + sizeOf(each), chunk.length)
     const isFull = liveBytes > this.#fullBytesMax || this.index.bytes > indexBytesMax
     if (isFull || chunk.lastMs < this.#oldestMs) {
       this.isGapOpen = false
@@ -244,6 +251,7 @@ export class ChunkKeeper {
     const chunk = readChunkHead(bytes, platform)
     if (chunk === undefined || chunk.from.zxid >= end.zxid || chunk.to.zxid < end.zxid)
       return undefined
+    if (chunk.version === ChunkVersion.borrowsValues) return undefined
     chunk.content = readChunkContent(bytes, chunk, platform)
     const last = chunk.content && lastPositionIn(chunk, chunk.content, end.zxid)
     if (last === undefined || !hasSameDigest(last, end)) return undefined

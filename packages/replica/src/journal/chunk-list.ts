@@ -20,14 +20,18 @@ import {
   readChunkContent,
   truncateChunk,
 } from './chunk.ts'
+import type { LogLoans } from './log-loans.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
 export interface ChunkListParts {
   readonly files: SegmentFiles | undefined
+  readonly loans: LogLoans | undefined
   readonly platform: Platform
   readonly cacheBytes: number
   /** How far the chunks that wait for the disk may exceed the cache. */
   readonly unwrittenBytesMax: number
+  /** A read of the open chunk's values would never end if it kept borrowing more. */
+  stopBorrowing(): void
   /** A chunk has been removed, because it is damaged or because the disk is too slow. */
   lost(chunk: Chunk, reason: string): void
 }
@@ -139,7 +143,7 @@ export class ChunkList {
   /** Undefined if the chunk is lost. */
   contentOf(chunk: Chunk): ChunkContent | undefined {
     if (chunk.content !== undefined || chunk.place === undefined) return chunk.content
-    const bytes = this.#parts.files!.read(chunk.place, chunk.length)
+    const bytes = this.#parts.files!.read(chunk)
     this.readCount++
     this.readBytes += chunk.length
     chunk.content = bytes && readChunkContent(bytes, chunk, this.#parts.platform)
@@ -149,6 +153,33 @@ export class ChunkList {
       this.#evictWritten(chunk)
     }
     return chunk.content
+  }
+
+  /** The values that the chunk has borrowed. Undefined if they cannot be read. */
+  valuesOf(chunk: Chunk, content: ChunkContent): Uint8Array | undefined {
+    if (chunk.place === undefined) this.#parts.stopBorrowing()
+    const values = this.#parts.loans!.valuesOf(chunk, content)
+    // The open chunk has no place until the next tick.
+    if (values === undefined && chunk.place !== undefined) this.loseValuesIn(chunk.place.segment)
+    return values
+  }
+
+  /** Removes the segment's chunks that have a loan, unless the log is only closed for the moment. */
+  loseValuesIn(segment: number): void {
+    const lost = this.withLoanIn(segment)
+    if (!this.#parts.loans!.isLogOpen || lost.length === 0) return
+    this.remove(lost)
+    this.#parts.lost(lost.at(-1)!, 'a file with their values is missing or unusable')
+  }
+
+  withLoanIn(segment: number): readonly Chunk[] {
+    return this.#chunks.filter(
+      ({ loan, place }) => loan !== undefined && place?.segment === segment,
+    )
+  }
+
+  remove(chunks: readonly Chunk[]): void {
+    for (const chunk of chunks) this.#remove(this.#chunks.indexOf(chunk), 1)
   }
 
   /**
@@ -183,6 +214,9 @@ export class ChunkList {
   evict(): void {
     const { cacheBytes, unwrittenBytesMax, files } = this.#parts
     this.#evictWritten(undefined)
+    for (const chunk of this.#cached)
+      if (chunk.loan !== undefined && chunk.place === undefined)
+        this.#lose(chunk, 'they could not be written')
     for (const chunk of this.#cached) {
       if (this.cachedBytes <= cacheBytes) return
       if (chunk.place === undefined) this.#remove(this.#chunks.indexOf(chunk), 1)

@@ -10,19 +10,25 @@ import {
 } from '@quorate/protocol'
 import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
 import { viewSlackBytes } from '@quorate/tree/internal'
+import { valuesHeadLength } from './borrowed-values.ts'
 import {
   aclEntries,
+  BorrowedField,
+  type Chunk,
   type ChunkContent,
-  type ChunkHead,
   chunkHeadLength,
+  ChunkVersion,
   type Deletion,
   EntryField,
   type JournalMarker,
   type JournalPosition,
+  type Loan,
   previousStateTag,
   trailerRest,
+  ValueMark,
   viewOf,
-  writeHead,
+  writeChecksums,
+  writeLoan,
 } from './chunk.ts'
 
 interface OpenContent extends ChunkContent {
@@ -50,6 +56,16 @@ export class ChunkWriter implements ChangeRecorder {
   segmentZxid: Zxid = 0
   /** Whether the current entry has added a marker or a deletion to the trailer. */
   isEntryIndexed = false
+  /** While it is set, long values are added to it and not to the chunk. */
+  loan: Loan | undefined
+  /** The length of the longest value that later ACL changes can share. */
+  sharedBytes = 0
+  readonly #referredBytesMin: number
+  /** The values of the chunk's ACL changes, by mzxid and path. */
+  readonly #valueAtByKey = new Map<string, number>()
+  #version: number = ChunkVersion.plain
+  #txnStart = 0
+  #logZxid: Zxid = 0
   readonly #platform: Platform
   /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
   #markerZxid = 0
@@ -70,7 +86,8 @@ export class ChunkWriter implements ChangeRecorder {
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
 
-  constructor(platform: Platform, isRecorded: PathFilter | undefined) {
+  constructor(platform: Platform, referredBytesMin: number, isRecorded: PathFilter | undefined) {
+    this.#referredBytesMin = referredBytesMin
     this.#platform = platform
     this.#isRecorded = isRecorded
     this.#aclVectors = new JuteWriter(64, platform)
@@ -111,13 +128,19 @@ export class ChunkWriter implements ChangeRecorder {
     this.#trailerBytes = 0
     this.#lastAclId = noAclId
     this.#aclIndexesById.clear()
+    this.#valueAtByKey.clear()
+    this.#version = ChunkVersion.plain
+    this.sharedBytes = 0
+    this.loan = undefined
     this.#aclVectors.clear()
   }
 
   /** Starts an empty chunk, and leaves the buffer to the previous content until that is recycled. */
   replaceBuffer(chunkBytes: number): void {
     const full = this.#writer
-    const isUsual = full.position >= chunkBytes && full.bytes.length <= 4 * chunkBytes
+    const isUsual =
+      (full.position >= chunkBytes || this.loan !== undefined) &&
+      full.bytes.length <= 4 * chunkBytes
     if (isUsual)
       this.content.recycle = () => {
         if (this.#spares.length < sparesMax) this.#spares.push(full)
@@ -133,8 +156,16 @@ export class ChunkWriter implements ChangeRecorder {
   }
 
   /** An entry that is not ended is overwritten by the next one. */
-  beginEntry(tree: Tree, { sessionHigh, sessionLow, timeMs }: TxnMoment): void {
-    this.#tree = tree
+  beginEntry(
+    tree: Tree,
+    { sessionHigh, sessionLow, timeMs, zxid }: TxnMoment,
+    txnStart: number,
+  ): void {
+    this.#tree ??= tree
+    this.#txnStart = txnStart
+    this.#logZxid = zxid
+    // Until the first entry has ended, these are the values of overwritten ones.
+    if (this.#entryAt === chunkHeadLength && this.#valueAtByKey.size > 0) this.#valueAtByKey.clear()
     this.#timeMs = timeMs
     this.#sessionHigh = sessionHigh
     this.#sessionLow = sessionLow
@@ -175,7 +206,7 @@ export class ChunkWriter implements ChangeRecorder {
     this.#setType(this.#reserve(5), ChangeType.acl, node)
     this.#writer.writeInt(this.#aclIndexOf(aclIdBefore))
     this.#writer.writeBuffer(znodes.pathCopy(node))
-    znodes.writeData(node, this.#writer)
+    if (!this.#sharesValueOf(node)) znodes.writeData(node, this.#writer)
     this.#addStat(node)
   }
 
@@ -213,17 +244,37 @@ export class ChunkWriter implements ChangeRecorder {
     this.#trailerBytes += note.length
   }
 
-  /** The whole chunk as a view, valid until the next entry begins. It sets the head's length and checksum. */
-  encode(head: ChunkHead): Uint8Array {
+  /** The whole chunk as a view, valid until the next entry begins. It completes the head. */
+  encode(head: Chunk): Uint8Array {
     const writer = this.#writer
     writer.position = head.entriesEnd
     writer.writeInt(this.content.acls.length)
     writer.writeBytes(this.#aclVectors.written())
     trailerRest.encode(writer, this.content)
+    head.version = head.loan?.valuesLength ? ChunkVersion.borrowsValues : this.#version
+    if (head.version === ChunkVersion.borrowsValues) writeLoan(writer, head.loan!, this.#platform)
     head.length = this.#reserve(0)
-    head.bodyCrc = this.#platform.crc32(0, writer.bytes, chunkHeadLength, head.length) | 0
-    writeHead(writer.bytes, head, this.#platform)
+    writeChecksums(writer.bytes, head, this.#platform)
     return writer.written()
+  }
+
+  /** Refers to the value of an earlier ACL change of the node, if the chunk has one. If not, the value must be written next. */
+  #sharesValueOf(node: number): boolean {
+    const { znodes } = this.#tree!
+    if (znodes.dataLength(node) < this.#referredBytesMin) return false
+    const key = `${znodes.mzxid(node)}${znodes.pathText(node)}`
+    // The values of quotas and of the membership change without their mzxid.
+    if (key.includes('/zookeeper/')) return false
+    const valueAt = this.#valueAtByKey.get(key)
+    if (valueAt === undefined) {
+      this.#valueAtByKey.set(key, this.#writer.position)
+      this.sharedBytes = Math.max(this.sharedBytes, znodes.dataLength(node))
+      return false
+    }
+    this.#version = ChunkVersion.sharesValues
+    this.#writer.writeInt(ValueMark.shared)
+    this.#writer.writeInt(valueAt)
+    return true
   }
 
   #isWanted({ type, bytes, pathStart, pathEnd }: WrittenData): boolean {
@@ -252,18 +303,34 @@ export class ChunkWriter implements ChangeRecorder {
     { bytes, pathStart, pathEnd, dataEnd }: WrittenData,
   ): void {
     const start = pathStart - 4
-    const end = dataEnd < 0 ? pathEnd + 4 : dataEnd
+    const valueLength = dataEnd - pathEnd - 4
+    const isBorrowed = this.loan !== undefined && valueLength >= this.#referredBytesMin
+    const end = isBorrowed ? pathEnd + BorrowedField.end : Math.max(pathEnd + 4, dataEnd)
     const isFirst = this.#writer.position === this.#entryAt + EntryField.changes
     const typeLength = type === ChangeType.changed ? 5 : 9
     const at = this.#reserve(typeLength + end - start + statLength)
     const pathAt = at + typeLength
     const { bytes: target, view } = this.content
-    if (isFirst && start <= EntryField.changes && bytes.length - end <= statLength)
+    if (isBorrowed) {
+      this.#platform.copy(bytes, start, pathEnd, target, pathAt)
+      this.#setBorrowed(pathAt + pathEnd - start, valueLength, start - this.#txnStart)
+    } else if (isFirst && start <= EntryField.changes && bytes.length - end <= statLength)
       target.set(bytes, pathAt - start)
     else this.#platform.copy(bytes, start, end, target, pathAt)
     this.#setType(at, type, node)
     if (type === ChangeType.created) view.setInt32(at + 5, this.#parentAclIndexOf(node))
     this.#tree!.setStat(node, view, pathAt + end - start)
+  }
+
+  #setBorrowed(at: number, length: number, pathAtInTxn: number): void {
+    const { view } = this.content
+    const start = Math.max(this.loan!.valuesLength, valuesHeadLength)
+    this.loan!.valuesLength = start + length
+    view.setInt32(at, ValueMark.borrowed)
+    view.setInt32(at + BorrowedField.start, start)
+    view.setInt32(at + BorrowedField.length, length)
+    view.setInt32(at + BorrowedField.pathAtInTxn, pathAtInTxn)
+    view.setFloat64(at + BorrowedField.zxid, this.#logZxid)
   }
 
   #addStat(node: number): void {

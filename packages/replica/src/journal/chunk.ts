@@ -1,12 +1,13 @@
 /**
  * The unit in which the change journal is checksummed, stored and copied. A chunk needs no other chunk to be read.
  *
- *     chunk      head · int headCrc · entry* · trailer
+ *     chunk      head · int headCrc · entry* · trailer · [loan · int loanCrc]
  *     head       int "QChg" · int version · int length · int entriesEnd · int bodyCrc · boolean isImported · boolean isIndexed ·
  *                boolean startsSegment · position from · position to · long lastZxid · long fromMs · long firstMs · long lastMs
  *     position   long zxid · long digest
  *     entry      int length · double zxid · double timeMs · long session · long digest · change*
- *     change     [byte 6 · buffer previousValue · Stat] · byte type · int acl · [int otherAcl] · buffer path · buffer value · Stat
+ *     change     [byte 6 · buffer previousValue · Stat] · byte type · int acl · [int otherAcl] · buffer path · value · Stat
+ *     value      buffer | int −2 · int offset of an earlier value | int −3 · int start · int length · int pathAtInTxn · double zxid
  *     trailer    vector<vector<ACL>> · vector<buffer note> · vector<position · long timeMs · string marker> ·
  *                vector<long zxid · long czxid · string path · int acl>
  *
@@ -64,6 +65,7 @@ export interface Deletion {
 }
 
 export interface ChunkHead {
+  version: number
   length: number
   entriesEnd: number
   bodyCrc: number
@@ -84,6 +86,16 @@ export interface ChunkHead {
   lastMs: number
 }
 
+/** Where to find the values that a chunk has left in the log. Its zxids are those of the log. */
+export interface Loan {
+  /** The span in the segment's file of values, once that exists. Only the open chunk's can be empty. */
+  valuesLength: number
+  readonly valuesOffset: number
+  /** The last transaction before the chunk, and a record shortly before that. */
+  readonly afterZxid: Zxid
+  readonly place: { readonly zxid: Zxid; readonly offset: number }
+}
+
 export interface ChunkContent {
   bytes: Uint8Array
   view: DataView
@@ -98,6 +110,7 @@ export interface ChunkContent {
 }
 
 export interface Chunk extends ChunkHead {
+  loan: Loan | undefined
   /** Undefined if the chunk is only in memory. */
   place: ChunkPlace | undefined
   /** Undefined if the chunk is only on disk. */
@@ -115,13 +128,20 @@ export const chunkHeadLength = 91
 export const EntryField = { zxid: 4, timeMs: 12, session: 20, digest: 28, changes: 36 } as const
 /** Precedes the state of a node from before its change. It differs from every `ChangeType`. */
 export const previousStateTag = 6
+/** A chunk has the lowest version that it needs, so that earlier releases can read most. */
+export const ChunkVersion = { plain: 1, sharesValues: 2, borrowsValues: 3 } as const
+/** These stand in place of a value's length. */
+export const ValueMark = { shared: -2, borrowed: -3 } as const
+/** The offsets after the mark of a borrowed value. See `BorrowedValue`. */
+export const BorrowedField = { start: 4, length: 8, pathAtInTxn: 12, zxid: 16, end: 24 } as const
+export const loanLength = 40
 
 const magic = 0x5143_6867
-const formatVersion = 1
 
 const position: Codec<JournalPosition> = record({ zxid: long, digestHigh: int, digestLow: int })
 
 const headFields: Codec<ChunkHead> = record({
+  version: int,
   length: int,
   entriesEnd: int,
   bodyCrc: int,
@@ -134,6 +154,13 @@ const headFields: Codec<ChunkHead> = record({
   fromMs: long,
   firstMs: long,
   lastMs: long,
+})
+
+const loanFields: Codec<Loan> = record({
+  valuesLength: int,
+  valuesOffset: long,
+  afterZxid: long,
+  place: record({ zxid: long, offset: long }),
 })
 
 export const aclEntries: Codec<readonly Acl[]> = vector(acl)
@@ -165,18 +192,48 @@ export function viewOf(bytes: Uint8Array): DataView {
 export function writeHead(bytes: Uint8Array, head: ChunkHead, platform: Platform): void {
   const crcAt = chunkHeadLength - 4
   writeInt32(bytes, 0, magic)
-  writeInt32(bytes, 4, formatVersion)
-  bytes.set(encode(headFields, head), 8)
+  bytes.set(encode(headFields, head), 4)
   writeInt32(bytes, crcAt, platform.crc32(0, bytes, 0, crcAt))
 }
 
-/** The chunk that starts with these bytes, without its content. Undefined if they are damaged, or have another version. */
+/** Like {@link writeHead}, after it has set the head's checksum of the body. */
+export function writeChecksums(bytes: Uint8Array, head: ChunkHead, platform: Platform): void {
+  head.bodyCrc = platform.crc32(0, bytes, chunkHeadLength, head.length) | 0
+  writeHead(bytes, head, platform)
+}
+
+export function writeLoan(writer: JuteWriter, loan: Loan, platform: Platform): void {
+  const start = writer.position
+  loanFields.encode(writer, loan)
+  writer.writeInt(platform.crc32(0, writer.bytes, start, writer.position) | 0)
+}
+
+/** Undefined if the bytes are damaged. */
+export function readLoan(bytes: Uint8Array, platform: Platform): Loan | undefined {
+  const crcAt = loanLength - 4
+  if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
+  return decoded(() => loanFields.decode(new JuteReader(bytes, 0, crcAt)))
+}
+
+/** The bytes that a value takes in a chunk, from its length or mark. */
+export function valueFieldLength(length: number): number {
+  if (length >= -1) return 4 + Math.max(0, length)
+  return length === ValueMark.shared ? 8 : BorrowedField.end
+}
+
+/** What the chunk counts towards the retention. */
+export function sizeOf({ length, loan }: Chunk): number {
+  return length + (loan?.valuesLength ?? 0)
+}
+
+/** The chunk that starts with these bytes, without its content. Undefined if they are damaged, or have a newer version. */
 export function readChunkHead(bytes: Uint8Array, platform: Platform): Chunk | undefined {
   const crcAt = chunkHeadLength - 4
   if (bytes.length < chunkHeadLength) return undefined
-  if (readInt32(bytes, 0) !== magic || readInt32(bytes, 4) !== formatVersion) return undefined
+  if (readInt32(bytes, 0) !== magic || readInt32(bytes, 4) > ChunkVersion.borrowsValues)
+    return undefined
   if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
-  const head = decoded(() => headFields.decode(new JuteReader(bytes, 8, crcAt)))
+  const head = decoded(() => headFields.decode(new JuteReader(bytes, 4, crcAt)))
   if (head === undefined || head.entriesEnd < chunkHeadLength || head.entriesEnd > head.length)
     return undefined
   return chunkOf(head, undefined)
@@ -189,10 +246,10 @@ export function chunkStartOf(exported: Uint8Array): JournalPosition | undefined 
 
 /** All chunks are made here, so that they have one shape on the path of every write. */
 export function chunkOf(head: ChunkHead, content: ChunkContent | undefined): Chunk {
-  const { length, entriesEnd, bodyCrc, isImported, isIndexed, startsSegment } = head
+  const { version, length, entriesEnd, bodyCrc, isImported, isIndexed, startsSegment } = head
   const { from, to, lastZxid, fromMs, firstMs, lastMs } = head
   // prettier-ignore
-  return { length, entriesEnd, bodyCrc, isImported, isIndexed, startsSegment, from, to, lastZxid, fromMs, firstMs, lastMs, place: undefined, content }
+  return { version, length, entriesEnd, bodyCrc, isImported, isIndexed, startsSegment, from, to, lastZxid, fromMs, firstMs, lastMs, loan: undefined, place: undefined, content }
 }
 
 /** Undefined if the bytes are not those that the head describes. The result keeps them. */

@@ -4,6 +4,7 @@
  */
 import {
   type Acl,
+  assertInvariant,
   ChangeType,
   readLong,
   readSessionId,
@@ -12,6 +13,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import {
+  BorrowedField,
   type Chunk,
   type ChunkContent,
   chunkHeadLength,
@@ -19,25 +21,31 @@ import {
   type JournalPosition,
   lastEntryAt,
   previousStateTag,
+  valueFieldLength,
+  ValueMark,
 } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
+
+export type PathTest = (bytes: Uint8Array, start: number, end: number) => boolean
 
 const noBytes = new Uint8Array(0)
 
 export class JournalReader {
   /** Whether {@link nextEntry} has stopped early, because a chunk is lost. */
   isBroken = false
-  /** The length of all entries so far, and of the ACLs and notes that were read from the disk with them. */
+  /** The length of all entries so far, and of the ACLs and notes that were read from the disk with them. Borrowed values count a quarter. */
   scannedBytes = 0
   bytes: Uint8Array = noBytes
   zxid: Zxid = 0
   timeMs = 0
   /** A `ChangeType`. */
   type = 0
-  /** Path, value and Stat follow each other as in a `ChangeRecord`. */
+  /** Whether path, value and Stat follow each other as in a `ChangeRecord`. */
+  isContiguous = true
   pathStart = 0
   pathEnd = 0
-  /** For a null value, the end is less than the start. */
+  valueBytes: Uint8Array = noBytes
+  /** A span of {@link valueBytes}. For a null value, the end is less than the start. */
   valueStart = 0
   valueEnd = -1
   statAt = 0
@@ -47,6 +55,9 @@ export class JournalReader {
   previousValueEnd = -1
   readonly #chunks: ChunkList
   readonly #step: 1 | -1
+  readonly #needsValue: PathTest | undefined
+  /** The chunk's borrowed values, once they have been needed. */
+  #values: Uint8Array | undefined
   /** Forwards, entries up to this zxid are skipped. Backwards, those after it are. */
   readonly #boundZxid: Zxid
   /** Undefined after the last entry. */
@@ -60,8 +71,12 @@ export class JournalReader {
   #changeAt = 0
   #aclAt = 0
 
-  /** Reads the entries after the zxid with the step 1, and those at or before it with the step −1. */
-  constructor(chunks: ChunkList, boundZxid: Zxid, step: 1 | -1) {
+  /**
+   * Reads the entries after the zxid with the step 1, and those at or before it with the step −1.
+   * @param needsValue only the values of the paths that pass this test may be used
+   */
+  constructor(chunks: ChunkList, boundZxid: Zxid, step: 1 | -1, needsValue?: PathTest) {
+    this.#needsValue = needsValue
     this.#chunks = chunks
     this.#step = step
     this.#boundZxid = boundZxid
@@ -112,7 +127,7 @@ export class JournalReader {
       this.scannedBytes += this.#entryEnd - at
       this.zxid = view.getFloat64(at + EntryField.zxid)
       this.timeMs = view.getFloat64(at + EntryField.timeMs)
-      return true
+      if (this.#loadValues()) return true
     }
     this.#changeAt = this.#entryEnd
     return false
@@ -134,10 +149,38 @@ export class JournalReader {
     this.#aclAt = at + 1
     this.pathStart = at + (this.type === ChangeType.changed ? 9 : 13)
     this.pathEnd = this.pathStart + view.getInt32(this.pathStart - 4)
-    this.valueStart = this.pathEnd + 4
-    this.valueEnd = this.valueStart + view.getInt32(this.pathEnd)
-    this.statAt = Math.max(this.valueStart, this.valueEnd)
+    const mark = view.getInt32(this.pathEnd)
+    this.isContiguous = mark >= -1
+    this.statAt = this.pathEnd + valueFieldLength(mark)
     this.#changeAt = this.statAt + statLength
+    assertInvariant(this.#changeAt <= this.#entryEnd, 'a change lies within its entry', this.zxid)
+    if (mark === ValueMark.borrowed) {
+      this.valueBytes = this.#values ?? noBytes
+      this.valueStart = view.getInt32(this.pathEnd + BorrowedField.start)
+      this.valueEnd = this.valueStart + view.getInt32(this.pathEnd + BorrowedField.length)
+    } else {
+      this.valueBytes = this.bytes
+      this.valueStart = 4 + (this.isContiguous ? this.pathEnd : view.getInt32(this.pathEnd + 4))
+      this.valueEnd = this.valueStart + view.getInt32(this.valueStart - 4)
+    }
+    return true
+  }
+
+  /** Reads the chunk's borrowed values if this entry needs one. @returns false if they are lost */
+  #loadValues(): boolean {
+    const chunk = this.#chunk!
+    if (chunk.loan === undefined || this.#needsValue === undefined) return true
+    while (this.#values === undefined && this.nextChange()) {
+      if (
+        this.valueBytes !== noBytes ||
+        !this.#needsValue(this.bytes, this.pathStart, this.pathEnd)
+      )
+        continue
+      this.#values = this.#chunks.valuesOf(chunk, this.#content!) ?? this.#end(true)
+      if (this.#values === undefined) return false
+      this.scannedBytes += this.#values.length >> 2
+    }
+    this.#changeAt = this.#entryAt + EntryField.changes
     return true
   }
 
@@ -186,6 +229,7 @@ export class JournalReader {
     if (content === undefined) return this.#end(true)
     this.#chunk = chunk
     this.#content = content
+    this.#values = undefined
     this.bytes = content.bytes
     return content
   }

@@ -1,15 +1,32 @@
 /**
- * The files of the change journal: `dataDir/changes/segment.<hex number>`, each a sequence of chunks.
+ * The files of the change journal: `dataDir/changes/segment.<hex number>`, each a sequence of chunks. `values.<hex number>` has
+ * a segment's borrowed values, once they have been copied from the log. They count towards its size from the start.
  *
  * 1. A sealed chunk is never overwritten. The open chunk is written again, at the same offset, each time it has grown.
  * 2. A segment has either imported chunks or this server's own. It gets no more chunks after a restart or a failed write.
  * 3. No disk error is thrown. Only the segments that are being written stay open.
  */
-import { asError, closing, type Disk, type DiskFile, handOver } from '@quorate/log'
-import { type FetchedDisk, inBackground } from '@quorate/log/internal'
+import {
+  asError,
+  closing,
+  type Disk,
+  type DiskFile,
+  type Done,
+  handOver,
+  writeFileAtomically,
+} from '@quorate/log'
+import { type FetchedDisk, inBackground, readFile } from '@quorate/log/internal'
 import { assertInvariant, type Platform } from '@quorate/protocol'
 import { isMissing, type SegmentFile, type SegmentWrite, SegmentWriter } from './segment-writer.ts'
-import { type Chunk, chunkHeadLength, type ChunkPlace, readChunkHead } from './chunk.ts'
+import {
+  type Chunk,
+  chunkHeadLength,
+  type ChunkPlace,
+  ChunkVersion,
+  loanLength,
+  readChunkHead,
+  readLoan,
+} from './chunk.ts'
 
 export interface SegmentFilesParts {
   readonly disk: Disk
@@ -23,6 +40,8 @@ interface Segment extends SegmentFile {
   bytes: number
   /** Where the next chunk goes. */
   sealedBytes: number
+  valuesBytes: number
+  hasValues: boolean
   isSynced: boolean
 }
 
@@ -69,27 +88,83 @@ export class SegmentFiles {
     const numbers = names
       .flatMap((name) => /^segment\.([1-9a-f][0-9a-f]{0,11})$/.exec(name)?.[1] ?? [])
       .map((hex) => Number.parseInt(hex, 16))
+    const orphans = new Set(
+      names
+        .filter((name) => /^values\.[0-9a-f]+(\.tmp)?$/.test(name))
+        .map((name) => `${this.#directory}/${name}`),
+    )
     for (const number of numbers.toSorted((a, b) => a - b)) {
       const segment = this.#add(number)
-      this.#withFile(number, (file) => {
-        this.bytes += segment.bytes = file.size()
-        const head = new Uint8Array(chunkHeadLength)
-        for (let offset = 0; file.read(head, 0, head.length, offset) === head.length;) {
-          const chunk = readChunkHead(head, this.#parts.platform)
-          if (chunk === undefined || offset + chunk.length > segment.bytes) break
-          chunk.place = { segment: number, offset, isWritten: true }
-          chunks.push(chunk)
-          offset += chunk.length
-        }
-      })
+      segment.hasValues = orphans.delete(this.#pathOf(number, 'values'))
+      this.#attempt(() =>
+        readFile(this.#parts.disk, segment.path, (file) => this.#scanFile(file, segment, chunks)),
+      )
+      this.bytes += segment.bytes += segment.valuesBytes
     }
+    for (const path of orphans) this.#removeFile(path)
     return chunks
   }
 
+  #scanFile(file: DiskFile, segment: Segment, chunks: Chunk[]): void {
+    const { platform } = this.#parts
+    segment.bytes = file.size()
+    for (let offset = 0; ;) {
+      const chunk = readChunkHead(readSpan(file, offset, chunkHeadLength), platform)
+      if (chunk === undefined || offset + chunk.length > segment.bytes) return
+      chunk.place = { segment: segment.number, offset, isWritten: true }
+      offset += chunk.length
+      if (chunk.version === ChunkVersion.borrowsValues) {
+        chunk.loan = readLoan(readSpan(file, offset - loanLength, loanLength), platform)
+        if (chunk.loan === undefined) return
+        segment.valuesBytes = chunk.loan.valuesOffset + chunk.loan.valuesLength
+      }
+      chunks.push(chunk)
+    }
+  }
+
   /** Undefined after an error. */
-  read({ segment, offset }: ChunkPlace, length: number): Uint8Array | undefined {
-    const bytes = new Uint8Array(length)
-    return this.#withFile(segment, (file) => bytes.subarray(0, file.read(bytes, 0, length, offset)))
+  read(chunk: Chunk): Uint8Array | undefined {
+    return this.#attempt(() => this.readFrom(this.view ?? this.#parts.disk, chunk))
+  }
+
+  /** Like {@link read}, but it throws the disk's errors. */
+  readFrom(disk: Disk, { place, length }: Chunk): Uint8Array {
+    return readFile(disk, this.#pathOf(place!.segment), (file) =>
+      readSpan(file, place!.offset, length),
+    )
+  }
+
+  hasValues(segment: number): boolean {
+    return this.#segmentsByNumber.get(segment)?.hasValues === true
+  }
+
+  /** Undefined after an error. */
+  readValues({ place, loan }: Chunk): Uint8Array | undefined {
+    return this.#attempt(() =>
+      readFile(this.view ?? this.#parts.disk, this.#pathOf(place!.segment, 'values'), (file) =>
+        readSpan(file, loan!.valuesOffset, loan!.valuesLength),
+      ),
+    )
+  }
+
+  /** The segment has its values once they are durable. */
+  writeValues(number: number, values: Uint8Array, ended: Done): void {
+    const segment = this.#segmentsByNumber.get(number)
+    if (segment === undefined) return ended()
+    assertInvariant(
+      segment !== this.#current.own,
+      'only a finished segment gets its values',
+      number,
+    )
+    const path = this.#pathOf(number, 'values')
+    this.#writer.add((done) =>
+      writeFileAtomically(this.#parts.disk, path, values, (error) => {
+        if (error === undefined) segment.hasValues = true
+        else this.#removeFile(`${path}.tmp`)
+        ended(error)
+        done(error)
+      }),
+    )
   }
 
   prefetch({ segment, offset }: ChunkPlace, length: number): void {
@@ -103,6 +178,8 @@ export class SegmentFiles {
     const place = { segment: segment.number, offset: segment.sealedBytes, isWritten: false }
     chunk.place = place
     segment.sealedBytes += bytes.length
+    if (chunk.loan !== undefined)
+      segment.valuesBytes = chunk.loan.valuesOffset + chunk.loan.valuesLength
     this.#write(segment, {
       offset: place.offset,
       bytes,
@@ -145,8 +222,14 @@ export class SegmentFiles {
     this.#segmentsByNumber.delete(number)
     this.bytes -= segment.bytes
     this.removedCount++
+    this.#removeFile(segment.path)
+    if (segment.valuesBytes > 0 || segment.hasValues)
+      this.#removeFile(this.#pathOf(number, 'values'))
+  }
+
+  #removeFile(path: string): void {
     this.#writer.add((done) =>
-      inBackground(this.#parts.disk, ['remove', segment.path], (error) =>
+      inBackground(this.#parts.disk, ['remove', path], (error) =>
         done(isMissing(error) ? undefined : error),
       ),
     )
@@ -192,8 +275,8 @@ export class SegmentFiles {
     this.roll('imported')
   }
 
-  #pathOf(number: number): string {
-    return `${this.#directory}/segment.${number.toString(16)}`
+  #pathOf(number: number, kind: 'segment' | 'values' = 'segment'): string {
+    return `${this.#directory}/${kind}.${number.toString(16)}`
   }
 
   #add(number: number): Segment {
@@ -202,6 +285,8 @@ export class SegmentFiles {
       path: this.#pathOf(number),
       bytes: 0,
       sealedBytes: 0,
+      valuesBytes: 0,
+      hasValues: false,
       isSynced: false,
     }
     this.#segmentsByNumber.set(number, segment)
@@ -214,7 +299,10 @@ export class SegmentFiles {
   }
 
   #write(segment: Segment, write: Omit<SegmentWrite, 'file'>): void {
-    const growth = Math.max(0, write.offset + write.bytes.length - segment.bytes)
+    const growth = Math.max(
+      0,
+      write.offset + write.bytes.length + segment.valuesBytes - segment.bytes,
+    )
     segment.bytes += growth
     segment.isSynced = false
     this.bytes += growth
@@ -231,17 +319,6 @@ export class SegmentFiles {
     this.#writer.write({ ...write, file: segment, done })
   }
 
-  #withFile<T>(number: number, read: (file: DiskFile) => T): T | undefined {
-    return this.#attempt(() => {
-      const file = (this.view ?? this.#parts.disk).openForRead(this.#pathOf(number))
-      try {
-        return read(file)
-      } finally {
-        file.close()
-      }
-    })
-  }
-
   #attempt<T>(run: () => T): T | undefined {
     try {
       return run()
@@ -255,4 +332,9 @@ export class SegmentFiles {
   #failed(error: unknown): void {
     if (!this.isAbandoned) this.#parts.failed(asError(error))
   }
+}
+
+function readSpan(file: DiskFile, offset: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length)
+  return bytes.subarray(0, file.read(bytes, 0, length, offset))
 }

@@ -26,12 +26,20 @@ class Run {
   constructor(random: Prng, bytesMax = 1 << 30) {
     const disk = new MemoryDisk({ random: () => random.next() })
     const chunkBytes = random.pick([1, 600, 5_000])
-    this.server = new JournalServer({ chunkBytes, bytesMax, syncIntervalMs: 0 }, { disk })
+    const loan = {
+      referredBytesMin: random.pick([1, 192]),
+      logHoldMs: random.pick([0, 1]),
+      heavyBytesPerSecond: random.pick([0, 0, 1e9]),
+    }
+    this.server = new JournalServer({ chunkBytes, bytesMax, syncIntervalMs: 0, ...loan }, { disk })
     this.#random = random
   }
 
   readonly harmless = [
-    (): void => this.server.journal.ticked(),
+    (): void => {
+      this.server.monotonicMs++
+      this.server.journal.ticked()
+    },
     (): void => this.server.killAndStart(),
     (): void => this.server.test.history.close(() => this.server.start()),
     (): void => {
@@ -43,6 +51,7 @@ class Run {
       this.steps = this.steps.slice(0, count)
       this.#epoch++
       this.server.test.history.truncate(this.steps.at(-1)!.position.zxid, assert.ok)
+      this.server.journal.termStarting(this.server.test.history.tree)
     },
   ]
 
@@ -107,7 +116,11 @@ test('chunks from another server fill every gap, replace uncommitted entries, an
     const fill = (): void => {
       run.fallBehind()
       if (random.chance(0.3)) run.fallBehind()
-      const peer = new JournalServer({ chunkBytes: random.pick([1, 600, 1 << 20]) })
+      const peer = new JournalServer({
+        chunkBytes: random.pick([1, 600, 1 << 20]),
+        heavyBytesPerSecond: 0,
+        referredBytesMin: random.pick([1, 1e9]),
+      })
       peer.apply(extended(run.steps, 100, random.below(3), random))
       server.journal.keepsGaps = true
       assertExact(server.journal, run.steps)

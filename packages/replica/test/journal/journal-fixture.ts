@@ -125,7 +125,7 @@ export function changesOf<T>(reader: JournalReader, show: (reader: JournalReader
 
 export function linesOf(reader: JournalReader): string[] {
   return changesOf(reader, ({ zxid, type, bytes, pathStart, pathEnd, statAt, acl }) => {
-    const value = textOf(bytes, reader.valueStart, reader.valueEnd)
+    const value = textOf(reader.valueBytes, reader.valueStart, reader.valueEnd)
     const stat = bytes.subarray(statAt, statAt + 68).join()
     return JSON.stringify([zxid, type, textOf(bytes, pathStart, pathEnd), value, stat, acl])
   })
@@ -133,15 +133,17 @@ export function linesOf(reader: JournalReader): string[] {
 
 /** Reads everything in both directions. The journal must have exactly the changes after where it begins. */
 export function assertExact(journal: ChangeJournal, steps: readonly Step[]): void {
-  let reader = journal.readAfter(journal.begin.zxid)
-  let lines = linesOf(reader)
-  while (reader.isBroken) lines = linesOf((reader = journal.readAfter(journal.begin.zxid)))
+  const beginZxid = journal.begin.zxid
+  const lines = linesOf(journal.readAfter(beginZxid, () => true))
+  const backwards = linesOf(journal.readBefore(Infinity, () => true))
+  // Damage is found when a chunk is read from its file, in either direction.
+  if (journal.begin.zxid > beginZxid) return assertExact(journal, steps)
   const retained = steps.filter(({ position }) => position.zxid > journal.begin.zxid)
   assert.deepEqual(
     lines,
     retained.flatMap(({ line }) => line ?? []),
   )
-  assert.deepEqual(linesOf(journal.readBefore(Infinity)), lines.toReversed())
+  assert.deepEqual(backwards, lines.toReversed())
   for (const { position } of steps) {
     const older = journal.gap === undefined ? 'expired' : 'gap'
     assert.equal(journal.check(position), position.zxid < journal.begin.zxid ? older : 'ok')

@@ -173,7 +173,7 @@ export class GroupServer {
       this.#isRecovered = true
       this.#meters.recoveryMs = Math.round(performance.now() - startedAtMs)
       this.#reports.recovered(config.dataDir, { lastZxid: replica.lastZxid })
-      this.#files.snapshots.purger.start()
+      this.#files.snapshots.purger.start(replica.changeJournal)
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
         ticked: () => {

@@ -58,7 +58,10 @@ function compileCrc(): wasm.Routine {
       until(
         i32(blockEnd + remainderBytes),
         set(crc, xor(get(crc), load(get(at)))),
-        set(crc, lookups.reduce((a, b) => xor(a, b))),
+        set(
+          crc,
+          lookups.reduce((a, b) => xor(a, b)),
+        ),
       ),
       wasm.i32Store(i32(crcAt), get(crc)),
     ],

@@ -29,7 +29,7 @@ export function removeJournals(disk: Disk, dataDirs: readonly string[], bytesMin
     const files = dataDirs
       .map(journalDirectory)
       .flatMap((directory) => disk.list(directory).map((name) => `${directory}/${name}`))
-      .filter((path) => /\/segment\.[0-9a-f]+$/.test(path))
+      .filter((path) => /\/(segment|values)\.[0-9a-f]+(\.tmp)?$/.test(path))
       .map((path) => ({ path, bytes: fileSize(disk, path) }))
     if (files.reduce((sum, { bytes }) => sum + bytes, 0) < bytesMin) return 0
     for (const { path, bytes } of files) {

@@ -18,6 +18,7 @@ export class Purger {
   readonly #timers: NodeJS.Timeout[] = []
   /** Whether a size-triggered purge may run. False until the first periodic purge, and from a failure to the next, to limit warnings. */
   #mayPurgeEarly = false
+  #journal: { readonly neededLogZxid: number } | undefined
   #isRunning = false
   /** The next purge acts if it frees this much. */
   #dueBytes = Infinity
@@ -29,7 +30,8 @@ export class Purger {
   }
 
   /** Does nothing unless purging is enabled. The first purge is immediate because the server may not run for a whole interval. */
-  start(): void {
+  start(journal: { readonly neededLogZxid: number } | undefined): void {
+    this.#journal = journal
     if (this.#config.purgeIntervalMs === 0) return
     const purge = (): void => {
       this.#mayPurgeEarly = true
@@ -84,6 +86,7 @@ export class Purger {
       dataDirectory: versionDirectory(dataDir),
       logDirectory: versionDirectory(dataLogDir),
       retainCount: snapRetainCount + this.#unloadable.size,
+      keptZxid: this.#journal?.neededLogZxid,
     })
     const bytes = bytesMin && files.reduce((sum, { path }) => sum + fileSize(disk, path), 0)
     return bytes >= bytesMin ? files : []

@@ -49,6 +49,8 @@ interface Interruption {
 }
 
 export class SimulatedDisk implements Disk {
+  /** Set by the running process, for purges. */
+  neededLogZxid: () => number | undefined = () => undefined
   readonly conditions: DiskConditions
   /** Called when a directory's entries have become durable. */
   onDirectorySynced: ((directory: string) => void) | undefined

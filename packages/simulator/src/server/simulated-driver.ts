@@ -84,6 +84,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   constructor(parts: SimulatedDriverParts) {
     this.#parts = parts
     this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
+    parts.disk.neededLogZxid = () => this.journal?.neededLogZxid
     this.#snapshots = new SimulatedSnapshots({
       ...parts,
       directory: versionDirectory(dataDirectory),

@@ -85,6 +85,12 @@ export class SimulatedSnapshots {
 
 export function purgeOldFiles(parts: Pick<SnapshotParts, 'host' | 'disk' | 'directory'>): void {
   const { disk, directory, host } = parts
-  const removed = purge({ disk, dataDirectory: directory, logDirectory: directory, retainCount: 3 })
+  const removed = purge({
+    disk,
+    dataDirectory: directory,
+    logDirectory: directory,
+    retainCount: 3,
+    keptZxid: disk.neededLogZxid(),
+  })
   for (const { name } of removed) host.note('purges %', name)
 }

@@ -18,6 +18,13 @@ const retentions: readonly StreamSettings['journal'][] = [
   {},
 ]
 
+/** Simulated values are short, and no simulated load is heavy. */
+const loans: readonly StreamSettings['journal'][] = [
+  {},
+  { referredBytesMin: 1, heavyBytesPerSecond: 0, logHoldMs: 500 },
+  { referredBytesMin: 1, heavyBytesPerSecond: 0, logHoldMs: 5_000 },
+]
+
 export function drawStreamSettings(world: World): StreamSettings {
   if (world.isJournalOff === true) return { journal: { bytesMax: 0 }, limits: {} }
   const random = world.random.fork('streams')
@@ -27,6 +34,7 @@ export function drawStreamSettings(world: World): StreamSettings {
       chunkBytes: random.pick([512, 2_048, 4_096]),
       cacheBytes: random.pick([0, 8_192, 1_048_576]),
       syncIntervalMs: random.pick([0, 10_000]),
+      ...world.random.fork('log loan').pick(loans),
     },
     limits: {
       pageBytes: random.pick([100, 500, 4_096, 262_144]),

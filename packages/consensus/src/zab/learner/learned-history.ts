@@ -72,7 +72,11 @@ export class LearnedHistory {
   /** Handles a COMMIT. */
   commit(zxid: Zxid): void {
     const { window } = this.#parts
-    for (let head = window.head; this.isCumulative && !this.#owner.life.isOver; head = window.head) {
+    for (
+      let head = window.head;
+      this.isCumulative && !this.#owner.life.isOver;
+      head = window.head
+    ) {
       if (head === undefined || head.zxid >= zxid) break
       this.commitOne(head.zxid)
     }

@@ -63,7 +63,7 @@ export class HistoryBuilder {
   build(before: HistoryCursor | undefined): HistoryPage {
     const { journal } = this.#source
     this.#oldestZxid = before?.oldestZxid ?? 0
-    const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1)
+    const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1, this.#isOwnPath)
     const next = this.#addChanges(entries, before)
     this.costBytes += entries.scannedBytes + this.#lengthBytes
     if (next === undefined && this.#query.view?.downToZxid === undefined) this.#addEarlierState()
@@ -122,7 +122,7 @@ export class HistoryBuilder {
     const head = { ...noWriter, type, zxid, timeMs, session }
     if (visibility === 'unreadable')
       return { ...head, flags: ChangeFlag.unreadable, value: null, stat: noStat }
-    const value = valueAt(bytes, change.valueStart, change.valueEnd)
+    const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
     return { ...head, flags: 0, value, stat: statAt(bytes, change.statAt) }
   }
 
@@ -139,7 +139,7 @@ export class HistoryBuilder {
   }
 
   #addStateBefore(zxid: Zxid): void {
-    const change = this.#source.journal.readAfter(zxid - 1)
+    const change = this.#source.journal.readAfter(zxid - 1, this.#isOwnPath)
     const isFound = change.nextEntry() && change.zxid === zxid && this.#nextChange(change)
     this.costBytes += change.scannedBytes
     if (!isFound || !this.#access.allowsOn(change, Perms.read)) return
@@ -150,7 +150,7 @@ export class HistoryBuilder {
       this.#addExisting(statAt(bytes, previousStatAt), value)
     } else if (type === ChangeType.deleted) this.#addExisting(after, null, ChangeFlag.valueMissing)
     else if (type === ChangeType.acl && this.#access.allows(change.otherAcl, Perms.read)) {
-      const value = valueAt(bytes, change.valueStart, change.valueEnd)
+      const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
       this.#addExisting({ ...after, aversion: (after.aversion - 1) | 0 }, value)
     }
   }
@@ -167,12 +167,13 @@ export class HistoryBuilder {
 
   /** Steps to the entry's next change of the node. */
   #nextChange(change: JournalReader): boolean {
-    while (change.nextChange()) {
-      const { bytes, pathStart, pathEnd } = change
-      if (spanEquals(this.#query.path, bytes, pathStart, pathEnd)) return true
-    }
+    while (change.nextChange())
+      if (this.#isOwnPath(change.bytes, change.pathStart, change.pathEnd)) return true
     return false
   }
+
+  readonly #isOwnPath = (bytes: Uint8Array, start: number, end: number): boolean =>
+    spanEquals(this.#query.path, bytes, start, end)
 
   #readableNode(): number {
     const { path, view } = this.#query

@@ -7,7 +7,7 @@
  * 3. A cursor names no path that the reader may not see.
  * 4. A listing descends only through nodes that the reader may read, as a walk with getChildren would.
  */
-import { ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
+import { assertInvariant, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
 import type { JournalPosition } from '../../journal/chunk.ts'
@@ -79,9 +79,12 @@ export class PageBuilder implements JournalPosition {
 
   build(): CursorProblem | undefined {
     const { journal } = this.#source
-    const entries = journal.readAfter(this.zxid)
+    const entries = journal.readAfter(this.zxid, (bytes, start, end) =>
+      covers(this.#query, bytes, start, end),
+    )
     const outcome = this.#addChanges(entries)
     this.costBytes += entries.scannedBytes
+    if (this.#out.count > 0) journal.stopBorrowing()
     if (outcome === 'stopped') return undefined
     if (outcome !== 'caught-up') return outcome
     this.zxid = Math.max(this.zxid, journal.end.zxid)
@@ -97,6 +100,11 @@ export class PageBuilder implements JournalPosition {
     const { journal, limits } = this.#source
     const untilZxid = this.#query.view?.untilZxid ?? Infinity
     while (entries.nextEntry()) {
+      assertInvariant(
+        entries.zxid > this.zxid,
+        'a stream never repeats a transaction',
+        entries.zxid,
+      )
       if (this.#index > 0 && entries.zxid !== this.zxid + 1) return 'foreign'
       if (entries.zxid > untilZxid) return 'stopped'
       this.zxid = entries.zxid - 1

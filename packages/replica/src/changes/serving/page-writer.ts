@@ -1,5 +1,6 @@
 /** Encodes a `ChangePage` by copying spans of the journal and of the tree. Its buffers are reused for every page. */
 import {
+  assertInvariant,
   ChangeFlag,
   ChangePageFlag,
   changePage,
@@ -41,11 +42,19 @@ export class PageWriter {
 
   /** {@link addCursor} must follow. */
   addChange(change: JournalReader, isReadable: boolean): void {
-    const { bytes, pathStart } = change
+    const { bytes, pathStart, statAt } = change
     this.#begin(change.type, isReadable ? 0 : ChangeFlag.unreadable, change.zxid)
-    const end = isReadable ? change.statAt + statLength : change.pathEnd
-    this.#changes.writeBytes(bytes, pathStart - 4, end)
-    if (!isReadable) writeUnreadable(this.#changes)
+    const isWhole = isReadable && change.isContiguous
+    this.#changes.writeBytes(bytes, pathStart - 4, isWhole ? statAt + statLength : change.pathEnd)
+    if (isWhole) return
+    if (!isReadable) return writeUnreadable(this.#changes)
+    assertInvariant(
+      change.valueEnd <= change.valueBytes.length,
+      'a borrowed value is read before it is sent',
+      change.zxid,
+    )
+    this.#changes.writeSpan(change.valueBytes, change.valueStart, change.valueEnd)
+    this.#changes.writeBytes(bytes, statAt, statAt + statLength)
   }
 
   /**

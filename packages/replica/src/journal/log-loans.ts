@@ -1,0 +1,210 @@
+/**
+ * Lets chunks borrow their long values from the transaction log, while changes come so fast that they will expire within `logHoldMs` and
+ * nobody reads them. Values that are retained for longer after all are then copied from the log (ADR 53).
+ *
+ * 1. The log is not purged after the `afterZxid` of a chunk that is still borrowing.
+ * 2. A value is taken only from a durable record with the same zxid, time, path and value length.
+ */
+import { type Disk, listLogs, LogPlaces, TxnLogReader } from '@quorate/log'
+import { type FetchedDisk, whenRead } from '@quorate/log/internal'
+import { type Platform, readInt32, readLong, spanEquals, type Zxid } from '@quorate/protocol'
+import {
+  areValuesWhole,
+  type BorrowedValue,
+  borrowedValuesOf,
+  writeValuesHead,
+} from './borrowed-values.ts'
+import { type Chunk, type ChunkContent, type Loan, readChunkContent } from './chunk.ts'
+import type { JournalSettings } from './journal-settings.ts'
+import type { SegmentFiles } from './segment-files.ts'
+
+export interface LendingLog {
+  /** The version-2 folder. */
+  readonly directory: string
+  readonly places: LogPlaces
+  readonly writer: {
+    readonly lastZxid: Zxid
+    readonly durableZxid: Zxid
+    sync(done: () => void): void
+  }
+}
+
+export interface LogLoansParts {
+  readonly settings: JournalSettings
+  readonly disk: Disk
+  readonly files: SegmentFiles
+  readonly platform: Platform
+  readonly driver: { readonly monotonicMs: number; readonly wallMs: number }
+}
+
+/** A shorter burst at the rate of a heavy load is not one. */
+const burstMs = 1_000
+const cachedCountMax = 4
+const txnTimeAt = 20
+
+export class LogLoans {
+  log!: LendingLog
+  /** False while the log is being truncated, replaced or replayed. */
+  isLogOpen = false
+  readonly #parts: LogLoansParts
+  /** How far the log was durable when each view began to read it. What the view has fetched may lack later records. */
+  readonly #durableZxidByView = new WeakMap<FetchedDisk, Zxid>()
+  readonly #cached = new Map<Loan, Uint8Array>()
+  /** The recent bytes in excess of the rate of a heavy load. */
+  #excessBytes = 0
+  #sealedMs = 0
+  #pausedUntilMs = -Infinity
+  #isCopying = false
+
+  constructor(parts: LogLoansParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * The loan of the next chunk, if the load is heavy.
+   * @param sealedBytes the size of the previous chunk, with its values
+   */
+  next(sealedBytes: number, afterZxid: Zxid): Loan | undefined {
+    const { settings, driver, files } = this.#parts
+    if (!this.isLogOpen) return undefined
+    const [nowMs, bytesPerMs] = [driver.monotonicMs, settings.heavyBytesPerSecond / 1_000]
+    const excessBytes = this.#excessBytes + sealedBytes - (nowMs - this.#sealedMs) * bytesPerMs
+    this.#excessBytes = Math.max(0, Math.min(excessBytes, 2 * burstMs * bytesPerMs))
+    this.#sealedMs = nowMs
+    if (excessBytes <= burstMs * bytesPerMs || nowMs < this.#pausedUntilMs) return undefined
+    const place = this.log.places.lastUpTo(afterZxid) ?? { zxid: 0, offset: 0 }
+    return {
+      valuesLength: 0,
+      valuesOffset: files.current('own')?.valuesBytes ?? 0,
+      afterZxid,
+      place,
+    }
+  }
+
+  /** Values are being read, which costs more from the log than their copies do. */
+  pause(): void {
+    this.#pausedUntilMs = this.#parts.driver.monotonicMs + this.#parts.settings.logHoldMs / 16
+  }
+
+  freeMemory(): void {
+    this.#cached.clear()
+  }
+
+  readonly isBorrowing = ({ loan, place }: Chunk): boolean =>
+    loan !== undefined && (place === undefined || !this.#parts.files.hasValues(place.segment))
+
+  /** Reads through the present view of the files. @returns undefined if the values are lost, or if the log is not open */
+  valuesOf(chunk: Chunk, content: ChunkContent): Uint8Array | undefined {
+    const loan = chunk.loan!
+    const cached = this.#cached.get(loan)
+    if (cached?.length === loan.valuesLength) return cached
+    const values = this.#read(chunk, borrowedValuesOf(chunk, content))
+    if (this.#cached.size === cachedCountMax) this.#cached.delete(this.#cached.keys().next().value!)
+    if (values !== undefined) this.#cached.set(loan, values)
+    return values
+  }
+
+  /** The segment whose values are to be copied now, if any. */
+  dueSegmentOf(chunks: readonly Chunk[]): number | undefined {
+    const { settings, driver } = this.#parts
+    const oldest = this.isLogOpen && !this.#isCopying ? chunks.find(this.isBorrowing) : undefined
+    const isDue =
+      oldest !== undefined && Math.abs(driver.wallMs - oldest.lastMs) >= settings.logHoldMs
+    return isDue ? oldest.place?.segment : undefined
+  }
+
+  /** Copies the values of a finished segment's borrowing chunks into a file of their own. */
+  copyValues(chunks: readonly Chunk[], lost: () => void): void {
+    const { disk, files } = this.#parts
+    if (chunks.some(({ place }) => !place!.isWritten)) return
+    const { place, loan } = chunks.at(-1)!
+    const all = new Uint8Array(loan!.valuesOffset + loan!.valuesLength)
+    // Any failure gives the changes up, because they would otherwise keep the log from being purged.
+    const ended = (hasFailed: boolean): void => {
+      this.#isCopying = false
+      if (hasFailed) lost()
+    }
+    const copyFrom = (index: number): void => {
+      const chunk = chunks[index]
+      if (chunk === undefined)
+        return files.writeValues(place!.segment, all, (error) => ended(error !== undefined))
+      whenRead(
+        disk,
+        (view) => chunk.place === undefined || this.#copy(view, chunk, all),
+        (_error, isCopied) =>
+          isCopied === true && this.isLogOpen ? copyFrom(index + 1) : ended(true),
+      )
+    }
+    this.#isCopying = true
+    copyFrom(0)
+  }
+
+  #read(chunk: Chunk, borrowed: readonly BorrowedValue[]): Uint8Array | undefined {
+    const { files, platform } = this.#parts
+    if (!this.isBorrowing(chunk)) {
+      const values = files.readValues(chunk)
+      return values && areValuesWhole(values, borrowed, platform) ? values : undefined
+    }
+    try {
+      return this.#readLog(files.view, chunk.loan!, borrowed)
+    } catch (error) {
+      if (files.view?.hasMissed === true) throw error
+      return undefined
+    }
+  }
+
+  #copy(view: FetchedDisk, chunk: Chunk, all: Uint8Array): boolean {
+    const { files, platform } = this.#parts
+    const content = readChunkContent(files.readFrom(view, chunk), chunk, platform)
+    if (content === undefined) return false
+    const borrowed = borrowedValuesOf(chunk, content)
+    const values = this.#readLog(view, chunk.loan!, borrowed)
+    if (values === undefined) return false
+    writeValuesHead(values, borrowed, platform)
+    all.set(values, chunk.loan!.valuesOffset)
+    return true
+  }
+
+  #readLog(
+    view: FetchedDisk | undefined,
+    { afterZxid: after, place, valuesLength }: Loan,
+    borrowed: readonly BorrowedValue[],
+  ): Uint8Array | undefined {
+    const { directory, writer } = this.log
+    const lastZxid = borrowed.at(-1)?.zxid ?? 0
+    if (!this.isLogOpen || lastZxid > writer.lastZxid) return undefined
+    // A follower applies a transaction as soon as a quorum has it.
+    if (lastZxid > writer.durableZxid) view?.waitFor((done) => writer.sync(done))
+    if (view !== undefined && (this.#durableZxidByView.get(view) ?? -1) < lastZxid) {
+      this.#durableZxidByView.set(view, writer.durableZxid)
+      view.forget(directory)
+    }
+    const [disk, places] = [view ?? this.#parts.disk, new LogPlaces()]
+    const file = listLogs(disk, directory).findLast(({ zxid }) => zxid <= place.zxid)
+    if (file !== undefined) places.add(file.path, place)
+    const log = new TxnLogReader({ disk, directory, after, places, platform: this.#parts.platform })
+    const values = new Uint8Array(valuesLength)
+    try {
+      return borrowed.every((value) => copyValue(log, value, values)) ? values : undefined
+    } finally {
+      log.close()
+    }
+  }
+}
+
+function copyValue(
+  log: TxnLogReader,
+  { zxid, timeMs, path, pathAtInTxn, start, length }: BorrowedValue,
+  values: Uint8Array,
+): boolean {
+  while (log.zxid < zxid) if (!log.next()) return false
+  const pathAt = log.start + pathAtInTxn
+  const valueStart = pathAt + path.length + 4
+  const isSame =
+    log.zxid === zxid &&
+    readLong(log.bytes, log.start + txnTimeAt) === timeMs &&
+    spanEquals(path, log.bytes, pathAt, valueStart - 4) &&
+    readInt32(log.bytes, valueStart - 4) === length
+  if (isSame) values.set(log.bytes.subarray(valueStart, valueStart + length), start)
+  return isSame
+}
