@@ -36,13 +36,14 @@ export class JoinedCluster extends ServerGroup<ServerProcess> {
   /** Adds a server without starting it. The first one bootstraps the cluster, and the others join through all other members. */
   async prepare(): Promise<ServerProcess> {
     const [port = 0, quorumPort, electionPort] = await freePorts(3)
-    const { program = quorate, configuration } = this.#options
+    const { program = quorate, configuration, hasLogDirectory = false } = this.#options
     const commandLine = (): string[] => {
       const others = this.members.filter((each) => each !== server).map(({ address }) => address)
       return [
         'server',
         ...(server === this.members[0] ? ['--bootstrap'] : ['--join', others.join(',')]),
         `--data-dir=${server.dataDirectory}`,
+        ...(hasLogDirectory ? [`--set=dataLogDir=${join(server.directory, 'log')}`] : []),
         `--client-port=${port}`,
         `--advertise=127.0.0.1:${quorumPort}:${electionPort}`,
         `--join-secret-file=${this.secretFile}`,

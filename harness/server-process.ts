@@ -21,6 +21,8 @@ export interface ServerOptions {
   readonly directory?: string
   /** Default: `data` in `directory`. */
   readonly dataDirectory?: string
+  /** Whether `dataLogDir` is `log` in `directory`. Default: the log is in the data directory. */
+  readonly hasLogDirectory?: boolean
   /** A command to put in front of the server's, such as `strace -f`. */
   readonly wrapper?: readonly string[]
   /** Appended to the server's command. */
@@ -95,6 +97,7 @@ export class ServerProcess implements AsyncDisposable {
     if (id !== undefined) writeFileSync(join(this.dataDirectory, 'myid'), `${id}\n`)
     const address = id === undefined ? [`clientPort=${port}`, `clientPortAddress=${host}`] : []
     const settings = withDefaults(serverDefaults, options.configuration)
+    if (options.hasLogDirectory === true) settings.push(`dataLogDir=${join(this.directory, 'log')}`)
     const lines = [`dataDir=${this.dataDirectory}`, ...address, ...settings, '']
     writeFileSync(this.configurationFile, lines.join('\n'))
   }

@@ -3,10 +3,12 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -16,13 +18,13 @@
 typedef long (*call)(long, long, long, long, long, long, long);
 static atomic_llong unsynced_bytes[DESCRIPTORS_MAX];
 static long long fsync_us, bytes_per_second;
-static const char *stall_directory, *stalled_part;
+static const char *stall_directory, *stalled_paths;
 
 __attribute__((constructor)) static void configure(void) {
     fsync_us = atoll(getenv("DISK_FSYNC_US") ?: "0");
     bytes_per_second = atoll(getenv("DISK_BYTES_PER_SECOND") ?: "0");
     stall_directory = getenv("DISK_STALL_DIRECTORY");
-    stalled_part = getenv("DISK_STALLED_PART");
+    stalled_paths = getenv("DISK_STALLED_PATHS");
 }
 
 static void pause_us(long long us) {
@@ -31,12 +33,14 @@ static void pause_us(long long us) {
 }
 
 static void on_path(const char *kind, long path) {
-    char marker[4096];
-    if (!stall_directory || !path || !strstr((const char *)path, stalled_part)) return;
+    char marker[4096], thread[16] = "";
+    if (!stall_directory || !path || fnmatch(stalled_paths, (const char *)path, 0) != 0) return;
+    prctl(PR_GET_NAME, thread);
+    if (strcmp(thread, "libuv-worker") != 0) dprintf(2, "%d blocks on %s: %s\n", getpid(), kind, (const char *)path);
     snprintf(marker, sizeof marker, "%s/%s", stall_directory, kind);
-    if (access(marker, F_OK) != 0) return;
-    dprintf(2, "stalled %s on thread %d: %s\n", kind, gettid() - getpid(), (const char *)path);
-    while (access(marker, F_OK) == 0) pause_us(20000);
+    if (faccessat(AT_FDCWD, marker, F_OK, 0) != 0) return;
+    dprintf(2, "%d stalls in %s: %s\n", getpid(), kind, (const char *)path);
+    while (faccessat(AT_FDCWD, marker, F_OK, 0) == 0) pause_us(20000);
 }
 
 static void on_descriptor(const char *kind, int descriptor) {
@@ -82,6 +86,7 @@ BEFORE(open64, on_path("open", a))
 BEFORE(mkdir, on_path("open", a))
 BEFORE(scandir64, on_path("list", a))
 BEFORE(statfs64, on_path("stat", a))
+BEFORE(access, on_path("stat", a))
 BEFORE(rename, on_path("rename", a))
 BEFORE(unlink, on_path("remove", a))
 /* Node makes these two calls without the C library's wrappers. */

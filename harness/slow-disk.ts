@@ -21,10 +21,10 @@ export interface SlowDisk {
   /** Gives each file a disk of its own with this bandwidth, which its fsyncs wait for. */
   readonly bytesPerSecond?: number
   /**
-   * Calls on paths that contain `part` wait while `directory` has a file that is named after their kind. Each prints a line such as
-   * `stalled write on thread 0: PATH`, where 0 is the main thread.
+   * Calls on paths that match the shell pattern `paths` wait while `directory` has a file that is named after their kind, and print
+   * `PID stalls in KIND: PATH`. A call on such a path outside Node's thread pool always prints `PID blocks on KIND: PATH`.
    */
-  readonly stalls?: { readonly directory: string; readonly part: string }
+  readonly stalls?: { readonly directory: string; readonly paths: string }
 }
 
 let library: Promise<string> | undefined
@@ -55,7 +55,7 @@ export async function slowDiskWrapper({
     `DISK_FSYNC_US=${Math.round(1_000 * fsyncMs)}`,
     `DISK_BYTES_PER_SECOND=${bytesPerSecond}`,
     ...(stalls
-      ? [`DISK_STALL_DIRECTORY=${stalls.directory}`, `DISK_STALLED_PART=${stalls.part}`]
+      ? [`DISK_STALL_DIRECTORY=${stalls.directory}`, `DISK_STALLED_PATHS=${stalls.paths}`]
       : []),
   ]
 }

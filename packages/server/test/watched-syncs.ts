@@ -13,7 +13,12 @@ export interface WatchedSyncs {
 export function watchSyncs(context: TestContext): WatchedSyncs {
   const watched: WatchedSyncs = { blocking: [], directPaths: [] }
   const flagsByDescriptor = new Map<number, number>()
-  const { openSync } = fs
+  const { openSync, closeSync } = fs
+  // A socket may get the same descriptor later.
+  context.mock.method(fs, 'closeSync', (descriptor: number) => {
+    flagsByDescriptor.delete(descriptor)
+    closeSync(descriptor)
+  })
   context.mock.method(fs, 'openSync', (...given: Parameters<typeof openSync>) => {
     const descriptor = openSync(...given)
     const flags = Number(given[1])

@@ -116,7 +116,8 @@ export class BackgroundFiles implements DiskBackground {
         )
       case 'rename':
         return rename(path, call[2])
-      case 'remove':
+      default:
+        call[0] satisfies 'remove'
         return unlink(path)
     }
   }

@@ -310,17 +310,6 @@ describe('a slow or greedy reader', () => {
 describe('while the disk stalls', () => {
   const journal = { chunkBytes: 1_000, cacheBytes: 1 }
 
-  /** Returns a function that ends the stall. */
-  function stall(t: TestContext, { disk }: Scene['leader']): () => void {
-    const held = t.mock.method(disk.background, 'call', () => {}).mock
-    const blocking = t.mock.method(disk, 'openForRead').mock
-    return () => {
-      assert.equal(blocking.callCount(), 0)
-      held.restore()
-      for (const call of held.calls) disk.background.call(call.arguments[0]!, call.arguments[1]!)
-    }
-  }
-
   test('a new stream starts, an older one waits, and a history is put off', (t) => {
     const { world, leader, owner, writer } = scene({ journal })
     owner.open()
@@ -356,4 +345,15 @@ describe('while the disk stalls', () => {
 
 function pushedCount({ client }: StreamClient): number {
   return client.takeXids().filter((xid) => xid === Xid.changes).length
+}
+
+/** Returns a function that ends the stall. */
+function stall(t: TestContext, { disk }: Scene['leader']): () => void {
+  const held = t.mock.method(disk.background, 'call', () => {}).mock
+  const blocking = t.mock.method(disk, 'openForRead').mock
+  return () => {
+    assert.equal(blocking.callCount(), 0)
+    held.restore()
+    for (const call of held.calls) disk.background.call(call.arguments[0]!, call.arguments[1]!)
+  }
 }
