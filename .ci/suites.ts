@@ -114,7 +114,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/recipes', 275, 'light', interop('recipes/*')],
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
-    ['interop/stalls', 160, 'alone', interop('stalls/*')],
+    ['interop/stalls', 135, 'alone', interop('stalls/*')],
     ['interop/storage', 130, 'light', interop('storage/*')],
     ['interop/terminal', 5, 'light', interop('install/!(install)')],
     ['interop/testkit', 90, 'heavy', interop('testkit/*')],

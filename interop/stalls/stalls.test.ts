@@ -8,8 +8,8 @@ import { StalledServers, type StallMode } from './stalled-servers.ts'
 import { Workload } from './workload.ts'
 
 const stallMs = 10_000
-/** A write that waits for the disk takes about as long as the stall. */
-const writeMsMax = 5_000
+/** A write that waits for the disk takes about as long as the stall. One that follows a history read may wait 3.5 s for that. */
+const writeMsMax = 6_000
 const journalCallKinds = ['open', 'read', 'write', 'close', 'remove']
 
 const modeByName: Readonly<Record<string, StallMode>> = {

@@ -47,6 +47,7 @@ export class Workload implements AsyncDisposable {
       const { name } = server
       const value = 'x'.repeat(40_000 / stalled.length)
       this.#repeat(`write on ${name}`, 250, () => this.#write(writer, value))
+      this.#repeat(`write beside reads on ${name}`, 500, () => this.#write(reader, ''))
       this.#repeat(`history on ${name}`, 5_000, async () => {
         // The search starts at the node's last change, and passes through the whole journal.
         await reader.set(`${unit}/quiet`, '')

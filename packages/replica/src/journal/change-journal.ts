@@ -219,11 +219,9 @@ export class ChangeJournal {
   /** The last entry after {@link begin} that is not after the zxid. */
   lastEntry(zxid: Zxid): EntryMoment | undefined {
     const open = this.#open
-    if (open !== undefined && zxid >= open.lastZxid) {
-      if (hasEntries(open)) return { zxid: open.lastZxid, timeMs: open.lastMs }
-      if ((this.#sealedEntry?.zxid ?? 0) > this.begin.zxid) return this.#sealedEntry
-    }
-    return this.#chunks.lastEntry(Math.min(zxid, this.#position.zxid))
+    if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
+      return { zxid: open.lastZxid, timeMs: open.lastMs }
+    return this.#chunks.lastEntry(Math.min(zxid, this.#position.zxid), this.#sealedEntry)
   }
 
   /** The entries after a zxid that {@link check} has accepted, oldest first. */

@@ -100,9 +100,10 @@ export class ChunkList {
   }
 
   /** The last entry at or before the zxid, unless a gap lies between them. The times in a head are not always those of entries. */
-  lastEntry(zxid: Zxid): EntryMoment | undefined {
+  lastEntry(zxid: Zxid, known?: EntryMoment): EntryMoment | undefined {
     for (let chunk = this.at(zxid); chunk !== undefined; chunk = this.neighbour(chunk, -1)) {
       if (zxid === chunk.from.zxid || !hasEntries(chunk)) continue
+      if (known?.zxid === Math.min(zxid, chunk.lastZxid)) return known
       const content = this.contentOf(chunk)
       if (content === undefined) break
       const at = lastEntryAt(chunk, content, Math.min(zxid, chunk.lastZxid))

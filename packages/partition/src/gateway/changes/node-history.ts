@@ -31,6 +31,8 @@ import { type Subject, subjectOf } from './subject.ts'
 
 /** Enough for a unit that is moving. The client repeats the request after longer waits, so that its other requests can proceed. */
 const attemptsMax = 6
+/** An attempt that waits for a stalled disk takes longer than this, and is not repeated. */
+const retryMsMax = 500
 
 /** @returns the reply */
 export function* answerHistory(session: ClientSession, request: HistoryRequest): Task<Uint8Array> {
@@ -38,8 +40,11 @@ export function* answerHistory(session: ClientSession, request: HistoryRequest):
   const subject = subjectOf(session.shared.patterns, path, ChangeScope.node)
   if (subject === undefined || limit < 1) return emptyReply(ErrorCode.BadArguments)
   const reader = new HistoryReader(session, subject, limit)
+  const { clock } = session.shared.environment
+  const untilMs = clock.nowMs + retryMsMax
   let page = yield* reader.read(before)
   for (let count = 1; page === ChangeStatus.later && count < attemptsMax; count++) {
+    if (clock.nowMs >= untilMs) break
     yield* session.tasks.backOff(count)
     page = yield* reader.read(before)
   }

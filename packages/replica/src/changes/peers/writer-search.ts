@@ -21,6 +21,8 @@ export const writersOf: QuestionType<readonly SessionChange[], readonly Writer[]
 
 /** How long a history read waits for members that do not answer. */
 const waitMs = 1_500
+/** How long it waits for this server's disk. The connection's next requests wait too. */
+const diskWaitMs = 1_000
 /** Each lookup may read a chunk from the disk. */
 const lookupsPerTurn = 8
 /** For searches on other members. A further one waits for its turn, within the same time. */
@@ -45,6 +47,8 @@ export class WriterSearch {
   readonly #parts: WriterSearchParts
   readonly #asking = new Set<RemoteSearch>()
   readonly #waiting = new Set<RemoteSearch>()
+  /** While a read is overdue, further searches do not queue up after it. */
+  #overdueCount = 0
 
   constructor(parts: WriterSearchParts) {
     this.#parts = parts
@@ -61,6 +65,7 @@ export class WriterSearch {
     })
   }
 
+  /** While the disk stalls, the writers that only its files name stay unknown. */
   findHere(changes: readonly SessionChange[], done: (writers: FoundWriters) => void): void {
     const { journal, driver } = this.#parts
     const writers: (Writer | undefined)[] = []
@@ -79,11 +84,25 @@ export class WriterSearch {
         writers.push(writer)
       }
     }
+    const finish = (): void => done(changes.map((_, index) => writers[index]))
+    const proceed = (): void => {
+      if (writers.length === changes.length) finish()
+      else driver.after(0, advance)
+    }
     const advance = (): void => {
       lookups = 0
+      if (journal.attempt(lookUp) !== 'missed') return proceed()
+      if (this.#overdueCount > 0) return finish()
+      let isOverdue = false
+      const deadline = driver.after(diskWaitMs, () => {
+        isOverdue = true
+        this.#overdueCount++
+        finish()
+      })
       journal.whenRead(lookUp, () => {
-        if (writers.length === changes.length) done(writers)
-        else driver.after(0, advance)
+        deadline.cancel()
+        if (isOverdue) this.#overdueCount--
+        else proceed()
       })
     }
     advance()

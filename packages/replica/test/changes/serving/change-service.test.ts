@@ -13,6 +13,7 @@ import {
   OpCode,
   Xid,
 } from '@quorate/protocol'
+import { WriterSearch } from '../../../src/changes/peers/writer-search.ts'
 import { encodeCursor, readCursor } from '../../../src/changes/serving/cursor.ts'
 import { IdleStreams } from '../../../src/changes/serving/idle-streams.ts'
 import { ReadScheduler } from '../../../src/changes/serving/read-scheduler.ts'
@@ -310,17 +311,48 @@ describe('a slow or greedy reader', () => {
 describe('while the disk stalls', () => {
   const journal = { chunkBytes: 1_000, cacheBytes: 1 }
 
-  test('a new stream starts, an older one waits, and a history is put off', (t) => {
+  test('a new stream gets changes, an older one waits, and a history is put off', (t) => {
     const { world, leader, owner, writer } = scene({ journal })
     owner.open()
     setData(writer, '/app', 'x'.repeat(2_000))
     world.run(4_000)
     const end = stall(t, leader)
-    assert.equal(new StreamClient(leader).ask().flags, caughtUp)
+    const fresh = new StreamClient(leader).open()
+    put(writer, '/app/a')
+    assert.equal(fresh.ask().changes.length, 1)
     assert.equal(owner.ask().flags, pending)
     assert.equal(new StreamClient(leader).historyPage('/app').status, ChangeStatus.later)
     end()
-    assert.equal(owner.nextPush().changes.length, 1)
+    assert.equal(owner.nextPush().changes.length, 2)
+  })
+
+  test('searches for writers end without them, and do not queue up', (t) => {
+    const { world, leader, owner, writer } = scene({ journal })
+    setData(writer, '/app', 'x'.repeat(2_000))
+    const changes = owner.historyPage('/app').records.slice(0, 1)
+    world.run(4_000)
+    const deadlines: (() => void)[] = []
+    const after = (_delayMs: number, run: () => void) => {
+      deadlines.push(run)
+      return { cancel() {} }
+    }
+    const search = new WriterSearch({
+      journal: leader.member.changeJournal!,
+      driver: { after },
+      linkMembers: () => [],
+    })
+    const found: boolean[] = []
+    const find = () => search.findHere(changes, ([first]) => found.push(first !== undefined))
+    const end = stall(t, leader)
+    find()
+    deadlines[0]()
+    find()
+    assert.deepEqual(found, [false, false])
+    end()
+    world.run(4_000)
+    find()
+    world.run(100)
+    assert.deepEqual(found, [false, false, true])
   })
 
   test('an idle stream misses no change that has left memory before it was scanned', (t) => {
@@ -349,11 +381,15 @@ function pushedCount({ client }: StreamClient): number {
 
 /** Returns a function that ends the stall. */
 function stall(t: TestContext, { disk }: Scene['leader']): () => void {
-  const held = t.mock.method(disk.background, 'call', () => {}).mock
+  const held = t.mock.method(
+    disk.background,
+    'call',
+    (..._call: Parameters<typeof disk.background.call>) => {},
+  ).mock
   const blocking = t.mock.method(disk, 'openForRead').mock
   return () => {
     assert.equal(blocking.callCount(), 0)
     held.restore()
-    for (const call of held.calls) disk.background.call(call.arguments[0]!, call.arguments[1]!)
+    for (const call of held.calls) disk.background.call(...call.arguments)
   }
 }
