@@ -84,8 +84,12 @@ function render(medians: Medians): string {
   const rows = options.only.flatMap((place) =>
     options.loads.map((load) => {
       const key = { case: `${place}, ${load}`, figure: 'perSecond' }
-      const others = medians.values(other.name, key)
-      const ratio = median(medians.values(own.name, key).map((rate, pair) => rate / others[pair]!))!
+      const ratesOf = (server: string): number[] =>
+        medians.measurements
+          .filter((it) => it.server === server && it.case === key.case)
+          .map(({ figures }) => figures[key.figure] as number)
+      const others = ratesOf(other.name)
+      const ratio = median(ratesOf(own.name).map((rate, pair) => rate / others[pair]!))!
       return `| ${key.case} | ${medians.withRange(own.name, key)} | ${medians.withRange(other.name, key)} | ${ratio.toFixed(2)} |`
     }),
   )

@@ -29,7 +29,9 @@ export interface WriteShare extends Share {
 }
 
 /** The work that may queue, in the units of `writeCost`. Smaller batches would cost throughput. */
-const queuedCost = 8_000
+const queuedCost = 5_000
+/** Any restriction costs some throughput, so an open window closes only if that divides the queue by this much. */
+const closingGainMin = 2
 /** With group commit, a write also waits for the fsync before its own. */
 const groupCommitFactor = 2
 const probeLoadMax = 500
@@ -146,9 +148,10 @@ export class WriteWindow {
     this.#unloadedMs = Math.min(this.#unloadedMs, latencyMs)
     const ratio = (groupCommitFactor * this.#unloadedMs) / Math.max(latencyMs, 0.1)
     const size = queuedCost + Math.min(peakLoad, this.#size) * ratio
+    const gainMin = this.#size === Infinity ? closingGainMin : 1
     if (!this.#light.isActive) this.#size = Infinity
-    else if (peakLoad >= queuedCost) {
-      if (size > this.#size || size < peakLoad) this.#size = size
+    else if (peakLoad >= gainMin * queuedCost) {
+      if (size > this.#size || gainMin * size < peakLoad) this.#size = size
       this.#isDraining ||= this.#isProbeDue(wallMs)
     }
   }

@@ -92,9 +92,7 @@ export class ReadState implements Checker {
  */
 function isSameData(text: string, bytes: string | null): boolean {
   if (bytes === null || text.length > bytes.length) return false
-  for (let at = 0; at < text.length; at++)
-    if (text.charCodeAt(at) >= 0x80) return text === utf8Decode(bytesOf(bytes))
-  return text === bytes
+  return text === (/[\u0080-\uffff]/.test(text) ? utf8Decode(bytesOf(bytes)) : bytes)
 }
 
 function bytesOf(chars: string): Uint8Array {

@@ -75,6 +75,6 @@ export function charsOf(bytes: Uint8Array | null): string | null {
   if (bytes.length <= callBytesMax) return String.fromCharCode(...bytes)
   let text = ''
   for (let at = 0; at < bytes.length; at += callBytesMax)
-    text += String.fromCharCode(...bytes.subarray(at, at + callBytesMax))
+    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + callBytesMax))
   return text
 }

@@ -20,6 +20,9 @@ interface Host {
 const servedLinksMax = 256
 const unknownWriter: Writer = { address: '', identities: [] }
 
+/** Members repeat their questions while the disk stalls. */
+const readingCountMax = 16
+
 export class ChangePeers {
   readonly #host: Host
   readonly #peers: PeerDriver | undefined
@@ -48,10 +51,19 @@ export class ChangePeers {
       this.#filler = new GapFiller({ ...parts, serverId, tickTimeMs, memberships })
       journal.keepsGaps = true
     }
+    let readingCount = 0
     this.#answerers = [
-      answererOf(chunksBefore, (until, done) =>
-        journal.whenRead(() => exportChunks(journal, until, host.isInTerm), done),
-      ),
+      answererOf(chunksBefore, (until, done) => {
+        if (readingCount === readingCountMax) return done('unavailable')
+        readingCount++
+        journal.whenRead(
+          () => exportChunks(journal, until, host.isInTerm),
+          (answer) => {
+            readingCount--
+            done(answer)
+          },
+        )
+      }),
       answererOf(writersOf, (changes, done) =>
         search.findHere(changes, (found) => done(found.map((it) => it ?? unknownWriter))),
       ),

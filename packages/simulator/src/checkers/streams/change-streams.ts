@@ -161,6 +161,9 @@ export class ChangeStreams implements Checker {
             : `its server has every change after ${formatZxid(reader.beginZxid)}`
         // A gateway cannot start a stream while one of its groups has no quorum.
         if (event.code === 'ThrottledOp' && reader.isNew) return undefined
+        // The flood's subtree may have a limit on sessions or watches.
+        if (event.code === 'QuotaExceeded' && /^\/flood(\/|$)/.test(reader.position.target.path))
+          return undefined
         return endingCodes.has(event.code) ? undefined : 'no fault can cause that'
       case 'ready':
         return position.ready(event.zxid)
