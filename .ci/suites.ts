@@ -29,6 +29,7 @@ const regressions = [
   '--seed 912402060 --consensus paxos',
   '--seed 912401205 --consensus raft',
   '--seed 912402328 --consensus paxos',
+  '--seed 912500024 --consensus raft --duration-ms 8000 --stream-clients 3 --flood-clients 1',
   '--seed 251 --consensus paxos --duration-ms 8000 --load 40',
 ]
 const short = '--duration-ms 8000'
@@ -115,7 +116,8 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
     ['interop/stalls', 135, 'alone', interop('stalls/*')],
-    ['interop/storage', 130, 'light', interop('storage/*')],
+    ['interop/storage', 130, 'light', interop('storage/!(bulk-history)')],
+    ['interop/bulk-history', 170, 'light', interop('storage/bulk-history')],
     ['interop/terminal', 5, 'light', interop('install/!(install)')],
     ['interop/testkit', 90, 'heavy', interop('testkit/*')],
     ['interop/timing', 75, 'alone', interop('{client/installation,crash/stall,ensemble/slow-disk,security/client-tls}')],

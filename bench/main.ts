@@ -18,7 +18,11 @@ const published = { regeneratesDocs: true }
 
 const benchmarks: Readonly<Record<string, Benchmark>> = {
   peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd', ...published },
-  writes: { script: 'writes/main.ts', summary: 'writes on slow disks and long links' },
+  writes: {
+    script: 'writes/main.ts',
+    summary: 'writes on slow disks and long links',
+    ...published,
+  },
   engines: { script: 'engines/main.ts', summary: 'Zab, Raft, Multi-Paxos and etcd', ...published },
   tls: { script: 'tls/main.ts', summary: 'Quorate and ZooKeeper with TLS', ...published },
   admin: { script: 'admin/main.ts', summary: 'the cost of the admin server', ...published },

@@ -9,6 +9,7 @@ import { peerTables, renderHeadlineFigures, renderPeerChart } from '../bench/pee
 import { renderScalingTable } from '../bench/scaling/scaling-report.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTables } from '../bench/tls/tls-report.ts'
+import { renderWriteTable } from '../bench/writes/write-report.ts'
 import { renderDecisionIndex } from './generate-adr-index.ts'
 import { commandLineRegions } from './generate-command-line.ts'
 import { renderConfiguration } from './generate-configuration.ts'
@@ -65,6 +66,11 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     name: `floods ${part}`,
     render: renderFigures(`floods-${part}`, render, ''),
   })),
+  {
+    page: 'docs/performance.md',
+    name: 'writes',
+    render: renderFigures('writes', renderWriteTable),
+  },
   { page: 'docs/performance.md', name: 'fsync', render: renderFigures('fsync', renderFsyncTable) },
   { page: 'docs/performance.md', name: 'TLS', render: renderFigures('tls', renderTlsTables) },
   {

@@ -3,11 +3,12 @@ import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import { cpuUsPerOperation, rateOf, timedStart, zkbench } from '../load/zkbench.ts'
-import { median, type Medians } from '../runner/medians.ts'
+import { median } from '../runner/medians.ts'
 import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
 import { record, type Reporter, rounds } from '../runner/record.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
+import { renderWriteTable } from './write-report.ts'
 
 const places = {
   standalone: { servers: 1 },
@@ -73,6 +74,7 @@ async function measure(
         name.endsWith('+light') ? writeLightly(cluster, done.signal) : undefined,
       ])
       reporter(cluster.system.name, pair)(`${place}, ${name}`, {
+        version: await cluster.version(),
         ...rateOf(figures),
         cpuUsPerWrite: cpuUsPerOperation(figures),
         ...(lightMs !== undefined && { lightMs }),
@@ -80,29 +82,9 @@ async function measure(
     }
 }
 
-function render(medians: Medians): string {
-  const rows = options.only.flatMap((place) =>
-    options.loads.map((load) => {
-      const key = { case: `${place}, ${load}`, figure: 'perSecond' }
-      const ratesOf = (server: string): number[] =>
-        medians.measurements
-          .filter((it) => it.server === server && it.case === key.case)
-          .map(({ figures }) => figures[key.figure] as number)
-      const others = ratesOf(other.name)
-      const ratio = median(ratesOf(own.name).map((rate, pair) => rate / others[pair]!))!
-      return `| ${key.case} | ${medians.withRange(own.name, key)} | ${medians.withRange(other.name, key)} | ${ratio.toFixed(2)} |`
-    }),
-  )
-  return [
-    `| Writes per second | ${own.name} | ${other.name} | Median ratio |`,
-    '| --- | --: | --: | --: |',
-    ...rows,
-  ].join('\n')
-}
-
 await record(
   { ...options, save: options.other === '' },
-  { folder: 'writes', render },
+  { folder: 'writes', render: renderWriteTable },
   async (reporter) => {
     for (const place of options.only) {
       const setup = { ...options, ...places[place] }

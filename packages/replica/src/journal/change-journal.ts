@@ -160,7 +160,7 @@ export class ChangeJournal {
   /** For {@link attempt}. It keeps the chunks that it has fetched. */
   newView(): FetchedDisk | undefined {
     const { disk } = this.#parts
-    return disk?.background && new FetchedDisk(disk)
+    return disk && new FetchedDisk(disk)
   }
 
   /** Runs code that reads this journal, which otherwise blocks for the chunks that are not in memory. See {@link FetchedDisk}. */

@@ -69,7 +69,7 @@ test('without a light client, all writes share one round trip', () => {
   assert.ok(count >= 0.97 * 40 * 1_000, `${count} writes in 40 round trips`)
 })
 
-for (const valueBytes of [10_000, 100_000])
+for (const valueBytes of [1_000, 10_000, 100_000])
   test(`writes of ${valueBytes} bytes keep their throughput at any fsync time and distance`, () => {
     for (const fsyncMs of [0.2, 2, 20, 100])
       for (const rttMs of [0, 2, 100]) {
