@@ -12,7 +12,7 @@ import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
 import { LogFile } from './log-file.ts'
 import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from './log-format.ts'
-import type { LogPlaces } from './log-places.ts'
+import type { LogPlace, LogPlaces } from './log-places.ts'
 import { Preallocation } from './preallocation.ts'
 
 export interface TxnLogOptions {
@@ -41,12 +41,15 @@ interface Batch {
   readonly startsFile: boolean
   bytes: Uint8Array
   length: number
+  /** Records within a long batch, for the index. */
+  places: LogPlace[] | undefined
 }
 
 const batchBytesMin = 64 * 1_024
 /** Larger buffers are not kept for the next batch. */
 const batchBytesKept = 2 * 1_048_576
 const sparesMax = 2
+const placeShift = 18
 
 export class TxnLog {
   readonly #disk: Disk
@@ -97,6 +100,7 @@ export class TxnLog {
     const end = at + frameLength + txn.length
     if (end > batch.bytes.length) growBatch(batch, end)
     writeRecord(batch.bytes, at, txn, this.#options.platform)
+    if (at >>> placeShift !== end >>> placeShift) (batch.places ??= []).push({ zxid, offset: at })
     batch.length = end
     this.#bytesSinceRoll += end - at
   }
@@ -141,7 +145,13 @@ export class TxnLog {
     const last = this.#pending.at(-1)
     if (last !== undefined && !this.#startsFile) return last
     const bytes = this.#spares.pop() ?? new Uint8Array(batchBytesMin)
-    const batch: Batch = { firstZxid: zxid, startsFile: this.#startsFile, bytes, length: 0 }
+    const batch: Batch = {
+      firstZxid: zxid,
+      startsFile: this.#startsFile,
+      bytes,
+      length: 0,
+      places: undefined,
+    }
     if (this.#startsFile) {
       writeLogHeader(bytes, 0)
       batch.length = logHeaderLength
@@ -160,6 +170,11 @@ export class TxnLog {
       file.append(batch.bytes, 0, batch.length, (error) => {
         if (error !== undefined) return this.#fail(error, done)
         this.#options.places?.add(file.path, { zxid: batch.firstZxid, offset })
+        for (const place of batch.places ?? [])
+          this.#options.places?.add(file.path, {
+            ...place,
+            offset: file.position - batch.length + place.offset,
+          })
         this.#makeNameDurable(batch, (nameError) => {
           if (nameError !== undefined) return this.#fail(nameError, done)
           this.#keepSpare(batch.bytes)

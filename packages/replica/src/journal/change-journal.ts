@@ -126,7 +126,7 @@ export class ChangeJournal {
 
   /** The total that has been read from the files. */
   get readBytes(): number {
-    return this.#chunks.readBytes
+    return this.#chunks.readBytes + (this.#keeper.loans?.readBytes ?? 0)
   }
 
   /** A purge must keep the log from this transaction on. */
@@ -529,6 +529,7 @@ export class ChangeJournal {
 
   #seal(): Chunk {
     const chunk = this.#open!
+    if (chunk.loan !== undefined) this.#keeper.loans!.updatePlace(chunk.loan)
     const bytes = this.#writer.encode(chunk)
     this.#open = undefined
     this.#isDirty = false

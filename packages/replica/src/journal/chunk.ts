@@ -93,7 +93,7 @@ export interface Loan {
   readonly valuesOffset: number
   /** The last transaction before the chunk, and a record shortly before that. */
   readonly afterZxid: Zxid
-  readonly place: { readonly zxid: Zxid; readonly offset: number }
+  place: { readonly zxid: Zxid; readonly offset: number }
 }
 
 export interface ChunkContent {

@@ -5,7 +5,7 @@
  * 1. The log is not purged after the `afterZxid` of a chunk that is still borrowing.
  * 2. A value is taken only from a durable record with the same zxid, time, path and value length.
  */
-import { type Disk, listLogs, LogPlaces, TxnLogReader } from '@quorate/log'
+import { type Disk, listLogs, LogError, LogPlaces, TxnLogReader } from '@quorate/log'
 import { type FetchedDisk, whenRead } from '@quorate/log/internal'
 import { type Platform, readInt32, readLong, spanEquals, type Zxid } from '@quorate/protocol'
 import {
@@ -40,12 +40,16 @@ export interface LogLoansParts {
 /** A shorter burst at the rate of a heavy load is not one. */
 const burstMs = 1_000
 const cachedCountMax = 4
+/** After so many disk errors in a row, changes are given up, because they keep the log from being purged. */
+const failureCountMax = 16
 const txnTimeAt = 20
 
 export class LogLoans {
   log!: LendingLog
   /** False while the log is being truncated, replaced or replayed. */
   isLogOpen = false
+  /** The total of the values that readers have asked the files for. */
+  readBytes = 0
   readonly #parts: LogLoansParts
   /** How far the log was durable when each view began to read it. What the view has fetched may lack later records. */
   readonly #durableZxidByView = new WeakMap<FetchedDisk, Zxid>()
@@ -54,7 +58,9 @@ export class LogLoans {
   #excessBytes = 0
   #sealedMs = 0
   #pausedUntilMs = -Infinity
-  #isCopying = false
+  /** Infinity during a copy. */
+  #nextCopyMs = -Infinity
+  #failureCount = 0
 
   constructor(parts: LogLoansParts) {
     this.#parts = parts
@@ -72,13 +78,19 @@ export class LogLoans {
     this.#excessBytes = Math.max(0, Math.min(excessBytes, 2 * burstMs * bytesPerMs))
     this.#sealedMs = nowMs
     if (excessBytes <= burstMs * bytesPerMs || nowMs < this.#pausedUntilMs) return undefined
-    const place = this.log.places.lastUpTo(afterZxid) ?? { zxid: 0, offset: 0 }
+    const place = { zxid: 0, offset: 0 }
     return {
       valuesLength: 0,
       valuesOffset: files.current('own')?.valuesBytes ?? 0,
       afterZxid,
       place,
     }
+  }
+
+  /** The log's index grows as its records become durable. */
+  updatePlace(loan: Loan): void {
+    const place = this.log.places.lastUpTo(loan.afterZxid)
+    if (place !== undefined && place.zxid > loan.place.zxid) loan.place = place
   }
 
   /** Values are being read, which costs more from the log than their copies do. */
@@ -98,6 +110,7 @@ export class LogLoans {
     const loan = chunk.loan!
     const cached = this.#cached.get(loan)
     if (cached?.length === loan.valuesLength) return cached
+    this.readBytes += loan.valuesLength
     const values = this.#read(chunk, borrowedValuesOf(chunk, content))
     if (this.#cached.size === cachedCountMax) this.#cached.delete(this.#cached.keys().next().value!)
     if (values !== undefined) this.#cached.set(loan, values)
@@ -107,7 +120,10 @@ export class LogLoans {
   /** The segment whose values are to be copied now, if any. */
   dueSegmentOf(chunks: readonly Chunk[]): number | undefined {
     const { settings, driver } = this.#parts
-    const oldest = this.isLogOpen && !this.#isCopying ? chunks.find(this.isBorrowing) : undefined
+    const oldest =
+      this.isLogOpen && driver.monotonicMs >= this.#nextCopyMs
+        ? chunks.find(this.isBorrowing)
+        : undefined
     const isDue =
       oldest !== undefined && Math.abs(driver.wallMs - oldest.lastMs) >= settings.logHoldMs
     return isDue ? oldest.place?.segment : undefined
@@ -115,27 +131,31 @@ export class LogLoans {
 
   /** Copies the values of a finished segment's borrowing chunks into a file of their own. */
   copyValues(chunks: readonly Chunk[], lost: () => void): void {
-    const { disk, files } = this.#parts
+    const { disk, files, driver, settings } = this.#parts
     if (chunks.some(({ place }) => !place!.isWritten)) return
     const { place, loan } = chunks.at(-1)!
     const all = new Uint8Array(loan!.valuesOffset + loan!.valuesLength)
-    // Any failure gives the changes up, because they would otherwise keep the log from being purged.
-    const ended = (hasFailed: boolean): void => {
-      this.#isCopying = false
-      if (hasFailed) lost()
+    const ended = (error?: Error): void => {
+      this.#failureCount = error === undefined ? 0 : this.#failureCount + 1
+      this.#nextCopyMs =
+        error === undefined ? -Infinity : driver.monotonicMs + settings.logHoldMs / 16
+      if (this.#failureCount >= failureCountMax) lost()
     }
     const copyFrom = (index: number): void => {
       const chunk = chunks[index]
-      if (chunk === undefined)
-        return files.writeValues(place!.segment, all, (error) => ended(error !== undefined))
+      if (chunk === undefined) return files.writeValues(place!.segment, all, ended)
       whenRead(
         disk,
         (view) => chunk.place === undefined || this.#copy(view, chunk, all),
-        (_error, isCopied) =>
-          isCopied === true && this.isLogOpen ? copyFrom(index + 1) : ended(true),
+        (error, isCopied) => {
+          if (isCopied === true && this.isLogOpen) return copyFrom(index + 1)
+          if (error !== undefined && !(error instanceof LogError)) return ended(error)
+          ended()
+          lost()
+        },
       )
     }
-    this.#isCopying = true
+    this.#nextCopyMs = Infinity
     copyFrom(0)
   }
 
@@ -167,7 +187,7 @@ export class LogLoans {
 
   #readLog(
     view: FetchedDisk | undefined,
-    { afterZxid: after, place, valuesLength }: Loan,
+    loan: Loan,
     borrowed: readonly BorrowedValue[],
   ): Uint8Array | undefined {
     const { directory, writer } = this.log
@@ -179,6 +199,8 @@ export class LogLoans {
       this.#durableZxidByView.set(view, writer.durableZxid)
       view.forget(directory)
     }
+    this.updatePlace(loan)
+    const { afterZxid: after, place, valuesLength } = loan
     const [disk, places] = [view ?? this.#parts.disk, new LogPlaces()]
     const file = listLogs(disk, directory).findLast(({ zxid }) => zxid <= place.zxid)
     if (file !== undefined) places.add(file.path, place)

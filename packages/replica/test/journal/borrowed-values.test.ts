@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { purge } from '@quorate/log'
+import { LogFileReader, purge } from '@quorate/log'
 import { OpCode, type TxnBody } from '@quorate/protocol'
 import type { ChangeJournal } from '../../src/journal/change-journal.ts'
 import { folder, root } from '../history/disk-history-fixture.ts'
@@ -104,6 +104,28 @@ test('a log that someone has removed costs those changes, with a warning', () =>
     assert.deepEqual([...new Set(server.codes)], ['CHANGES_DROPPED'])
     assert.equal(server.journal.locate(1), 'expired')
   }
+})
+
+test('a copy that fails is repeated', (t) => {
+  const server = loadedServer()
+  const rename = t.mock.method(server.disk, 'rename', () => assert.fail('EIO'))
+  passLogHold(server)
+  rename.mock.restore()
+  assert.equal(server.journal.neededLogZxid, 1)
+  server.monotonicMs += 10_000
+  passLogHold(server)
+  purgeLog(server)
+  assert.deepEqual(valuesOf(server.journal), texts)
+})
+
+test('a value at the end of a long group commit is found without reading all of it', (t) => {
+  const server = loadedServer()
+  const { lastZxid } = server.test.history
+  const body = set('/a', 'x'.repeat(100_000))
+  server.test.log(Array.from({ length: 60 }, (_, at) => proposalOf(lastZxid + 1 + at, body)))
+  const next = t.mock.method(LogFileReader.prototype, 'next')
+  assert.ok(server.journal.readBefore(Infinity, () => true).nextEntry())
+  assert.ok(next.mock.callCount() > 0 && next.mock.callCount() < 16, `${next.mock.callCount()}`)
 })
 
 test('a reader waits for the fsync of a value that was applied before it', () => {

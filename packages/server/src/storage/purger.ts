@@ -30,7 +30,7 @@ export class Purger {
   }
 
   /** Does nothing unless purging is enabled. The first purge is immediate because the server may not run for a whole interval. */
-  start(journal: { readonly neededLogZxid: number } | undefined): void {
+  start(journal?: { readonly neededLogZxid: number }): void {
     this.#journal = journal
     if (this.#config.purgeIntervalMs === 0) return
     const purge = (): void => {

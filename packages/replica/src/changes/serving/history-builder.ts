@@ -63,16 +63,19 @@ export class HistoryBuilder {
   build(before: HistoryCursor | undefined): HistoryPage {
     const { journal } = this.#source
     this.#oldestZxid = before?.oldestZxid ?? 0
+    const beginZxid = journal.begin.zxid
     const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1, this.#isOwnPath)
     const next = this.#addChanges(entries, before)
     this.costBytes += entries.scannedBytes + this.#lengthBytes
     if (next === undefined && this.#query.view?.downToZxid === undefined) this.#addEarlierState()
+    // The journal has failed to read values, but still retains their changes.
+    const isIncomplete = entries.isBroken && journal.begin.zxid === beginZxid
     return {
-      status: ChangeStatus.ok,
+      status: isIncomplete ? ChangeStatus.later : ChangeStatus.ok,
       beginsAtZxid: journal.begin.zxid,
       beginsAtMs: journal.beginMs,
       next: next === undefined ? null : encodeHistoryCursor(next),
-      records: this.#records,
+      records: isIncomplete ? [] : this.#records,
     }
   }
 
