@@ -1,6 +1,6 @@
 /**
- * Two adjustments that let V8 treat the bundle's constants and functions as constants; see docs/adr/0009. V8 folds a `const` of the
- * same module into compiled code, but it loads a `var` or an imported name again on every use.
+ * Adjustments that let V8 treat the bundle's constants and functions as constants; see docs/adr/0009. V8 folds a `const` of the
+ * same module into compiled code, but it loads a `var`, or an imported or exported name, again on every use.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -48,8 +48,27 @@ export function restoreConstants({ outputs }: Metafile): void {
     const code = readFileSync(file, 'utf8').replaceAll(/^var (\w+) = /gm, (text, name: string) =>
       variables.has(withoutSuffix(name)) ? text : `const ${name} = `,
     )
-    writeFileSync(file, code)
+    writeFileSync(file, exportingCopies(code))
   }
+}
+
+/** Exports a copy of each constant and function, so that the chunk's own code does not use an exported name. */
+function exportingCopies(code: string): string {
+  const constants = new Set(
+    [...code.matchAll(/^(?:const|function) (\w+)/gm)].map(([, name]) => name),
+  )
+  return code.replace(/^export \{\n[^}]+\};$/m, (list) => {
+    let copies = ''
+    const renamed = list.replaceAll(
+      /^ {2}(\w+)(?: as (\w+))?(?=,?$)/gm,
+      (text, name: string, alias: string = name) => {
+        if (!constants.has(name)) return text
+        copies += `const ${alias}$exported = ${name}; `
+        return `  ${alias}$exported as ${alias}`
+      },
+    )
+    return copies + renamed
+  })
 }
 
 /** esbuild appends a number to a name that is taken. */

@@ -61,10 +61,15 @@ async function measure(
   clusters: readonly Cluster[],
   reporter: Reporter,
 ): Promise<void> {
-  for (const cluster of clusters) {
-    await timedStart(cluster)
-    await zkbench(cluster, 'load', { ...writes, ...loads['20x64'], secs: options.warmUp })
-  }
+  for (const cluster of clusters) await timedStart(cluster)
+  // In turns, so that neither system has been idle for longer than the other.
+  for (const [cluster] of rounds(4, clusters))
+    await zkbench(cluster, 'load', {
+      ...writes,
+      ...loads['20x64'],
+      warm: 0,
+      secs: options.warmUp / 4,
+    })
   for (const name of options.loads)
     for (const [cluster, pair] of rounds(options.pairs, clusters)) {
       const done = new AbortController()

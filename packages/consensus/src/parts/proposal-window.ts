@@ -160,6 +160,13 @@ export class ProposalWindow {
    * takes little longer than loading those of one.
    */
   #prefetch(): void {
+    // The same goes for those that are evicted next.
+    for (
+      let at = Math.min(this.#start + prefetchCount, this.#undelivered) - 1;
+      at >= this.#start;
+      at--
+    )
+      prefetched[0]! ^= this.#proposals[at]!.zxid ^ this.#proposals[at]!.bytes.length
     const end = Math.min(this.#proposals.length, this.#undelivered + prefetchCount)
     for (let at = this.#undelivered; at < end; at++) {
       const { bytes } = this.#proposals[at]!

@@ -18,7 +18,7 @@ import type { TrafficReport } from './traffic-report.ts'
 const keptMs = 3_000
 export const largeBytes = 2_048
 /** A sample lasts for about this fraction of the second's messages so far. */
-const samplesPerCount = 256
+const samplesPerCount = 96
 /** Longer paths are recorded as an ancestor. */
 const pathBytesMax = 256
 const depthMax = 12

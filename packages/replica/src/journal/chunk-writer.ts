@@ -47,6 +47,7 @@ const sparesMax = 16
 const bufferBytesMin = 1_024
 /** Previous states would double the size of the journal under a heavy load, so they have a budget. */
 const previousBytesPerSecond = 4 * 1_048_576
+const hotNodeMs = 1_000
 /** What a blocking read of the store takes from that budget, in addition to the value. */
 const storeReadBytes = 131_072
 
@@ -341,6 +342,8 @@ export class ChunkWriter implements ChangeRecorder {
   #addPreviousState(node: number): void {
     const { znodes, storage } = this.#tree!
     if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
+    // Under a heavy load, segments are so short that these would be a large part of them.
+    if (this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs) return
     if (Math.abs(this.#timeMs - this.#budgetSinceMs) >= 1_000) {
       this.#budgetSinceMs = this.#timeMs
       this.#budgetBytes = previousBytesPerSecond
