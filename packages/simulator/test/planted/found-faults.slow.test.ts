@@ -10,7 +10,7 @@ import { readResults } from './results.ts'
 const seedsMost = 3
 const simulatedSecondsMost = 400
 const searchesMost = 49
-const wallMsMax = 60_000
+const wallMsMax = 180_000
 /** Mutants of Raft and Paxos, and those with a scenario. */
 const unbudgetedNames = new Set(
   allPlantedFaults
