@@ -73,7 +73,7 @@ async function measure(
   for (const name of options.loads)
     for (const [cluster, pair] of rounds(options.pairs, clusters)) {
       const done = new AbortController()
-      const load = { ...writes, ...loads[name], warm: 0.7, secs: options.seconds }
+      const load = { ...writes, ...loads[name], nosetup: 1, warm: 0.7, secs: options.seconds }
       const [figures, lightMs] = await Promise.all([
         zkbench(cluster, 'load', load).finally(() => done.abort()),
         name.endsWith('+light') ? writeLightly(cluster, done.signal) : undefined,
