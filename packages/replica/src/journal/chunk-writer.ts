@@ -343,7 +343,8 @@ export class ChunkWriter implements ChangeRecorder {
     const { znodes, storage } = this.#tree!
     if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
     // Under a heavy load, segments are so short that these would be a large part of them.
-    if (this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs) return
+    const isHot = this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs
+    if (isHot && znodes.dataLength(node) >= this.#referredBytesMin) return
     if (Math.abs(this.#timeMs - this.#budgetSinceMs) >= 1_000) {
       this.#budgetSinceMs = this.#timeMs
       this.#budgetBytes = previousBytesPerSecond

@@ -20,7 +20,7 @@ test('the log can be read from any of its transactions, across all of its files'
 })
 
 /** A log of a hundred long transactions. @returns how many bytes are read to reach those after a counter */
-function longLog({ countPerSync }: { readonly countPerSync: number }): (counter: number) => number {
+function longLog({ countPerSync = 100, isIndexed = true }): (counter: number) => number {
   const disk = new MemoryDisk()
   const { history } = started(disk)
   for (let counter = 1; counter <= 100; counter++) {
@@ -30,6 +30,7 @@ function longLog({ countPerSync }: { readonly countPerSync: number }): (counter:
     history.append({ zxid, bytes: long })
     if (counter % countPerSync === 0) history.sync(() => {})
   }
+  if (!isIndexed) history.backgroundFiles.places!.clear()
   let readBytes = 0
   const openForRead = disk.openForRead.bind(disk)
   disk.openForRead = (path) => {
@@ -54,11 +55,11 @@ function longLog({ countPerSync }: { readonly countPerSync: number }): (counter:
 }
 
 test('records before a transaction are not read for the first learner if this process wrote them', () => {
-  assert.ok(longLog({ countPerSync: 2 })(95) < 4_000_000)
+  for (const countPerSync of [2, 100]) assert.ok(longLog({ countPerSync })(95) < 4_000_000)
 })
 
 test('records before a transaction are not read again for the next learner', () => {
-  const readFrom = longLog({ countPerSync: 100 })
+  const readFrom = longLog({ isIndexed: false })
   assert.ok(readFrom(95) > 9_000_000)
   for (const counter of [95, 99, 90]) assert.ok(readFrom(counter) < 4_000_000)
 })
@@ -223,8 +224,8 @@ test('a zxid is not searched for in more than 64 MiB without an indexed offset',
   for (const { zxid, bytes } of proposals(1, range(1, 68))) {
     long.set(bytes)
     history.append({ zxid, bytes: long })
-    // The offset at which each write begins is indexed.
     if (zxid >= makeZxid(1, 65)) history.sync(() => {})
+    if (zxid === makeZxid(1, 65)) history.backgroundFiles.places!.clear()
   }
   assert.equal(history.readAfter(makeZxid(1, 64)), undefined)
   assert.deepEqual(read(history, makeZxid(1, 67)), [makeZxid(1, 68)])
