@@ -12,10 +12,12 @@ export function reportRun(
   const { seed, hash, steps, virtualMs, replyCount, recoveryCount, violation } = result
   const summary = `seed ${seed}: ${describeTopology(result.topology)}, ${steps} steps, ${virtualMs} virtual ms, ${replyCount} replies, ${recoveryCount} recoveries, ${result.leaderCount} leaders, event log ${hash}`
   if (violation === undefined) return summary
+  const { drill } = violation
+  const replay = drill === undefined ? request : { ...request, faultNames: [drill] }
   return [
     summary,
     ...violation.tail.map((line) => `  ${line}`),
     `FAILED: ${violation.checker} at step ${violation.step}, ${formatUs(violation.atUs)} ms: ${violation.message}`,
-    `replay: quorate simulate ${argumentsOf(request).join(' ')} --trace`,
+    `replay: quorate simulate ${argumentsOf(replay).join(' ')} --trace`,
   ].join('\n')
 }

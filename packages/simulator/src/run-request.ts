@@ -1,6 +1,8 @@
 /** A run as requested on the command line. It is plain data, so it can be passed to a child process. */
 import type { ConsensusName } from '@quorate/consensus'
 import { autopilotRunDefaults } from './autopilot/autopilot-settings.ts'
+import { runDrill } from './drills/drill-run.ts'
+import { type Drill, drills } from './drills/drills.ts'
 import type { LineSink } from './event-log.ts'
 import type { Fault } from './faults/fault.ts'
 import { allFaults } from './faults/nemesis.ts'
@@ -47,7 +49,7 @@ export interface RunRequest {
 
 const knownFaults: readonly Fault[] = [...allFaults, ...storeFaults, ...groupFaults]
 
-export const faultNames: readonly string[] = knownFaults.map(({ name }) => name)
+export const faultNames: readonly string[] = [...knownFaults, ...drills].map(({ name }) => name)
 
 /** @throws Error that lists the valid names, if a name is unknown */
 export function faultsByName(names: readonly string[]): readonly Fault[] {
@@ -67,20 +69,44 @@ export function defaultsOf(request: RunRequest): Omit<SimulationOptions, 'seed'>
   }
 }
 
+/** Runs the random faults and then the recovery drills. The result is that of the part that failed, or else that of the first part. */
 export async function runRequest(request: RunRequest, trace?: LineSink): Promise<SimulationResult> {
   const { faultNames: names, ...asked } = request
-  const options: Partial<SimulationOptions> = {
+  const options: SimulationOptions = {
     ...defaultsOf(request),
     ...Object.fromEntries(Object.entries(asked).filter(([, value]) => value !== undefined)),
     ...(names === undefined ? {} : { faults: faultsByName(names) }),
+    seed: request.seed,
     trace,
   }
-  if (request.partitions !== true) return simulateAsync({ ...options, seed: request.seed })
-  const simulate =
-    request.crashesSteps === true
-      ? (await import('./partitions/step-crash-run.ts')).simulateStepCrash
-      : (await import('./partitions/partitioned-fleet.ts')).simulatePartitions
-  return simulate({ ...simulationDefaults, ...options, seed: request.seed })
+  const due = drillsOf(request)
+  const hasOnlyDrills = due.length > 0 && options.faults.length === 0
+  let result = await (hasOnlyDrills ? runDrill(due.shift()!, options) : runFaults(request, options))
+  for (const drill of due) {
+    if (result.violation !== undefined) break
+    const drilled = await runDrill(drill, options)
+    const reports = new Map(result.reports).set(`DRILL ${drill.name}`, 1)
+    result = drilled.violation === undefined ? { ...result, reports } : drilled
+  }
+  return result
+}
+
+async function runFaults(
+  request: RunRequest,
+  options: SimulationOptions,
+): Promise<SimulationResult> {
+  if (request.partitions !== true) return simulateAsync(options)
+  return request.crashesSteps === true
+    ? (await import('./partitions/step-crash-run.ts')).simulateStepCrash(options)
+    : (await import('./partitions/partitioned-fleet.ts')).simulatePartitions(options)
+}
+
+/** The named drills, or by default one for each seed. A drill needs a fixed ensemble that tolerates a failure. */
+function drillsOf(request: RunRequest): Drill[] {
+  const { seed, topology, faultNames: names } = request
+  if (topology.isStandalone === true || (topology.voterCount ?? 3) < 3) return []
+  if (request.autopilot === true || request.crashesSteps === true) return []
+  return drills.filter(({ name }, at) => names?.includes(name) ?? at === seed % drills.length)
 }
 
 /** The arguments of `quorate simulate` that ask for this run. */

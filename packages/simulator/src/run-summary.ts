@@ -61,6 +61,7 @@ export class RunSummary {
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),
       ...this.#countsOf('STORE', 'stores'),
+      ...this.#countsOf('DRILL', 'recovery drills'),
       `faults: ${describe(this.#faultHits)}`,
       ...(missed.length > 0 ? [`faults without effect: ${missed.join(', ')}`] : []),
       `${this.#runCount} seeds, ${this.failedSeeds.length} failed${failed}`,

@@ -24,6 +24,8 @@ export async function shrink(
   options: ShrinkOptions,
 ): Promise<Shrunk> {
   const shrinking = new Shrinking(request, result, options)
+  // A drill does not depend on the options that shrinking changes.
+  if (result.violation?.drill !== undefined) return shrinking
   await shrinking.endThere()
   await shrinking.dropFaults()
   await shrinking.dropClients()

@@ -10,6 +10,8 @@ export interface Violation {
   readonly atUs: number
   /** The last lines of the event log. */
   readonly tail: readonly string[]
+  /** The recovery drill that failed, if any. `--faults` with this name replays it alone. */
+  readonly drill?: string
 }
 
 export interface SimulationResult {

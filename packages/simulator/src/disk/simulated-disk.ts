@@ -20,6 +20,7 @@ import type { World } from '../world.ts'
 /** The disk's current behaviour, which faults change. Times are virtual microseconds. */
 export interface DiskConditions {
   writeMostUs: number
+  syncLeastUs: number
   syncMostUs: number
   isSlow: boolean
   /** The chance that a write, or a sync, fails with EIO. */
@@ -31,6 +32,7 @@ export interface DiskConditions {
 
 export const calmDisk: Readonly<DiskConditions> = {
   writeMostUs: 200,
+  syncLeastUs: 20,
   syncMostUs: 4_000,
   isSlow: false,
   writeErrorChance: 0,
@@ -58,9 +60,8 @@ export class SimulatedDisk implements Disk {
   readonly background: DiskBackground = {
     call: (call, done) => {
       const tracked = this.#calls.track(done)
-      const delayUs = this.#random.between(20, this.conditions.writeMostUs)
       this.#host.after(
-        delayUs,
+        this.#writeUs(),
         'input',
         'the call % on % ends',
         () => callBlocking(this, call, tracked),
@@ -195,12 +196,12 @@ export class SimulatedDisk implements Disk {
             this.#world.faults.hit('disk.full')
           done(error)
         })
-        this.#complete(this.conditions.writeMostUs, '% bytes are written to %', end - start, path)
+        this.#complete(this.#writeUs(), '% bytes are written to %', end - start, path)
       },
       sync: (done) => {
         file.sync(done)
         if (this.conditions.isSlow) this.#world.faults.hit('disk.slow-sync')
-        this.#complete(this.conditions.syncMostUs, '% is fsynced', path)
+        this.#complete(this.#syncUs(), '% is fsynced', path)
       },
       truncate: (size) => file.truncate(size),
       close: () => file.close(),
@@ -235,27 +236,26 @@ export class SimulatedDisk implements Disk {
     const complete = (): void => {
       if (!this.#isInterrupted()) synced()
     }
-    this.#host.after(
-      this.#queue(this.conditions.syncMostUs),
-      'input',
-      '% is fsynced',
-      complete,
-      path,
-    )
+    this.#host.after(this.#queue(this.#syncUs()), 'input', '% is fsynced', complete, path)
   }
 
   /** Schedules one completion event per request, in request order, because the MemoryDisk completes requests in that order. */
-  #complete(mostUs: number, what: string, a: Part, b?: Part): void {
-    this.#host.after(this.#queue(mostUs), 'input', what, this.#completeNext, a, b)
+  #complete(durationUs: number, what: string, a: Part, b?: Part): void {
+    this.#host.after(this.#queue(durationUs), 'input', what, this.#completeNext, a, b)
+  }
+
+  #writeUs(): number {
+    return this.#random.between(20, this.conditions.writeMostUs)
+  }
+
+  #syncUs(): number {
+    return this.#random.between(this.conditions.syncLeastUs, this.conditions.syncMostUs)
   }
 
   /** @returns the delay from now until the operation completes */
-  #queue(mostUs: number): number {
+  #queue(durationUs: number): number {
     const { nowUs } = this.#host
-    this.#lastCompletionUs = Math.max(
-      this.#lastCompletionUs,
-      nowUs + this.#random.between(20, mostUs),
-    )
+    this.#lastCompletionUs = Math.max(this.#lastCompletionUs, nowUs + durationUs)
     return this.#lastCompletionUs - nowUs
   }
 

@@ -383,6 +383,17 @@ export interface FaultsEnded {
   readonly clients: readonly string[]
 }
 
+/** A quorum can communicate from now on, and new clients attempt these writes. */
+export interface ServiceDue {
+  readonly type: 'serviceDue'
+  /** What has just happened, for the report. */
+  readonly cause: string
+  readonly writes: readonly Readonly<Record<'client' | 'server' | 'path', string>>[]
+  /** The longest fsync and the longest round trip. */
+  readonly syncMs: number
+  readonly roundTripMs: number
+}
+
 /** The run is over. */
 export interface Ended {
   readonly type: 'ended'
@@ -499,6 +510,7 @@ export type Observation =
   | Granted
   | HeldOn
   | FaultsEnded
+  | ServiceDue
   | Ended
   | ItemOffered
   | ItemPut

@@ -6,6 +6,8 @@ export interface NetworkConditions {
   splitChance: number
   /** Set while latencies are surging. */
   isSlow: boolean
+  /** How long a server waits for a peer to answer a connection request. */
+  dialTimeoutUs: number
 }
 
 export const calmConditions: Readonly<NetworkConditions> = {
@@ -13,4 +15,5 @@ export const calmConditions: Readonly<NetworkConditions> = {
   latencyMostUs: 2_000,
   splitChance: 0.1,
   isSlow: false,
+  dialTimeoutUs: 1_000_000,
 }

@@ -5,6 +5,7 @@
  * 2. The end of the stream arrives after its bytes. A reset does not wait for them to be read.
  * 3. `closed` is called once, whichever side ended the connection. No bytes arrive after it, or after {@link Endpoint.close}.
  * 4. While the link is blocked, everything is buffered. Delivery resumes in order when the link heals.
+ * 5. If the link drops a packet, delivery resumes only with a later retransmission.
  */
 import { ByteArena } from '@quorate/protocol'
 import type { Host } from '../host.ts'
@@ -12,6 +13,7 @@ import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'
 import type { NetworkConditions } from './conditions.ts'
 import type { Link } from './link.ts'
+import { Retransmissions } from './retransmissions.ts'
 
 /** The ports on which a host can listen. */
 export type Port = 'client' | 'quorum' | 'observers' | 'election' | 'join' | 'changes'
@@ -93,6 +95,8 @@ export class Endpoint {
   #isHeldByLink = false
   #isAwaiting = false
   #stalledUntilUs = 0
+  /** Undefined until the link drops a packet. */
+  #retransmissions: Retransmissions | undefined
   /** Sent to this end, but not yet arrived. */
   readonly #onTheirWay: Arrival[] = []
   /** Arrived, but not yet delivered. */
@@ -204,6 +208,11 @@ export class Endpoint {
     this.#parts.world.scheduler.after(durationUs, host.name, 'n% resumes', resume, connection)
   }
 
+  /** The peer has not answered TCP's keepalive probes. A kernel sends them only while it has nothing to retransmit. */
+  keepAliveExpired(): void {
+    if (this.#retransmissions?.isPending !== true) this.fail('the keepalive probes timed out')
+  }
+
   pauseReading(): void {
     this.#isReadPaused = true
   }
@@ -246,6 +255,21 @@ export class Endpoint {
   }
 
   #transmit(what: string, arrival: Arrival): void {
+    const { wayOut, world } = this.#parts
+    const { length } = arrival.bytes
+    const isReset = arrival.type === 'reset'
+    const isQueued = !isReset && this.#retransmissions?.isPending === true
+    if (!isQueued && !wayOut.drops(length)) return this.#propagate(what, arrival)
+    if (isReset) return
+    this.#retransmissions ??= new Retransmissions(world.scheduler, this.#parts)
+    this.#retransmissions.add(length, () => {
+      const { peer } = this
+      if (peer?.isOver !== true) this.#propagate(what, arrival)
+      else if (!this.#isOver) peer.#transmitReset('no such connection')
+    })
+  }
+
+  #propagate(what: string, arrival: Arrival): void {
     const { peer } = this
     if (peer === undefined) return
     if (this.#isSilent || peer.#isSilent) this.#awaitAcknowledgement()

@@ -11,6 +11,8 @@ export class Link {
   blockedBy: FaultKind | undefined
   /** Bytes that get through per virtual ms. */
   bytesPerMs: number = Infinity
+  /** The link drops every longer packet. If this is negative, it also drops connection requests and resets. */
+  packetBytesMax: number = Infinity
   /** The maximum extra delay, drawn for each message, so that messages on one connection can overtake those on another. */
   unevenMostUs = 0
   /** The chance that the target's kernel refuses a connection. */
@@ -33,6 +35,10 @@ export class Link {
 
   get isNarrow(): boolean {
     return this.bytesPerMs !== Infinity
+  }
+
+  drops(length: number): boolean {
+    return length > this.packetBytesMax
   }
 
   /** Calls `goOn` when the link is unblocked. */

@@ -28,6 +28,10 @@ interface Dial {
 const resumeUsMax = 100_000
 /** The maximum lifetime of the extra connection of a duplicated dial. */
 const twinLifeUsMax = 600_000
+/** The pause before a kernel first repeats a connection request. It doubles with each attempt. */
+const dialRetryUs = 1_000_000
+/** The time after which TCP keepalive, as the servers configure it, ends an idle connection to an unreachable peer. */
+const keepAliveUs = 20_000_000
 
 export class Network {
   readonly conditions: NetworkConditions = { ...calmConditions }
@@ -102,6 +106,28 @@ export class Network {
       )
   }
 
+  /**
+   * Cuts the links as a firewall does: it resets and refuses connections, or drops all packets. In contrast to {@link block}, dropped
+   * traffic waits for the sender's next retransmission.
+   * @param links must include both directions
+   * @returns a function that heals the links
+   */
+  cut(links: readonly Link[], rule: PortRule): () => void {
+    const ends = this.connections
+      .filter(({ host, peer }) => links.includes(this.link(host.name, peer!.host.name)))
+      .flatMap((near) => [near, near.peer!])
+    for (const link of links)
+      Object.assign(link, rule === 'drop' ? { packetBytesMax: -1 } : { refuseChance: 1 })
+    if (rule === 'refuse') for (const end of ends) end.fail('the connection was reset')
+    const probes = this.#world.scheduler.after(keepAliveUs, 'network', 'ends keepalives', () => {
+      for (const end of ends) end.keepAliveExpired()
+    })
+    return () => {
+      probes.cancel()
+      for (const link of links) Object.assign(link, { packetBytesMax: Infinity, refuseChance: 0 })
+    }
+  }
+
   /** The returned endpoint may be used once `opened` has been called. A host without power does not answer. */
   dial(from: Host, hostName: string, handler: DialHandler, port: Port = 'client'): Endpoint {
     const target = this.#hosts.get(hostName)
@@ -119,23 +145,24 @@ export class Network {
     }
   }
 
-  #ask(dial: Dial): void {
+  #ask(dial: Dial, pauseUs = 0): void {
     const { near, target } = dial
     this.#world.scheduler.after(
-      this.#latencyUs(),
+      pauseUs + this.#latencyUs(),
       target.name,
       'n% from % asks to connect',
-      () => this.#answer(dial),
+      () => this.#answer(dial, pauseUs),
       near.connection,
       near.host.name,
     )
   }
 
-  #answer(dial: Dial): void {
+  #answer(dial: Dial, pauseUs = 0): void {
     const { near, target } = dial
     const isGone = near.isOver || near.life !== near.host.life
     if (isGone || near.isSilent || !target.isUp) return
     const link = this.link(near.host.name, target.name)
+    if (link.drops(0)) return this.#ask(dial, Math.max(dialRetryUs, 2 * pauseUs))
     if (link.blockedBy !== undefined) {
       this.#world.faults.hit(link.blockedBy)
       link.whenFree(() => this.#answer(dial))

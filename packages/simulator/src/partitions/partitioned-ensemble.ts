@@ -11,7 +11,7 @@ import type { ClientSettings } from '../client/client-process.ts'
 import { PeerMessageTap } from '../network/peer-message-tap.ts'
 import type { Runner } from '../runner.ts'
 import { Ensemble, type EnsembleOptions } from '../server/ensemble.ts'
-import { createEnsembleMember, memberTiming } from '../server/ensemble-member-factory.ts'
+import { createEnsembleMember, timingOf } from '../server/ensemble-member-factory.ts'
 import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs, type World } from '../world.ts'
 import {
@@ -62,7 +62,7 @@ export class PartitionedEnsemble {
     this.runner = runner
     this.#options = options
     this.#ensembleOptions = {
-      ...memberTiming,
+      ...timingOf(options.settings),
       ...topologyOf(options),
       consensus,
       parse: parseMembership,

@@ -1,5 +1,5 @@
 /** How the members of simulated ensembles are configured. */
-import { zabDefaults } from '@quorate/consensus'
+import { engineDefaults, zabDefaults } from '@quorate/consensus'
 import { purePlatform } from '@quorate/protocol'
 import {
   EnsembleMember,
@@ -17,6 +17,17 @@ export const memberTiming: { readonly tickTimeMs: number; readonly initLimit: nu
   initLimit: 10,
 }
 
+const shortElections = {
+  minNotificationIntervalMs: 100,
+  maxNotificationIntervalMs: 2_000,
+  finalizeWaitMs: 50,
+}
+
+export function timingOf({ hasDefaultTiming }: Partial<EnsembleSettings>): typeof memberTiming {
+  const { tickTimeMs, initLimit } = hasDefaultTiming === true ? engineDefaults : memberTiming
+  return { tickTimeMs, initLimit }
+}
+
 export function memberOptions(
   serverId: number,
   settings: EnsembleSettings,
@@ -25,13 +36,15 @@ export function memberOptions(
     readonly digestMismatched: (zxid: number) => void
   },
 ): EnsembleMemberOptions {
+  const { tickTimeMs, initLimit } = timingOf(settings)
+  const isShort = settings.hasDefaultTiming !== true
   return {
     replica: {
       ...replicaDefaults,
       serverId,
-      tickTimeMs: memberTiming.tickTimeMs,
+      tickTimeMs,
       minSessionTimeoutMs: 400,
-      maxSessionTimeoutMs: 10_000,
+      maxSessionTimeoutMs: 50 * tickTimeMs,
       snapCount: settings.snapCount,
       reconfigEnabled: true,
       superDigest,
@@ -47,8 +60,8 @@ export function memberOptions(
     zab: {
       ...zabDefaults,
       serverId,
-      tickTimeMs: memberTiming.tickTimeMs,
-      initLimit: memberTiming.initLimit,
+      tickTimeMs,
+      initLimit,
       commitLogCount: settings.commitLogCount,
       snapshotSizeFactor: settings.snapshotSizeFactor,
       forceSnapshotSync: settings.forceSnapshotSync,
@@ -57,11 +70,9 @@ export function memberOptions(
       hasObserverMasters: settings.hasObserverMasters,
       reconfigEnabled: true,
       standaloneEnabled: false,
-      minNotificationIntervalMs: 100,
-      maxNotificationIntervalMs: 2_000,
-      finalizeWaitMs: 50,
+      ...(isShort && shortElections),
     },
-    electionHandshakeTimeoutMs: 500,
+    electionHandshakeTimeoutMs: isShort ? 500 : engineDefaults.electionHandshakeTimeoutMs,
     saysAllAddresses: false,
     isReadOnlyModeEnabled: settings.isReadOnlyModeEnabled,
     history: {

@@ -8,9 +8,6 @@ import { EndpointLink } from './endpoint-link.ts'
 /** Runs an event inside the process. Every event for a member goes through such a function. */
 export type Enter = (event: () => void) => void
 
-/** The connect timeout for an unanswered dial. */
-const dialTimeoutUs = 1_000_000
-
 /** Routes the endpoint's events to the listener. Must be called from within the process. */
 export function attach(endpoint: Endpoint, listener: PeerLinkListener, enter: Enter): void {
   endpoint.handler = {
@@ -62,7 +59,7 @@ export class PeerDial implements Dialling {
       },
     }
     this.#timer = host.after(
-      dialTimeoutUs,
+      network.conditions.dialTimeoutUs,
       'timer',
       'times out connecting n%',
       () => {

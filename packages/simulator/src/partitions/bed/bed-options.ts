@@ -1,6 +1,7 @@
 /** What a partitioned test bed is built from. */
 import type { ConsensusName } from '@quorate/consensus'
 import { partitionDefaults, type PartitionSettings, UnitPatterns } from '@quorate/partition'
+import type { Checker } from '../../checkers/checker.ts'
 import type { DiskConditions } from '../../disk/simulated-disk.ts'
 import type { LineSink } from '../../event-log.ts'
 import type { Prng } from '../../prng.ts'
@@ -28,6 +29,8 @@ export interface BedOptions {
   readonly settings: Partial<EnsembleSettings>
   /** Applies to every group's disk on every server. */
   readonly disk: Partial<DiskConditions>
+  /** Creates further checkers for one group. */
+  readonly createGroupCheckers?: () => readonly Checker[]
   readonly trace: LineSink | undefined
 }
 

@@ -8,6 +8,7 @@
 import type { ConsensusName } from '@quorate/consensus'
 import type { GroupId } from '@quorate/partition'
 import type { Txn } from '@quorate/protocol'
+import type { Checker } from '../../checkers/checker.ts'
 import { CheckerSet } from '../../checkers/checker-set.ts'
 import { ClientPromises } from '../../checkers/client-promises.ts'
 import { FailureTolerance } from '../../checkers/consensus/failure-tolerance.ts'
@@ -46,6 +47,7 @@ interface CheckerOptions {
   readonly isStandalone: boolean
   /** Whether the run has no faults, so that a lost connection needs an explanation. */
   readonly isQuiet: boolean
+  readonly createGroupCheckers?: () => readonly Checker[]
 }
 
 export class PartitionCheckers {
@@ -138,6 +140,7 @@ export class PartitionCheckers {
       new MultiAtomicity(),
       new HistoryRetention(),
       tolerance,
+      ...(this.#options.createGroupCheckers?.() ?? []),
     ])
   }
 

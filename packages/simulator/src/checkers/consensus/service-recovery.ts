@@ -1,0 +1,45 @@
+import { ErrorCode } from '@quorate/protocol'
+import type { Observation, ServiceDue } from '../../history/observation.ts'
+import { usPerMs } from '../../world.ts'
+import type { Checker } from '../checker.ts'
+
+/** Time to notice a failure, for the kernel to repeat a connection request, and for the fixed waits of an election. */
+const timersMs = 4_000
+/**
+ * Zab needs the most consecutive fsyncs: ten to establish an epoch, and one for a new log file. Up to three transactions follow, which open
+ * a session, attach it to a data group and write. Each of them may first wait for an fsync in flight.
+ */
+const syncCount = 17
+const roundTripCount = 40
+
+/**
+ * Once a quorum can communicate, each of its servers completes writes within a bound that depends only on the delays of the disks and the
+ * network. The kind and the length of the preceding fault do not matter. The bound assumes the default timeouts.
+ */
+export class ServiceRecovery implements Checker {
+  readonly name = 'service-recovery'
+  readonly reads: Checker['reads'] = ['serviceDue', 'replied', 'ended']
+  #writes: ServiceDue['writes'] = []
+  #cause = ''
+  #sinceUs = 0
+  #boundMs = 0
+
+  observe(observation: Observation, atUs: number): string | undefined {
+    const [missing] = this.#writes
+    const waitedMs = Math.floor((atUs - this.#sinceUs) / usPerMs)
+    if (missing !== undefined && waitedMs > this.#boundMs)
+      return `${missing.server} has completed no write to ${missing.path} for ${waitedMs} ms after ${this.#cause}; the bound is ${this.#boundMs} ms`
+    if (observation.type === 'serviceDue') {
+      const { writes, cause, syncMs, roundTripMs } = observation
+      this.#writes = writes
+      this.#cause = cause
+      this.#sinceUs = atUs
+      this.#boundMs = timersMs + syncCount * syncMs + roundTripCount * roundTripMs
+    } else if (observation.type === 'replied' && observation.err === ErrorCode.Ok) {
+      const { client, operation } = observation
+      if (operation?.type !== 'setData') return undefined
+      this.#writes = this.#writes.filter((it) => it.client !== client || it.path !== operation.path)
+    }
+    return undefined
+  }
+}

@@ -1,0 +1,156 @@
+/** The recovery drills. Each applies one lasting fault to a healthy ensemble, and states when service is due. */
+import { calmDisk } from '../disk/simulated-disk.ts'
+import type { Link } from '../network/link.ts'
+import type { Prng } from '../prng.ts'
+import type { EnsembleServer } from '../server/ensemble-server.ts'
+import { usPerMs } from '../world.ts'
+import type { DrillBed } from './drill-bed.ts'
+import type { DrillClients } from './drill-clients.ts'
+
+interface Stage {
+  readonly bed: DrillBed
+  readonly clients: DrillClients
+  readonly random: Prng
+  readonly servers: readonly EnsembleServer[]
+  /** The leader of one of the groups when the drill begins. */
+  readonly leader: EnsembleServer
+  /** The other voters, in random order. */
+  readonly followers: readonly EnsembleServer[]
+}
+
+export interface Drill {
+  readonly name: string
+  /** The seed picks one, unless the run specifies the number. */
+  readonly voterCounts: readonly number[]
+  readonly run: (stage: Stage) => Promise<void>
+}
+
+/** The largest packet that passes a tunnel on which path MTU discovery fails. */
+const tunnelBytesMax = 1_400
+/** How long a stopping server without clients waits for its successor. */
+const handoverMsMax = 400
+
+/** Separates all servers, or one from the others, for up to three minutes. */
+async function outage({ bed, clients, random, servers, leader, followers }: Stage): Promise<void> {
+  const isolated = random.pick([servers, servers, servers, [leader], followers.slice(0, 1)])
+  const rule = random.pick(['drop', 'drop', 'refuse'] as const)
+  const durationMs = random.between(5_000, random.pick([40_000, 180_000]))
+  const stopWriting = clients.keepWriting(random.pick(servers))
+  await bed.sleep(random.below(1_000))
+  const what = `an outage of ${durationMs} ms (${rule}) around ${namesOf(isolated)}`
+  bed.scheduler.note('drill', 'begins %', what)
+  const heal = bed.network.cut(linksOf(bed, isolated), rule)
+  await bed.sleep(1_000)
+  stopWriting()
+  await bed.sleep(durationMs - 1_000)
+  heal()
+  await clients.expectService(servers, what)
+}
+
+/** Ends a leader twice while all or some disks are slow. */
+async function slowDisks(stage: Stage): Promise<void> {
+  const { bed, random } = stage
+  await electSlowly(stage, random.pick([100, 300, 1_000, 1_000]))
+  await bed.settle()
+  await electSlowly({ ...stage, leader: bed.root.leader! }, 1_000)
+}
+
+async function electSlowly(stage: Stage, syncMs: number): Promise<void> {
+  const { bed, clients, random, servers, leader } = stage
+  const slow = random.chance(0.7) ? servers : random.shuffled(servers).slice(random.between(1, 2))
+  const stopWriting = clients.keepWriting(random.pick(servers))
+  await bed.sleep(random.below(500))
+  if (random.chance(0.5)) stopWriting()
+  const syncMostUs = syncMs * usPerMs
+  const syncLeastUs = syncMostUs * random.pick([0.5, 0.99, 0.99])
+  for (const { disk } of slow) Object.assign(disk.conditions, { syncLeastUs, syncMostUs })
+  await bed.sleep(random.below(1_000))
+  stopWriting()
+  leader.switchOff(random.chance(0.3))
+  const what = `the end of ${leader.host.name}, at ${syncMs} ms per fsync on ${namesOf(slow)}`
+  await clients.expectService(running(servers), what)
+  for (const { disk } of slow) Object.assign(disk.conditions, calmDisk)
+  leader.switchOn()
+}
+
+/** Stops one voter after another, most often a leader, until no quorum is left. */
+async function gracefulStops(stage: Stage): Promise<void> {
+  const { bed, clients, random, servers, leader, followers } = stage
+  const voters = [leader, ...followers]
+  const stopWriting = clients.keepWriting(random.pick(servers))
+  for (;;) {
+    await bed.sleep(random.below(1_000))
+    const leaders = running(voters).filter((it) => ledBy(bed, it).length > 0)
+    const server = random.pick(leaders.length > 0 && random.chance(0.7) ? leaders : running(voters))
+    await stopGracefully(bed, server)
+    if (2 * running(voters).length <= voters.length) break
+    await clients.expectService(running(servers), `the graceful stop of ${server.host.name}`)
+  }
+  stopWriting()
+  await bed.sleep(random.below(500))
+  const hopeless = running(servers).map((it) => clients.connect(it))
+  await bed.sleep(random.between(1_000, 3_000))
+  for (const { process } of hopeless) process.kill(false)
+  const returning = random.pick(voters.filter(({ isOff }) => isOff))
+  returning.switchOn()
+  await clients.expectService(running(servers), `the restart of ${returning.host.name}`)
+  for (const server of servers) server.switchOn()
+}
+
+/** Models SIGTERM: the server hands over the groups that it leads, follows its successors for a moment, and exits. */
+async function stopGracefully(bed: DrillBed, server: EnsembleServer): Promise<void> {
+  server.host.note('is asked to stop')
+  const handing = ledBy(bed, server).filter((it) => it.transferLeadership())
+  const endUs = bed.scheduler.nowUs + handoverMsMax * usPerMs
+  while (bed.scheduler.nowUs < endUs && handing.some(({ role }) => role !== 'following'))
+    await bed.sleep(5)
+  server.host.note('exits')
+  server.switchOff(false)
+}
+
+/** The links of one server, or of all, drop large packets while a client writes large values. */
+async function largePackets(stage: Stage): Promise<void> {
+  const { bed, clients, random, servers, leader, followers } = stage
+  const affected = random.pick([servers, [leader], followers.slice(0, 1)])
+  const links = linksOf(bed, affected)
+  const what = `the loss of large packets around ${namesOf(affected)}`
+  bed.scheduler.note('drill', 'begins %', what)
+  for (const link of links) link.packetBytesMax = tunnelBytesMax
+  const stopWriting = clients.keepWriting(random.pick(servers), 2 * tunnelBytesMax)
+  await bed.sleep(random.between(1_000, 3_000))
+  stopWriting()
+  const others = servers.filter((it) => !affected.includes(it))
+  if (others.length > 0) await clients.expectService(others, `the start of ${what}`)
+  await bed.sleep(random.below(40_000))
+  for (const link of links) link.packetBytesMax = Infinity
+  await clients.expectService(servers, `the end of ${what}`)
+}
+
+/** The links between each of these servers and all others, in both directions. */
+function linksOf({ root, network }: DrillBed, chosen: readonly EnsembleServer[]): readonly Link[] {
+  return root.servers.flatMap((from) =>
+    root.servers
+      .filter((to) => to !== from && (chosen.includes(from) || chosen.includes(to)))
+      .map((to) => network.link(from.host.name, to.host.name)),
+  )
+}
+
+/** The server's replicas that lead their groups. */
+export function ledBy(bed: DrillBed, server: EnsembleServer): readonly EnsembleServer[] {
+  return bed.replicasOn(server).filter(({ role }) => role === 'leading')
+}
+
+function running(servers: readonly EnsembleServer[]): readonly EnsembleServer[] {
+  return servers.filter(({ isOff }) => !isOff)
+}
+
+function namesOf(servers: readonly EnsembleServer[]): string {
+  return servers.map(({ host }) => host.name).join(', ')
+}
+
+export const drills: readonly Drill[] = [
+  { name: 'drill.large-packets', voterCounts: [3, 3, 3, 5], run: largePackets },
+  { name: 'drill.outage', voterCounts: [3, 3, 3, 3, 3, 5], run: outage },
+  { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
+  { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
+]

@@ -1,0 +1,26 @@
+/** The servers of a partitioned recovery drill. Every voter hosts the one data group, so both groups have the same quorums. */
+import type { DrillBed, DrillBedOptions } from '../../drills/drill-bed.ts'
+import type { Ensemble } from '../../server/ensemble.ts'
+import type { EnsembleServer } from '../../server/ensemble-server.ts'
+import { PartitionBed } from './partition-bed.ts'
+import type { ScriptedClient } from './scripted-client.ts'
+
+const unit = '/units/a'
+
+export class PartitionedDrillBed extends PartitionBed implements DrillBed {
+  readonly root: Ensemble = this.ensemble.root
+  readonly paths: readonly string[] = ['/shared', `${unit}/x`]
+
+  constructor(options: DrillBedOptions) {
+    super({ ...options, groups: 1, partitions: { replicas: options.voterCount } })
+  }
+
+  async createPaths(client: ScriptedClient): Promise<void> {
+    await client.ensure(['/units', unit, ...this.paths])
+    await this.move(unit, 1)
+  }
+
+  replicasOn({ serverId }: EnsembleServer): readonly EnsembleServer[] {
+    return [...this.servers[serverId - 1]!.replicas.values()]
+  }
+}
