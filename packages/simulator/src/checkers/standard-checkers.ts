@@ -65,6 +65,8 @@ export function standardCheckers(options: {
   readonly livenessBoundMs: number
   readonly consensus?: ConsensusName
   readonly autopilot?: boolean
+  /** The default is the simulator's short tick. */
+  readonly tickTimeMs?: number
 }): Checker[] {
   const { consensus = 'zab' } = options
   const history = new TxnHistory()
@@ -91,7 +93,7 @@ export function standardCheckers(options: {
     new KeeperResults(committed),
     new ReadOnlyService(history),
     new EphemeralOwners(history),
-    new SessionLifetimes(history),
+    new SessionLifetimes(history, options.tickTimeMs),
     new LocalSessions(),
     new SessionRefusals(),
     new SessionMoves(history),

@@ -38,12 +38,13 @@ export class PlainDrillBed extends Runner implements DrillBed {
   constructor(options: DrillBedOptions) {
     super(options)
     const { consensus, voterCount, observerCount, settings } = options
+    const timing = timingOf(settings)
     this.#topology = { isStandalone: false, voterCount, observerCount, spareCount: 0 }
-    this.checkers.add(standardCheckers({ consensus, livenessBoundMs: Infinity }))
+    this.checkers.add(standardCheckers({ ...timing, consensus, livenessBoundMs: Infinity }))
     this.checkers.add(options.createGroupCheckers())
     if (consensus !== 'zab') this.network.tap = new PeerMessageTap(this.world)
     this.root = new Ensemble(this.world, this.network, {
-      ...timingOf(settings),
+      ...timing,
       ...this.#topology,
       consensus,
       parse: parseMembership,

@@ -1,4 +1,5 @@
 /** The recovery drills. Each applies one lasting fault to a healthy ensemble, and states when service is due. */
+import { engineDefaults } from '@quorate/consensus'
 import { calmDisk } from '../disk/simulated-disk.ts'
 import type { Link } from '../network/link.ts'
 import type { Prng } from '../prng.ts'
@@ -29,6 +30,7 @@ export interface Drill {
 const tunnelBytesMax = 1_400
 /** How long a stopping server without clients waits for its successor. */
 const handoverMsMax = 400
+const syncLimitMs = engineDefaults.syncLimit * engineDefaults.tickTimeMs
 
 /** Separates all servers, or one from the others, for up to three minutes. */
 async function outage({ bed, clients, random, servers, leader, followers }: Stage): Promise<void> {
@@ -116,12 +118,14 @@ async function largePackets(stage: Stage): Promise<void> {
   const what = `the loss of large packets around ${namesOf(affected)}`
   bed.scheduler.note('drill', 'begins %', what)
   for (const link of links) link.packetBytesMax = tunnelBytesMax
-  const stopWriting = clients.keepWriting(random.pick(servers), 2 * tunnelBytesMax)
+  const entry = random.pick([leader, random.pick(followers)])
+  const stopWriting = clients.keepWriting(entry, 2 * tunnelBytesMax)
   await bed.sleep(random.between(1_000, 3_000))
   stopWriting()
-  const others = servers.filter((it) => !affected.includes(it))
+  // A server that has forwarded a large request still hears its leader, which gives up on it only after syncLimit.
+  const others = [leader, ...followers].filter((it) => it !== entry && !affected.includes(it))
   if (others.length > 0) await clients.expectService(others, `the start of ${what}`)
-  await bed.sleep(random.below(40_000))
+  await bed.sleep(syncLimitMs + random.below(30_000))
   for (const link of links) link.packetBytesMax = Infinity
   await clients.expectService(servers, `the end of ${what}`)
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { FaultKind } from '../../src/faults/fault-counts.ts'
 import type { Host } from '../../src/host.ts'
 import type { Endpoint, Port } from '../../src/network/endpoint.ts'
-import { Network } from '../../src/network/network.ts'
+import { Network, type PortRule } from '../../src/network/network.ts'
 import { TestWorld } from '../test-world.ts'
 
 /** A process that keeps what it gets from whoever connects. */
@@ -226,4 +226,60 @@ test('a host listens on each of its ports for itself', () => {
   const late = dial(network, a.host, 'c', 'quorum')
   world.runAll()
   assert.deepEqual([...late], ['the connection was refused'])
+})
+
+/** Opens a connection from a to b, and then cuts their links for this long. */
+function cutFor(durationMs: number, rule: PortRule) {
+  const parts = setUp()
+  const { world, network, a } = parts
+  const old = dial(network, a.host, 'b')
+  world.runAll()
+  const heal = network.cut([network.link('a', 'b'), network.link('b', 'a')], rule)
+  world.scheduler.after(durationMs * 1_000, 'test', 'heals', heal)
+  const secondsUntilIdle = (): number => {
+    world.runAll()
+    return Math.floor(world.scheduler.nowUs / 1e6)
+  }
+  return { ...parts, old, secondsUntilIdle }
+}
+
+test('after a silent outage, an old connection waits for its next retransmission', () => {
+  const { old, b, secondsUntilIdle } = cutFor(13_000, 'drop')
+  for (const byte of [1, 2]) old.near.send(Uint8Array.of(byte))
+  assert.equal(secondsUntilIdle(), 25)
+  assert.deepEqual(b.bytes, [1, 2])
+})
+
+test('after a silent outage, a pending dial waits for its next attempt', () => {
+  const { network, a, secondsUntilIdle } = cutFor(8_000, 'drop')
+  const pending = dial(network, a.host, 'b')
+  assert.equal(secondsUntilIdle(), 15)
+  assert.deepEqual([...pending], ['opened'])
+})
+
+test('keepalive closes the idle end of a connection, which resets the next retransmission', () => {
+  const { old, b, secondsUntilIdle } = cutFor(30_000, 'drop')
+  old.near.send(Uint8Array.of(1))
+  assert.equal(secondsUntilIdle(), 51)
+  assert.deepEqual([[...old], b.bytes, b.closed], [['opened', 'closed'], [], [1]])
+})
+
+test('a refusing outage resets old connections and refuses new ones', () => {
+  const { world, network, a, old } = cutFor(1_000, 'refuse')
+  const refused = dial(network, a.host, 'b')
+  world.runAll()
+  assert.deepEqual([...old, ...refused], ['opened', 'closed', 'the connection was refused'])
+})
+
+test('a dropped large packet stalls its own connection only', () => {
+  const { world, network, a, b } = setUp()
+  network.conditions.splitChance = 0
+  network.link('a', 'b').packetBytesMax = 1
+  const [stalled, other] = [dial(network, a.host, 'b'), dial(network, a.host, 'b')]
+  world.runAll()
+  for (const bytes of [[1], [2, 3], [4]]) stalled.near.send(Uint8Array.from(bytes))
+  world.scheduler.after(1e6, 'test', 'sends', () => other.near.send(Uint8Array.of(5)))
+  world.scheduler.after(2e6, 'test', 'heals', () => (network.link('a', 'b').packetBytesMax = 2))
+  world.runAll()
+  assert.deepEqual(b.bytes, [1, 5, 2, 3, 4])
 })

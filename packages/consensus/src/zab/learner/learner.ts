@@ -38,6 +38,8 @@ type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | '
 
 /** The most transaction bytes that may wait for the disk before reading from the leader pauses. */
 const catchingUpBytesMax = 8 * 1_048_576
+/** A stalled synchronisation that has received more than this is worth waiting for until initLimit. */
+const cheapRestartBytesMax = 1_048_576
 
 export class Learner implements ChannelOwner {
   readonly #parts: RoleParts
@@ -466,11 +468,19 @@ export class Learner implements ChannelOwner {
   }
 
   get #leaderPhase(): LeaderPhase {
-    if (this.#phase !== 'serving') return 'starting'
-    if (this.#epoch.leaderHas(PeerCapability.heartbeats) && offersHeartbeats(this.#parts.options))
-      return 'beating'
+    const hasHeartbeats =
+      this.#epoch.leaderHas(PeerCapability.heartbeats) && offersHeartbeats(this.#parts.options)
+    if (this.#phase !== 'serving')
+      return hasHeartbeats && this.#isEarlyInSync ? 'pinging-steadily' : 'starting'
+    if (hasHeartbeats) return 'beating'
     const isSteady = this.#epoch.leaderHas(PeerCapability.steadyPings)
     return isSteady ? 'pinging-steadily' : 'serving'
+  }
+
+  /** A Quorate leader that has sent its epoch keeps sending data or pings, so silence means that the connection has stalled. */
+  get #isEarlyInSync(): boolean {
+    const receivedBytes = this.#connection.channel?.receivedBytes ?? 0
+    return this.#hasEpoch && this.#sender === undefined && receivedBytes <= cheapRestartBytesMax
   }
 
   #report(kind: string, zxid: Zxid): void {

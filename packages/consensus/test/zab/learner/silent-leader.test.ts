@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PacketType, PeerCapability } from '@quorate/protocol'
-import { follow, RoleFixture, servingLearner } from '../role-fixture.ts'
+import { acceptEpoch, follow, RoleFixture, servingLearner } from '../role-fixture.ts'
 import { diskAt11, z11, z20 } from '../../world/transactions.ts'
 
 const tickMs = 200
@@ -74,6 +74,22 @@ test('any other leader is given syncLimit, and so is this one where that is aske
   ] as const) {
     const { fixture } = serving(capabilities, limit)
     assert.equal(msUntilLeft(fixture), syncTicks * tickMs)
+  }
+})
+
+test('a stalled synchronisation restarts early only under a Quorate leader, and only if it has received little', () => {
+  for (const [capabilities, receivedBytes, ticks] of [
+    [PeerCapability.heartbeats, 0, 1.5],
+    [PeerCapability.heartbeats, 1_048_576, 10],
+    [undefined, 0, 10],
+  ] as const) {
+    const options = { initLimit: 10, silentLeaderLimit: -1 }
+    const fixture = new RoleFixture({ disk: diskAt11, options })
+    const leader = fixture.learn(false)
+    acceptEpoch(fixture, leader, z20, capabilities)
+    leader.send(PacketType.diff, z11)
+    leader.send(PacketType.ping, z11, new Uint8Array(receivedBytes))
+    assert.equal(msUntilLeft(fixture), ticks * tickMs)
   }
 })
 

@@ -22,8 +22,8 @@ interface Heard {
   readonly server: string
 }
 
-/** How long after the timeout a leader may expire a session. It allows for ticks, learners' activity reports and the commit. */
-const latenessMs = 2_500
+/** How long after the timeout a leader may expire a session: time for the commit, and ticks for activity reports and rounding. */
+const lateness = { commitMs: 2_100, ticks: 2 }
 /** This long after the last fault, elections have finished and messages in flight have arrived. */
 const calmAfterMs = 3_000
 /** The longest time that a learner may take to report a session's activity to its leader, in the absence of faults. */
@@ -58,6 +58,7 @@ export class SessionLifetimes implements Checker {
     'settled',
   ]
   readonly #cursor: CommittedCursor
+  readonly #latenessMs: number
   readonly #sessions = new Map<SessionId, SessionLife>()
   readonly #connections = new Map<
     number,
@@ -70,7 +71,8 @@ export class SessionLifetimes implements Checker {
   /** Whether the servers form an ensemble. A standalone server never reports `termStarted`. */
   #isEnsemble = false
 
-  constructor(history: TxnHistory) {
+  constructor(history: TxnHistory, tickTimeMs = 200) {
+    this.#latenessMs = lateness.commitMs + lateness.ticks * tickTimeMs
     this.#cursor = new CommittedCursor(history)
   }
 
@@ -203,7 +205,7 @@ export class SessionLifetimes implements Checker {
     for (const [session, { heardAtUs, timeoutMs, isGlobal }] of this.#sessions) {
       if (!isGlobal) continue
       const silentMs = (atUs - Math.max(heardAtUs, leadingSinceUs)) / usPerMs
-      if (silentMs > timeoutMs + latenessMs)
+      if (silentMs > timeoutMs + this.#latenessMs)
         return `session ${session} still exists after ${Math.floor(silentMs)} ms of silence; its timeout is ${timeoutMs} ms`
     }
     return undefined
