@@ -6,9 +6,7 @@
  * 2. After a load, it records only once the tree is exact. Its entries stay as far as the tree has passed through them.
  * 3. Like the tree, it may hold uncommitted transactions between terms.
  */
-import { StepQueue } from '@quorate/log'
-import { FetchedDisk } from '@quorate/log/internal'
-import { type Acl, assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { ControlChange, Tree, TxnMoment, TxnRecorder } from '@quorate/tree'
 import { withValues } from './borrowed-values.ts'
 import {
@@ -16,10 +14,7 @@ import {
   chunkHeadLength,
   chunkOf,
   ChunkVersion,
-  type EntryMoment,
   hasEntries,
-  hasSameDigest,
-  type JournalMarker,
   type JournalPosition,
   sizeOf,
 } from './chunk.ts'
@@ -27,16 +22,13 @@ import { ChunkKeeper, type ChunkKeeperParts } from './chunk-keeper.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { ChunkWriter } from './chunk-writer.ts'
 import type { JournalHooks } from './journal-hooks.ts'
-import { JournalReader, type PathTest } from './journal-reader.ts'
+import { JournalQueries } from './journal-queries.ts'
 import type { LendingLog } from './log-loans.ts'
 import { ReplayCheck } from './replay-check.ts'
 
 export interface ChangeJournalParts extends ChunkKeeperParts {
   readonly group?: JournalHooks | undefined
 }
-
-/** `gap`: the changes after the position are missing, but may still be copied from another server. */
-export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
 
 export interface JournalStatus {
   readonly memoryBytes: number
@@ -51,26 +43,17 @@ export interface JournalStatus {
 /** A chunk's borrowed values are read at once, so they are limited to this multiple of its size. */
 const chunksPerLoan = 6
 
-export class ChangeJournal {
+export class ChangeJournal extends JournalQueries {
   /** For the options of every tree that the replica loads. */
   readonly recorder: TxnRecorder
-  /** Whether someone fills or closes each {@link gap}. If not, the changes before a gap are dropped at the next tick. */
-  keepsGaps = false
   /** Changes whenever a new chunk is opened. */
   chunkNumber = 0
-  readonly #parts: ChangeJournalParts
-  readonly #keeper: ChunkKeeper
-  readonly #chunks: ChunkList
+  protected readonly parts: ChangeJournalParts
+  protected readonly keeper: ChunkKeeper
+  protected readonly chunks: ChunkList
   readonly #writer: ChunkWriter
   readonly #chunkBytes: number
-  readonly #diskReads = new StepQueue()
-  /** The tree's position. It is updated in place, and is the open chunk's `to`. */
-  readonly #position = { zxid: 0, digestHigh: 0, digestLow: 0 }
   #tree: Tree | undefined
-  /** Undefined unless the journal records. */
-  #open: Chunk | undefined
-  /** The last entry before the open chunk, so that a cursor of the present needs no read. */
-  #sealedEntry: EntryMoment | undefined
   #replay: ReplayCheck | undefined
   #isTreeExact = false
   /** Whether the open chunk has entries or notes that have not been written. */
@@ -83,14 +66,15 @@ export class ChangeJournal {
   #segmentMs = Infinity
 
   constructor(parts: ChangeJournalParts) {
+    super()
     const { group } = parts
-    this.#parts = parts
-    this.#keeper = new ChunkKeeper(
+    this.parts = parts
+    this.keeper = new ChunkKeeper(
       parts,
       () => this.#writeOpenChunk(),
       () => this.stopBorrowing(),
     )
-    this.#chunks = this.#keeper.chunks
+    this.chunks = this.keeper.chunks
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
@@ -104,177 +88,29 @@ export class ChangeJournal {
     }
   }
 
-  /** Every change after this position can be read. */
-  get begin(): JournalPosition {
-    return this.#chunks.begin
-  }
-
-  /** Every change after this time can be read. */
-  get beginMs(): number {
-    return this.#chunks.all[this.#chunks.firstLiveIndex]?.fromMs ?? 0
-  }
-
-  /** The position of the tree. */
-  get end(): JournalPosition {
-    return { ...this.#position }
-  }
-
-  /** Rises with each entry. */
-  get lastEntryZxid(): Zxid {
-    return this.#open?.lastZxid ?? 0
-  }
-
-  /** The total that has been read from the files. */
-  get readBytes(): number {
-    return this.#chunks.readBytes + (this.#keeper.loans?.readBytes ?? 0)
-  }
-
-  /** A purge must keep the log from this transaction on. */
-  get neededLogZxid(): Zxid {
-    const { loans } = this.#keeper
-    return (loans && this.#chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
-  }
-
-  /** Whether the last transaction has an entry. */
-  get hasNewEntry(): boolean {
-    return this.lastEntryZxid === this.#position.zxid
-  }
-
-  /** Whether there are changes from before a gap. */
-  get hasOlderRun(): boolean {
-    return this.#chunks.firstLiveIndex > 0
-  }
-
-  /** The markers after {@link begin}, oldest first. */
-  get markers(): readonly JournalMarker[] {
-    return this.#keeper.index.markers
-  }
-
-  /** {@link begin}, if the changes before it should be copied from another server. */
-  get gap(): JournalPosition | undefined {
-    const { isGapOpen, writableFiles } = this.#keeper
-    if (!this.keepsGaps || !isGapOpen || this.#open === undefined) return undefined
-    return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
-  }
-
-  /** For {@link attempt}. It keeps the chunks that it has fetched. */
-  newView(): FetchedDisk | undefined {
-    const { disk } = this.#parts
-    return disk && new FetchedDisk(disk)
-  }
-
-  /** Runs code that reads this journal, which otherwise blocks for the chunks that are not in memory. See {@link FetchedDisk}. */
-  attempt<T>(read: () => T, view: FetchedDisk | undefined = this.newView()): T | 'missed' {
-    if (view === undefined) return read()
-    const files = this.#keeper.files!
-    assertInvariant(files.view === undefined, 'reads of the journal are not nested')
-    files.view = view
-    try {
-      return view.attempt(read)
-    } finally {
-      files.view = undefined
-    }
-  }
-
-  /** Repeats {@link attempt} until it succeeds. One such read at a time uses the disk. */
-  whenRead<T>(read: () => T, done: (result: T) => void): void {
-    const view = this.newView()
-    let result = this.attempt(read, view)
-    if (result !== 'missed') return done(result)
-    const fetch = (ended: () => void): void =>
-      view!.fetch(() => {
-        if (this.#keeper.files!.isAbandoned) return
-        result = this.attempt(read, view)
-        if (result === 'missed') fetch(ended)
-        else ended()
-      })
-    this.#diskReads.add(fetch, () => done(result as T))
-  }
-
-  /** The verdict on a position before {@link begin}. */
-  get missing(): 'expired' | 'gap' {
-    return this.gap === undefined ? 'expired' : 'gap'
-  }
-
-  /** Like {@link check}, but for the zxid alone. */
-  locate(zxid: Zxid): PositionCheck {
-    if (this.#open === undefined) return 'gap'
-    if (zxid > this.#position.zxid) return 'ahead'
-    return zxid < this.begin.zxid ? this.missing : 'ok'
-  }
-
-  /** Whether the changes after a position can be read. */
-  check(position: JournalPosition): PositionCheck {
-    const { zxid } = position
-    const place = this.locate(zxid)
-    // No transaction has the counter 0. A tree has such a zxid only from a snapshot, so other servers may never reach it.
-    if (place === 'ahead' && counterOf(zxid) === 0 && hasSameDigest(position, this.#position))
-      return 'ok'
-    if (place !== 'ok') return place
-    const last = this.#chunks.lastPosition(this.#chunks.at(zxid)!, zxid)
-    if (last === undefined) return this.missing
-    return hasSameDigest(last, position) ? 'ok' : 'foreign'
-  }
-
-  /** The last entry after {@link begin} that is not after the zxid. */
-  lastEntry(zxid: Zxid): EntryMoment | undefined {
-    const open = this.#open
-    if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
-      return { zxid: open.lastZxid, timeMs: open.lastMs }
-    return this.#chunks.lastEntry(Math.min(zxid, this.#position.zxid), this.#sealedEntry)
-  }
-
-  /** The entries after a zxid that {@link check} has accepted, oldest first. */
-  readAfter(zxid: Zxid, needsValue?: PathTest): JournalReader {
-    return new JournalReader(this.#chunks, zxid, 1, needsValue)
-  }
-
-  /** The entries between {@link begin} and a zxid, excluding both, newest first. */
-  readBefore(zxid: Zxid, needsValue?: PathTest): JournalReader {
-    return new JournalReader(this.#chunks, zxid - 1, -1, needsValue)
-  }
-
-  /** The last ACL of the node that was created at this path and zxid. Undefined unless it is deleted and its ACL had been changed. */
-  deletedAclOf(
-    bytes: Uint8Array,
-    pathStart: number,
-    pathEnd: number,
-    czxid: Zxid,
-  ): readonly Acl[] | undefined {
-    const { index } = this.#keeper
-    if (!index.hasDeletions) return undefined
-    return index.aclOf(this.#parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
-  }
-
   /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */
   addNote(note: Uint8Array): void {
-    if (this.#open === undefined) return
+    if (this.open === undefined) return
     this.#writer.addNote(note)
     this.#isDirty = true
   }
 
-  /** The notes of the chunk that has the entry with this zxid, oldest first. */
-  notesAt(zxid: Zxid): readonly Uint8Array[] {
-    const chunk = this.#chunks.leadingTo(zxid)
-    return (chunk && this.#chunks.contentOf(chunk))?.notes ?? []
-  }
-
   /** A copy of the chunk that leads to a position, for {@link importChunk}. Undefined if this journal has none. */
   exportChunk(until: JournalPosition): Uint8Array | undefined {
-    const chunks = this.#chunks
+    const chunks = this.chunks
     const chunk = chunks.leadingTo(until.zxid)
     if (chunk === undefined || chunks.match(chunk, until) === undefined) return undefined
-    if (chunk === this.#open) this.#writer.encode(chunk)
+    if (chunk === this.open) this.#writer.encode(chunk)
     const content = chunks.contentOf(chunk)
     if (content === undefined || chunk.version !== ChunkVersion.borrowsValues)
       return content?.bytes.slice(0, chunk.length)
     const values = chunks.valuesOf(chunk, content)
-    return values && withValues(chunk, content, values, this.#parts.platform)
+    return values && withValues(chunk, content, values, this.parts.platform)
   }
 
   /** Someone reads the changes, so for a while their values are recorded too. */
   stopBorrowing(): void {
-    this.#keeper.loans?.pause()
+    this.keeper.loans?.pause()
     this.#writer.loan = undefined
   }
 
@@ -283,19 +119,19 @@ export class ChangeJournal {
    * @returns false if there is no gap, or if the bytes are damaged or do not lead to it
    */
   importChunk(exported: Uint8Array): boolean {
-    if (this.gap === undefined || !this.#keeper.import(exported)) return false
-    this.#sealedEntry ??= this.#chunks.lastEntry(this.#open!.from.zxid)
+    if (this.gap === undefined || !this.keeper.import(exported)) return false
+    this.sealedEntry ??= this.chunks.lastEntry(this.open!.from.zxid)
     return true
   }
 
   /** Gives up the {@link gap}, and drops the changes before it. */
   closeGap(): void {
-    if (this.#open !== undefined) this.#keeper.closeGap()
+    if (this.open !== undefined) this.keeper.closeGap()
   }
 
   status(): JournalStatus {
-    const { files, index } = this.#keeper
-    const { cachedBytes, live, readCount } = this.#chunks
+    const { files, index } = this.keeper
+    const { cachedBytes, live, readCount } = this.chunks
     return {
       memoryBytes: cachedBytes + index.bytes + this.#writer.content.bytes.length,
       diskBytes: files?.bytes ?? 0,
@@ -309,24 +145,24 @@ export class ChangeJournal {
 
   /** Reads the files. Call it before the first tree is loaded. */
   start(log: LendingLog): void {
-    if (this.#keeper.loans !== undefined) this.#keeper.loans.log = log
-    this.#keeper.load()
+    if (this.keeper.loans !== undefined) this.keeper.loans.log = log
+    this.keeper.load()
   }
 
   /** The log's files may change until the next term starts. */
   leaveLog(): void {
-    if (this.#keeper.loans !== undefined) this.#keeper.loans.isLogOpen = false
+    if (this.keeper.loans !== undefined) this.keeper.loans.isLogOpen = false
   }
 
   /** The changes whose values were only in the log become a part of the gap before the new tree. */
   logRemoved(): void {
-    const { loans } = this.#keeper
-    if (loans !== undefined) this.#chunks.remove(this.#chunks.all.filter(loans.isBorrowing))
+    const { loans } = this.keeper
+    if (loans !== undefined) this.chunks.remove(this.chunks.all.filter(loans.isBorrowing))
   }
 
   /** The tree is about to be replaced. */
   leaveTree(): void {
-    if (this.#open === undefined) this.#writer.clear(this.#reusedBytesMax)
+    if (this.open === undefined) this.#writer.clear(this.#reusedBytesMax)
     else this.#seal()
     this.#tree = undefined
     this.#writer.leaveTree()
@@ -334,14 +170,14 @@ export class ChangeJournal {
 
   treeLoaded(tree: Tree): void {
     this.#follow(tree)
-    if (this.#isTreeExact || this.#chunks.has(this.#position)) this.termStarting(tree)
+    if (this.#isTreeExact || this.chunks.has(this.position)) this.termStarting(tree)
   }
 
   /** The tree of a term is exact, even if no digest has shown that. */
   termStarting(tree: Tree): void {
     this.#follow(tree)
-    if (this.#open === undefined) this.#resume(this.#parts.driver.wallMs)
-    if (this.#keeper.loans !== undefined) this.#keeper.loans.isLogOpen = true
+    if (this.open === undefined) this.#resume(this.parts.driver.wallMs)
+    if (this.keeper.loans !== undefined) this.keeper.loans.isLogOpen = true
   }
 
   /**
@@ -349,8 +185,8 @@ export class ChangeJournal {
    * the process would no longer lose it.
    */
   flush(done: () => void = () => {}): void {
-    const { driver, settings } = this.#parts
-    const files = this.#keeper.writableFiles
+    const { driver, settings } = this.parts
+    const files = this.keeper.writableFiles
     if (files === undefined) return done()
     if (this.#isUnsealed) this.#nextChunk()
     const isSynced = driver.monotonicMs - this.#flushedMs >= settings.syncIntervalMs
@@ -363,23 +199,22 @@ export class ChangeJournal {
   }
 
   ticked(): void {
-    const keeper = this.#keeper
-    if (this.#open === undefined) return
+    const keeper = this.keeper
+    if (this.open === undefined) return
     keeper.measureDisk()
-    const isOld = this.#parts.driver.wallMs - this.#segmentMs >= keeper.segmentMs
+    const isOld = this.parts.driver.wallMs - this.#segmentMs >= keeper.segmentMs
     const isFull =
       this.#writer.length >= this.#chunkBytes || this.#segmentBytes >= keeper.segmentBytes
-    if (this.#open.loan?.valuesLength === 0) this.#open.loan = this.#writer.loan = undefined
-    if (isOld || isFull || this.#open.loan !== undefined) this.#nextChunk(isOld)
+    if (this.open.loan?.valuesLength === 0) this.open.loan = this.#writer.loan = undefined
+    if (isOld || isFull || this.open.loan !== undefined) this.#nextChunk(isOld)
     else if (this.#isDirty) this.#writeOpenChunk()
     keeper.retain()
-    if (this.#chunks.firstLiveIndex > 0 && this.gap === undefined) keeper.closeGap()
+    if (this.chunks.firstLiveIndex > 0 && this.gap === undefined) keeper.closeGap()
     keeper.loans?.freeMemory()
-    const due = keeper.writableFiles && keeper.loans!.dueSegmentOf(this.#chunks.all)
+    const due = keeper.writableFiles && keeper.loans!.dueSegmentOf(this.chunks.all)
     if (due === undefined) return
     if (due === keeper.files!.current('own')?.number) this.#nextChunk(true)
-    else
-      keeper.loans!.copyValues(this.#chunks.withLoanIn(due), () => this.#chunks.loseValuesIn(due))
+    else keeper.loans!.copyValues(this.chunks.withLoanIn(due), () => this.chunks.loseValuesIn(due))
   }
 
   /** Starts the last write. It need not complete, because the next start replays what the files lack. */
@@ -391,12 +226,12 @@ export class ChangeJournal {
   /** Nothing more is written or called. */
   abandon(): void {
     this.leaveLog()
-    this.#keeper.abandon()
+    this.keeper.abandon()
   }
 
   /** Whether the open chunk has entries, or has passed transactions that changed nothing. */
   get #isUnsealed(): boolean {
-    const open = this.#open
+    const open = this.open
     return open !== undefined && this.#sealedZxid < open.to.zxid
   }
 
@@ -404,7 +239,7 @@ export class ChangeJournal {
     if (tree === this.#tree) return
     this.leaveTree()
     this.#tree = tree
-    this.#replay = new ReplayCheck(this.#chunks)
+    this.#replay = new ReplayCheck(this.chunks)
     this.#takePosition(tree)
     // A snapshot at zxid 0 has no digest, but was taken before any transaction.
     this.#isTreeExact = tree.isExact || tree.position === 0
@@ -412,9 +247,9 @@ export class ChangeJournal {
   }
 
   #takePosition({ position, digest }: Tree): void {
-    this.#position.zxid = position
-    this.#position.digestHigh = digest.high
-    this.#position.digestLow = digest.low
+    this.position.zxid = position
+    this.position.digestHigh = digest.high
+    this.position.digestLow = digest.low
   }
 
   #txnStarting(tree: Tree, moment: TxnMoment, start: number): void {
@@ -423,19 +258,19 @@ export class ChangeJournal {
     const isFull =
       length - sharedBytes >= this.#chunkBytes ||
       (loan !== undefined && loan.valuesLength > this.#loanBytesMax)
-    if (isFull && this.#open !== undefined) this.#nextChunk()
+    if (isFull && this.open !== undefined) this.#nextChunk()
     this.#writer.beginEntry(tree, moment, start)
   }
 
   #txnApplied(controlChanges: readonly ControlChange[] | undefined): void {
     const tree = this.#tree!
     const writer = this.#writer
-    const position = this.#position
-    const marker = controlChanges && this.#parts.group?.markerOf?.(tree, controlChanges)
+    const position = this.position
+    const marker = controlChanges && this.parts.group?.markerOf?.(tree, controlChanges)
     if (marker !== undefined) writer.addMarker(positionOf(tree), marker)
     const { high, low } = tree.digest
     const hasEntry = writer.hasChanges || high !== position.digestHigh || low !== position.digestLow
-    const open = this.#open ?? this.#replayed(tree, hasEntry)
+    const open = this.open ?? this.#replayed(tree, hasEntry)
     this.#takePosition(tree)
     if (open === undefined || !hasEntry) return
     assertInvariant(
@@ -450,7 +285,7 @@ export class ChangeJournal {
     }
     if (writer.isEntryIndexed) {
       open.isIndexed = true
-      this.#keeper.index.add(writer.content, { after: open.lastZxid, until: position.zxid })
+      this.keeper.index.add(writer.content, { after: open.lastZxid, until: position.zxid })
     }
     open.entriesEnd = writer.endEntry(position)
     open.lastZxid = position.zxid
@@ -461,27 +296,27 @@ export class ChangeJournal {
   /** A transaction has been applied while the journal did not record. Returns the open chunk if recording resumes with it. */
   #replayed(tree: Tree, hasEntry: boolean): Chunk | undefined {
     const { timeMs, isEntryIndexed, length } = this.#writer
-    const [before, after, wasExact] = [this.#position, positionOf(tree), this.#isTreeExact]
+    const [before, after, wasExact] = [this.position, positionOf(tree), this.#isTreeExact]
     this.#isTreeExact = tree.isExact
     if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry })) this.#resume(timeMs)
     // A few unused ACLs may stay in the trailer, because encoding them again for each transaction would slow down the replay.
     else if (isEntryIndexed || length >= this.#chunkBytes / 16)
       this.#writer.clear(this.#reusedBytesMax)
-    return this.#open
+    return this.open
   }
 
   /** Starts to record at the tree's position. */
   #resume(nowMs: number): void {
-    const position = this.#position
-    const before = this.#chunks.at(position.zxid)
-    const last = this.#chunks.match(before, position)
+    const position = this.position
+    const before = this.chunks.at(position.zxid)
+    const last = this.chunks.match(before, position)
     this.#startSegment()
     // Begin at the last entry, so that a cursor from there stays valid when that entry has expired.
     const open = this.#openChunk(last ?? { ...position }, last ? before!.lastMs : nowMs)
     this.#sealedZxid = last === undefined ? 0 : position.zxid
     this.#replay = undefined
-    this.#keeper.resume(open)
-    this.#sealedEntry = this.#chunks.lastEntry(position.zxid)
+    this.keeper.resume(open)
+    this.sealedEntry = this.chunks.lastEntry(position.zxid)
   }
 
   #openChunk(from: JournalPosition, fromMs: number): Chunk {
@@ -494,55 +329,55 @@ export class ChangeJournal {
       isIndexed: false,
       startsSegment: this.#segmentMs === Infinity,
       from,
-      to: this.#position,
+      to: this.position,
       lastZxid: from.zxid,
       fromMs,
       firstMs: fromMs,
       lastMs: fromMs,
     }
     this.chunkNumber++
-    return (this.#open = chunkOf(head, this.#writer.content))
+    return (this.open = chunkOf(head, this.#writer.content))
   }
 
   #nextChunk(endsSegment = false): void {
     const sealed = this.#seal()
     const { to, lastZxid, lastMs } = sealed
-    if (endsSegment || this.#segmentBytes >= this.#keeper.segmentBytes) this.#startSegment()
-    this.#chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
-    const { writableFiles, loans, segmentBytes } = this.#keeper
-    this.#open!.loan = this.#writer.loan =
+    if (endsSegment || this.#segmentBytes >= this.keeper.segmentBytes) this.#startSegment()
+    this.chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
+    const { writableFiles, loans, segmentBytes } = this.keeper
+    this.open!.loan = this.#writer.loan =
       writableFiles && loans!.next(sizeOf(sealed), this.#tree!.lastZxid)
     this.#loanBytesMax = Math.min(
       chunksPerLoan * this.#chunkBytes,
       segmentBytes - this.#segmentBytes,
     )
-    if (this.#segmentBytes === 0) this.#keeper.retain()
-    else this.#keeper.evict()
+    if (this.#segmentBytes === 0) this.keeper.retain()
+    else this.keeper.evict()
   }
 
   #startSegment(): void {
-    this.#keeper.files?.roll('own')
-    this.#writer.segmentZxid = this.#position.zxid
+    this.keeper.files?.roll('own')
+    this.#writer.segmentZxid = this.position.zxid
     this.#segmentBytes = 0
     this.#segmentMs = Infinity
   }
 
   #seal(): Chunk {
-    const chunk = this.#open!
-    if (chunk.loan !== undefined) this.#keeper.loans!.updatePlace(chunk.loan)
+    const chunk = this.open!
+    if (chunk.loan !== undefined) this.keeper.loans!.updatePlace(chunk.loan)
     const bytes = this.#writer.encode(chunk)
-    this.#open = undefined
+    this.open = undefined
     this.#isDirty = false
     this.#sealedZxid = chunk.to.zxid
-    if (hasEntries(chunk)) this.#sealedEntry = { zxid: chunk.lastZxid, timeMs: chunk.lastMs }
+    if (hasEntries(chunk)) this.sealedEntry = { zxid: chunk.lastZxid, timeMs: chunk.lastMs }
     if (chunk.loan?.valuesLength === 0) chunk.loan = undefined
     this.#segmentBytes += sizeOf(chunk)
     chunk.to = this.end
-    this.#keeper.writableFiles?.append(chunk, bytes)
+    this.keeper.writableFiles?.append(chunk, bytes)
     // Reusing one buffer keeps it in the CPU's cache. A reader finds the chunk in the operating system's.
     const isWritten = chunk.place?.isWritten === true
     if (isWritten) chunk.content = undefined
-    else this.#chunks.cache(chunk)
+    else this.chunks.cache(chunk)
     if (isWritten) this.#writer.clear(this.#reusedBytesMax)
     else this.#writer.replaceBuffer(this.#chunkBytes)
     return chunk
@@ -553,9 +388,9 @@ export class ChangeJournal {
   }
 
   #writeOpenChunk(): void {
-    if (this.#open === undefined) return
+    if (this.open === undefined) return
     this.#isDirty = false
-    this.#keeper.writableFiles?.writeOpenChunk(this.#writer.encode(this.#open).slice())
+    this.keeper.writableFiles?.writeOpenChunk(this.#writer.encode(this.open).slice())
   }
 }
 

@@ -6,7 +6,8 @@
  * 3. Wrong digests are refused at a limited rate, because each refusal rules out one guess at the tree's contents.
  */
 import { counterOf } from '@quorate/protocol'
-import type { ChangeJournal, PositionCheck } from '../../journal/change-journal.ts'
+import type { ChangeJournal } from '../../journal/change-journal.ts'
+import type { PositionCheck } from '../../journal/journal-queries.ts'
 import { hasSameDigest, type JournalPosition } from '../../journal/chunk.ts'
 import { emptyTree, type Stamp, stampedAt, stampOf } from './stamp.ts'
 

@@ -58,9 +58,9 @@ const faults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/journal/change-journal.ts',
-        original: 'const last = this.#chunks.match(before, position)',
+        original: 'const last = this.chunks.match(before, position)',
         planted:
-          'const last = this.#chunks.match(before, position) && { ...this.#chunks.all.at(-1).to }',
+          'const last = this.chunks.match(before, position) && { ...this.chunks.all.at(-1).to }',
       },
     ],
   },

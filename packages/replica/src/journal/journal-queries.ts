@@ -1,0 +1,181 @@
+/** The read side of `ChangeJournal`: what it retains, whether a position is in it, and readers of its entries. */
+import { StepQueue } from '@quorate/log'
+import { FetchedDisk } from '@quorate/log/internal'
+import { type Acl, assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
+import {
+  type Chunk,
+  type EntryMoment,
+  hasEntries,
+  hasSameDigest,
+  type JournalMarker,
+  type JournalPosition,
+} from './chunk.ts'
+import type { ChunkKeeper, ChunkKeeperParts } from './chunk-keeper.ts'
+import type { ChunkList } from './chunk-list.ts'
+import { JournalReader, type PathTest } from './journal-reader.ts'
+
+/** `gap`: the changes after the position are missing, but may still be copied from another server. */
+export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
+
+export abstract class JournalQueries {
+  protected abstract readonly parts: ChunkKeeperParts
+  protected abstract readonly keeper: ChunkKeeper
+  protected abstract readonly chunks: ChunkList
+  /** Whether someone fills or closes each {@link gap}. If not, the changes before a gap are dropped at the next tick. */
+  keepsGaps = false
+  /** The tree's position. It is updated in place, and is the open chunk's `to`. */
+  protected readonly position = { zxid: 0, digestHigh: 0, digestLow: 0 }
+  /** Undefined unless the journal records. */
+  protected open: Chunk | undefined
+  /** The last entry before the open chunk, so that a cursor of the present needs no read. */
+  protected sealedEntry: EntryMoment | undefined
+  readonly #diskReads = new StepQueue()
+
+  /** Every change after this position can be read. */
+  get begin(): JournalPosition {
+    return this.chunks.begin
+  }
+
+  /** Every change after this time can be read. */
+  get beginMs(): number {
+    return this.chunks.all[this.chunks.firstLiveIndex]?.fromMs ?? 0
+  }
+
+  /** The position of the tree. */
+  get end(): JournalPosition {
+    return { ...this.position }
+  }
+
+  /** Rises with each entry. */
+  get lastEntryZxid(): Zxid {
+    return this.open?.lastZxid ?? 0
+  }
+
+  /** The total that has been read from the files. */
+  get readBytes(): number {
+    return this.chunks.readBytes + (this.keeper.loans?.readBytes ?? 0)
+  }
+
+  /** A purge must keep the log from this transaction on. */
+  get neededLogZxid(): Zxid {
+    const { loans } = this.keeper
+    return (loans && this.chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
+  }
+
+  /** Whether the last transaction has an entry. */
+  get hasNewEntry(): boolean {
+    return this.lastEntryZxid === this.position.zxid
+  }
+
+  /** Whether there are changes from before a gap. */
+  get hasOlderRun(): boolean {
+    return this.chunks.firstLiveIndex > 0
+  }
+
+  /** The markers after {@link begin}, oldest first. */
+  get markers(): readonly JournalMarker[] {
+    return this.keeper.index.markers
+  }
+
+  /** {@link begin}, if the changes before it should be copied from another server. */
+  get gap(): JournalPosition | undefined {
+    const { isGapOpen, writableFiles } = this.keeper
+    if (!this.keepsGaps || !isGapOpen || this.open === undefined) return undefined
+    return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
+  }
+
+  /** For {@link attempt}. It keeps the chunks that it has fetched. */
+  newView(): FetchedDisk | undefined {
+    const { disk } = this.parts
+    return disk && new FetchedDisk(disk)
+  }
+
+  /** Runs code that reads this journal, which otherwise blocks for the chunks that are not in memory. See {@link FetchedDisk}. */
+  attempt<T>(read: () => T, view: FetchedDisk | undefined = this.newView()): T | 'missed' {
+    if (view === undefined) return read()
+    const files = this.keeper.files!
+    assertInvariant(files.view === undefined, 'reads of the journal are not nested')
+    files.view = view
+    try {
+      return view.attempt(read)
+    } finally {
+      files.view = undefined
+    }
+  }
+
+  /** Repeats {@link attempt} until it succeeds. One such read at a time uses the disk. */
+  whenRead<T>(read: () => T, done: (result: T) => void): void {
+    const view = this.newView()
+    let result = this.attempt(read, view)
+    if (result !== 'missed') return done(result)
+    const fetch = (ended: () => void): void =>
+      view!.fetch(() => {
+        if (this.keeper.files!.isAbandoned) return
+        result = this.attempt(read, view)
+        if (result === 'missed') fetch(ended)
+        else ended()
+      })
+    this.#diskReads.add(fetch, () => done(result as T))
+  }
+
+  /** The verdict on a position before {@link begin}. */
+  get missing(): 'expired' | 'gap' {
+    return this.gap === undefined ? 'expired' : 'gap'
+  }
+
+  /** Like {@link check}, but for the zxid alone. */
+  locate(zxid: Zxid): PositionCheck {
+    if (this.open === undefined) return 'gap'
+    if (zxid > this.position.zxid) return 'ahead'
+    return zxid < this.begin.zxid ? this.missing : 'ok'
+  }
+
+  /** Whether the changes after a position can be read. */
+  check(position: JournalPosition): PositionCheck {
+    const { zxid } = position
+    const place = this.locate(zxid)
+    // No transaction has the counter 0. A tree has such a zxid only from a snapshot, so other servers may never reach it.
+    if (place === 'ahead' && counterOf(zxid) === 0 && hasSameDigest(position, this.position))
+      return 'ok'
+    if (place !== 'ok') return place
+    const last = this.chunks.lastPosition(this.chunks.at(zxid)!, zxid)
+    if (last === undefined) return this.missing
+    return hasSameDigest(last, position) ? 'ok' : 'foreign'
+  }
+
+  /** The last entry after {@link begin} that is not after the zxid. */
+  lastEntry(zxid: Zxid): EntryMoment | undefined {
+    const open = this.open
+    if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
+      return { zxid: open.lastZxid, timeMs: open.lastMs }
+    return this.chunks.lastEntry(Math.min(zxid, this.position.zxid), this.sealedEntry)
+  }
+
+  /** The entries after a zxid that {@link check} has accepted, oldest first. */
+  readAfter(zxid: Zxid, needsValue?: PathTest): JournalReader {
+    return new JournalReader(this.chunks, zxid, 1, needsValue)
+  }
+
+  /** The entries between {@link begin} and a zxid, excluding both, newest first. */
+  readBefore(zxid: Zxid, needsValue?: PathTest): JournalReader {
+    return new JournalReader(this.chunks, zxid - 1, -1, needsValue)
+  }
+
+  /** The last ACL of the node that was created at this path and zxid. Undefined unless it is deleted and its ACL had been changed. */
+  deletedAclOf(
+    bytes: Uint8Array,
+    pathStart: number,
+    pathEnd: number,
+    czxid: Zxid,
+  ): readonly Acl[] | undefined {
+    const { index } = this.keeper
+    if (!index.hasDeletions) return undefined
+    return index.aclOf(this.parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
+  }
+
+  /** The notes of the chunk that has the entry with this zxid, oldest first. */
+  notesAt(zxid: Zxid): readonly Uint8Array[] {
+    const chunk = this.chunks.leadingTo(zxid)
+    return (chunk && this.chunks.contentOf(chunk))?.notes ?? []
+  }
+}
