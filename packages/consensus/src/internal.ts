@@ -2,3 +2,4 @@
 export * from './quorum/health.ts'
 export { takeoverFenceCxid } from './parts/takeover-fence.ts'
 export { labelsIn, serverLabel, shownAddressOf } from './quorum/server-label.ts'
+export { receiptSession } from './parts/touch-reports.ts'

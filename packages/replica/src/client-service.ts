@@ -23,6 +23,7 @@ import { ClientOutput } from './connection/client-output.ts'
 import { ClientConnection, type ConnectionHost } from './connection/client-connection.ts'
 import { ConnectHandler } from './connection/connect-handler.ts'
 import { admissionOf } from './connection/connection-admission.ts'
+import { leasesOf } from './connection/connection-leases.ts'
 import { Handshakes } from './connection/handshakes.ts'
 import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
@@ -41,6 +42,7 @@ import { ReplyOrder } from './connection/reply-order.ts'
 import { RequestRouter, type RouterHost } from './requests/request-router.ts'
 import type { Authority, AuthorityHost } from './roles/authority.ts'
 import type { AnsweredRequest, Disconnection, SessionEnding } from './sessions/service-observer.ts'
+import type { SessionLeases } from './sessions/session-leases.ts'
 import type { Session } from './sessions/session-tracker.ts'
 import { SilentConnections } from './connection/silent-connections.ts'
 import { TransientMap } from './collections/transient-map.ts'
@@ -94,6 +96,7 @@ export class ClientService
   readonly changeJournal: ChangeJournal | undefined
   readonly hold: ConnectionHold
   readonly admission: Admission
+  readonly leases: SessionLeases<ClientConnection>
   /** Undefined in a data group. */
   readonly storedLimits: StoredLimits | undefined
   /** That of the current or the last term. {@link serve} sets it before any other call. */
@@ -147,12 +150,9 @@ export class ClientService
     // Start from the clock, so that the cxids differ from those of fences that an earlier service still has in flight.
     this.#takeoverCount = this.wallMs
     this.#journal = parts.canHold ? new RequestJournal() : undefined
-    this.hold = new ConnectionHold({
-      host: this,
-      tree,
-      order: this.#order,
-      after: (delayMs, run) => parts.ports.after?.(delayMs, run),
-    })
+    const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
+    this.hold = new ConnectionHold({ host: this, tree, order: this.#order, after })
+    this.leases = leasesOf(this, after)
     this.#output = new ClientOutput(this, options)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold
@@ -274,7 +274,7 @@ export class ClientService
 
   /** The client has read everything that was queued for it. */
   drained(connection: ClientConnection): void {
-    if (!connection.flow.isBacklogged) return
+    if (!connection.flow.isBacklogged || connection.lease.withheldBytes > 0) return
     connection.flow.endBacklog()
     this.#output.forget(connection)
     this.#changeRequests?.unblocked(connection)
@@ -307,8 +307,8 @@ export class ClientService
 
   ticked(): void {
     // A client that reads its replies is alive, although its pings are not read until its backlog is cleared.
-    for (const { session, isClosed } of this.#output.takers())
-      if (session !== undefined && !isClosed) this.authority.touch(session)
+    for (const connection of this.#output.takers())
+      if (connection.session !== undefined && !connection.isClosed) this.#input.touch(connection)
     this.authority.ticked()
     this.admission.ticked()
     this.#journal?.trim()
@@ -496,6 +496,9 @@ export class ClientService
   welcome(connection: ClientConnection, session: Session): void {
     const wasConnecting = connection.flow.phase === 'connecting'
     this.attach(connection, session)
+    const handshake = { atMs: connection.establishedAtMs, isCommitted: !session.needsTakeoverFence }
+    // A gateway has the lease of a lane's client.
+    if (connection.lane === undefined) this.leases.begin(connection, handshake)
     this.#handshakes.accept(connection, session)
     const request = { type: OpCode.createSession, xid: 0, receivedAtMs: this.nowMs }
     this.#stats.recordAnswer(connection, request, this)
@@ -527,6 +530,7 @@ export class ClientService
 
   resuming(connection: ClientConnection, resentWriteCount: number): void {
     this.#stats.counters.connections_resumed++
+    this.leases.heard(connection)
     this.#options.observer?.sessionResumed?.(connection, resentWriteCount)
   }
 
@@ -553,6 +557,7 @@ export class ClientService
 
   #endTerm(): void {
     this.#endedTermCount++
+    this.leases.termEnded()
     this.cold?.stop()
     this.changes?.termEnded()
   }

@@ -80,6 +80,8 @@ export interface LeaderTerm extends ProposalSink {
    * and everything submitted before the call has been delivered. `confirmed` is never called if this server stops leading first.
    */
   confirmLeadership(confirmed: () => void): void
+  /** Like {@link confirmLeadership}, but it waits for no delivery, and so for no disk. A standalone server has no need of it. */
+  confirmQuorum?(confirmed: () => void): void
   /** Answers {@link LeaderHost.syncAsked}. The answer follows everything committed so far. */
   answerSync(learner: Learner): void
   answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void
@@ -126,6 +128,10 @@ export interface LearnerTerm {
   sync(request: ForwardedRequest): void
   /** Asks whether a session that has reconnected to this server is alive ({@link LearnerHost.revalidated}). */
   revalidate(session: SessionId, timeoutMs: number): void
+  /** Reports {@link LearnerHost.takeTouches} to the leader. Its receipts arrive in call order, as revalidations of session 0. */
+  reportTouches?(): void
+  /** Whether the leader adds a quarter of a tick to each session's timeout. Default false. */
+  readonly hasExpiryGrace?: boolean
   /** Like {@link LeaderTerm.shareBacklog}. @returns the latest result that the leader has sent */
   shareBacklog?(isBehind: boolean): boolean
   /**

@@ -1,5 +1,5 @@
 /** What a gateway is built from, and what it counts. */
-import type { ReplicaOptions } from '@quorate/replica'
+import type { GroupService, ReplicaOptions } from '@quorate/replica'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
@@ -39,6 +39,8 @@ export interface GatewayParts extends GroupAccess {
   readonly options: GatewayOptions
   /** The administrator's limits in this server's replica of the root group. Default: there are none. */
   readonly storedLimits?: (() => Uint8Array | undefined) | undefined
+  /** This server's replica of the root group, while it has a service. Default, as on a standalone server: sessions need no confirmation. */
+  readonly rootService?: (() => GroupService | undefined) | undefined
   /** See `PartitionSettings`. Default: false. */
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */

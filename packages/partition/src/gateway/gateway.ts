@@ -10,6 +10,7 @@ import {
   BatchReads,
   changeLimitDefaults,
   noAdmissions,
+  SessionLeases,
 } from '@quorate/replica/internal'
 import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
@@ -56,6 +57,7 @@ export class Gateway {
     this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
     this.#silent = new SilentConnections(options.tickTimeMs, environment.clock.nowMs)
     this.#host = {
+      leases: this.#newLeases(parts),
       scheduleFlush: (connection) => this.#flushLater(connection),
       backlogGrew: (connection) => this.#boundUnreadOutput(connection),
       established: (connection) => this.#connectionsBySession.set(connection.sessionId, connection),
@@ -112,7 +114,8 @@ export class Gateway {
 
   /** The client has read everything that was queued for it. */
   drained(connection: GatewayConnection): void {
-    if (connection.isClosed || !connection.flow.isBacklogged) return
+    if (connection.isClosed || !connection.flow.isBacklogged || connection.lease.withheldBytes > 0)
+      return
     this.#unread.forget(connection)
     connection.drained()
   }
@@ -127,7 +130,10 @@ export class Gateway {
   ticked(): void {
     const { nowMs } = this.#shared.environment.clock
     // A client that takes its replies is alive, although its pings are not read before it has them all.
-    for (const connection of this.#unread.takers()) connection.touch()
+    for (const connection of this.#unread.takers()) {
+      connection.touch()
+      this.#host.leases.heard(connection)
+    }
     for (const connection of this.#connections) connection.ticked(nowMs)
     for (const connection of this.#silent.find(this.#connectionsBySession.values(), nowMs))
       connection.drop(
@@ -145,6 +151,11 @@ export class Gateway {
    */
   rootHeld(contactMs: number): void {
     for (const connection of this.#connections) connection.rootHeld(contactMs)
+  }
+
+  /** This server's replica of the root group has lost its leader, whether it holds its lanes or not. */
+  rootTermEnded(): void {
+    this.#host.leases.termEnded()
   }
 
   /** Closes all connections. */
@@ -188,6 +199,23 @@ export class Gateway {
       },
       after: (delayMs, run) => void environment.clock.after(delayMs, run),
       report: (report) => environment.report(report),
+    })
+  }
+
+  #newLeases({ environment, rootService }: GatewayParts): SessionLeases<GatewayConnection> {
+    return new SessionLeases({
+      clock: environment.clock,
+      after: (delayMs, run) => void environment.clock.after(delayMs, run),
+      touch({ sessionId }) {
+        rootService?.()?.touch(sessionId)
+        return rootService !== undefined
+      },
+      isInTerm: ({ sessionId }) => rootService!()?.serves(sessionId) === true,
+      confirmTouches: (confirmed) =>
+        rootService!()!.confirmTouches((graceMs) => environment.defer(() => confirmed(graceMs))),
+      isInputPaused: (connection) => connection.isInputPaused,
+      drained: (connection) => this.drained(connection),
+      drop: (connection, code, reason) => connection.drop(code, reason),
     })
   }
 

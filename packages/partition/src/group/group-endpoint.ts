@@ -56,6 +56,11 @@ export class GroupEndpoint {
     this.replica = this.#core.replica
   }
 
+  /** Undefined while the replica neither serves nor holds its lanes. */
+  get service(): GroupService | undefined {
+    return this.#core.served?.service
+  }
+
   /** Takes a channel. It may be called at any time. */
   accept(link: PeerLink): PeerLinkListener {
     return this.#core.accept(link)

@@ -111,6 +111,7 @@ export class PartitionNode {
     const admin = partitionAdmin({ environment, groups, placement, settings, tree, options })
     this.gateway = new Gateway({
       admin,
+      rootService: root.ensemble && (() => this.#endpoint.service),
       storedLimits: () => this.root.inspection.storedLimits,
       requiresAdministrator: settings.requiresAdministrator,
       environment,
@@ -232,6 +233,7 @@ export class PartitionNode {
       },
       termEnded: () => {
         this.#role = undefined
+        this.gateway.rootTermEnded()
         this.#stopController()
         this.#readiness.termEnded()
       },

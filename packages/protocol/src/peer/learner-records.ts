@@ -67,6 +67,10 @@ export const PeerCapability = {
   backlogs: 2_048,
   /** The leader can prepare the writes of ClickHouse Keeper. An observer master passes the bit on. */
   keeperWrites: 4_096,
+  /** The leader or observer master accepts a PING with the zxid −1 at any time, and does not count it as an answer. */
+  unrequestedPings: 65_536,
+  /** The leader adds a quarter of a tick to each session's timeout. An observer master passes the bit on. */
+  expiryGrace: 131_072,
 } as const
 
 export interface LearnerInfo {

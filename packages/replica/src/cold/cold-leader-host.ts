@@ -2,10 +2,11 @@
  * Delays the writes that learners forward until their nodes are loaded. To the leader this is the same as a slower network.
  *
  * 1. A learner's writes, syncs and revalidations stay in order. Other learners do not wait for them.
- * 2. Heartbeats and commits are never delayed.
+ * 2. Heartbeats, their receipts and commits are never delayed.
  * 3. What is queued when the learner leaves or the leader steps down is dropped, as if it had been lost with the connection.
  */
 import type { ForwardedRequest, Learner, LeaderHost, Proposal } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import { OpCode, type SessionId } from '@quorate/protocol'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
@@ -54,6 +55,7 @@ export class ColdLeaderHost implements LeaderHost {
   }
 
   revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
+    if (session === receiptSession) return this.#host.revalidationAsked(learner, session, timeoutMs)
     this.#queueOf(learner).runInOrder(() =>
       this.#host.revalidationAsked(learner, session, timeoutMs),
     )

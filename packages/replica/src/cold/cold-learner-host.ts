@@ -6,6 +6,7 @@
  * 2. The consensus engine treats a delivered transaction as applied, so all are applied before this server leaves its leader.
  */
 import type { LearnerHost, Proposal } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import type { SessionId } from '@quorate/protocol'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
@@ -47,7 +48,8 @@ export class ColdLearnerHost implements LearnerHost {
   }
 
   revalidated(session: SessionId, isValid: boolean): void {
-    this.#queue.runInOrder(() => this.#host.revalidated(session, isValid))
+    if (session === receiptSession) this.#host.revalidated(session, isValid)
+    else this.#queue.runInOrder(() => this.#host.revalidated(session, isValid))
   }
 
   sessionMoved(session: SessionId): void {

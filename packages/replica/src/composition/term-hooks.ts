@@ -9,6 +9,7 @@ import type {
   LearnerHost,
   Proposal,
 } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import type { SessionId } from '@quorate/protocol'
 import type { Auditor } from '../audit/auditor.ts'
 
@@ -51,7 +52,7 @@ export class HookedLeaderHost implements LeaderHost {
 
   revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
     this.#hooks.entered()
-    this.#hooks.revalidationAsked()
+    if (session !== receiptSession) this.#hooks.revalidationAsked()
     this.#host.revalidationAsked(learner, session, timeoutMs)
   }
 

@@ -33,6 +33,7 @@ import type { ConnectionView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
 import { OutstandingRequests } from './outstanding-requests.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
+import { SessionLease, type SessionLeases } from '../sessions/session-leases.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 import type { WithheldEvents } from '../watches/withheld-events.ts'
 
@@ -43,6 +44,7 @@ export interface ConnectionHost {
   readonly juteMaxBuffer: number
   readonly nowMs: number
   readonly changeJournal?: ChangeJournal | undefined
+  readonly leases?: SessionLeases<ClientConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: ClientConnection): void
   mayRead(aclId: number, identities: readonly Identity[]): boolean
@@ -76,6 +78,8 @@ export class ClientConnection
   /** Whether input is being read and, if not, why. */
   readonly flow: FlowControl = new FlowControl()
   readonly requests: OutstandingRequests = new OutstandingRequests()
+  /** It is for Quorate's own use. */
+  readonly lease: SessionLease = new SessionLease()
   /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
   admitted!: AdmittedClient
   /** Whether the connect request had the readOnly byte. If so, the response has it too. */
@@ -161,7 +165,7 @@ export class ClientConnection
 
   /** All output that the client has read, or that the operating system has accepted for it. */
   get takenBytes(): number {
-    return this.#flushedBytes - this.link.queuedBytes
+    return this.#flushedBytes - this.link.queuedBytes - this.lease.withheldBytes
   }
 
   /** Output that has not been flushed. */
@@ -178,7 +182,7 @@ export class ClientConnection
 
   /** Whether every complete request that has arrived is answered. A held connection is not idle. */
   get isIdle(): boolean {
-    return this.requests.count === 0 && this.flow.isReading
+    return this.requests.count === 0 && this.flow.isReading && this.lease.withheldBytes === 0
   }
 
   /** Whether the client understands {@link askToMove}, and its session exists on other servers too. */
@@ -398,7 +402,9 @@ export class ClientConnection
     }
     this.#lastFlushBytes = out.position
     this.#flushedBytes += out.position
-    const isGone = this.link.write(out.bytes, 0, out.position)
+    const isGone =
+      this.#host.leases?.write(this, out.bytes, out.position) ??
+      this.link.write(out.bytes, 0, out.position)
     if (isGone) this.#host.buffers.give(out.bytes)
     out.bytes = noBytes
     out.clear()
@@ -408,6 +414,7 @@ export class ClientConnection
   close(ending?: 'asked'): void {
     if (this.isClosed) return
     this.flush()
+    this.lease.release(this.flow.isHeld ? undefined : this.link)
     this.flow.close()
     this.link.close(ending)
   }

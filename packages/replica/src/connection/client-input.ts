@@ -14,6 +14,7 @@ import { isKeeperClient } from '../keeper/keeper-api.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import { isLongRead, type RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
+import type { SessionLeases } from '../sessions/session-leases.ts'
 import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
 import type { ClientOutput } from './client-output.ts'
 import { invalidLength } from './frame-splitter.ts'
@@ -21,6 +22,7 @@ import type { Handshakes } from './handshakes.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
+  readonly leases: SessionLeases<ClientConnection>
   readonly juteMaxBuffer: number
   requestTurnEndIfNeeded(): void
 }
@@ -150,7 +152,7 @@ export class ClientInput {
     if (session === undefined) {
       if (!this.#admission.admitHandshake(admitted, { bytes, start, end })) verdict = 'waits'
     } else {
-      this.#host.authority.touch(session)
+      this.touch(connection)
       if (end - start >= 8) verdict = this.#admission.admit(admitted, bytes, start, end)
     }
     if (verdict === 'waits') {
@@ -167,6 +169,11 @@ export class ClientInput {
     else this.#router.route(connection, bytes, start, end)
     if (connection.isClosed || connection.flow.isBacklogged) return false
     return !this.#isParked(connection)
+  }
+
+  touch(connection: ClientConnection): void {
+    this.#host.authority.touch(connection.session!)
+    this.#host.leases.heard(connection)
   }
 
   #isParked(connection: ClientConnection): boolean {
@@ -186,8 +193,7 @@ export class ClientInput {
     // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
     if (connection.isClosed) return
     // The session's heartbeats were not read while the connection was throttled.
-    if (connection.session !== undefined && !connection.flow.isHeld)
-      this.#host.authority.touch(connection.session)
+    if (connection.session !== undefined && !connection.flow.isHeld) this.touch(connection)
     this.#resumeReading(connection)
   }
 

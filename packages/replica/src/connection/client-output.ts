@@ -59,12 +59,13 @@ export class ClientOutput {
 
   /** A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected. */
   bound(connection: ClientConnection): void {
-    const { link, flow } = connection
+    const { link, flow, lease } = connection
+    const queuedBytes = link.queuedBytes + lease.withheldBytes
     const { queuedReplyBytesMax, queuedBytesMax, queuedBytesTotalMax } = this.#options
-    if (link.queuedBytes <= queuedReplyBytesMax) flow.forgetLargeReplies()
+    if (queuedBytes <= queuedReplyBytesMax) flow.forgetLargeReplies()
     else if (!connection.isClosed) {
       this.#unread.grew(connection)
-      if (link.queuedBytes > queuedBytesMax + flow.largeReplyBytes)
+      if (queuedBytes > queuedBytesMax + flow.largeReplyBytes)
         this.#disconnect(connection, `the limit is ${queuedBytesMax}`)
       for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
         this.#disconnect(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)

@@ -7,6 +7,7 @@
 export interface UnreadConnection {
   readonly takenBytes: number
   readonly link: { readonly queuedBytes: number }
+  readonly lease?: { readonly withheldBytes: number }
   readonly flow: { readonly largeReplyCount: number }
   readonly requests?: { readonly deferredBytes: number }
 }
@@ -73,7 +74,8 @@ export class UnreadOutput<Connection extends UnreadConnection> {
 
   /** Includes the requests that wait until the client has read the earlier replies. */
   #measure(connection: Connection, backlog: Backlog): void {
-    const bytes = connection.link.queuedBytes + (connection.requests?.deferredBytes ?? 0)
+    const { link, lease, requests } = connection
+    const bytes = link.queuedBytes + (lease?.withheldBytes ?? 0) + (requests?.deferredBytes ?? 0)
     this.#bytes += bytes - backlog.bytes
     backlog.bytes = bytes
   }

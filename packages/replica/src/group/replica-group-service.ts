@@ -105,6 +105,21 @@ export class ReplicaGroupService implements GroupService {
     for (const reached of this.#barriers) this.#startBarrier(reached)
   }
 
+  serves(id: SessionId): boolean {
+    const flow = this.#parts.service.connectionOf(id)?.flow
+    return flow !== undefined && !flow.isClosed && !flow.isHeld
+  }
+
+  touch(id: SessionId): void {
+    const { service, entered } = this.#parts
+    entered()
+    if (this.serves(id)) service.authority.touch(service.connectionOf(id)!.session!)
+  }
+
+  confirmTouches(confirmed: (graceMs: number) => void): void {
+    this.#parts.service.authority.confirmTouches!(confirmed)
+  }
+
   openImage(ready: (image: SnapshotImage) => void): Appointment {
     return this.#parts.history.openImage(ready)
   }

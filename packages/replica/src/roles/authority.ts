@@ -57,6 +57,13 @@ export interface Authority {
   endSession?(id: SessionId): boolean
   /** Records that input from the session has arrived. */
   touch(session: Session): void
+  /** Whether another server could expire the global sessions, so that {@link confirmTouches} is needed. Default false. */
+  readonly confirmsTouches?: boolean
+  /**
+   * Calls `confirmed`, in call order, when the leader has heard of every touch so far and a quorum has followed it since.
+   * It is passed the time that this leader adds to each session's timeout.
+   */
+  confirmTouches?(confirmed: (graceMs: number) => void): void
   /**
    * @param reader positioned at the request's record
    * @throws JuteError if the record cannot be decoded; the call then has no effect

@@ -14,6 +14,7 @@ import type {
   Proposal,
   ReconfigurationRequest,
 } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import {
   assertInvariant,
   ErrorCode,
@@ -38,6 +39,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
+import { expiryGraceMs } from '../sessions/session-leases.ts'
 import { Session, type SessionHalves, SessionTracker } from '../sessions/session-tracker.ts'
 import { type OrderedRequest, serverWrite, type Write } from '../requests/write.ts'
 import { type PipelineListener, WritePipeline } from '../requests/write-pipeline.ts'
@@ -61,6 +63,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   readonly preparesWrites = true
   readonly fencesMoves = true
   readonly canWritesPassBarriers: boolean
+  readonly confirmsTouches: boolean
   readonly #host: AuthorityHost
   readonly #order: ReplyOrder
   readonly #tree: Tree
@@ -90,7 +93,9 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#term = parts.term
     this.canWritesPassBarriers = !parts.isStandalone
     this.#logsTakeovers = !parts.isStandalone && options.group === undefined
-    this.#sessions = new SessionTracker(options.tickTimeMs)
+    this.confirmsTouches = parts.term.confirmQuorum !== undefined
+    const graceMs = this.confirmsTouches ? expiryGraceMs(options.tickTimeMs) : 0
+    this.#sessions = new SessionTracker(options.tickTimeMs, graceMs)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
     this.#cleanup = new LeaderCleanup({
@@ -220,6 +225,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     else this.#sessions.touch(session, this.#host.nowMs)
   }
 
+  confirmTouches(confirmed: (graceMs: number) => void): void {
+    this.#term.confirmQuorum!(() => confirmed(this.#sessions.graceMs))
+  }
+
   write(request: OrderedRequest, reader: JuteReader): void {
     const { type, session } = request
     if (session.needsTakeoverFence) this.#fenceTakeover(request)
@@ -335,7 +344,9 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   }
 
   revalidationAsked(learner: Learner, id: SessionId, timeoutMs: number): void {
-    this.#globals.revalidate(learner, id, timeoutMs)
+    if (id !== receiptSession || !this.confirmsTouches)
+      this.#globals.revalidate(learner, id, timeoutMs)
+    else this.confirmTouches(() => this.#term.answerRevalidation(learner, id, false))
   }
 
   sessionTouched(learner: Learner, id: SessionId): void {

@@ -11,6 +11,7 @@
  *    also shows the previous owner's server that it must not resume its connection after a leader change, so it precedes a sync too.
  */
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import {
   encode,
   ErrorCode,
@@ -36,6 +37,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
+import { expiryGraceMs } from '../sessions/session-leases.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import {
@@ -94,6 +96,8 @@ export class LearnerAuthority implements Authority, LearnerHost {
   readonly #syncs = new Queue<() => void>()
   /** The sessions that were active since the last report to the leader. */
   readonly #touched = new Set<Session>()
+  readonly #receipts = new Queue<(graceMs: number) => void>()
+  #scannedMs = -Infinity
 
   constructor(parts: AuthorityParts & { readonly term: LearnerTerm }) {
     const { host, tree, options } = parts
@@ -214,6 +218,15 @@ export class LearnerAuthority implements Authority, LearnerHost {
     else this.#touched.add(session)
   }
 
+  get confirmsTouches(): boolean {
+    return this.#term.reportTouches !== undefined
+  }
+
+  confirmTouches(confirmed: (graceMs: number) => void): void {
+    this.#receipts.push(confirmed)
+    this.#term.reportTouches!()
+  }
+
   write(request: OrderedRequest, reader: JuteReader): void {
     const { type, session } = request
     const start = reader.position
@@ -326,6 +339,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   revalidated(id: SessionId, isValid: boolean): void {
+    if (id === receiptSession) {
+      const hasGrace = this.#term.hasExpiryGrace === true
+      return this.#receipts.shift()?.(hasGrace ? expiryGraceMs(this.#options.tickTimeMs) : 0)
+    }
     const asked = this.#revalidations.take(id)
     if (asked === undefined || asked.connection.isClosed) return
     if (!isValid) {
@@ -347,7 +364,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void {
     // A session whose input this server is not reading counts as active, so that a server stall does not expire it. Closed connections are
     // skipped, because their session may have reconnected with another timeout.
-    for (const { session, isClosed } of this.#host.connections()) {
+    const { nowMs } = this.#host
+    const isScanDue = nowMs - this.#scannedMs >= this.#options.tickTimeMs / 4
+    if (isScanDue) this.#scannedMs = nowMs
+    for (const { session, isClosed } of isScanDue ? this.#host.connections() : []) {
       if (session === undefined || session.isLocal || isClosed) continue
       if (this.#host.isInputPaused(session)) this.#touched.add(session)
     }

@@ -65,11 +65,14 @@ export class Session implements SessionHalves {
 }
 
 export class SessionTracker {
+  /** Is added to every timeout. */
+  readonly graceMs: number
   readonly #tickMs: number
   readonly #sessions = new TransientMap<SessionId, Session>()
   readonly #sessionsByExpiry = new Map<number, Set<Session>>()
 
-  constructor(tickMs: number) {
+  constructor(tickMs: number, graceMs = 0) {
+    this.graceMs = graceMs
     this.#tickMs = tickMs
   }
 
@@ -115,7 +118,8 @@ export class SessionTracker {
   }
 
   #enterBucket(session: Session, nowMs: number): void {
-    const expiresAtMs = (Math.floor((nowMs + session.timeoutMs) / this.#tickMs) + 1) * this.#tickMs
+    const dueMs = nowMs + session.timeoutMs + this.graceMs
+    const expiresAtMs = (Math.floor(dueMs / this.#tickMs) + 1) * this.#tickMs
     if (expiresAtMs !== session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
   }
 

@@ -78,6 +78,8 @@ export function verdictOf(facts: EndFacts, window: EventWindow, tickTimeMs: numb
   const how = closeText(connection.closed, facts.atMs)
   if (!isCertain && mayHaveMoved(facts, connection, window, tickTimeMs))
     return unknown(`${how} The session may have continued on another server; ask the leader.`)
+  if (connection.closed.kind === 'dropped' && connection.closed.code === 'CLIENT_OVERDUE')
+    return openVerdict(facts, connection, window, tickTimeMs)
   return {
     cause: connection.closed.kind === 'lost' ? 'connection-lost' : 'disconnected-by-server',
     explanation: `${how} The client did not reconnect${isCertain ? '' : ' to this server'} in time.`,

@@ -29,6 +29,7 @@ import { MemberViews } from './recipes/member-views.ts'
 import { LocalSessions } from './sessions/local-sessions.ts'
 import { LockExclusion } from './recipes/lock-exclusion.ts'
 import { LockLeftovers } from './recipes/lock-leftovers.ts'
+import { LockWarnings } from './sessions/lock-warnings.ts'
 import { MultiAtomicity } from './multi-atomicity.ts'
 import { NodeRemovals } from './node-removals.ts'
 import { PartitionShares } from './recipes/partition-shares.ts'
@@ -94,6 +95,7 @@ export function standardCheckers(options: {
     new ReadOnlyService(history),
     new EphemeralOwners(history),
     new SessionLifetimes(history, options.tickTimeMs),
+    new LockWarnings(history),
     new LocalSessions(),
     new SessionRefusals(),
     new SessionMoves(history),

@@ -18,11 +18,17 @@ import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
+import { unrequestedPing } from '../../parts/touch-reports.ts'
 import { isFollower } from '../../quorum/membership.ts'
 import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
 import { BacklogExchange } from '../../parts/backlogs.ts'
-import { includesBacklogs, includesHeartbeats, includesKeeperWrites } from '../network/features.ts'
+import {
+  includesBacklogs,
+  includesExpiryGrace,
+  includesHeartbeats,
+  includesKeeperWrites,
+} from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, Protocol, Server } from '../protocol.ts'
@@ -227,6 +233,8 @@ export class Follower implements Activity, ReceiverOwner {
       epoch,
       leaderId,
       hasKeeperWrites: includesKeeperWrites(features),
+      hasExpiryGrace: includesExpiryGrace(features),
+      sendTouches: () => this.#answerPing(unrequestedPing, channel),
       packets: channel.packets,
       backlog: this.#backlog,
       turnEnded,

@@ -9,12 +9,15 @@ import {
 import type { ForwardedRequest, LearnerTerm } from '../../engine/terms.ts'
 import type { BacklogExchange } from '../../parts/backlogs.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
+import { receiptSession } from '../../parts/touch-reports.ts'
 import { Message } from '../network/messages.ts'
 
 export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {
   readonly hasKeeperWrites: boolean
+  readonly hasExpiryGrace: boolean
   readonly packets: PacketChannel
   readonly backlog: BacklogExchange
+  readonly sendTouches: () => void
   readonly turnEnded: () => void
 }
 
@@ -27,13 +30,17 @@ export class FollowingTerm implements LearnerTerm {
   readonly fencesMoves = true
   readonly isLeaderBefore35 = false
   readonly hasKeeperWrites: boolean
+  readonly hasExpiryGrace: boolean
   readonly #packets: PacketChannel
   readonly #backlog: BacklogExchange
+  readonly #sendTouches: () => void
   readonly #turnEnded: () => void
 
   constructor(parts: FollowingTermParts) {
     const { role, epoch, leaderId, packets, backlog, turnEnded } = parts
     this.hasKeeperWrites = parts.hasKeeperWrites
+    this.hasExpiryGrace = parts.hasExpiryGrace
+    this.#sendTouches = parts.sendTouches
     this.role = role
     this.epoch = epoch
     this.leaderId = leaderId
@@ -57,6 +64,12 @@ export class FollowingTerm implements LearnerTerm {
   shareBacklog(isBehind: boolean): boolean {
     this.#backlog.send(this.#packets, isBehind)
     return this.#backlog.isReported
+  }
+
+  reportTouches(): void {
+    if (this.#packets.isOver) return
+    this.#sendTouches()
+    this.revalidate(receiptSession, 0)
   }
 
   revalidate(session: SessionId, timeoutMs: number): void {

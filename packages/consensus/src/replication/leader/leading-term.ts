@@ -77,6 +77,12 @@ export class LeadingTerm implements LeaderTerm {
     this.#server.ports.host.requestTurnEnd()
   }
 
+  confirmQuorum(confirmed: () => void): void {
+    if (this.#parts.life.isOver) return
+    this.#parts.reads.ask(confirmed, -1)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
   answerSync(learner: Learner): void {
     this.#answer(learner, Message.sync)
   }

@@ -22,7 +22,7 @@ export class ReadIndex {
   readonly #server: Server
   readonly #peers: Peers
   #confirmedRound = 0
-  /** In order of both round and zxid. */
+  /** In order of round. */
   #reads: Read[] = []
 
   constructor(server: Server, peers: Peers) {
@@ -31,11 +31,11 @@ export class ReadIndex {
   }
 
   get pendingCount(): number {
-    return this.#reads.length
+    return this.#reads.filter(({ after }) => after >= 0).length
   }
 
-  ask(confirmed: () => void): void {
-    this.#reads.push({ round: this.round + 1, after: this.#server.log.lastZxid, confirmed })
+  ask(confirmed: () => void, after: Zxid = this.#server.log.lastZxid): void {
+    this.#reads.push({ round: this.round + 1, after, confirmed })
   }
 
   /** Pings every peer. This is also the heartbeat. @returns the round */
@@ -61,14 +61,11 @@ export class ReadIndex {
       this.#advance()
     }
     const { lastDelivered } = this.#server.log.window
-    const waiting = this.#reads.findIndex(
-      ({ round, after }) => round > this.#confirmedRound || after > lastDelivered,
-    )
-    for (const { confirmed } of this.#reads.splice(
-      0,
-      waiting === -1 ? this.#reads.length : waiting,
-    ))
-      confirmed()
+    const isDue = ({ round, after }: Read): boolean =>
+      round <= this.#confirmedRound && after <= lastDelivered
+    const due = this.#reads.filter(isDue)
+    if (due.length > 0) this.#reads = this.#reads.filter((read) => !isDue(read))
+    for (const { confirmed } of due) confirmed()
   }
 
   #advance(): void {

@@ -8,10 +8,13 @@ const heartbeatsBit = 1
 const storeFilesBit = 2
 const backlogsBit = 4
 const keeperWritesBit = 8
+const expiryGraceBit = 256
 
 /** The features that this server offers. */
 export function featuresOf(options: EngineOptions): number {
-  return backlogsBit | keeperWritesBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
+  return (
+    backlogsBit | keeperWritesBit | expiryGraceBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
+  )
 }
 
 export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
@@ -32,4 +35,8 @@ export function includesBacklogs(features: number): boolean {
 
 export function includesKeeperWrites(features: number): boolean {
   return (features & keeperWritesBit) !== 0
+}
+
+export function includesExpiryGrace(features: number): boolean {
+  return (features & expiryGraceBit) !== 0
 }

@@ -355,6 +355,7 @@ export class Leader implements HandlerOwner {
       PeerCapability.steadyPings |
       PeerCapability.cumulative |
       PeerCapability.backlogs |
+      PeerCapability.expiryGrace |
       PeerCapability.keeperWrites
     const optional = this.#parts.options.reconfigEnabled ? PeerCapability.reconfigurable : 0
     const files =

@@ -37,13 +37,14 @@ export class LeadershipConfirmation {
     this.#parts = parts
   }
 
-  /** The number of unanswered requests. */
+  /** The number of unanswered requests that also wait for deliveries. */
   get pendingCount(): number {
-    return this.#asked.length + (this.#round?.questions.length ?? 0) + this.#confirmed.length
+    const all = [...this.#asked, ...(this.#round?.questions ?? []), ...this.#confirmed]
+    return all.filter(({ after }) => after >= 0).length
   }
 
-  ask(confirmed: () => void): void {
-    this.#asked.push({ after: this.#parts.lastProposed(), confirmed })
+  ask(confirmed: () => void, after: Zxid = this.#parts.lastProposed()): void {
+    this.#asked.push({ after, confirmed })
   }
 
   /** Sends the next round of pings, if requests are waiting and no round is in flight. */

@@ -81,6 +81,12 @@ export class LeadingTerm implements LeaderTerm {
     this.#role.ports.host.requestTurnEnd()
   }
 
+  confirmQuorum(confirmed: () => void): void {
+    if (this.#parts.life.isOver) return
+    this.#parts.confirmation.ask(confirmed, -1)
+    this.#role.ports.host.requestTurnEnd()
+  }
+
   answerSync(learner: Learner): void {
     ;(learner as LearnerHandler).feed.send(PacketType.sync, 0)
   }

@@ -36,6 +36,7 @@ import {
   PacketChannel,
   type ReceivedPacket,
 } from '../../parts/packet-channel.ts'
+import { unrequestedPing } from '../../parts/touch-reports.ts'
 
 export type LearnerPhase =
   | 'connected'
@@ -381,7 +382,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
         this.backlog.received(zxid)
         return this.#owner.backlogReported?.()
       case PacketType.ping:
-        this.pingsAnswered++
+        if (zxid !== unrequestedPing) this.pingsAnswered++
         readTouches(bytes, start, end, (session, timeoutMs) =>
           this.#owner.sessionTouched(this, session, timeoutMs),
         )

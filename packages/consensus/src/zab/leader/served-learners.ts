@@ -89,7 +89,7 @@ export class ServedLearners {
     const heartbeats = offersHeartbeats(this.#parts.options) ? PeerCapability.heartbeats : 0
     const data = encodeLeaderInfo({
       protocolVersion: learnerProtocolVersion,
-      capabilities: capabilities | heartbeats,
+      capabilities: capabilities | heartbeats | PeerCapability.unrequestedPings,
     })
     handler.beginPhase('has-epoch')
     handler.channel.send(PacketType.leaderInfo, makeZxid(epoch, 0), data)

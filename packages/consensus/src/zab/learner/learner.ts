@@ -384,6 +384,9 @@ export class Learner implements ChannelOwner {
         !this.#connection.isAtMaster || this.#epoch.leaderHas(PeerCapability.fencesMoves),
       isLeaderBefore35: this.#isLeaderBefore35,
       hasKeeperWrites: this.#epoch.leaderHas(PeerCapability.keeperWrites),
+      hasExpiryGrace: this.#epoch.leaderHas(PeerCapability.expiryGrace),
+      mayPing:
+        !this.#epoch.isLeaderQuorate || this.#epoch.leaderHas(PeerCapability.unrequestedPings),
       servesObservers: this.#observerMaster !== undefined,
       channel: this.#connection.channel!,
       turnEnded: () => this.turnEnded(),

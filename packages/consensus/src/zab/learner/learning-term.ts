@@ -29,11 +29,14 @@ import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { BacklogExchange } from '../../parts/backlogs.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 import { isTakeoverFence } from '../../parts/takeover-fence.ts'
+import { receiptSession, unrequestedPing } from '../../parts/touch-reports.ts'
 
 export interface LearningTermParts extends Omit<
   LearnerTerm,
-  'turnEnded' | 'forward' | 'sync' | 'revalidate' | 'shareBacklog'
+  'turnEnded' | 'forward' | 'sync' | 'revalidate' | 'reportTouches' | 'shareBacklog'
 > {
+  /** False under Quorate 0.5.0 and earlier, which would count an unrequested ping as a confirmation of its leadership. */
+  readonly mayPing: boolean
   readonly servesObservers: boolean
   readonly channel: PacketChannel
   readonly turnEnded: () => void
@@ -48,12 +51,15 @@ export class LearningTerm implements LearnerTerm {
   readonly fencesMoves: boolean
   readonly isLeaderBefore35: boolean
   readonly hasKeeperWrites: boolean
+  readonly hasExpiryGrace: boolean
   readonly backlog: BacklogExchange = new BacklogExchange()
   host: LearnerHost | undefined
   readonly #parts: LearningTermParts
   readonly #origins: RequestOrigins
   /** The observers' sessions that were active since the last report to the leader, with their timeouts in ms. */
   readonly #observerTouches = new Map<SessionId, number>()
+  /** The receipts to ask for after the next report. */
+  #receiptCount = 0
 
   constructor(parts: LearningTermParts) {
     this.#parts = parts
@@ -66,6 +72,7 @@ export class LearningTerm implements LearnerTerm {
     this.fencesMoves = parts.fencesMoves
     this.isLeaderBefore35 = parts.isLeaderBefore35
     this.hasKeeperWrites = parts.hasKeeperWrites === true
+    this.hasExpiryGrace = parts.hasExpiryGrace === true
   }
 
   turnEnded(): void {
@@ -84,6 +91,10 @@ export class LearningTerm implements LearnerTerm {
   revalidate(session: SessionId, timeoutMs: number): void {
     this.#origins.revalidationAsked(session, { origin: 'self', timeoutMs })
     this.#revalidate(session, timeoutMs)
+  }
+
+  reportTouches(): void {
+    this.revalidate(receiptSession, 0)
   }
 
   shareBacklog(isBehind: boolean): boolean {
@@ -143,6 +154,12 @@ export class LearningTerm implements LearnerTerm {
   }
 
   #revalidate(session: SessionId, timeoutMs: number): void {
+    if (session !== receiptSession) return this.#sendRevalidation(session, timeoutMs)
+    this.#receiptCount++
+    if (this.#parts.mayPing) this.answerPing(unrequestedPing)
+  }
+
+  #sendRevalidation(session: SessionId, timeoutMs: number): void {
     this.#parts.channel.send(
       PacketType.revalidate,
       -1,
@@ -162,6 +179,7 @@ export class LearningTerm implements LearnerTerm {
     for (const [session, timeoutMs] of this.#observerTouches) touch(session, timeoutMs)
     this.#observerTouches.clear()
     endQuorumPacket(writer, begun)
+    for (; this.#receiptCount > 0; this.#receiptCount--) this.#sendRevalidation(receiptSession, 0)
   }
 
   /** @throws JuteError when it can't be decoded */

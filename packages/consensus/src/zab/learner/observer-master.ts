@@ -173,6 +173,7 @@ export class ObserverMaster implements HandlerOwner {
   #sendLeaderInfo(handler: LearnerHandler, term: LearningTerm): void {
     const capabilities =
       PeerCapability.fencesMoves |
+      (term.hasExpiryGrace ? PeerCapability.expiryGrace : 0) |
       (term.hasConfirmedSync ? PeerCapability.confirmedSync : 0) |
       (term.hasKeeperWrites ? PeerCapability.keeperWrites : 0)
     this.#learners.sendLeaderInfo(handler, term.epoch, capabilities)

@@ -27,7 +27,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { type ClientLink, Latency } from '@quorate/replica'
-import { heartbeatFrame } from '@quorate/replica/internal'
+import { heartbeatFrame, type SessionLease } from '@quorate/replica/internal'
 import type { Checkpoint } from '../../model/records.ts'
 import { zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
@@ -53,11 +53,19 @@ class OutputStats {
   lastResponseAtMs = 0
 }
 
+export interface OutputPort {
+  readonly lease: SessionLease
+  /** Writes to the link, once the lease allows it. */
+  write(bytes: Uint8Array, length: number): boolean
+  /** Has `flush` called at the end of this event-loop iteration. */
+  scheduleFlush(): void
+}
+
 export class ClientOutput {
   readonly #link: ClientLink
   readonly #session: ClientSession
   readonly #shared: SharedResources
-  readonly #scheduleFlush: () => void
+  readonly #port: OutputPort
   readonly #out: JuteWriter
   /** The buffer of the current run, and the part of it that follows `#out` but has not been copied yet. */
   #run: Uint8Array | undefined
@@ -79,12 +87,11 @@ export class ClientOutput {
   #largeReplyCount = 0
   #largeReplyBytes = 0
 
-  /** @param scheduleFlush has {@link flush} called at the end of this event-loop iteration */
-  constructor(link: ClientLink, session: ClientSession, scheduleFlush: () => void) {
+  constructor(link: ClientLink, session: ClientSession, port: OutputPort) {
     this.#link = link
     this.#session = session
     this.#shared = session.shared
-    this.#scheduleFlush = scheduleFlush
+    this.#port = port
     this.#out = new JuteWriter(0, this.#shared.environment.platform, this.#shared.buffers)
   }
 
@@ -113,7 +120,7 @@ export class ClientOutput {
 
   /** All output that the client has read, or that the operating system has accepted for it. */
   get takenBytes(): number {
-    return this.#flushedBytes - this.#link.queuedBytes
+    return this.#flushedBytes - this.#queuedBytes
   }
 
   get isInRun(): boolean {
@@ -237,7 +244,7 @@ export class ClientOutput {
     this.#out.clear().bytes = noBytes
     this.#lastFlushBytes = position
     this.#flushedBytes += position
-    if (this.#link.write(bytes, 0, position)) this.#shared.buffers.give(bytes)
+    if (this.#port.write(bytes, position)) this.#shared.buffers.give(bytes)
     if (!this.#session.isClosed) this.#checkBacklog()
   }
 
@@ -275,11 +282,18 @@ export class ClientOutput {
   /** The client has disconnected, so all output is discarded. */
   linkClosed(): void {
     this.#isLinkGone = true
+    this.#port.lease.release()
     this.#out.clear().bytes = noBytes
   }
 
   closeLink(): void {
-    if (!this.#isLinkGone) this.#link.close(this.#session.ending)
+    if (this.#isLinkGone) return
+    this.#port.lease.release(this.#link)
+    this.#link.close(this.#session.ending)
+  }
+
+  get #queuedBytes(): number {
+    return this.#link.queuedBytes + this.#port.lease.withheldBytes
   }
 
   /** Adds one frame, which is given without its length. */
@@ -317,12 +331,12 @@ export class ClientOutput {
   #flushLater(): void {
     if (this.#isFlushDue || this.#out.position === 0) return
     this.#isFlushDue = true
-    this.#scheduleFlush()
+    this.#port.scheduleFlush()
   }
 
   #checkBacklog(): void {
     const { queuedReplyBytesMax, queuedBytesMax } = this.#shared.options
-    const { queuedBytes } = this.#link
+    const queuedBytes = this.#queuedBytes
     if (queuedBytes <= queuedReplyBytesMax) this.#forgetLargeReplies()
     else {
       this.#isBacklogged = true

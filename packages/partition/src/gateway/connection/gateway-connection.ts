@@ -18,7 +18,13 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ClientLink, ConnectionView, LatencyView } from '@quorate/replica'
-import type { AdmittedClient, ClientDescription, Frame } from '@quorate/replica/internal'
+import {
+  type AdmittedClient,
+  type ClientDescription,
+  type Frame,
+  SessionLease,
+  type SessionLeases,
+} from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover, LaneLoss } from '../../ports/groups.ts'
@@ -34,6 +40,7 @@ import { type Task, Tasks } from './tasks.ts'
 import { WatchRouter } from './watch-router.ts'
 
 export interface ConnectionHost {
+  readonly leases: SessionLeases<GatewayConnection>
   /** Flush the connection at the end of this event-loop iteration. */
   scheduleFlush(connection: GatewayConnection): void
   established(connection: GatewayConnection): void
@@ -47,6 +54,8 @@ const handshakeTicks = 20
 
 export class GatewayConnection implements ConnectionView, LaneEvents {
   readonly link: ClientLink
+  /** It is for Quorate's own use. */
+  readonly lease: SessionLease = new SessionLease()
   readonly establishedAtMs: number
   readonly #host: ConnectionHost
   readonly #client: AdmittedClient
@@ -65,7 +74,11 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   constructor(link: ClientLink, shared: SharedResources, host: ConnectionHost) {
     const { clock } = shared.environment
     const session = new ClientSession(link, shared, new Tasks(clock, () => this.#advance()), this)
-    const output = new ClientOutput(link, session, () => host.scheduleFlush(this))
+    const output = new ClientOutput(link, session, {
+      lease: this.lease,
+      write: (bytes, length) => host.leases.write(this, bytes, length),
+      scheduleFlush: () => host.scheduleFlush(this),
+    })
     this.#client = shared.admission.open(descriptionOf(this, output), () => this.#takeInput())
     const requests = new RequestQueue(session, this.#client)
     const order = new ReleaseOrder(requests, session)
@@ -160,12 +173,18 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     return this.#output.isReading
   }
 
+  /** Whether the gateway leaves the client's input unread for its own reasons. */
+  get isInputPaused(): boolean {
+    return !this.#output.isReading && !this.#output.isBacklogged
+  }
+
   /** Whether every request that has arrived is answered, and no event is held. */
   get isIdle(): boolean {
     return (
       this.#isEstablished &&
       !this.#dispatcher.isBusy &&
       this.#requests.blockedBytes === 0 &&
+      this.lease.withheldBytes === 0 &&
       this.#order.isIdle
     )
   }
@@ -195,6 +214,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   received(bytes: Uint8Array, start: number, end: number): void {
     this.#hasInputSinceTick = true
+    this.#host.leases.heard(this)
     this.#dispatcher.received(bytes, start, end)
     this.#takeInput()
   }
@@ -212,9 +232,8 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   }
 
   ticked(nowMs: number): void {
-    const { isReading, isBacklogged } = this.#output
     // A client that waits for its handshake, or whose input the gateway does not read, cannot show that it is alive.
-    const isWaiting = !this.#isEstablished || (!isReading && !isBacklogged)
+    const isWaiting = !this.#isEstablished || this.isInputPaused
     if (this.#hasInputSinceTick || isWaiting) this.touch()
     this.#hasInputSinceTick = false
     if (this.#isEstablished) this.#session.closeIfEnded()
@@ -384,6 +403,8 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   #establish(frame: Uint8Array): void {
     const session = this.#session
     session.tasks.run(session.establish(frame), (handshake: Handshake | undefined) => {
+      if (session.isServed)
+        this.#host.leases.begin(this, { atMs: this.establishedAtMs, isCommitted: true })
       if (handshake !== undefined) this.#output.answerHandshake(handshake)
       if (session.isServed) this.#host.established(this)
       else session.close()

@@ -15,6 +15,7 @@ import { Linearizability } from '../../checkers/linearizability.ts'
 import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
 import { NodeRemovals } from '../../checkers/node-removals.ts'
 import { EphemeralOwners } from '../../checkers/sessions/ephemeral-owners.ts'
+import { LockWarnings } from '../../checkers/sessions/lock-warnings.ts'
 import { SessionLifetimes } from '../../checkers/sessions/session-lifetimes.ts'
 import { SessionRefusals } from '../../checkers/sessions/session-refusals.ts'
 import { recipeCheckers } from '../../checkers/standard-checkers.ts'
@@ -60,6 +61,7 @@ export class SingleLogView implements Checker {
       new AppliedOnce(this.#log),
       new EphemeralOwners(this.#log),
       this.#lifetimes,
+      new LockWarnings(this.#log),
       new SessionRefusals(),
       new MultiAtomicity(),
       new NodeRemovals(this.#tree),
@@ -104,7 +106,12 @@ export class SingleLogView implements Checker {
   /** The root group owns the sessions, so its leader changes and session closes are reported as those of the whole ensemble. */
   observeRoot(observation: Observation): void {
     const { type } = observation
-    if (type === 'termStarted' || type === 'termEnded' || type === 'serverEnded')
+    if (
+      type === 'termStarted' ||
+      type === 'termEnded' ||
+      type === 'serverEnded' ||
+      type === 'ticked'
+    )
       this.#pass(observation)
     // A standalone server restarts all timeouts. The other checkers would mistake the root group's tree for the whole one.
     else if (type === 'recovered')

@@ -1,0 +1,125 @@
+import { OpCode, type SessionId } from '@quorate/protocol'
+import type { Observation } from '../../history/observation.ts'
+import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { usPerMs } from '../../world.ts'
+import { type Checker, committingTypes } from '../checker.ts'
+
+interface Belief {
+  readonly client: string
+  readonly session: SessionId
+  readonly timeoutUs: number
+  /** When the server last received something, and last sent something. */
+  heardAtUs: number
+  sentAtUs: number
+  /** When it last sent something to a client that was not late with its pings. */
+  promisedAtUs: number
+}
+
+/**
+ * No two stock clients believe that they hold one lock. Any session may hold one, and its rival may get it as soon as the session's expiry
+ * is committed. So by then the holder must have seen a disconnect: the server has closed the connection, or has been silent for two thirds
+ * of the timeout. Times are taken at the server, because the guarantee assumes a short delay on the client's link.
+ *
+ * A client whose pings do not arrive can only be warned by a close, so its server must have closed the connection by its next tick.
+ */
+export class LockWarnings implements Checker {
+  readonly name = 'lock-warnings'
+  readonly reads: Checker['reads'] = [
+    ...committingTypes,
+    'proposed',
+    'accepted',
+    'connected',
+    'disconnected',
+    'arrived',
+    'serverSent',
+    'serverClosed',
+    'ticked',
+  ]
+  readonly #cursor: CommittedCursor
+  /** The connections that are open at both ends. */
+  readonly #open = new Map<number, { readonly server: string; sentAtUs: number }>()
+  readonly #beliefs = new Map<number, Belief>()
+  readonly #expiring = new Set<SessionId>()
+  readonly #expired = new Set<SessionId>()
+
+  constructor(history: TxnHistory) {
+    this.#cursor = new CommittedCursor(history)
+  }
+
+  observe(observation: Observation, atUs: number): string | undefined {
+    switch (observation.type) {
+      case 'accepted':
+        this.#open.set(observation.connection, { server: observation.server, sentAtUs: atUs })
+        return undefined
+      case 'connected': {
+        const { client, session, connection, timeoutMs, isReadOnly } = observation
+        const sentAtUs = this.#open.get(connection)?.sentAtUs
+        if (sentAtUs === undefined || isReadOnly === true) return undefined
+        const times = { heardAtUs: sentAtUs, sentAtUs, promisedAtUs: sentAtUs }
+        this.#beliefs.set(connection, { client, session, timeoutUs: timeoutMs * usPerMs, ...times })
+        return undefined
+      }
+      case 'disconnected':
+      case 'serverClosed':
+        this.#open.delete(observation.connection)
+        this.#beliefs.delete(observation.connection)
+        return undefined
+      case 'arrived': {
+        const belief = this.#beliefs.get(observation.connection)
+        if (belief !== undefined && observation.isFromDialler) belief.heardAtUs = atUs
+        return undefined
+      }
+      case 'serverSent':
+        this.#sent(observation.connection, atUs)
+        return undefined
+      case 'proposed': {
+        const { header, body } = observation.txn
+        if (body.type === OpCode.closeSession && header.cxid === 0)
+          this.#expiring.add(header.clientId)
+        return undefined
+      }
+      case 'ticked':
+        return this.#problem(atUs, observation.server)
+      default:
+        return this.#commitExpiries() ? this.#problem(atUs) : undefined
+    }
+  }
+
+  #sent(connection: number, atUs: number): void {
+    const open = this.#open.get(connection)
+    const belief = this.#beliefs.get(connection)
+    if (open !== undefined) open.sentAtUs = atUs
+    if (belief === undefined) return
+    // A stock client has left by now, although a simulated one may be more patient.
+    if (atUs - belief.sentAtUs > (belief.timeoutUs * 2) / 3) this.#beliefs.delete(connection)
+    belief.sentAtUs = atUs
+    if (atUs - belief.heardAtUs <= belief.timeoutUs / 3) belief.promisedAtUs = atUs
+  }
+
+  /** @returns whether there were any */
+  #commitExpiries(): boolean {
+    const { size } = this.#expired
+    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
+      const { header, body } = next.txn
+      if (
+        body.type === OpCode.closeSession &&
+        header.cxid === 0 &&
+        this.#expiring.has(header.clientId)
+      )
+        this.#expired.add(header.clientId)
+    }
+    return this.#expired.size > size
+  }
+
+  #problem(atUs: number, tickedServer?: string): string | undefined {
+    for (const [connection, belief] of this.#beliefs) {
+      const { client, session, timeoutUs, sentAtUs, promisedAtUs } = belief
+      if (!this.#expired.has(session)) continue
+      const { server } = this.#open.get(connection)!
+      const silentUs = atUs - (server === tickedServer ? sentAtUs : promisedAtUs)
+      if (silentUs < (timeoutUs * 2) / 3)
+        return `session ${session} has expired, but ${client} still believes that it holds its locks: ${server} wrote to n${connection} ${Math.floor(silentUs / usPerMs)} ms ago, and the timeout is ${timeoutUs / usPerMs} ms`
+    }
+    return undefined
+  }
+}
