@@ -24,3 +24,12 @@ test('stock clients notice no change to or from an Apache leader', limits, async
 test('the shortest sessions survive on a follower that loses the majority', limits, async () => {
   await runCutOff('zab', shortestSessionMs, 'follower')
 })
+
+for (const [name, consensus, mode] of [
+  ['Apache ZooKeeper', 'zab', { others: apache }],
+  ['Raft with RocksDB', 'raft', { lines: ['quorate.storage=rocksdb'] }],
+  ['Paxos with partitions', 'paxos', { lines: ['quorate.partitions=/apps/*'] }],
+] as const)
+  test(`stock clients leave a follower that lags behind ${name}`, limits, async () => {
+    await runCutOff(consensus, shortestSessionMs, 'lagging', mode)
+  })

@@ -1,11 +1,13 @@
-/** A server that is silently cut off from the majority holds its clients briefly enough for them to move and keep their sessions. */
+/** A server that is silently cut off from the majority, or lags far behind it, lets its clients go in time to keep their sessions. */
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { Prng } from '@quorate/simulator'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
+import { tryCreate } from '../../harness/node-calls.ts'
 import { freePort } from '../../harness/ports.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import { ServerGroup } from '../../harness/server-group.ts'
-import { ServerProcess } from '../../harness/server-process.ts'
+import { type ServerKind, ServerProcess } from '../../harness/server-process.ts'
 import { TcpProxy } from '../../harness/tcp-proxy.ts'
 import { RelayNetwork } from '../faults/network/relay-network.ts'
 import { between } from '../faults/scene.ts'
@@ -16,17 +18,32 @@ const ids = [1, 2, 3]
 const timeouts = ['tickTime=2000', 'initLimit=10', 'syncLimit=5']
 export const shortestSessionMs = 4_000
 
+interface Mode {
+  /** The kind of servers 2 and 3, one of which leads. */
+  readonly others?: ServerKind
+  readonly lines?: readonly string[]
+}
+
 class RelayedEnsemble extends ServerGroup<ServerProcess> {
   readonly members: readonly ServerProcess[]
   readonly #network: RelayNetwork
 
-  constructor(network: RelayNetwork, consensus: Consensus) {
+  constructor(network: RelayNetwork, consensus: Consensus, { others = quorate, lines = [] }: Mode) {
     super()
     this.#network = network
     this.members = ids.map((id) => {
-      const configuration = [...timeouts, consensusLine(consensus), ...network.serverLines(id)]
+      const configuration = [
+        ...timeouts,
+        ...lines,
+        consensusLine(consensus),
+        ...network.serverLines(id),
+      ]
       const options = { configuration, directory: join(this.directory, `server${id}`) }
-      return new ServerProcess(quorate, { id, ...network.clientAddress(id) }, options)
+      return new ServerProcess(
+        id === 1 ? quorate : others,
+        { id, ...network.clientAddress(id) },
+        options,
+      )
     })
   }
 
@@ -34,6 +51,13 @@ class RelayedEnsemble extends ServerGroup<ServerProcess> {
   cutOff(server: ServerProcess): Promise<void> {
     const id = this.members.indexOf(server) + 1
     return this.#network.cut(between([id], ids.toSpliced(id - 1, 1)))
+  }
+
+  /** Keeps the link from the leader to this server busy for ten seconds. */
+  async congest(leader: ServerProcess, server: ServerProcess): Promise<void> {
+    const [from, to] = [this.members.indexOf(leader) + 1, this.members.indexOf(server) + 1]
+    this.#network.narrow({ from, to }, 100_000)
+    assert.ok(await tryCreate(leader, '/large', 'x'.repeat(1_000_000)))
   }
 
   override async dispose(): Promise<void> {
@@ -46,10 +70,11 @@ class RelayedEnsemble extends ServerGroup<ServerProcess> {
 export async function runCutOff(
   consensus: Consensus,
   sessionTimeoutMs: number,
-  role: 'follower' | 'leader',
+  role: 'follower' | 'leader' | 'lagging',
+  mode: Mode = {},
 ): Promise<ReadonlyMap<string, number>> {
   const network = await RelayNetwork.create({ voterCount: 3, observerCount: 0 }, new Prng('cut'))
-  await using ensemble = new RelayedEnsemble(network, consensus)
+  await using ensemble = new RelayedEnsemble(network, consensus, mode)
   await Promise.all(ensemble.members.map((member) => member.start()))
   await ensemble.awaitServing()
   const leader = await ensemble.awaitLeader()
@@ -64,7 +89,9 @@ export async function runCutOff(
   await using disposables = new AsyncDisposableStack()
   disposables.use(await TcpProxy.start(other.port, { listenPort }))
 
-  await clients.expectDisconnect(hosts, `cutting off ${server.name}`, () => ensemble.cutOff(server))
+  await clients.expectDisconnect(hosts, `cutting off ${server.name}`, () =>
+    role === 'lagging' ? ensemble.congest(leader, server) : ensemble.cutOff(server),
+  )
   await network.heal()
   await ensemble.awaitServing()
   return new Map([['acknowledged writes', await clients.finish()]])

@@ -22,6 +22,9 @@ const parts: Readonly<Record<string, Part>> = {
   restart: (consensus) => LeaderChanges.run({ consensus }, (run) => run.restartInTurn()),
   'cut-off-follower': (consensus) => runCutOff(consensus, sessionTimeoutMs, 'follower'),
   'cut-off-leader': (consensus) => runCutOff(consensus, sessionTimeoutMs, 'leader'),
+  lagging: (consensus) => runCutOff(consensus, sessionTimeoutMs, 'lagging'),
+  'lagging-previous': async (consensus) =>
+    runCutOff(consensus, sessionTimeoutMs, 'lagging', { others: await quorateAt(values.previous) }),
   apache: (consensus) => runMixed(consensus, apache),
   previous: async (consensus) => runMixed(consensus, await quorateAt(values.previous)),
 }

@@ -122,6 +122,10 @@ export class RelayNetwork implements FaultNetwork {
     }
   }
 
+  narrow({ from, to }: Link, bytesPerSecond: number): void {
+    this.#link(from, to).bytesPerSecond = bytesPerSecond
+  }
+
   async heal(): Promise<void> {
     for (const link of this.#links.values()) link.heal()
   }

@@ -3,6 +3,22 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const sessionFaults: readonly PlantedFault[] = [
   {
+    name: 'answers-without-confirmation',
+    explanation: 'A learner answers its clients without knowing that the leader has heard of them.',
+    edits: [
+      {
+        file: 'replica/src/roles/learner-authority.ts',
+        original: 'return this.#term.reportTouches !== undefined',
+        planted: 'return false',
+      },
+      {
+        file: 'replica/src/roles/learner-authority.ts',
+        original: 'this.#receipts.push(confirmed)\n    this.#term.reportTouches!()',
+        planted: 'confirmed(0)',
+      },
+    ],
+  },
+  {
     name: 'touches-not-carried',
     explanation: 'A follower does not report session activity to its leader.',
     edits: [
