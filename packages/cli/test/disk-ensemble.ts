@@ -2,6 +2,7 @@
 import { EventEmitter, on, once } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { type LogLine, resolveConfig, type RunningServer, startServer } from '@quorate/server'
@@ -102,7 +103,7 @@ export class DiskEnsemble {
     return message as string
   }
 
-  /** Starts a server, and waits until it has a role or has tried twice to reach the absent server. */
+  /** Starts a server, and waits until it has a role or has had time for an election after failing to reach the absent server. */
   async startAndAwaitElection({
     id,
     absentId,
@@ -112,11 +113,11 @@ export class DiskEnsemble {
   }): Promise<void> {
     const entries = on(this.#logs, String(id))
     await this.start(id)
-    let attempts = 0
     for await (const [entry] of entries) {
       const { code, message } = entry as { readonly code: string; readonly message: string }
-      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`)) attempts++
-      if (code === 'TERM_STARTED' || attempts === 2) return
+      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`))
+        return await delay(500)
+      if (code === 'TERM_STARTED') return
     }
   }
 

@@ -67,7 +67,7 @@ export const engineDefaults: Omit<EngineOptions, 'serverId'> = {
   reconfigEnabled: false,
   standaloneEnabled: true,
   minNotificationIntervalMs: 200,
-  maxNotificationIntervalMs: 60_000,
+  maxNotificationIntervalMs: 1_000,
   finalizeWaitMs: 200,
   maxTimeToWaitForEpochMs: -1,
   hasObserverMasters: false,

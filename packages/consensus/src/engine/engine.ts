@@ -74,9 +74,10 @@ export interface Engine {
    * Makes this leader drop further submissions, commit the proposals in flight and step down in favour of another voter, which leads
    * without an election. There is an ordinary election if the successor fails meanwhile, or if Zab peers do not support transfers.
    * @param successorId by default, any voter that is caught up
+   * @param isStopping this server is about to stop, so the transfer is refused unless the other responsive voters are a quorum
    * @returns false if this server does not lead, is already handing over, or has no such voter that is caught up and responsive
    */
-  transferLeadership(successorId?: number): boolean
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean
   /**
    * Makes this server vote only for others in an election that begins within two ticks. If this is called on all voters but one before a
    * transfer that needs an election, that one is elected. Only Zab has it, for peers that do not support transfers.

@@ -9,6 +9,12 @@
  */
 import type { HeartbeatTiming } from './heartbeats.ts'
 
+/**
+ * A leader checks its quorum this long after a follower's connection has closed, whatever the tick. An observer's connection does not
+ * cause a check, because an observer reconnects when it is promoted.
+ */
+export const reconnectGraceMs = 100
+
 /** A learner on one connection. */
 export interface Contact {
   readonly serverId: number

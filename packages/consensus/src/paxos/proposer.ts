@@ -34,6 +34,8 @@ export class Proposer implements Activity {
     readonly membership: Membership
   }
   #poll: Poll | undefined
+  /** Other servers wait for the winner's last write until then, so a disk that hangs does not block them. */
+  #claimsUntilMs = -Infinity
   #fetch: LogFetch | undefined
 
   constructor(server: Server, acceptor: Acceptor, parts: CampaignParts) {
@@ -53,6 +55,7 @@ export class Proposer implements Activity {
   }
 
   get isCampaigning(): boolean {
+    if (this.#server.ports.clock.nowMs < this.#claimsUntilMs) return true
     return this.#poll?.isOpen === true || this.#fetch?.isProgressing === true
   }
 
@@ -71,12 +74,13 @@ export class Proposer implements Activity {
   /** Phase 1a. */
   #prepare(): void {
     const { options } = this.#server
-    const { life, lost } = this.#parts
+    const { life, lost, lostCount } = this.#parts
     if (life.isOver) return
     this.#poll = new Poll(this.#server, {
       life,
       kind: QuestionKind.vote,
       limitMs: candidacyLimitMs(options),
+      lostCount,
       answered: (from, answer) => this.#answered(from, answer),
       ended: lost,
     })
@@ -124,6 +128,7 @@ export class Proposer implements Activity {
       : this.#best.promise.clusterId
     const clusterId = known === '' ? newClusterId(() => ports.random()) : known
     state.update({ clusterId, acceptedEpoch: this.#parts.epoch })
+    this.#claimsUntilMs = ports.clock.nowMs + 2 * state.voteMs
     state.whenDurable(this.#parts.won)
   }
 }

@@ -11,6 +11,8 @@ export class Candidate implements Activity {
   readonly #parts: CampaignParts
   readonly #votes = new Set<number>()
   #poll: Poll | undefined
+  /** Other servers wait for the winner's last write until then, so a disk that hangs does not block them. */
+  #claimsUntilMs = -Infinity
 
   constructor(server: Server, parts: CampaignParts) {
     this.#server = server
@@ -18,6 +20,7 @@ export class Candidate implements Activity {
   }
 
   get isCampaigning(): boolean {
+    if (this.#server.ports.clock.nowMs < this.#claimsUntilMs) return true
     return this.#poll?.isOpen === true
   }
 
@@ -29,12 +32,13 @@ export class Candidate implements Activity {
 
   #requestVotes(): void {
     const { options, configurations } = this.#server
-    const { life, lost } = this.#parts
+    const { life, lost, lostCount } = this.#parts
     if (life.isOver) return
     this.#poll = new Poll(this.#server, {
       life,
       kind: QuestionKind.vote,
       limitMs: candidacyLimitMs(options),
+      lostCount,
       answered: (from, answer) => this.#answered(from, answer),
       ended: lost,
     })
@@ -55,6 +59,7 @@ export class Candidate implements Activity {
     // Without a consensus ID, this is the first leader: the winner would otherwise have an earlier leader's no-op and consensus ID.
     if (state.current.clusterId === '')
       state.update({ clusterId: newClusterId(() => ports.random()) })
+    this.#claimsUntilMs = ports.clock.nowMs + 2 * state.voteMs
     state.whenDurable(this.#parts.won)
   }
 }

@@ -5,13 +5,19 @@
  * 2. The epoch never decreases, and a final consensus ID never changes.
  */
 import { assertInvariant } from '@quorate/protocol'
-import type { HardStateStore } from '../engine/engine-ports.ts'
+import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EnginePorts, HardStateStore } from '../engine/engine-ports.ts'
 import type { HardState } from '../engine/hard-state.ts'
+import type { Clock } from '../engine/peer-link.ts'
+import { candidacyLimitMs } from './election/timing.ts'
 import type { ClusterIdentity } from './network/messages.ts'
 
 export class DurableState {
   readonly #store: HardStateStore
   readonly #isDiskless: boolean
+  readonly #clock: Clock
+  readonly #voteMsMax: number
+  #lastVote = { durationMs: 0, storedAtMs: -Infinity }
   #current: HardState
   #isBlank: boolean
   #isWriting = false
@@ -19,9 +25,15 @@ export class DurableState {
   #waiting: (() => void)[] = []
   #waitingForNext: (() => void)[] | undefined
 
-  constructor(engine: HardState['engine'], store: HardStateStore, isDiskless: boolean) {
+  constructor(
+    engine: HardState['engine'],
+    options: EngineOptions,
+    { hardState: store, clock }: EnginePorts,
+  ) {
     this.#store = store
-    this.#isDiskless = isDiskless
+    this.#isDiskless = options.isDiskless
+    this.#clock = clock
+    this.#voteMsMax = candidacyLimitMs(options) / 2
     this.#isBlank = store.hardState === undefined
     this.#current = store.hardState ?? {
       engine,
@@ -46,6 +58,16 @@ export class DurableState {
     return !this.#isWriting
   }
 
+  /** How long the last vote took to store. It is capped, because a single stall says little about the next write. */
+  get voteMs(): number {
+    return this.#lastVote.durationMs
+  }
+
+  /** How much longer a server with a disk half as fast needs to store its vote. A new campaign before then would undo its work. */
+  get voteGraceMs(): number {
+    return Math.max(0, this.#lastVote.storedAtMs + this.voteMs - this.#clock.nowMs)
+  }
+
   get identity(): ClusterIdentity {
     const { clusterId, standing } = this.#current
     return { clusterId, isClusterFinal: clusterId !== '' && standing !== 'founding' }
@@ -54,6 +76,13 @@ export class DurableState {
   /** Rewrites the loaded hard state, because the previous process may have been killed before it was fsynced. */
   start(): void {
     if (!this.#isBlank && !this.#isDiskless) this.#write()
+  }
+
+  /** Rewrites the hard state to measure how long a vote takes to store now. */
+  rehearseVote(): void {
+    if (this.#isBlank || this.#isDiskless || this.#isWriting) return
+    this.#write()
+    this.#timeVote()
   }
 
   /** Stores a vote or a promise. The first one makes a blank server a founder of the ensemble. */
@@ -83,12 +112,21 @@ export class DurableState {
     if (this.#isDiskless) return
     if (this.#isWriting) this.#waitingForNext ??= []
     else this.#write()
+    if (next.epoch > before.epoch) this.#timeVote()
   }
 
   /** Calls `done` when every change made so far is on disk. */
   whenDurable(done: () => void): void {
     if (this.#isWriting) (this.#waitingForNext ?? this.#waiting).push(done)
     else done()
+  }
+
+  #timeVote(): void {
+    const sinceMs = this.#clock.nowMs
+    this.whenDurable(() => {
+      const storedAtMs = this.#clock.nowMs
+      this.#lastVote = { durationMs: Math.min(storedAtMs - sinceMs, this.#voteMsMax), storedAtMs }
+    })
   }
 
   #write(): void {

@@ -44,6 +44,8 @@ export interface Activity {
 }
 
 export interface CampaignParts {
+  /** The campaigns that this server has lost since its last term. */
+  readonly lostCount: number
   readonly life: RoleLife
   /** Higher than every epoch that this server has heard of. */
   readonly epoch: number

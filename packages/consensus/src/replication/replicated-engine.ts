@@ -76,7 +76,7 @@ export class ReplicatedEngine implements Engine {
   ) {
     checkSupported(name, options, ports)
     this.name = name
-    const state = new DurableState(name, ports.hardState, options.isDiskless)
+    const state = new DurableState(name, options, ports)
     const configurations = new Configurations(options, ports)
     const channels = new PeerChannels(options, ports, state)
     const elections = new ElectionNetwork(options, ports, channels, {
@@ -156,8 +156,8 @@ export class ReplicatedEngine implements Engine {
     }
   }
 
-  transferLeadership(successorId?: number): boolean {
-    return this.#activity instanceof Leader && this.#activity.transfer(successorId)
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean {
+    return this.#activity instanceof Leader && this.#activity.transfer(successorId, isStopping)
   }
 
   offerMembership(membership: Membership): void {
@@ -216,9 +216,18 @@ export class ReplicatedEngine implements Engine {
       this.#eligibility.mayVoteFor(sender) &&
       this.#protocol.wouldSupport(sender)
     answer({ isGranted, sender: this.#describe() })
+    if (kind === QuestionKind.discover && sender.isCampaigning) return this.#awaitCandidate()
     if (!(this.#activity instanceof LeaderSearch)) return
     if (isGranted) this.#activity.supportedOther(from)
     else if (sender.leaderId === -1) this.#activity.searcherHeard(from)
+  }
+
+  /** The candidate gets twice the time that this server's disk needs, so one whose disk hangs does not hold up the election. */
+  #awaitCandidate(): void {
+    const { options, state } = this.#server
+    if (state.isBlank) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)
+    state.rehearseVote()
+    if (this.#activity instanceof LeaderSearch) this.#switchTo(this.#search(yieldSteps), '')
   }
 
   /** If the sender is this server's leader, its search for a leader shows that it has stepped down, even if it is still connected. */
@@ -315,9 +324,11 @@ export class ReplicatedEngine implements Engine {
     return (life) => {
       if (!this.#eligibility.mayCampaign) return this.#search(0)(life)
       const epoch = this.#eligibility.nextEpoch
+      this.#announceCandidacy()
       return this.#protocol.campaign({
         life,
         epoch,
+        lostCount: this.#eligibility.lostCount,
         won: () => {
           if (!life.isOver) this.#switchTo(this.#lead(epoch), '')
         },
@@ -327,6 +338,15 @@ export class ReplicatedEngine implements Engine {
         },
       })
     }
+  }
+
+  /** A candidate asks for votes only when its own is on disk. Without this notice, a slow disk would let all others campaign meanwhile. */
+  #announceCandidacy(): void {
+    const { options, configurations, elections } = this.#server
+    const sender = { ...this.#describe(), isCampaigning: true }
+    for (const member of configurations.latest.memberById.values())
+      if (member.isVoter && member.id !== options.serverId)
+        elections.ask(member, { kind: QuestionKind.discover, sender }, () => {})
   }
 
   #lead(epoch: number): NextActivity {

@@ -19,16 +19,17 @@ import { Leader } from './leader/leader.ts'
 import { LeaderAvoidance } from './leader-avoidance.ts'
 import { Learner } from './learner/learner.ts'
 import { observerJitterMs } from './learner/observer-jitter.ts'
-import { heartbeatTiming, usualSilenceLimitMs } from '../parts/heartbeats.ts'
 import { NewerLeader } from '../parts/newer-leader.ts'
 import { LogSync } from '../parts/log-sync.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
 import { ProposalWindow } from '../parts/proposal-window.ts'
+import { ReportLimiter } from '../parts/report-limiter.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
 import { waitingToJoin } from '../parts/waiting-to-join.ts'
 import type { RoleParts } from './role-parts.ts'
+import { TransferWatch } from './transfer-watch.ts'
 import type { LearnerStatus, LearnerView } from '../engine/engine.ts'
-import type { ZabOptions, ZabPorts } from './zab-ports.ts'
+import type { ZabOptions, ZabPorts, ZabReport } from './zab-ports.ts'
 
 /** How long a leader that has handed over votes only for others: longer than an election, but short in case no other server can lead. */
 const giveWayTicks = 2
@@ -42,6 +43,8 @@ export class ZabEngine {
   readonly #masters: MasterRotation | undefined
   readonly #avoidance: LeaderAvoidance
   readonly #newerLeader: NewerLeader
+  /** For what a peer can cause with each repeated notification. */
+  readonly #reports: ReportLimiter
   #state: ElectionState = 'looking'
   #role: Leader | Learner | undefined
   #leaderId = -1
@@ -51,8 +54,9 @@ export class ZabEngine {
   #isStopped = false
   /** Until this clock time, this server votes only for others. */
   #givesWayUntilMs = 0
-  /** Restarts the election when this server may again vote for itself, or for servers that it was avoiding, or when a transfer stalls. */
+  /** Restarts the election when this server may again vote for itself, or for servers that it was avoiding. */
   #retryTimer: Appointment | undefined
+  #transfer: TransferWatch | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
   /** The version of the newest membership that this server has heard of while it awaited its first synchronisation. */
@@ -69,6 +73,7 @@ export class ZabEngine {
     this.#window = new ProposalWindow(options.commitLogCount, this.#logSync)
     this.#window.reset(history.recent, history.lastZxid)
     this.#newerLeader = new NewerLeader(options, ports, () => this.#hasEpoch)
+    this.#reports = new ReportLimiter(ports)
     this.#avoidance = new LeaderAvoidance(options)
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
@@ -79,7 +84,7 @@ export class ZabEngine {
       memberships,
       transport,
       clock,
-      report: (report) => ports.report(report),
+      report: (report) => this.#reports.report(report as ZabReport<LogCode>),
       host: {
         decided: (state, vote) => this.#begin(state, vote.leader),
         voterLeft: (serverId, isElected) => {
@@ -126,8 +131,8 @@ export class ZabEngine {
   }
 
   /** See `Engine.transferLeadership`. */
-  transferLeadership(successorId?: number): boolean {
-    return this.#role instanceof Leader && this.#role.transfer(successorId)
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean {
+    return this.#role instanceof Leader && this.#role.transfer(successorId, isStopping)
   }
 
   /** See `Engine.giveWay`. */
@@ -179,6 +184,7 @@ export class ZabEngine {
     if (this.#isStopped) return
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
+    if (notification.state === PeerState.leading) this.#transfer?.announced(from)
     this.#election.received(from, notification)
   }
 
@@ -266,6 +272,7 @@ export class ZabEngine {
       ended: (end) => this.#ended(end),
       established: (epoch) => {
         this.#isServing = true
+        this.#transfer?.cancel()
         // If the next leader fails soon, this server may have the longest log.
         this.#givesWayUntilMs = 0
         this.#avoidance.served()
@@ -317,18 +324,16 @@ export class ZabEngine {
     })
   }
 
-  /** No election has shown that a successor and its followers are alive, so they do not get all of initLimit to find each other. */
   #limitTransfer(): void {
     const role = this.#role
-    if (role === undefined || this.#state === 'observing') return
-    // A short tick does not make TLS handshakes and fsyncs any faster.
-    const limitMs = Math.max(usualSilenceLimitMs, heartbeatTiming(this.#options).limitMs)
-    this.#retryTimer = this.#ports.clock.after(limitMs, () => {
-      if (this.#role !== role || this.#hasEpoch) return
-      this.#ended({
-        code: role instanceof Leader ? 'LEADER_WITHOUT_QUORUM' : 'LEADER_SILENT',
-        reason: `the successor, server ${this.#leaderId}, began no epoch within ${limitMs} ms`,
-      })
+    if (role === undefined || this.#state === 'observing' || this.#isServing) return
+    this.#transfer = new TransferWatch({
+      options: this.#options,
+      clock: this.#ports.clock,
+      role,
+      successorId: this.#leaderId,
+      announce: () => this.#election.announce(),
+      failed: (end) => this.#ended(end),
     })
   }
 
@@ -354,6 +359,8 @@ export class ZabEngine {
     this.#role = undefined
     this.#state = 'looking'
     this.#isSettling = true
+    this.#transfer?.cancel()
+    this.#transfer = undefined
     this.#election.leave()
     if (this.#isServing) this.#ports.host.termEnded(reason, role?.contactMs)
     this.#isServing = false
@@ -393,7 +400,7 @@ export class ZabEngine {
     try {
       membership = parseMembership(text)
     } catch (error) {
-      this.#ports.report({
+      this.#reports.report({
         level: 'warn',
         code: 'MEMBERSHIP_UNREADABLE',
         message: `cannot parse the configuration in an election notification: ${(error as Error).message}`,

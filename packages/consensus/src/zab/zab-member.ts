@@ -89,8 +89,8 @@ export class ZabMember implements Engine {
     }
   }
 
-  transferLeadership(successorId?: number): boolean {
-    return this.#zab.transferLeadership(successorId)
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean {
+    return this.#zab.transferLeadership(successorId, isStopping)
   }
 
   giveWay(): void {
@@ -120,7 +120,7 @@ export class ZabMember implements Engine {
       },
       unreachable: (id) => this.#zab.voterUnreachable(id),
       lost: (id) => this.#zab.voterDisconnected(id),
-      report: (report) => ports.report(report as EngineReport<LogCode>),
+      report: (report) => this.#reports.report(report as EngineReport<LogCode>),
       ...(platform === undefined ? {} : { platform }),
     })
   }

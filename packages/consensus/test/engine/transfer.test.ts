@@ -40,7 +40,9 @@ for (const engine of consensusNames) {
     world.hold(successor.id, behind.id)
     ensemble.write([leader])
     ensemble.isolate(successor)
-    world.runUntil(() => leader.term?.role === 'leading', 1_200)
+    // In Paxos, the other server may win too, and fetch that log.
+    const winners = engine === 'paxos' ? [leader, behind] : [leader]
+    world.runUntil(() => winners.some(({ term }) => term?.role === 'leading'), 1_200)
   })
 
   test(`${engine}: a leader that drops a proposal during a transfer confirms no later read`, () => {
@@ -56,6 +58,21 @@ for (const engine of consensusNames) {
     world.run(100)
     assert.equal(leader.term?.role, 'leading')
     assert.equal(isConfirmed, false)
+  })
+
+  test(`${engine}: a leader that is stopping hands over only if the other voters are a quorum`, () => {
+    const ensemble = new Ensemble(engine, { tickTimeMs, observers: [4] }).serve()
+    const { leader, followers, world } = ensemble
+    const [successor, absent] = followers
+    ensemble.isolate(absent)
+    world.run(1_200)
+    assert.equal(leader.member?.transferLeadership(successor.id, true), false)
+    absent.crash()
+    assert.equal(leader.member?.transferLeadership(successor.id, true), false)
+    ensemble.reconnect(absent)
+    ensemble.serve()
+    world.run(300)
+    assert.equal(leader.member?.transferLeadership(successor.id, true), true)
   })
 
   test(`${engine}: without a target, some other voter leads`, () => {

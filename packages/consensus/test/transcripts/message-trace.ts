@@ -63,7 +63,7 @@ export class MessageTrace {
   #question(packet: ReceivedPacket): string {
     const { kind, sender } = dataOf(questionCodec, packet)
     const last = `last ${zxidText(sender.lastZxid)}`
-    if (kind === QuestionKind.discover) return 'who leads?'
+    if (kind === QuestionKind.discover) return sender.isCampaigning ? 'I campaign' : 'who leads?'
     if (kind === QuestionKind.announce) return `I lead ${sender.epoch}`
     if (kind === QuestionKind.probe) return this.#isRaft ? `PreVote, ${last}` : 'probe'
     return this.#isRaft

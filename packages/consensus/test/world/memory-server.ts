@@ -53,6 +53,8 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   leaderUnreachableCount = 0
   /** If set, disk operations wait for {@link completeNext}. */
   isDiskHeld = false
+  /** Added to each disk operation. */
+  slowDiskMs = 0
   readonly #world: MemoryEnsemble
   readonly #options: ZabOptions
   readonly #links = new Set<MemoryLink>()
@@ -274,7 +276,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   #later(operation: Operation): void {
     if (this.isDiskHeld) this.#operations.push(operation)
     else
-      this.after(this.#world.diskDelayMs(), () => {
+      this.after(this.#world.diskDelayMs() + this.slowDiskMs, () => {
         if (this.isDiskHeld) this.#operations.push(operation)
         else this.#complete(operation)
       })

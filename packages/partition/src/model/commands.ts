@@ -182,7 +182,7 @@ export interface GroupQueries {
   /** Keeps this replica from standing in an election in the next two ticks. Zab needs it to reach a chosen successor. */
   giveWay: { args: {}; result: {} }
   /** Refused unless this replica leads. */
-  transferLeadership: { args: { to: number }; result: {} }
+  transferLeadership: { args: { to: number; isStopping?: boolean }; result: {} }
   /** The next committed transactions of this replica's log, as the payload. Releases up to 0.4.0 refuse it as `invalid`. */
   readLog: { args: { after: LogCursor }; result: LogPageHead }
   /** The nodes below `path` in the units that this group serves, without the units' top nodes. */

@@ -112,8 +112,8 @@ export class ServerReplica {
   }
 
   /** See {@link Engine.transferLeadership}. */
-  transferLeadership(successorId?: number): boolean {
-    return this.#engine?.transferLeadership(successorId) ?? false
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean {
+    return this.#engine?.transferLeadership(successorId, isStopping) ?? false
   }
 
   /**

@@ -78,8 +78,8 @@ export class RepairingEngine implements Engine {
     return { ...this.#engine.status(), state: this.state }
   }
 
-  transferLeadership(successorId?: number): boolean {
-    return this.#engine.transferLeadership(successorId)
+  transferLeadership(successorId?: number, isStopping?: boolean): boolean {
+    return this.#engine.transferLeadership(successorId, isStopping)
   }
 
   giveWay(): void {

@@ -99,15 +99,16 @@ export class Leadership {
 
   /**
    * Spreads this server's leaderships over their successors, and resolves when it has stepped down.
+   * @param isStopping keeps the leadership of each group that has no quorum without this server
    * @returns the groups whose handover has begun
    */
-  async handOverAll(): Promise<number[]> {
+  async handOverAll(isStopping: boolean): Promise<number[]> {
     const led = await this.#led()
     const choose = await this.#chooser(led.flatMap(({ successors }) => successors))
     const begun = await Promise.all(
       led.map(async ({ id, successors }) => {
         const to = choose(successors)
-        if (to === undefined || !(await this.#begin(id, to))) return []
+        if (to === undefined || !(await this.#begin(id, to, isStopping))) return []
         await this.#until(async () => (await this.#leaderOf(id)) !== this.#serverId)
         return [id]
       }),
@@ -229,11 +230,13 @@ export class Leadership {
       .map(({ serverId }) => serverId)
   }
 
-  async #begin(group: number, to: number): Promise<boolean> {
+  async #begin(group: number, to: number, isStopping = false): Promise<boolean> {
     const { driver, partitions, log } = this.#parts
+    const args = { to, isStopping }
     let hasBegun = false
-    if (group === rootGroup) driver.enter(() => (hasBegun = driver.replica.transferLeadership(to)))
-    else hasBegun = !!(await partitions!.call(group, 'transferLeadership', { to }, this.#serverId))
+    if (group === rootGroup)
+      driver.enter(() => (hasBegun = driver.replica.transferLeadership(to, isStopping)))
+    else hasBegun = !!(await partitions!.call(group, 'transferLeadership', args, this.#serverId))
     if (!hasBegun) return false
     const what = partitions === undefined ? '' : ` of group ${group}`
     const message = `Handing over the leadership${what} to server ${this.#label(to)}.`

@@ -224,7 +224,7 @@ export class Maintenance {
     for (let pauseMs = watchIntervalMs, dueAtMs = 0; this.#isCurrent(drain);) {
       drain.ledGroups = await leadership.ledGroups()
       if (drain.ledGroups.length > 0 && performance.now() >= dueAtMs && this.#isCurrent(drain)) {
-        await leadership.handOverAll()
+        await leadership.handOverAll(this.#stopping !== undefined)
         pauseMs = Math.min(2 * pauseMs, handoverPauseMsMax)
         dueAtMs = performance.now() + pauseMs
       }
@@ -258,7 +258,7 @@ export class Maintenance {
     while (!driver.isServing && shedding.clientCount > 0 && waits(limitMs)) await pause(pollMs)
     drain.ledGroups = await leadership.ledGroups()
     if (drain.ledGroups.length === 0 || !this.#isCurrent(drain)) return
-    const groups = await leadership.handOverAll()
+    const groups = await leadership.handOverAll(this.#stopping !== undefined)
     // Without clients, the server stays only a moment, so that its vote can shorten the election.
     const briefMs = performance.now() + promptAnswerMs
     while (!(await leadership.haveLeaders(groups)))

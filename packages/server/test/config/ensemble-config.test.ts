@@ -50,7 +50,7 @@ describe('the configuration of an ensemble', () => {
         reconfigEnabled: false,
         standaloneEnabled: true,
         minNotificationIntervalMs: 200,
-        maxNotificationIntervalMs: 60_000,
+        maxNotificationIntervalMs: 1_000,
         maxTimeToWaitForEpochMs: -1,
         finalizeWaitMs: 200,
         learnerQueueBytesMax: 512 * 1_048_576,

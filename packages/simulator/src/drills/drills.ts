@@ -102,7 +102,7 @@ async function gracefulStops(stage: Stage): Promise<void> {
 /** Models SIGTERM: the server hands over the groups that it leads, follows its successors for a moment, and exits. */
 async function stopGracefully(bed: DrillBed, server: EnsembleServer): Promise<void> {
   server.host.note('is asked to stop')
-  const handing = ledBy(bed, server).filter((it) => it.transferLeadership())
+  const handing = ledBy(bed, server).filter((it) => it.transferLeadership(undefined, true))
   const endUs = bed.scheduler.nowUs + handoverMsMax * usPerMs
   while (bed.scheduler.nowUs < endUs && handing.some(({ role }) => role !== 'following'))
     await bed.sleep(5)

@@ -140,9 +140,9 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   /** Starts a handover, as an operator would. Returns false if the server cannot do that now. */
-  transferLeadership(successor?: EnsembleServer): boolean {
+  transferLeadership(successor?: EnsembleServer, isStopping?: boolean): boolean {
     const member = this.host.isPaused ? undefined : this.#driver?.member
-    return member?.transferLeadership?.(successor?.serverId) ?? false
+    return member?.transferLeadership?.(successor?.serverId, isStopping) ?? false
   }
 
   /** Schedules a power failure at the `count`-th disk operation of the next synchronisation with a leader, then calls `crashed`. */

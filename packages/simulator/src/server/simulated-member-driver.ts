@@ -23,7 +23,7 @@ export type { LoadCause, MemberListener }
 export interface Member extends DrivenReplica {
   readonly state: MemberState
   readonly lastZxid: Zxid
-  transferLeadership?(successorId?: number): boolean
+  transferLeadership?(successorId?: number, isStopping?: boolean): boolean
   /** Undefined while it serves no clients. */
   sessionsView(): SessionsView | undefined
   learnerConnected(link: PeerLink): PeerLinkListener

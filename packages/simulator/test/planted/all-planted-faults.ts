@@ -3,6 +3,7 @@ import { autopilotFaults } from './faults/autopilot.ts'
 import { broadcastFaults } from './faults/broadcast.ts'
 import { clientFaults } from './faults/client.ts'
 import { durabilityFaults } from './faults/durability.ts'
+import { electionFaults } from './faults/elections.ts'
 import { engineFaults } from './faults/engines.ts'
 import { epochFaults } from './faults/epochs.ts'
 import { holdFaults } from './faults/hold.ts'
@@ -26,6 +27,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...synchronisationFaults,
   ...broadcastFaults,
   ...engineFaults,
+  ...electionFaults,
   ...recoveryFaults,
   ...sessionFaults,
   ...holdFaults,

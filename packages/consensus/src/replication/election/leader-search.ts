@@ -11,7 +11,7 @@ import type { Activity, Server } from '../protocol.ts'
 import { waitingToJoin } from '../../parts/waiting-to-join.ts'
 import type { VotingEligibility } from './voting-eligibility.ts'
 import { Poll } from './poll.ts'
-import { electionStepMs, jittered } from './timing.ts'
+import { electionStepMs, jittered, pollPauseMsMax } from './timing.ts'
 
 export interface FoundLeader {
   readonly member: Member
@@ -45,6 +45,8 @@ export class LeaderSearch implements Activity {
   #yields = false
   #hasYielded = false
   #isOtherCampaigning = false
+  /** Runs while a majority's support is not enough, because the answer of a server that is campaigning may be the last to arrive. */
+  #rivalWait: Appointment | undefined
   #unreachable: FoundLeader | undefined
 
   constructor(server: Server, parts: SearchParts) {
@@ -55,8 +57,9 @@ export class LeaderSearch implements Activity {
 
   start(): void {
     const { life, delayMs } = this.#parts
-    this.#server.state.whenDurable(() => {
-      if (!life.isOver) life.after(delayMs, () => this.#beginRound())
+    const { state } = this.#server
+    state.whenDurable(() => {
+      if (!life.isOver) life.after(delayMs + state.voteGraceMs, () => this.#beginRound())
     })
   }
 
@@ -85,6 +88,7 @@ export class LeaderSearch implements Activity {
     this.#followers.clear()
     this.#ahead = undefined
     this.#isOtherCampaigning = false
+    this.#awaitRivals()
     this.#poll = new Poll(this.#server, {
       life,
       kind: eligibility.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
@@ -94,6 +98,17 @@ export class LeaderSearch implements Activity {
     })
     this.#poll.askVoters(configurations.latest)
     this.#poll.askVoters(configurations.committed)
+  }
+
+  #awaitRivals(): void {
+    const { options, state } = this.#server
+    const { life, eligibility } = this.#parts
+    if (!eligibility.isEpochOpen) return
+    this.#rivalWait?.cancel()
+    this.#rivalWait = life.after(Math.min(state.voteMs, pollPauseMsMax(options)), () => {
+      this.#rivalWait = undefined
+      if (this.#poll?.isOpen === true) this.#campaignIfSupported()
+    })
   }
 
   #take(from: number, { isGranted, sender }: Answer): void {
@@ -107,6 +122,10 @@ export class LeaderSearch implements Activity {
       if (!this.#parts.isUnreachable(leader)) return this.#parts.found(leader)
       this.#unreachable = leader
     }
+    if (this.#rivalWait === undefined) this.#campaignIfSupported()
+  }
+
+  #campaignIfSupported(): void {
     // A server without a consensus ID waits for all answers: any of them may show that the ensemble already exists.
     if (this.#server.state.current.clusterId !== '' && this.#isSupported) this.#parts.supported()
   }
@@ -130,7 +149,7 @@ export class LeaderSearch implements Activity {
     this.#reportWaiting()
     this.#reportExhaustion()
     const backoffMs = electionStepMs(options) * 2 ** Math.min(this.#roundCount++, 8)
-    const delayMs = jittered(Math.min(backoffMs, options.tickTimeMs / 4), ports.random())
+    const delayMs = jittered(Math.min(backoffMs, pollPauseMsMax(options)), ports.random())
     this.#nextRound = life.after(delayMs, () => {
       if (this.#unreachable === undefined) this.#beginRound()
       else found(this.#unreachable)

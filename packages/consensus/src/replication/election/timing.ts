@@ -6,6 +6,11 @@ export function electionStepMs({ tickTimeMs }: EngineOptions): number {
   return Math.max(2, Math.min(50, Math.floor(tickTimeMs / 10)))
 }
 
+/** The limit of the pause before a server is asked again, 250 ms by default. It decides how soon a repaired network is noticed. */
+export function pollPauseMsMax({ tickTimeMs }: EngineOptions): number {
+  return Math.min(250, Math.ceil(tickTimeMs / 4))
+}
+
 /** How long a candidate counts the answers to one request for votes. */
 export function candidacyLimitMs({ tickTimeMs, syncLimit }: EngineOptions): number {
   return tickTimeMs * syncLimit

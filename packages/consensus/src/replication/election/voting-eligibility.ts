@@ -18,6 +18,7 @@ export class VotingEligibility {
   /** A peer has a final consensus ID, so the ensemble already exists. */
   #hasSeenCluster = false
   #lostCount = 0
+  #servedEpoch = 0
   #givesWayUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(server: Server) {
@@ -27,6 +28,15 @@ export class VotingEligibility {
   /** The epoch of this server's next campaign. */
   get nextEpoch(): number {
     return Math.max(this.#epochHeard, this.#server.state.current.epoch) + 1
+  }
+
+  /** This server has not served in its epoch, so a candidate may still be about to lead it. */
+  get isEpochOpen(): boolean {
+    return this.#server.state.current.epoch > this.#servedEpoch
+  }
+
+  get lostCount(): number {
+    return this.#lostCount
   }
 
   /** The server has no vote until a leader admits it. */
@@ -76,6 +86,7 @@ export class VotingEligibility {
   /** If the next leader fails soon, this server may have the longest log, so it stops giving way. */
   termStarted(): void {
     this.#lostCount = 0
+    this.#servedEpoch = this.#server.state.current.epoch
     this.giveWay(0)
   }
 

@@ -16,6 +16,7 @@ import {
 import type { EngineState } from '../../engine/engine.ts'
 import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
+import { heartbeatTiming } from '../../parts/heartbeats.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { unrequestedPing } from '../../parts/touch-reports.ts'
@@ -194,7 +195,20 @@ export class Follower implements Activity, ReceiverOwner {
     this.#finaliseClusterId()
     this.#leaveIfRoleChanged()
     // Wait for the final consensus ID to be durable: it must be on disk before any client transaction is logged.
-    if (!this.#parts.life.isOver) this.#whenDurable()
+    if (this.#parts.life.isOver) return
+    this.#whenDurable()
+    this.#keepContact()
+  }
+
+  /** The leader already expects heartbeats, but `ready`, which agrees on them, is not read during a write. It ignores a repeated ack. */
+  #keepContact(): void {
+    const { state, options } = this.#server
+    if (state.isDurable || this.#ackedZxid < 0) return
+    this.#parts.life.after(heartbeatTiming(options).learnerIntervalMs, () => {
+      if (this.isServing) return
+      this.#receiver.send(Message.ack, this.#ackedZxid)
+      this.#keepContact()
+    })
   }
 
   #takeAdmission(): void {

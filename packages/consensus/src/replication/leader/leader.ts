@@ -11,7 +11,7 @@ import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
 import { DiskLag } from '../../parts/disk-lag.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/heartbeats.ts'
-import { QuorumContact } from '../../parts/quorum-contact.ts'
+import { QuorumContact, reconnectGraceMs } from '../../parts/quorum-contact.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import { connectLimitMs } from '../election/timing.ts'
@@ -142,7 +142,8 @@ export class Leader implements Activity, PeerOwner {
   }
 
   /** See `Engine.transferLeadership`. */
-  transfer(successorId: number | undefined): boolean {
+  transfer(successorId: number | undefined, isStopping = false): boolean {
+    if (isStopping && !this.#haveOthersQuorum()) return false
     const successors = this.#successors().filter(
       ({ serverId, maySucceed }) => serverId === (successorId ?? serverId) && maySucceed,
     )
@@ -179,6 +180,11 @@ export class Leader implements Activity, PeerOwner {
     this.#admission.left(peer)
     this.host?.learnerLeft(peer)
     this.#server.ports.host.requestTurnEnd()
+    if (this.host === undefined || peer.join.isObserver) return
+    this.#parts.life.after(reconnectGraceMs, () => {
+      const end = this.#failureToLead()
+      if (end !== undefined) this.#parts.ended(end)
+    })
   }
 
   readonly #ackedBy = (serverId: number): Zxid => {
@@ -313,11 +319,8 @@ export class Leader implements Activity, PeerOwner {
   }
 
   #leaveIfDiskIsSlow(): void {
-    const { ports, configurations } = this.#server
-    const slowness = this.#diskLag.slowness(ports.clock.nowMs)
-    if (slowness === undefined) return
-    if (!configurations.latest.quorums.isQuorum((id) => this.#peers.get(id)?.isInSync === true))
-      return
+    const slowness = this.#diskLag.slowness(this.#server.ports.clock.nowMs)
+    if (slowness === undefined || !this.#haveOthersQuorum()) return
     this.#beginHandOver({
       code: 'LEADER_DISK_SLOW',
       reason: `${slowness}, so another server should lead`,
@@ -340,6 +343,11 @@ export class Leader implements Activity, PeerOwner {
       ({ isInSync, serverId }) =>
         isInSync && quorums.isVoter(serverId) && !this.#contact.isSilent(serverId),
     )
+  }
+
+  #haveOthersQuorum(): boolean {
+    const ids = new Set(this.#successors().map(({ serverId }) => serverId))
+    return this.#server.configurations.latest.quorums.isQuorum((id) => ids.has(id))
   }
 
   #beginHandOver(end: RoleEnd): void {

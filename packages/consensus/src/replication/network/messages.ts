@@ -72,7 +72,7 @@ export const Message = {
 } as const
 
 export const QuestionKind = {
-  /** Asks for the leader. */
+  /** Asks for the leader. With `isCampaigning`, it says that a request for votes will follow. */
   discover: 1,
   /** Asks for support without changing anything: the pre-vote of Raft. */
   probe: 2,

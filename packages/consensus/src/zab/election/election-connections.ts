@@ -84,7 +84,8 @@ interface Peer {
 }
 
 interface Attempt {
-  readonly beganMs: number
+  /** When a call from the peer may restart it. Never for a call-back, or a peer that calls often would keep a slow one from finishing. */
+  readonly staleAtMs: number
   dialling: Dialling | undefined
 }
 
@@ -202,7 +203,7 @@ export class ElectionConnections implements ElectionTransport {
       // The peer may have lost a connection that still looks healthy from this side.
       this.#drop(peer)
       link.close()
-      if (peer.attempt !== undefined && this.#nowMs - peer.attempt.beganMs >= staleAttemptMs)
+      if (peer.attempt !== undefined && this.#nowMs >= peer.attempt.staleAtMs)
         this.#cancelAttempt(peer)
       this.#connect(peer, hello.addresses)
     } else {
@@ -214,7 +215,8 @@ export class ElectionConnections implements ElectionTransport {
 
   #connect(peer: Peer, addresses: readonly HostPort[]): void {
     if (peer.link !== undefined || peer.attempt !== undefined || peer.id < 0) return
-    const attempt: Attempt = { beganMs: this.#nowMs, dialling: undefined }
+    const staleAtMs = addresses.length > 0 ? Infinity : this.#nowMs + staleAttemptMs
+    const attempt: Attempt = { staleAtMs, dialling: undefined }
     peer.attempt = attempt
     const listener: DialListener = {
       initialMessage: () => encodeElectionHello(this.#hello()),

@@ -233,6 +233,12 @@ export class FastLeaderElection {
     this.#electors = new Set()
   }
 
+  /** Sends this server's role to the other voters, which do not answer. */
+  announce(): void {
+    for (const id of this.#electorate.voterIds)
+      if (id !== this.#serverId) this.#transport.send(id, this.#notificationOf(this.vote))
+  }
+
   /** Resets the round and the connections when a new configuration becomes active. This server keeps its role and its vote. */
   restartConnections(): void {
     this.#round = 0

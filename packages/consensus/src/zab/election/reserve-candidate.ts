@@ -34,15 +34,11 @@ export class ReserveCandidate {
   #isNeeded = false
   #isStanding = false
 
-  constructor(self: Candidate, options: ElectionOptions) {
-    const { minNotificationIntervalMs, maxNotificationIntervalMs } = options
+  constructor(self: Candidate, { minNotificationIntervalMs }: ElectionOptions) {
     this.intervalMsMax = pauseIntervalsMax * minNotificationIntervalMs
     this.#self = self
     this.#turnMs = minNotificationIntervalMs
-    this.#turnMsMax = Math.min(
-      turnIntervalsMax * minNotificationIntervalMs,
-      maxNotificationIntervalMs,
-    )
+    this.#turnMsMax = turnIntervalsMax * minNotificationIntervalMs
   }
 
   /** Whether this server's history is ahead of a proposed leader's. If so, it starts to alternate between candidacy and abstention. */

@@ -2,7 +2,7 @@
  * Decides when a leader gives up its role although it has a quorum: on request, because its disk is slow, or because its epoch has no
  * zxid left.
  *
- * 1. It steps down for an election among the others only while they are a quorum that is in sync.
+ * 1. It steps down for an election among the others, or in order to stop, only while they are a quorum that is in sync.
  * 2. What it has proposed is committed before the role ends, if that takes no longer than a tick.
  * 3. It names a successor only when that voter has its whole log on disk, so no server is ahead of the successor.
  */
@@ -38,7 +38,8 @@ export class Handover {
   }
 
   /** @returns whether the handover has begun with this call */
-  transfer(successorId: number | undefined): boolean {
+  transfer(successorId: number | undefined, isStopping = false): boolean {
+    if (isStopping && !this.#haveOthersQuorum()) return false
     const targets = [...this.#learners.handlers].filter(
       (it) => it.serverId === (successorId ?? it.serverId) && it.isCaughtUp && this.#mayLead(it),
     )

@@ -34,7 +34,7 @@ import { LeadingTerm } from './leading-term.ts'
 import type { HandlerOwner, LearnerHandler, AcceptedPeers } from './learner-handler.ts'
 import { LearnerSync } from './learner-sync.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/heartbeats.ts'
-import { QuorumContact } from '../../parts/quorum-contact.ts'
+import { QuorumContact, reconnectGraceMs } from '../../parts/quorum-contact.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from './served-learners.ts'
@@ -145,8 +145,8 @@ export class Leader implements HandlerOwner {
   }
 
   /** See `Engine.transferLeadership`. */
-  transfer(successorId?: number): boolean {
-    return this.#isEstablished && this.#handover.transfer(successorId)
+  transfer(successorId?: number, isStopping?: boolean): boolean {
+    return this.#isEstablished && this.#handover.transfer(successorId, isStopping)
   }
 
   start(): void {
@@ -174,7 +174,7 @@ export class Leader implements HandlerOwner {
     if (this.#isEstablished || this.#isFetching) return
     const { maxTimeToWaitForEpochMs: limitMs } = this.#parts.options
     const hasWaited = limitMs >= 0 && this.nowMs - this.#startedAtMs > limitMs
-    const mayBegin = isElected || this.#isFollowed
+    const mayBegin = isElected || this.isFollowed
     if (mayBegin && (!hasWaited || this.#discovery.epoch !== undefined)) return
     const reason = `server ${serverId} voted for this server but started a new election before a quorum had connected`
     this.#end('VOTER_LEFT', reason)
@@ -280,6 +280,8 @@ export class Leader implements HandlerOwner {
     if (this.#host === undefined) return
     this.#host.learnerLeft(handler)
     this.#confirmation.progressed()
+    if (!handler.isObserver && this.#quorums.isVoter(handler.serverId))
+      this.#life.after(reconnectGraceMs, () => this.#requireQuorum())
   }
 
   outputAppeared(handler: LearnerHandler): void {
@@ -515,7 +517,7 @@ export class Leader implements HandlerOwner {
   }
 
   /** A quorum is connected, this server included. */
-  get #isFollowed(): boolean {
+  get isFollowed(): boolean {
     const connected = new Set([this.#parts.options.serverId])
     for (const { serverId } of this.#learners.handlers) connected.add(serverId)
     return this.#quorums.isQuorum((serverId) => connected.has(serverId))

@@ -266,6 +266,16 @@ test('an attempt from before a peer was there does not keep it from being called
   }
 })
 
+test('a slow call-back is not restarted by further calls', () => {
+  const wire = wireOf([1, 2])
+  wire.silent.add(1)
+  for (let count = 0; count < 3; count++) {
+    wire.port(1).connections.send(2, vote(1))
+    wire.run(1_000)
+  }
+  assert.equal(wire.dials.filter(({ to }) => to === 1).length, 1)
+})
+
 test('attempts that fail and connections that end are reported', () => {
   const wire = wireOf([1, 2, 3])
   wire.refusing.add(3)

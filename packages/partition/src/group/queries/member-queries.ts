@@ -62,8 +62,8 @@ export function memberQueries(
     },
     transferLeadership: {
       takes: { to: 'number' },
-      run: ({ to }) =>
-        replica.transferLeadership(to)
+      run: ({ to, isStopping }) =>
+        replica.transferLeadership(to, isStopping === true)
           ? succeeded({})
           : refused(
               'busy',

@@ -3,9 +3,9 @@ import { type DecodedCall, refused } from '../../channel/call-codec.ts'
 import type { CallName, Calls, Outcome } from '../../model/commands.ts'
 
 export interface Query<Name extends CallName> {
-  /** The types of the arguments, which are checked before `run`. */
+  /** The types of the required arguments, which are checked before `run`. */
   readonly takes: {
-    readonly [Arg in keyof Calls[Name]['args']]-?: 'string' | 'number' | 'boolean' | 'object'
+    readonly [Arg in keyof Calls[Name]['args']]: 'string' | 'number' | 'boolean' | 'object'
   }
   /** Returns the outcome, or returns undefined and calls `answer` later. An answer after the end of the term is ignored. */
   run(

@@ -75,8 +75,9 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'fastleader.maxNotificationInterval',
       kind: milliseconds(1),
-      default: '60000',
-      doc: 'Maximum time to wait for votes before they are requested again.',
+      // Compatibility: Apache ZooKeeper's default is a minute, for which an ensemble can stay down after the network has returned.
+      default: '1000',
+      doc: 'Maximum time to wait for votes before they are requested again. An election can take this long to resume after a network outage.',
     },
     {
       name: 'cnxTimeout',

@@ -18,6 +18,11 @@ const retryMs = 100
  * round trip, so a distant server would be unreachable if its last address does not work.
  */
 const addressTimeoutMs = 1_000
+/**
+ * TCP doubles the pause between its SYN packets, so an old attempt is slow to notice that the network has returned. An unanswered attempt
+ * gets a second one beside it, which is replaced at this interval. The first is kept, because the path may only be slow.
+ */
+const freshAttemptMs = 1_500
 
 export class PeerDial implements Dialling {
   readonly #listener: DialListener
@@ -46,7 +51,7 @@ export class PeerDial implements Dialling {
     this.#connect = connect
     this.#sockets = sockets
     this.#deadline = setTimeout(() => this.#fail(`no answer within ${timeoutMs} ms`), timeoutMs)
-    for (const address of addresses) this.#try(address)
+    for (const address of addresses) this.#refresh(address, this.#try(address))
     if (addresses.length === 0) setImmediate(() => this.#fail('its address is unknown'))
   }
 
@@ -54,7 +59,15 @@ export class PeerDial implements Dialling {
     this.#end()
   }
 
-  #try({ host, port }: HostPort): void {
+  #refresh(address: HostPort, first: Socket, second?: Socket): void {
+    this.#after(freshAttemptMs, () => {
+      if (!first.connecting || second?.connecting === false) return
+      if (second !== undefined) this.#attempts.delete(second.destroy())
+      this.#refresh(address, first, this.#try(address))
+    })
+  }
+
+  #try({ host, port }: HostPort): Socket {
     const upgrade =
       this.#sockets.upgrade?.upgradesDials === true ? this.#sockets.upgrade : undefined
     let link: PeerSocketLink | undefined
@@ -76,7 +89,7 @@ export class PeerDial implements Dialling {
       socket.destroy()
       this.#failureByAddress.set(`${host}:${port}`, reasonOf(error))
       if (this.#attempts.size === 0) this.#fail(this.#failures)
-      else this.#tryLater({ host, port })
+      else this.#after(retryMs, () => this.#try({ host, port }))
     }
     const connected = (ready: Socket): void => {
       if (!this.#attempts.delete(socket)) return
@@ -90,6 +103,7 @@ export class PeerDial implements Dialling {
       if (upgrade === undefined) connected(socket)
       else upgrade.dial(socket, host).then(connected, failed)
     })
+    return socket
   }
 
   #dial(options: NetConnectOpts): Socket {
@@ -105,11 +119,11 @@ export class PeerDial implements Dialling {
     return [...this.#failureByAddress].map(([where, what]) => `${where}: ${what}`).join('; ')
   }
 
-  #tryLater(address: HostPort): void {
+  #after(delayMs: number, run: () => void): void {
     const retry = setTimeout(() => {
       this.#retries.delete(retry)
-      this.#try(address)
-    }, retryMs)
+      run()
+    }, delayMs)
     this.#retries.add(retry)
   }
 

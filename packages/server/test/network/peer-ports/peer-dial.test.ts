@@ -6,6 +6,7 @@ import {
   createServer,
   type NetConnectOpts,
   type Server,
+  type Socket,
   type TcpNetConnectOpts,
 } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
@@ -156,6 +157,30 @@ describe('PeerDial', () => {
     await dial([late])
     await new Promise<void>((resolve) => server.listen(late.port, late.host, resolve))
     assert.equal(await answer, 'at last')
+  })
+
+  it('keeps a fresh attempt beside one that is not answered', async (t) => {
+    const addresses = [await listen('hello')]
+    t.mock.timers.enable({ apis: ['setTimeout'] })
+    const attempts: Socket[] = []
+    const connectLate = (options: NetConnectOpts): Socket => {
+      attempts.push(
+        connect(attempts.length < 2 ? { host: 'silent', port: 1, lookup() {} } : options),
+      )
+      return attempts.at(-1)!
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const opened = (): PeerLinkListener => ({ ...idleListener, received: () => resolve() })
+    const parts = { addresses, connect: connectLate, timeoutMs: 5_000, sockets, enter }
+    assert.ok(new PeerDial(parts, { opened, failed: reject }))
+    t.mock.timers.tick(1_500)
+    t.mock.timers.tick(1_500)
+    assert.deepEqual(
+      attempts.map(({ destroyed }) => destroyed),
+      [false, true, false],
+    )
+    await promise
+    assert.ok(attempts[0].destroyed)
   })
 
   it('gives up when its time is over', async () => {

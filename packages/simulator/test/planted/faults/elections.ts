@@ -1,0 +1,55 @@
+/** Faults that keep an ensemble down, or a leader in office, for too long. The recovery drills find them. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+export const electionFaults: readonly PlantedFault[] = [
+  {
+    name: 'votes-back-off-for-a-minute',
+    explanation: 'A Zab server without a leader repeats its vote as rarely as once a minute.',
+    edits: [
+      {
+        file: 'consensus/src/engine/engine-options.ts',
+        original: 'maxNotificationIntervalMs: 1_000',
+        planted: 'maxNotificationIntervalMs: 60_000',
+      },
+    ],
+  },
+  {
+    name: 'successor-without-quorum',
+    explanation:
+      'A stopping leader hands over to a server that has no quorum without it, and that server leads until its next tick.',
+    edits: [
+      {
+        file: 'consensus/src/zab/leader/handover.ts',
+        original: 'if (isStopping && ',
+        planted: 'if (false && ',
+      },
+      {
+        file: 'consensus/src/parts/quorum-contact.ts',
+        original: 'reconnectGraceMs = 100',
+        planted: 'reconnectGraceMs = 60_000',
+      },
+    ],
+  },
+  ...(['raft', 'paxos'] as const).map((consensus) => ({
+    name: `${consensus}-candidates-duel`,
+    consensus,
+    explanation: 'A server campaigns without waiting for a candidate whose disk is slow.',
+    edits: [
+      {
+        file: 'consensus/src/replication/replicated-engine.ts',
+        original: 'this.#announceCandidacy()',
+        planted: '',
+      },
+      {
+        file: 'consensus/src/replication/durable-state.ts',
+        original: 'return this.#lastVote.durationMs',
+        planted: 'return 0',
+      },
+      {
+        file: 'consensus/src/replication/election/poll.ts',
+        original: ' * 2 ** lostCount',
+        planted: '',
+      },
+    ],
+  })),
+]
