@@ -11,6 +11,7 @@ export {
   writeLogHeader,
   writeRecord,
 } from './txn-log/log-format.ts'
+export { truncateLogTail } from './txn-log/truncate-log.ts'
 export * from './disk/background.ts'
 export * from './disk/fetched-disk.ts'
 export { readFile } from './disk/read-file.ts'

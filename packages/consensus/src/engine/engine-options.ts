@@ -19,7 +19,7 @@ export interface EngineOptions {
   readonly commitLogCount: number
   /**
    * How much of the log on disk may be sent instead of a snapshot, as a fraction of the snapshot's size; negative: none
-   * (`snapshotSizeFactor`). Unless it is negative, a learner that lacks at most 40 times `commitLogCount` transactions gets the log.
+   * (`snapshotSizeFactor`). Unless it is negative, a learner that lacks at most 400 times `commitLogCount` transactions gets the log.
    */
   readonly snapshotSizeFactor: number
   readonly forceSnapshotSync: boolean

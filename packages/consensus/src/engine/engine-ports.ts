@@ -63,7 +63,7 @@ export interface ProposalReader {
 export interface LogStore {
   /** The zxid of the last transaction appended or loaded. */
   readonly lastZxid: Zxid
-  /** The newest transactions that the last load replayed, without a gap up to {@link lastZxid}. */
+  /** The newest transactions that the last load replayed, without a gap up to the end of the log at that time. */
   readonly recent: readonly Proposal[]
   /** The text of the configuration in the state, if there is one. */
   readonly membershipText: string | undefined
@@ -76,7 +76,7 @@ export interface LogStore {
   /** Applies a logged transaction to the state while this server serves no clients. */
   apply(proposal: Proposal): void
   /**
-   * Removes everything after `zxid` from the log, and reloads the state.
+   * Removes everything after `zxid` from the log, and reloads the state unless `zxid` is the last transaction applied.
    * @param done false: nothing was changed, because the log does not hold that zxid or no snapshot is old enough
    * @param progressed called whenever a long load has advanced
    */

@@ -88,4 +88,6 @@ export interface Engine {
    * own, because the voters that it knows may all have left.
    */
   offerMembership?(membership: Membership): void
+  /** Makes a server that is looking for a leader apply its whole log, committed or not, as a restart would. */
+  applyLog?(): void
 }

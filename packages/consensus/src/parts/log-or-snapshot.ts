@@ -5,7 +5,7 @@ import type { LogStore, OlderLog } from '../engine/engine-ports.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 
 /** A learner is briefly behind if it lacks at most this many times `commitLogCount` transactions, in log files of at most this size. */
-const briefWindowsMax = 40
+const briefWindowsMax = 400
 const briefBytesMax = 256 * 1_048_576
 
 export interface LogSituation {

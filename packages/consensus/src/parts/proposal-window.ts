@@ -110,6 +110,11 @@ export class ProposalWindow {
     return proposal
   }
 
+  /** The log has been truncated after the last delivered transaction. */
+  dropOutstanding(): void {
+    this.#proposals.length = this.#undelivered
+  }
+
   /** @param hasQueuedProposals whether a learner's send queue may still refer to proposals */
   turnEnded(hasQueuedProposals: boolean): void {
     this.#memory.turnEnded(this.#floor, hasQueuedProposals)
@@ -143,6 +148,20 @@ export class ProposalWindow {
   lastNotAfter(zxid: Zxid): Zxid | undefined {
     const at = Math.min(this.#indexAfter(zxid), this.#undelivered) - 1
     return at >= this.#start ? this.#proposals[at]!.zxid : undefined
+  }
+
+  /**
+   * Where a log that ends at `zxid` leaves this history, if that is at the end of an epoch that has been evicted. The log of a deposed
+   * leader does so once its successor has filled the window.
+   */
+  evictedForkOf(zxid: Zxid): Zxid | undefined {
+    let next = this.#proposals[this.#start]?.zxid ?? this.#floor
+    for (const end of [this.#floor, ...this.#epochEnds]) {
+      if (epochOf(next) <= epochOf(zxid)) break
+      if (end < zxid) return counterOf(end) === 0 || counterOf(zxid) === 0 ? undefined : end
+      next = end
+    }
+    return undefined
   }
 
   /** The number of transactions after `zxid` that are older than the window. Infinity if the window has not seen that epoch. */

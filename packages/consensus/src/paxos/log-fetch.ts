@@ -80,7 +80,7 @@ export class LogFetch implements ReceiverOwner {
     const isComplete = this.#receiver.phase === 'streaming' && log.lastZxid === lastZxid
     if (packet.type !== Message.ready || !isComplete) return channel.unexpected(packet)
     this.#receiver.end()
-    life.run((done) => log.settle(done), fetched)
+    life.run((done) => log.syncs.flush(done), fetched)
   }
 
   failed(_code: string, reason: string): void {

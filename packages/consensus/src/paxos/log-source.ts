@@ -30,6 +30,8 @@ export class LogSource implements Activity, ChannelHandler {
   start(): void {
     const { state, log, options } = this.#server
     const { channel, life } = this.#parts
+    // A snapshot must cover every entry that the proposer shares with this log.
+    log.applyUpTo(log.lastZxid)
     channel.handler = this
     channel.send(
       Message.welcome,

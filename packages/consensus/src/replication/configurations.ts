@@ -40,7 +40,7 @@ export class Configurations {
     return this.#isEnabled ? membershipInNode(text) : undefined
   }
 
-  /** The state was loaded, with the whole log applied: the latest configuration is the one in it. */
+  /** The log was loaded or truncated, and all of it is applied: the latest configuration is the one in the state. */
   reloaded(): void {
     if (!this.#isEnabled) return
     const { log, memberships } = this.#ports

@@ -160,6 +160,13 @@ export class ReplicatedEngine implements Engine {
     return this.#activity instanceof Leader && this.#activity.transfer(successorId, isStopping)
   }
 
+  applyLog(): void {
+    const { log } = this.#server
+    const activity = this.#activity
+    const isConnecting = activity instanceof Follower && activity.state === 'looking'
+    if (activity instanceof LeaderSearch || isConnecting) log.applyUpTo(log.lastZxid)
+  }
+
   offerMembership(membership: Membership): void {
     if (this.#activity instanceof LeaderSearch && this.#server.configurations.adopt(membership))
       this.#switchTo(this.#search(0), '')
@@ -443,7 +450,7 @@ export class ReplicatedEngine implements Engine {
     if (this.#isServing) ports.host.termEnded(reason, activity?.contactMs)
     this.#isServing = false
     activity?.end?.()
-    this.#life.end(() => log.settle(() => this.#settled()))
+    this.#life.end(() => log.syncs.flush(() => this.#settled()))
   }
 
   #settled(): void {

@@ -3,7 +3,7 @@
  * are equal up to it, because each epoch has one leader and a log is only ever extended by a copy of a leader's log.
  *
  * 1. Zxids increase.
- * 2. Between roles the whole log is durable and applied, so a server votes with exactly what a restart would load.
+ * 2. Between roles the whole log is durable, so a server votes with exactly what a restart would load.
  * 3. The log is truncated or replaced only while no fsync is in flight.
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
@@ -11,6 +11,7 @@ import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../engine/engine-ports.ts'
 import type { Proposal } from '../engine/terms.ts'
 import { LogSync } from '../parts/log-sync.ts'
+import { applyTail, truncateTail } from '../parts/log-tail.ts'
 import { ProposalWindow } from '../parts/proposal-window.ts'
 import type { Configurations } from './configurations.ts'
 
@@ -55,20 +56,22 @@ export class ReplicatedLog {
 
   /** Applies entries while this server is not serving, so no client sees them. */
   applyUpTo(zxid: Zxid): void {
-    const { window } = this
-    while (window.head !== undefined && window.head.zxid <= zxid)
-      this.#store.apply(window.deliverNext())
+    applyTail(this.window, this.#store, zxid)
   }
 
-  /** Makes the log durable and applies all of it. */
-  settle(done: () => void): void {
-    this.syncs.flush(() => {
-      this.applyUpTo(this.lastZxid)
+  /** Removes the entries after `zxid`, or none if the store cannot. */
+  truncate(zxid: Zxid, done: () => void, progressed: () => void): void {
+    const truncated = (isDone: boolean): void => {
+      if (isDone) {
+        this.syncs.reset()
+        this.#configurations.reloaded()
+      }
       done()
-    })
+    }
+    truncateTail(this.window, this.#store, zxid, truncated, progressed)
   }
 
-  /** The store has reloaded its state, after a truncation or a snapshot. */
+  /** The store has installed a snapshot. */
   reloaded(): void {
     this.syncs.reset()
     this.window.reset(this.#store.recent, this.#store.lastZxid)

@@ -1,7 +1,7 @@
 /**
  * One server of an ensemble: it looks for a leader, then leads, follows or observes until that role ends (QuorumPeer).
  *
- * 1. Between two roles the log is flushed and fully applied, so that this server votes with what it has on disk (ZOOKEEPER-2845, 4541,
+ * 1. Between two roles the log is flushed, so that this server votes with what it has on disk (ZOOKEEPER-2845, 4541,
  *    4712). No role begins while an operation of the previous one is in flight.
  * 2. A proposed membership is ignored if its transaction is not in this server's history.
  */
@@ -21,6 +21,7 @@ import { Learner } from './learner/learner.ts'
 import { observerJitterMs } from './learner/observer-jitter.ts'
 import { NewerLeader } from '../parts/newer-leader.ts'
 import { LogSync } from '../parts/log-sync.ts'
+import { applyTail } from '../parts/log-tail.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
 import { ProposalWindow } from '../parts/proposal-window.ts'
 import { ReportLimiter } from '../parts/report-limiter.ts'
@@ -140,6 +141,11 @@ export class ZabEngine {
     this.#givesWayUntilMs = this.#ports.clock.nowMs + giveWayTicks * this.#options.tickTimeMs
   }
 
+  /** See `Engine.applyLog`. */
+  applyLog(): void {
+    if (this.#role === undefined && !this.#isSettling) applyTail(this.#window, this.#ports.history)
+  }
+
   /** See `Engine.offerMembership`. */
   offerMembership({ version, text }: Membership): void {
     if (this.#election.isLooking && version > this.#ports.memberships.committed.version)
@@ -224,8 +230,8 @@ export class ZabEngine {
     if (this.#options.reconfigEnabled) alignMembershipWithHistory(this.#ports)
     const { lastZxid, currentEpoch } = this.#ports.history
     assertInvariant(
-      this.#logSync.durable >= lastZxid && this.#window.outstandingCount === 0,
-      'a server votes with a log that is durable and applied',
+      this.#logSync.durable >= lastZxid,
+      'a server votes with a log that is durable',
       this.#logSync.durable,
       lastZxid,
     )
@@ -353,7 +359,7 @@ export class ZabEngine {
     else this.#ports.clock.after(delayMs, () => this.#look())
   }
 
-  /** Ends the role, and calls `done` when memory and disk agree on a history. */
+  /** Ends the role, and calls `done` when the log is durable. */
   #leave(reason: string, done: () => void): void {
     const role = this.#role
     this.#role = undefined
@@ -366,10 +372,6 @@ export class ZabEngine {
     this.#isServing = false
     const settle = (): void =>
       this.#logSync.flush(() => {
-        for (const proposal of this.#window.outstanding()) {
-          this.#ports.history.apply(proposal)
-          this.#window.deliverNext()
-        }
         this.#isSettling = false
         done()
       })

@@ -97,6 +97,10 @@ export class ZabMember implements Engine {
     this.#zab.giveWay()
   }
 
+  applyLog(): void {
+    this.#zab.applyLog()
+  }
+
   offerMembership(membership: Membership): void {
     this.#zab.offerMembership(membership)
   }

@@ -37,11 +37,11 @@ for (const engine of consensusNames) {
   }
 
   test(`${engine}: a follower that is briefly behind gets the log, however small the snapshot is`, () => {
-    assert.equal(syncAfterMissing(90, {}), 'DIFF')
+    assert.equal(syncAfterMissing(190, { commitLogCount: 1 }), 'DIFF')
   })
 
   test(`${engine}: it gets a snapshot if it is far behind, or if the settings say so`, () => {
-    assert.equal(syncAfterMissing(110, {}), 'SNAP')
+    assert.equal(syncAfterMissing(210, { commitLogCount: 1 }), 'SNAP')
     assert.equal(syncAfterMissing(10, { snapshotSizeFactor: -1 }), 'SNAP')
     assert.equal(syncAfterMissing(10, { forceSnapshotSync: true }), 'SNAP')
   })

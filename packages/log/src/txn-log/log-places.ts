@@ -42,6 +42,12 @@ export class LogPlaces {
     if (offset >= (places.at(-1)?.offset ?? 0) + distanceBytes) places.push({ zxid, offset })
   }
 
+  /** The records after `zxid` have been removed. */
+  truncate(zxid: Zxid): void {
+    for (const places of this.#placesByPath.values())
+      places.length = places.findLastIndex((place) => place.zxid <= zxid) + 1
+  }
+
   clear(): void {
     this.#placesByPath.clear()
   }

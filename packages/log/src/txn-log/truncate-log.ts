@@ -10,8 +10,10 @@
 import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { listLogs, listSnapshots, removeFiles } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
+import { whenRead } from '../disk/fetched-disk.ts'
 import { LogError } from '../log-error.ts'
 import { isSuccessor, logHeaderLength } from './log-format.ts'
+import type { LogPlaces } from './log-places.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
 import { TxnLogReader } from './txn-log-reader.ts'
 import { closing, handOver, inSteps, type Step } from '../disk/steps.ts'
@@ -42,6 +44,32 @@ export function truncateLog(options: TruncateLogOptions, done: Done): void {
     const steps = [dropSnapshots(options), ...(cut === undefined ? [] : dropRecords(options, cut))]
     inSteps(steps, handed)
   }, done)
+}
+
+/**
+ * Like {@link truncateLog}, for records that no snapshot contains because they were never applied. It reads only the end of the log.
+ * @param options `zxid` must be in the history, with at least one record after it
+ * @param backgroundDisk shows the same files, for the search
+ */
+export function truncateLogTail(
+  options: TruncateLogOptions & { readonly places?: LogPlaces },
+  backgroundDisk: Disk,
+  done: Done,
+): void {
+  const { logDirectory: directory, zxid: after, platform = purePlatform, places } = options
+  const find = (disk: Disk): Cut | undefined => {
+    const reader = new TxnLogReader({ disk, directory, after, platform, places })
+    try {
+      return reader.next() ? reader.place : undefined
+    } finally {
+      reader.close()
+    }
+  }
+  whenRead(backgroundDisk, find, (error, cut) => {
+    if (error !== undefined && !(error instanceof LogError)) done(error)
+    else if (cut === undefined) done(impossible(options, 'the next record cannot be read', error))
+    else handOver((handed) => inSteps(dropRecords(options, cut), handed), done)
+  })
 }
 
 function dropSnapshots({ disk, dataDirectory, zxid }: TruncateLogOptions): Step {

@@ -25,6 +25,8 @@ export interface HistoryObserver {
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number, isReplay: boolean): void
   /** The log is durable up to this transaction. */
   synced(zxid: Zxid): void
+  /** The transactions after this one were removed from the log. None had been applied, so the tree stays. */
+  tailTruncated?(zxid: Zxid): void
   /**
    * The tree is a new one: loaded at startup (`recovered`) or after a truncation, received from a leader and made durable
    * (`replaced`), or loaded or received by a member whose disk is full (`held`).

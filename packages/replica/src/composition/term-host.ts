@@ -4,7 +4,7 @@
  *
  * 1. Terms do not overlap.
  * 2. A term serves one tree, which is not reloaded or replaced while the term delivers to it.
- * 3. The service and any snapshot in progress end before the history is truncated, replaced or closed.
+ * 3. The service and any snapshot in progress end before the tree is reloaded or replaced, or the history is closed.
  */
 import type {
   ConsensusHost,
@@ -224,7 +224,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.#newLeader = undefined
   }
 
-  /** The history is about to be truncated, replaced or closed. */
+  /** The tree is about to be reloaded or replaced, or the history closed. */
   historyChanges(): void {
     this.deployment.snapshots?.abort()
     this.#endService('history')

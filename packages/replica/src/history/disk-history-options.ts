@@ -42,7 +42,7 @@ export interface DiskHistoryOptions extends LoadPacing {
   /** Called once, when the history has failed and the server cannot continue. */
   failed(error: Error): void
   /**
-   * Called before the files on disk are truncated or replaced. A snapshot that is being written must not be renamed into place afterwards,
+   * Called before applied transactions are truncated or replaced. A snapshot that is being written must not be renamed into place afterwards,
    * or it would restore the discarded transactions (ZOOKEEPER-1549). Also called before a load that changes nothing.
    */
   abortSnapshot(): void

@@ -30,7 +30,7 @@ import {
   StoreUnusableError,
   versionDirectory,
 } from '@quorate/log'
-import { whenDiskIdle, whenRead } from '@quorate/log/internal'
+import { truncateLogTail, whenDiskIdle, whenRead } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
@@ -114,7 +114,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     })
   }
 
-  /** A new tree after each load: after `start`, `truncate` and the installation of a snapshot. */
+  /** A new tree after each load: after `start`, the truncation of applied transactions and the installation of a snapshot. */
   get tree(): Tree {
     return this.#tree
   }
@@ -249,6 +249,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
         )
         end(() => done(isDone))
       }
+      if (zxid === this.#tree.lastZxid && zxid < this.#log.lastZxid)
+        return this.#log.close(() => this.#truncateTail(zxid, finish), { isTreeKept: true })
       this.#closeLog(() =>
         this.#keeper.truncate(zxid, (error) => {
           if (this.#hasFailed) return
@@ -340,6 +342,17 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   whenLogIdle(done: () => void): void {
     this.#log.whenIdle(done)
+  }
+
+  /** Snapshots, the store and the change journal hold only what the tree has applied, so they carry on. */
+  #truncateTail(zxid: Zxid, done: (isDone: boolean) => void): void {
+    truncateLogTail({ ...this.#directories, zxid }, this.backgroundFiles.disk, (error) => {
+      if (error !== undefined && !isImpossible(error)) this.#fail(error)
+      if (this.#hasFailed) return
+      if (error === undefined) this.#log.truncated(zxid)
+      else this.#log.reopen()
+      done(error === undefined)
+    })
   }
 
   #openEngineFiles(done: () => void): void {

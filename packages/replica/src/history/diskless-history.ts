@@ -112,8 +112,10 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     assertInvariant(false, 'a server without a disk promises nothing')
   }
 
-  truncate(_zxid: Zxid, done: (isDone: boolean) => void): void {
-    done(false)
+  truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
+    const isUnapplied = zxid === this.#tree.lastZxid
+    if (isUnapplied) this.#lastZxid = zxid
+    done(isUnapplied)
   }
 
   receiveState(zxid: Zxid): StateReceiver {

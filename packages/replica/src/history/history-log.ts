@@ -99,11 +99,11 @@ export class HistoryLog {
   }
 
   /** Makes what was appended durable, and closes the file. Call it only within {@link exclusively}. */
-  close(closed: () => void): void {
+  close(closed: () => void, { isTreeKept } = { isTreeKept: false }): void {
     this.#assertExclusive()
     this.#isClosing = true
     try {
-      this.#options.abortSnapshot()
+      if (!isTreeKept) this.#options.abortSnapshot()
     } catch (error) {
       this.#owner.failed(asError(error))
     }
@@ -127,6 +127,15 @@ export class HistoryLog {
     this.#durableZxid = lastZxid
     this.#places.clear()
     this.reopen()
+  }
+
+  /** Like {@link continueAt}, when only the records after `lastZxid` have been removed. */
+  truncated(lastZxid: Zxid): void {
+    this.#lastZxid = lastZxid
+    this.#durableZxid = lastZxid
+    this.#places.truncate(lastZxid)
+    this.reopen()
+    this.#options.observer?.tailTruncated?.(lastZxid)
   }
 
   /** After a failure: nothing more is written or called. */

@@ -1,7 +1,7 @@
 /**
  * The periodic snapshots of a replica.
  *
- * 1. At most one is written at a time, and it is abandoned before the log is truncated or replaced.
+ * 1. At most one is written at a time, and it is abandoned before applied transactions are truncated or replaced.
  * 2. A snapshot holds only transactions that are durable in this server's log. A member applies what a quorum of other servers has
  *    logged; after a power failure its own log could otherwise have a gap before the snapshot, which a learner might then be sent.
  */

@@ -4,7 +4,7 @@ export type ReleaseReason =
   | 'timeout'
   /** This server cannot connect to the new leader. */
   | 'unreachable'
-  /** This server's log was truncated, or replaced with a snapshot. */
+  /** This server had applied transactions that were then truncated, or it received a snapshot. */
   | 'history'
   /** The session has been used through another connection. */
   | 'moved'

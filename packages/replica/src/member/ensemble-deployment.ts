@@ -132,7 +132,10 @@ export class EnsembleDeployment implements Deployment {
     const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
     if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
     // Do not serve yet if the engine may still change or reload the tree.
-    if (!engine.isSettling) this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
+    if (engine.isSettling) return
+    // Clients may have seen the end of the log on other servers.
+    engine.applyLog?.()
+    this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
   }
 
   /** Does not wait for writes in flight, because clients can learn their outcome from another server. */

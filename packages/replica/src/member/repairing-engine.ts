@@ -86,6 +86,10 @@ export class RepairingEngine implements Engine {
     this.#engine.giveWay?.()
   }
 
+  applyLog(): void {
+    this.#engine.applyLog?.()
+  }
+
   offerMembership(membership: Membership): void {
     if (this.#phase !== 'switching') this.#engine.offerMembership?.(membership)
   }

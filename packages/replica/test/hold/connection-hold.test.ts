@@ -201,18 +201,53 @@ for (const consensus of consensusNames)
       }
     })
 
-    test('the replies and events of transactions that are truncated are never sent', () => {
-      const { world, leader, one, two, settle } = ensemble({ consensus })
+    // With 30 writes, the point where the logs diverge has left the new leader's window.
+    for (const [storedIds, missedCount] of [
+      [[], 0],
+      [[], 30],
+      [[1, 2, 3], 30],
+    ] as const)
+      test(`a deposed leader keeps its tree and clients, ${missedCount} writes behind, ${storedIds.length} trees stored`, () => {
+        const engine = { commitLogCount: 5 }
+        const { world, leader, one, two, settle } = ensemble({ consensus, storedIds, engine })
+        const [client, other] = [leader, one].map((it) => it.connectedClient({ timeOut: 60_000 }))
+        const { tree } = leader.member
+        create(client, '/q')
+        // The next leader inherits the first write, and never receives the others.
+        const heals = [world.block(one, leader), world.block(two, leader)]
+        const sent = [sendSequential(client)]
+        heals.push(world.block(leader, one), world.block(leader, two))
+        sent.push(sendSequential(client), sendSequential(client))
+        world.establish([one, two])
+        for (let n = 0; n < missedCount; n++) sendSequential(other)
+        world.run(100)
+        for (const heal of heals) heal()
+        settle()
+        assert.deepEqual([releases(leader), leader.member.tree === tree], [[], true])
+        assert.deepEqual(
+          client
+            .takeReplies()
+            .map(({ xid, body }) => [xid, Number(decode(pathRecord, body).path!.slice(4))]),
+          [0, missedCount + 1, missedCount + 2].map((number, at) => [sent[at], number]),
+        )
+        assert.equal(leader.member.counters()['requests_resubmitted'], 2)
+        leader.crash()
+        leader.start()
+        assert.deepEqual(settle().member.tree.digest, leader.member.tree.digest)
+      })
+
+    test('a read-only server shows its whole log, and reloads its tree if that is truncated', () => {
+      const { world, leader, settle } = ensemble({ consensus, isReadOnlyModeEnabled: true })
       const client = leader.connectedClient({ timeOut: 60_000 })
       exists(client, '/lost', true)
       const heal = world.isolate(leader)
       sendCreate(client, '/lost')
-      world.runUntil(() => !leader.member.isServing)
-      world.establish([one, two])
+      world.runUntil(() => leader.member.state === 'read-only')
+      assert.deepEqual([client.takeReplies(), client.isClosed], [[], true])
+      assert.equal(exists(leader.connectedClient({ readOnly: true }), '/lost').err, Ok)
       heal()
       settle()
-      assert.deepEqual([client.takeReplies(), client.isClosed], [[], true])
-      assert.deepEqual(releases(leader), ['history'])
+      assert.equal(exists(leader.connectedClient(), '/lost').err, NoNode)
     })
 
     for (const place of ['leader', 'two'] as const)

@@ -274,6 +274,10 @@ export class EnsembleServer extends Machine implements MemberListener {
     if (zxid > this.#durableZxid) this.#durableZxid = zxid
   }
 
+  tailTruncated(zxid: Zxid): void {
+    this.#durableZxid = zxid
+  }
+
   loaded(tree: Tree, cause: LoadCause): void {
     if (cause !== 'held') this.#durableZxid = tree.lastZxid
   }

@@ -14,6 +14,7 @@ import {
 export interface MemberListener extends ProcessListener {
   /** The log is durable up to here. */
   synced(zxid: Zxid): void
+  tailTruncated?(zxid: Zxid): void
   loaded(tree: Tree, cause: LoadCause): void
   termStarted(role: Role, epoch: number): void
   termEnded(): void
@@ -64,6 +65,14 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
   override synced(zxid: Zxid): void {
     super.synced(zxid)
     this.#parts.listener.synced(zxid)
+  }
+
+  tailTruncated(zxid: Zxid): void {
+    const { host, world, listener } = this.#parts
+    host.note('truncated its log at % and kept its tree', zxid)
+    world.reported('TAIL_TRUNCATED')
+    world.observe({ type: 'historyCut', server: host.name, zxid })
+    listener.tailTruncated?.(zxid)
   }
 
   override loaded(tree: Tree, cause: LoadCause): void {

@@ -199,22 +199,14 @@ export class LogReceiver implements ChannelHandler {
   }
 
   #match(zxid: Zxid): void {
-    const { log, ports } = this.#server
+    const { log } = this.#server
     if (zxid >= log.lastZxid)
       return this.#broken(`it asked for a truncation to ${hex(zxid)}, which removes nothing`)
     const own = log.greatestNotAbove(zxid) ?? zxid
     if (own !== zxid) return this.#sendPosition(own)
     this.#report('TRUNC', zxid)
     this.busy(
-      (done) =>
-        ports.log.truncate(
-          zxid,
-          (isDone) => {
-            if (isDone) log.reloaded()
-            done()
-          },
-          () => this.#loadProgressed(),
-        ),
+      (done) => log.truncate(zxid, done, () => this.#loadProgressed()),
       () => this.#sendPosition(log.lastZxid === zxid ? zxid : -1),
     )
   }

@@ -70,6 +70,8 @@ export class Leader implements Activity, PeerOwner {
       contacts: () => this.#peers.all.filter(({ isCounted }) => isCounted),
       isQuorum: (isIn) => server.configurations.latest.quorums.isQuorum(isIn),
     })
+    // A snapshot must cover the inherited entries, which a peer may have acknowledged to an earlier leader.
+    server.log.applyUpTo(server.log.lastZxid)
     this.#rule = parts.protocol.beginLeading(parts.epoch)
   }
 

@@ -31,7 +31,7 @@ export interface LogSenderParts {
 
 export class LogSender {
   readonly feed: LearnerFeed
-  /** The last zxid that the peer had when the stream began; −1 before that. It has applied everything up to there. */
+  /** The last zxid that the peer had when the stream began; −1 before that. It may have applied everything up to there. */
   matchedZxid: Zxid = -1
   readonly #server: Server
   readonly #parts: LogSenderParts
@@ -61,10 +61,7 @@ export class LogSender {
     if (common === undefined) return this.#sendOlder(peerLast, hint)
     const isCovered = common <= log.window.lastDelivered
     if (options.forceSnapshotSync && isCovered) return this.#sendSnapshot(peerLast)
-    if (common !== peerLast) {
-      this.#report('trunc', peerLast, common)
-      return this.feed.send(Message.match, common)
-    }
+    if (common !== peerLast) return this.#sendMatch(peerLast, common)
     this.#report('diff', peerLast, common)
     this.feed.send(Message.append, common)
     this.#stream(common, common)
@@ -75,18 +72,27 @@ export class LogSender {
     this.feed.close()
   }
 
+  #sendMatch(peerLast: Zxid, common: Zxid): void {
+    this.#isMatching = true
+    this.#report('trunc', peerLast, common)
+    this.feed.send(Message.match, common)
+  }
+
   /** Handles a peer whose last shared entry, if there is one, is older than the entries in memory. */
   #sendOlder(peerLast: Zxid, hint: Zxid): void {
     const { options, ports, log } = this.#server
     if (hint !== peerLast || options.forceSnapshotSync || !this.#parts.mayReadDisk)
       return this.#sendSnapshot(peerLast)
     this.#isMatching = false
-    surveyLog(ports.log, peerLast, (older) => {
+    const common = log.window.evictedForkOf(peerLast) ?? peerLast
+    surveyLog(ports.log, common, (older) => {
       if (this.#parts.channel.packets.isOver) return
       const situation = { options, log: older, window: log.window, durable: log.syncs.durable }
-      const reader = maySendLog(situation, peerLast) ? older.readAfter(peerLast) : undefined
-      if (reader === undefined) this.#sendSnapshot(peerLast)
-      else this.#sendFromDisk(peerLast, reader)
+      const reader = maySendLog(situation, common) ? older.readAfter(common) : undefined
+      if (reader === undefined) return this.#sendSnapshot(peerLast)
+      if (common === peerLast) return this.#sendFromDisk(peerLast, reader)
+      reader.close()
+      this.#sendMatch(peerLast, common)
     })
   }
 

@@ -2,6 +2,7 @@
 import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
+import { applyTail } from '../../parts/log-tail.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 import { openImageFor } from '../../parts/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -12,13 +13,14 @@ export class HistorySender {
   readonly #opening: Appointment
   #hasBegun = false
 
-  /** The learner has received no transaction in this role, so its state is its whole durable history. */
+  /** The learner has received no transaction in this role, so its whole log is durable. */
   constructor(
-    { ports, options }: RoleParts,
+    { ports, options, window }: RoleParts,
     channel: PacketChannel,
     leader: { readonly acceptsStoreFiles: boolean },
   ) {
     const { history, memberships, clock } = ports
+    applyTail(window, history)
     this.#channel = channel
     const feed = new LearnerFeed({
       channel,

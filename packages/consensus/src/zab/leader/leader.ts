@@ -35,6 +35,7 @@ import type { HandlerOwner, LearnerHandler, AcceptedPeers } from './learner-hand
 import { LearnerSync } from './learner-sync.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/heartbeats.ts'
 import { QuorumContact, reconnectGraceMs } from '../../parts/quorum-contact.ts'
+import { applyTail } from '../../parts/log-tail.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from './served-learners.ts'
@@ -409,6 +410,7 @@ export class Leader implements HandlerOwner {
       !this.#isFetching,
       'a leader that has fetched a history does not go on in that epoch',
     )
+    applyTail(this.#parts.window, ports.history)
     this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#sync.begin(handler)

@@ -24,24 +24,29 @@ export class LearnerSync {
   /** Queues everything that the learner lacks, then NEWLEADER. Later proposals and commits follow. */
   begin(handler: LearnerHandler): void {
     const { ports, window } = this.#parts
-    if (handler.peerLastZxid >= window.floor) return this.#begin(handler, undefined)
+    const { isQuorate, peerLastZxid } = handler
+    // An Apache learner does not verify a truncation point.
+    const after = (isQuorate ? window.evictedForkOf(peerLastZxid) : undefined) ?? peerLastZxid
+    if (after >= window.floor) return this.#begin(handler, undefined, after)
     // The learner waits as it does for a snapshot.
     handler.cancelSnapshot = () => {}
-    surveyLog(ports.history, handler.peerLastZxid, (log) => {
+    surveyLog(ports.history, after, (log) => {
       handler.cancelSnapshot = undefined
-      if (!handler.isGone) this.#begin(handler, log)
+      if (!handler.isGone) this.#begin(handler, log, after)
     })
   }
 
-  #begin(handler: LearnerHandler, log: OlderLog | undefined): void {
+  /** @param after the learner's last zxid, or an earlier one to which it must truncate its log */
+  #begin(handler: LearnerHandler, log: OlderLog | undefined, after: Zxid): void {
     const { options, ports, window } = this.#parts
     const plan = planSync({
       peerLastZxid: handler.peerLastZxid,
+      forkZxid: after < handler.peerLastZxid ? after : undefined,
       window,
       isSnapshotForced: options.forceSnapshotSync,
       verifiesTruncation: handler.isQuorate,
       mayKeepOutstanding: this.#mayKeepOutstanding(handler),
-      isDiskAllowed: log !== undefined && this.#isDiskAllowed(handler, log),
+      isDiskAllowed: log !== undefined && this.#isDiskAllowed(handler, log, after),
     })
     switch (plan.kind) {
       case 'diff':
@@ -62,7 +67,7 @@ export class LearnerSync {
     this.#needingSnapshot.add(serverId)
   }
 
-  #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler, log: OlderLog): boolean {
+  #isDiskAllowed({ serverId }: LearnerHandler, log: OlderLog, after: Zxid): boolean {
     const { options, window, logSync } = this.#parts
     if (this.#needingSnapshot.has(serverId)) return false
     return maySendLog({ options, log, window, durable: logSync.durable }, after)
@@ -92,7 +97,8 @@ export class LearnerSync {
     const reader = log.readAfter(plan.sendAfter)
     this.#report(handler, reader === undefined ? { kind: 'snap' } : plan)
     if (reader === undefined) return this.#sendSnapshot(handler)
-    handler.feed.send(PacketType.diff, plan.zxid)
+    if (plan.sendAfter < handler.peerLastZxid) handler.feed.send(PacketType.trunc, plan.sendAfter)
+    else handler.feed.send(PacketType.diff, plan.zxid)
     const last = window.floor
     handler.feed.awaitBulkTransfer()
     this.#sendRest(handler, last)

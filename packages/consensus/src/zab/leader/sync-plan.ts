@@ -5,11 +5,11 @@
  *     | 1 | it ends at the last commit or an outstanding proposal  | DIFF, nothing to send
  *     | 2 | it is ahead of the leader                              | TRUNC to the leader's last zxid
  *     | 3 | its last transaction is within the window in memory    | DIFF and the rest; TRUNC if its log has diverged
- *     | 4 | it is within the log on disk, and that is not too long | DIFF, the log, then the window
+ *     | 4 | it is within the log on disk, and that is not too long | DIFF (TRUNC if it has diverged), the log, then the window
  *     | 5 | otherwise                                              | SNAP
  *
  * Nothing is ever sent across a gap (ZOOKEEPER-2418, 2846, 4352): the window knows where it begins, and the log must contain exactly the
- * learner's last transaction.
+ * last transaction that the learner keeps.
  */
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import type { ProposalWindow } from '../../parts/proposal-window.ts'
@@ -18,13 +18,15 @@ import type { ProposalWindow } from '../../parts/proposal-window.ts'
 export type SyncPlan =
   /** Followed by everything delivered after `sendAfter`, from the window. */
   | { readonly kind: 'diff' | 'trunc'; readonly zxid: Zxid; readonly sendAfter: Zxid }
-  /** A DIFF that sends the log on disk first, then the window. Becomes a SNAP if the log does not contain `sendAfter`. */
+  /** Sends the log on disk first, then the window. Becomes a SNAP if the log does not contain `sendAfter`. */
   | { readonly kind: 'diff-from-disk'; readonly zxid: Zxid; readonly sendAfter: Zxid }
   | { readonly kind: 'snap' }
 
 export interface SyncSituation {
   /** The learner's last zxid; −1 when it asks for a snapshot. */
   readonly peerLastZxid: Zxid
+  /** Set if the learner's log diverges before the window, and it can be truncated there: see `ProposalWindow.evictedForkOf`. */
+  readonly forkZxid?: Zxid | undefined
   readonly window: Pick<
     ProposalWindow,
     'floor' | 'lastDelivered' | 'has' | 'firstAfter' | 'lastNotAfter'
@@ -40,14 +42,16 @@ export interface SyncSituation {
 const snap: SyncPlan = { kind: 'snap' }
 
 export function planSync(situation: SyncSituation): SyncPlan {
-  const { peerLastZxid: peer, window } = situation
+  const { peerLastZxid: peer, forkZxid, window } = situation
   const max = window.lastDelivered
   if (situation.isSnapshotForced || peer < 0) return snap
   const isOutstanding = peer > max && situation.mayKeepOutstanding === true && window.has(peer)
   if (peer === max || isOutstanding) return { kind: 'diff', zxid: peer, sendAfter: peer }
   if (peer > max) return planTruncation(situation, max)
+  if (forkZxid === window.floor) return { kind: 'trunc', zxid: forkZxid, sendAfter: forkZxid }
   if (peer >= window.floor) return planFromWindow(situation)
-  return situation.isDiskAllowed ? { kind: 'diff-from-disk', zxid: max, sendAfter: peer } : snap
+  const sendAfter = forkZxid ?? peer
+  return situation.isDiskAllowed ? { kind: 'diff-from-disk', zxid: max, sendAfter } : snap
 }
 
 /**

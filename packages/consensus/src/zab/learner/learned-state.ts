@@ -1,13 +1,14 @@
 /**
  * Truncates or replaces a learner's history at its leader's request, before any new transaction is accepted.
  *
- * 1. The disk is changed first, and memory is reloaded from it (ZOOKEEPER-3642, 5094). There is no intermediate state that the server could
+ * 1. The disk is changed first, and memory then matches it (ZOOKEEPER-3642, 5094). There is no intermediate state that the server could
  *    serve or vote with.
  * 2. If a truncation is impossible, the learner reconnects and asks for a snapshot (ZOOKEEPER-1549). It does the same after a DIFF with a
  *    gap, which an Apache leader with a gap in memory would send again and again (ZOOKEEPER-4352, 4925).
  */
 import type { Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
+import { truncateTail } from '../../parts/log-tail.ts'
 import { describeRefusal } from '../../parts/state-transfer.ts'
 import { alignMembershipWithHistory } from '../history-membership.ts'
 import { awaitsFirstSync } from '../first-sync.ts'
@@ -52,13 +53,15 @@ export class LearnedState {
 
   /** Handles TRUNC. */
   truncate(zxid: Zxid): void {
-    const { history } = this.#parts.ports
+    const { window, ports } = this.#parts
     this.#owner.busy(
       (done) =>
-        history.truncate(
+        truncateTail(
+          window,
+          ports.history,
           zxid,
           (isDone) => {
-            if (isDone) this.#replaced()
+            if (isDone) this.#logChanged()
             this.#needsSnapshot = !isDone
             done()
           },
@@ -148,8 +151,13 @@ export class LearnedState {
 
   /** Resets the in-memory history from the reloaded state, even if the role has ended meanwhile. */
   #replaced(): void {
-    const { ports, options, window, logSync } = this.#parts
+    const { ports, window } = this.#parts
     window.reset(ports.history.recent, ports.history.lastZxid)
+    this.#logChanged()
+  }
+
+  #logChanged(): void {
+    const { ports, options, logSync } = this.#parts
     logSync.reset()
     if (options.reconfigEnabled) alignMembershipWithHistory(ports)
   }

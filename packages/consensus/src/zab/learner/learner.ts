@@ -17,6 +17,7 @@ import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
 import { offersHeartbeats } from '../../parts/heartbeats.ts'
 import type { LeaderPhase } from '../../parts/leader-silence.ts'
+import { applyTail } from '../../parts/log-tail.ts'
 import { LearnedHistory } from './learned-history.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
@@ -308,7 +309,8 @@ export class Learner implements ChannelOwner {
     this.#phase = 'synchronising'
     switch (type) {
       case PacketType.diff:
-        return this.#report('DIFF', zxid)
+        this.#report('DIFF', zxid)
+        return applyTail(this.#parts.window, this.#parts.ports.history)
       case PacketType.trunc:
         this.#report('TRUNC', zxid)
         return this.#state.truncate(zxid)

@@ -196,7 +196,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'snapshotSizeFactor',
     kind: decimal(-1, 1_000),
     default: '0.33',
-    doc: 'Maximum amount of log, as a fraction of the snapshot size, that the leader sends to a learner instead of a snapshot. A learner that lacks at most 40 times `commitLogCount` transactions gets the log regardless. A negative value always sends a snapshot instead of the log on disk.',
+    doc: 'Maximum amount of log, as a fraction of the snapshot size, that the leader sends to a learner instead of a snapshot. A learner that lacks at most 400 times `commitLogCount` transactions gets the log regardless. A negative value always sends a snapshot instead of the log on disk.',
     isOfEnsembles: true,
   },
   {

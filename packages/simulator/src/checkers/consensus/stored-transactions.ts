@@ -27,6 +27,7 @@ export class StoredTransactions implements Checker {
   readonly reads: Checker['reads'] = [
     'storeChanged',
     'synced',
+    'historyCut',
     'loaded',
     'recovered',
     'termStarted',
@@ -53,6 +54,8 @@ export class StoredTransactions implements Checker {
       case 'synced':
         server.durableZxid = observation.zxid
         return undefined
+      case 'historyCut':
+        return this.#loaded(server, observation.zxid)
       case 'loaded':
         return this.#loaded(server, observation.view.lastZxid)
       case 'recovered':

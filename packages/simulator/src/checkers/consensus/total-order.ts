@@ -206,6 +206,7 @@ export class TotalOrder implements Checker {
       return `truncates its log at ${formatZxid(zxid)}, which no server logged`
     const before = server.logged
     server.logged = entry
+    server.cutFrom = undefined
     server.durableZxid = Math.min(server.durableZxid, zxid)
     return before === undefined ? undefined : this.#cutProblem(server, entry, before, false)
   }
