@@ -99,7 +99,7 @@ export class HistoryLog {
   }
 
   /** Makes what was appended durable, and closes the file. Call it only within {@link exclusively}. */
-  close(closed: () => void, { isTreeKept } = { isTreeKept: false }): void {
+  close(closed: () => void, { isTreeKept = false }: { readonly isTreeKept?: boolean } = {}): void {
     this.#assertExclusive()
     this.#isClosing = true
     try {

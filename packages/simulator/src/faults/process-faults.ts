@@ -89,16 +89,28 @@ const pause: Fault = {
   },
 }
 
+/** In half of the pauses, the leader's last proposals are logged but delayed on their way to the followers. */
 const pauseLeader: Fault = {
   name: 'process.pause-leader',
   weight: 2,
-  durationMostMs: 2_500,
+  durationMostMs: 5_000,
   isHarsh: true,
-  begin({ ensemble, world }) {
-    const host = ensemble?.leader?.host
+  begin({ ensemble, groupLeaders, network, world }, random) {
+    const leaders = groupLeaders?.() ?? []
+    const host = (leaders.length > 0 ? random.pick(leaders) : ensemble?.leader)?.host
     if (host === undefined || host.isPaused) return undefined
     world.faults.hit('process.pause-leader')
-    return pauseHost(host)
+    if (random.chance(0.5)) return pauseHost(host)
+    const busyUs = random.between(1, 50) * usPerMs
+    for (const near of network.connections)
+      if (near.port === 'quorum' && near.peer?.host === host) near.stall(1_000 * usPerMs)
+    const pausing = world.scheduler.after(busyUs, 'nemesis', 'pauses the leader', () =>
+      host.pause(),
+    )
+    return () => {
+      pausing.cancel()
+      host.resume()
+    }
   },
 }
 

@@ -11,6 +11,7 @@ import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
 import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
+import { NeedlessReloads } from './needless-reloads.ts'
 
 /** The period in which a third of a connection's session timeout has passed since its server last heard from a leader. */
 interface Hold {
@@ -36,7 +37,8 @@ interface Server {
   readonly connections: Map<number, Connection>
   /** Since the last term ended, when each link from a leader, and each link from a learner, last delivered bytes. */
   readonly heardAtUs: Record<'leaders' | 'learners', Map<number, number>>
-  /** Since the last term ended, whether the server has loaded its state or has been told to. */
+  readonly reloads: NeedlessReloads
+  /** Since the last term ended, whether the server has loaded its state or has been sent a snapshot. */
   hasNewHistory: boolean
   /** A connection that was released in that time because the history changes. */
   releasedForHistory: number | undefined
@@ -54,21 +56,18 @@ const driftMax = driftPpmMax / 1_000_000
  *    process runs.
  * 3. It closes a connection only if the session ends, or for a reason that it reports.
  * 4. The reason for a release is true. (The session-moves checker verifies `moved`. Nothing shows whether a leader is `unreachable`.)
+ * 5. It does not reload its tree without need: see {@link NeedlessReloads}.
  *
  * The other checkers of clients apply to a resumed connection as to any other.
  */
 export class HeldConnections implements Checker {
   readonly name = 'held-connections'
   readonly reads: Checker['reads'] = [
+    ...NeedlessReloads.reads,
     'termStarted',
-    'termEnded',
-    'serverEnded',
     'membershipChanged',
     'peerHeard',
     'ticked',
-    'loaded',
-    'synchronised',
-    'proposed',
     'sessionExpired',
     'invoked',
     'attached',
@@ -98,7 +97,9 @@ export class HeldConnections implements Checker {
           if (connections.has(connection)) connections.get(connection)!.hasReconfigured = true
     }
     if (!('server' in observation)) return undefined
-    const problem = this.#observe(this.#server(observation.server), observation, atUs)
+    const server = this.#server(observation.server)
+    const problem =
+      server.reloads.observe(observation, atUs) ?? this.#observe(server, observation, atUs)
     return problem && `${observation.server} ${problem}`
   }
 
@@ -128,7 +129,7 @@ export class HeldConnections implements Checker {
         return overdue(server, atUs)
       case 'loaded':
       case 'synchronised':
-        server.hasNewHistory ||= observation.type === 'loaded' || observation.kind !== 'DIFF'
+        server.hasNewHistory ||= observation.type === 'loaded' || observation.kind === 'SNAP'
         return undefined
       case 'proposed': {
         const { type, clientId } = observation.txn.header
@@ -246,6 +247,7 @@ export class HeldConnections implements Checker {
         isQuorum: false,
         connections: new Map(),
         heardAtUs: { leaders: new Map(), learners: new Map() },
+        reloads: new NeedlessReloads(),
         hasNewHistory: false,
         releasedForHistory: undefined,
       }

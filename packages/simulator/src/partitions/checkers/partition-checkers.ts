@@ -92,7 +92,7 @@ export class PartitionCheckers {
       const seen = this.#options.isStandalone ? asStandalone(observation) : observation
       if (seen === undefined) return
       runner.observe(seen, checkers)
-      if (group === 0) this.#observeRoot(seen)
+      this.#observeReplica(group, seen)
       if (seen.type === 'retained')
         this.singleLog.observe({ ...seen, server: `${seen.server}/g${group}` })
       for (let next = cursor.next(); next !== undefined; next = cursor.next())
@@ -114,9 +114,9 @@ export class PartitionCheckers {
     else this.#runner.violate('combined-tree', `${describeCommit(commit)} ${problem}`)
   }
 
-  #observeRoot(observation: Observation): void {
-    this.singleLog.observeRoot(observation)
-    const problem = this.#gateways.observeRoot(observation, this.#runner.scheduler.nowUs)
+  #observeReplica(group: GroupId, observation: Observation): void {
+    if (group === 0) this.singleLog.observeRoot(observation)
+    const problem = this.#gateways.observeReplica(group, observation, this.#runner.scheduler.nowUs)
     if (problem !== undefined) this.#runner.violate(this.#gateways.name, problem)
   }
 

@@ -70,9 +70,9 @@ export const broadcastFaults: readonly PlantedFault[] = [
       'When a role ends, logged but uncommitted transactions are marked as delivered and never applied.',
     edits: [
       {
-        file: 'consensus/src/zab/zab-engine.ts',
-        original: '          this.#ports.history.apply(proposal)\n',
-        planted: '',
+        file: 'consensus/src/parts/log-tail.ts',
+        original: 'log.apply(window.deliverNext())',
+        planted: 'window.deliverNext()',
       },
     ],
   },

@@ -54,6 +54,23 @@ export const holdFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'tail-applied-early',
+    explanation:
+      'A deposed leader applies its uncommitted proposals, so their truncation disconnects its clients.',
+    edits: [
+      {
+        file: 'consensus/src/zab/zab-engine.ts',
+        original: '        this.#isSettling = false\n',
+        planted: '        this.#isSettling = false\n        this.applyLog()\n',
+      },
+      {
+        file: 'consensus/src/replication/replicated-engine.ts',
+        original: '  #settled(): void {\n',
+        planted: '  #settled(): void {\n    this.#server.log.applyUpTo(Infinity)\n',
+      },
+    ],
+  },
+  {
     name: 'applied-write-resent',
     explanation: 'A write that the new leader has inherited is sent to it again.',
     edits: [

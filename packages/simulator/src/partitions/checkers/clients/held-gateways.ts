@@ -1,4 +1,6 @@
+import type { GroupId } from '@quorate/partition'
 import type { Checker } from '../../../checkers/checker.ts'
+import { NeedlessReloads } from '../../../checkers/sessions/needless-reloads.ts'
 import type { Observation } from '../../../history/observation.ts'
 import { driftPpmMax } from '../../../host.ts'
 import { usPerMs } from '../../../world.ts'
@@ -19,6 +21,8 @@ const noticeUs = 100 * usPerMs
  *
  * 1. It answers no ping that was sent after its term ended.
  * 2. It closes its connections within a third of their session timeouts, or as soon afterwards as its process runs.
+ *
+ * A gateway also closes the connections that use a replica which reloads its tree, so no replica may do that without need.
  */
 export class HeldGateways implements Checker {
   readonly name = 'held-gateways'
@@ -26,6 +30,7 @@ export class HeldGateways implements Checker {
   readonly #connections = new Map<number, Connection>()
   /** The servers that are between two terms of the root group. */
   readonly #endedAtUsByServer = new Map<string, number>()
+  readonly #reloadsByReplica = new Map<string, NeedlessReloads>()
 
   observe(observation: Observation): string | undefined {
     if (!('connection' in observation)) return undefined
@@ -46,7 +51,17 @@ export class HeldGateways implements Checker {
       : undefined
   }
 
-  observeRoot(observation: Observation, atUs: number): string | undefined {
+  observeReplica(group: GroupId, observation: Observation, atUs: number): string | undefined {
+    if (!('server' in observation)) return undefined
+    const replica = `group ${group}: ${observation.server}`
+    const reloads = this.#reloadsByReplica.get(replica) ?? new NeedlessReloads()
+    this.#reloadsByReplica.set(replica, reloads)
+    const problem = reloads.observe(observation, atUs)
+    if (problem !== undefined) return `${replica} ${problem}`
+    return group === 0 ? this.#observeRoot(observation, atUs) : undefined
+  }
+
+  #observeRoot(observation: Observation, atUs: number): string | undefined {
     const { type } = observation
     if (
       type !== 'termStarted' &&
