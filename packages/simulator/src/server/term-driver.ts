@@ -70,7 +70,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
   tailTruncated(zxid: Zxid): void {
     const { host, world, listener } = this.#parts
     host.note('truncated its log at % and kept its tree', zxid)
-    world.reported('TAIL_TRUNCATED')
+    world.reported('HOLD tails truncated')
     world.observe({ type: 'historyCut', server: host.name, zxid })
     listener.tailTruncated?.(zxid)
   }

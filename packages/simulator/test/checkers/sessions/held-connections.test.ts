@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OpCode } from '@quorate/protocol'
 import { HeldConnections } from '../../../src/checkers/sessions/held-connections.ts'
+import { NeedlessReloads } from '../../../src/checkers/sessions/needless-reloads.ts'
+import type { TreeView } from '../../../src/history/tree-view.ts'
 import type { Observation, Released } from '../../../src/history/observation.ts'
 import {
   applied,
@@ -75,6 +77,21 @@ test('held-connections: a server closes a connection only for a reason that it r
   assert.equal(after(invoked(1, { type: 'closeSession' }), closed), undefined)
   assert.match(after(released(undefined))!, /configured to hold/)
   assert.equal(after({ ...attached, isHoldable: false }, released(undefined), closed), undefined)
+})
+
+test('held-connections: a truncation reloads the tree only if there was a reason to apply the tail', () => {
+  const tail = txnOf(2, createSessionBody, 0)
+  const diff: Observation = { type: 'synchronised', server, by: 'server2', kind: 'DIFF' }
+  const verdict = (...between: readonly Observation[]): string | undefined => {
+    const reloads = new NeedlessReloads()
+    const cut: Observation = { type: 'historyCut', server, zxid: 1 }
+    for (const it of [created, proposed(tail), ended, ...between, cut]) reloads.observe(it, 0)
+    const view = { lastZxid: 1 } as TreeView
+    return reloads.observe({ type: 'loaded', server, cause: 'truncated', view }, 0)
+  }
+  assert.equal(verdict(diff, applied(tail)), undefined)
+  assert.match(verdict(applied(tail), diff)!, /had no reason/)
+  assert.match(verdict()!, /had no reason/)
 })
 
 test('held-connections: the reason for a release is true', () => {
