@@ -56,13 +56,10 @@ export class ChangePeers {
       answererOf(chunksBefore, (until, done) => {
         if (readingCount === readingCountMax) return done('unavailable')
         readingCount++
-        journal.whenRead(
-          () => exportChunks(journal, until, host.isInTerm),
-          (answer) => {
-            readingCount--
-            done(answer)
-          },
-        )
+        exportChunks(journal, until, host, (answer) => {
+          readingCount--
+          done(answer)
+        })
       }),
       answererOf(writersOf, (changes, done) =>
         search.findHere(changes, (found) => done(found.map((it) => it ?? unknownWriter))),

@@ -40,19 +40,23 @@ const retryMsMax = 60_000
 export function exportChunks(
   journal: ChangeJournal,
   until: JournalPosition,
-  isInTerm: boolean,
-): Chunks | NoAnswer {
+  host: { readonly isInTerm: boolean },
+  done: (answer: Chunks | NoAnswer) => void,
+): void {
   const chunks: Uint8Array[] = []
-  let position: JournalPosition | undefined = until
-  for (let bytes = 0; bytes < answerBytes && chunks.length < answerChunksMax;) {
-    const chunk: Uint8Array | undefined = position && journal.exportChunk(position)
-    if (chunk === undefined) break
-    chunks.push(chunk)
-    bytes += chunk.length
-    position = chunkStartOf(chunk)
+  let bytes = 0
+  // Each chunk is a read of its own, because a read starts again whenever it has waited for the disk.
+  const read = (position: JournalPosition): void =>
+    journal.whenRead(() => journal.exportChunk(position), add)
+  const add = (chunk: Uint8Array | undefined): void => {
+    if (chunk !== undefined) chunks.push(chunk)
+    bytes += chunk?.length ?? 0
+    const start = chunk && chunkStartOf(chunk)
+    if (start !== undefined && bytes < answerBytes && chunks.length < answerChunksMax) read(start)
+    else if (chunks.length > 0) done({ chunks })
+    else done(host.isInTerm && until.zxid <= journal.end.zxid ? 'none' : 'unavailable')
   }
-  if (chunks.length > 0) return { chunks }
-  return isInTerm && until.zxid <= journal.end.zxid ? 'none' : 'unavailable'
+  read(until)
 }
 
 export interface GapFillerParts {
