@@ -22,6 +22,23 @@ describe('the window of proposals', () => {
     }
   })
 
+  test('knows where a log leaves an epoch that it has evicted', () => {
+    const window = new ProposalWindow(1)
+    for (const epoch of [1, 3, 4])
+      for (const counter of [1, 2]) {
+        pushed(window, makeZxid(epoch, counter))
+        window.deliverNext()
+      }
+    const forkOf = (epoch: number, counter: number) =>
+      window.evictedForkOf(makeZxid(epoch, counter))
+    assert.deepEqual(
+      [forkOf(1, 3), forkOf(2, 1), forkOf(3, 9)],
+      [makeZxid(1, 2), makeZxid(1, 2), makeZxid(3, 2)],
+    )
+    for (const fork of [forkOf(1, 1), forkOf(1, 2), forkOf(3, 0), forkOf(3, 1), forkOf(4, 3)])
+      assert.equal(fork, undefined)
+  })
+
   test('takes a part of a chunk', () => {
     const window = new ProposalWindow(500)
     const { bytes } = window.push(1, Uint8Array.of(1, 2, 3, 4), 1, 3)

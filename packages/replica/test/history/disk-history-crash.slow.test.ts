@@ -41,6 +41,27 @@ test('a crash at any operation of a truncation leaves a prefix of the old histor
   }
 })
 
+test('a crash while an unapplied tail is truncated leaves a prefix of that tail', () => {
+  const tail = proposals(2, [1, 2], 'b')
+  const states = range(0, 2).map((length) => stateOf(treeOf([...old, ...tail.slice(0, length)])))
+  dieEverywhere({
+    change({ history }, changed) {
+      const { tree } = history
+      for (const proposal of tail) {
+        history.append(proposal)
+        history.sync(() => history.roll())
+      }
+      history.truncate(tree.lastZxid, (isDone) => {
+        assert.ok(isDone && history.tree === tree)
+        changed()
+      })
+    },
+    check({ history }, isChanged) {
+      assert.ok((isChanged ? states.slice(0, 1) : states).includes(stateOf(history.tree)))
+    },
+  })
+})
+
 test('ZOOKEEPER-2872: a crash at any operation of an installation leaves the old history or the new one, whole', () => {
   const replacements: readonly (readonly Proposal[])[] = [
     // Longer than the old history, shorter, ending at one of its snapshots, and from another leader.

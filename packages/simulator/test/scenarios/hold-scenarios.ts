@@ -89,6 +89,23 @@ export const holdScenarios = {
     yield () => client.isIdle
     unblock(targets, other, leader)
   },
+
+  /** A leader pauses with a write that only it has logged, and is deposed. The script ends only if the connection survives. */
+  *'pause-with-tail'(targets, leader) {
+    const { client, near, server } = yield* leaderWithTail(targets, leader)
+    server.host.pause()
+    yield* replace(targets, server)
+    server.host.resume()
+    yield () => client.isIdle && !near.isOver
+  },
+
+  /** The leader restarts instead, and so has applied the write that it must truncate. */
+  *'restart-with-tail'(targets, leader) {
+    const { server } = yield* leaderWithTail(targets, leader)
+    server.end(false)
+    yield* replace(targets, server)
+    yield () => server.role !== undefined
+  },
 } satisfies Record<string, Script>
 
 export type HoldScenario = keyof typeof holdScenarios
@@ -111,6 +128,30 @@ export function playHoldScenario(name: HoldScenario, options: PlayOptions): Play
     })
   const light = { clientCount: 2, loadPerSecond: 50, livenessBoundMs: 2_000 }
   return play({ ...light, createMember, ...options }, holdScenarios[name])
+}
+
+/** Makes a client's server the leader, which then logs a write that reaches no other server. */
+function* leaderWithTail(
+  targets: FaultTargets,
+  leader: EnsembleServer,
+): Generator<() => boolean, Mover> {
+  const mover = yield* clientOfFollower(targets, leader)
+  const { client, server, other } = mover
+  yield () => leader.transferLeadership(server)
+  yield () => server.role === 'leading' && [leader, other].every((it) => it.role === 'following')
+  for (const it of [leader, other]) separate(targets, server, it)
+  client.ask(write)
+  const { scheduler } = targets.world
+  const loggedAtUs = scheduler.nowUs + 30 * usPerMs
+  yield () => scheduler.nowUs > loggedAtUs
+  return mover
+}
+
+/** Heals the partition of a leader once the other servers have elected another. */
+function* replace(targets: FaultTargets, leader: EnsembleServer): Generator<() => boolean> {
+  const others = othersOf(targets, leader)
+  yield () => others.some(({ role }) => role === 'leading')
+  for (const it of others) join(targets, leader, it)
 }
 
 /** Connects a client that knows only the two followers, and sends only what the script asks for. */

@@ -102,6 +102,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'memory-kept-after-trunc',
+    scenario: 'restart-with-tail',
     jira: 'ZOOKEEPER-5094',
     explanation: 'A TRUNC truncates the log but leaves the in-memory tree unchanged.',
     edits: [
@@ -250,6 +251,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'trunc-too-little',
+    scenario: 'restart-with-tail',
     explanation: 'A TRUNC keeps the first transaction that it should drop.',
     edits: [
       {
@@ -261,6 +263,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'trunc-too-much',
+    scenario: 'restart-with-tail',
     explanation: 'A TRUNC drops the last transaction that it should keep.',
     edits: [
       {
@@ -276,6 +279,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'newer-snapshot-kept-at-trunc',
+    scenario: 'restart-with-tail',
     jira: 'ZOOKEEPER-1549',
     explanation:
       'A server takes a snapshot at startup, and a TRUNC keeps that snapshot although it contains dropped transactions.',
