@@ -18,9 +18,9 @@ export interface ChannelGroupsParts {
   readonly timeoutMs?: number | undefined
 }
 
-const reviewIntervalMs = 2_000
+const reviewIntervalMs = 1_000
 /** A direct channel is closed if it has had no call for this many reviews. */
-const idleReviewsMax = 15
+const idleReviewsMax = 30
 
 export class ChannelGroups implements Groups {
   readonly #options: LinkOptions

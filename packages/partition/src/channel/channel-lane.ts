@@ -1,10 +1,21 @@
 /** The gateway's end of a lane. */
 import { readInt32 } from '@quorate/protocol'
-import type { Handover, Lane, LaneListener, LaneLoss, LaneSession } from '../ports/groups.ts'
+import type { StatZxid } from '../model/records.ts'
+import type {
+  Handover,
+  Lane,
+  LaneListener,
+  LaneLoss,
+  LaneSession,
+  WatchChange,
+} from '../ports/groups.ts'
 import { malformed } from './call-codec.ts'
 import type { Adoption, Message, Span } from './messages.ts'
 
 export interface LaneCarrier {
+  readonly position: StatZxid
+  readonly isDetour: boolean
+  barrier(done: (isReached: boolean) => void): void
   send(message: Message): void
   sendInput(lane: number, bytes: Uint8Array, start: number, end: number): void
   forget(lane: number): void
@@ -39,10 +50,19 @@ export class ChannelLane implements Lane {
   }
 
   adopt(handover: Handover, done: (adoption: Adoption) => void): void {
-    const call = ++this.#adoptionCount
-    this.#adoptionsByCall ??= new Map()
-    this.#adoptionsByCall.set(call, done)
-    this.#send({ type: 'adopt', id: this.#id, call, handover })
+    this.#send({ type: 'adopt', id: this.#id, call: this.#newCall(done), handover })
+  }
+
+  get isDetour(): boolean {
+    return this.#carrier.isDetour
+  }
+
+  reach(done: (position: StatZxid | undefined) => void): void {
+    this.#carrier.barrier((isReached) => done(isReached ? this.#carrier.position : undefined))
+  }
+
+  mirror(change: WatchChange, done: () => void): void {
+    this.#send({ type: 'mirror', id: this.#id, call: this.#newCall(done), ...change })
   }
 
   pause(): void {
@@ -92,6 +112,12 @@ export class ChannelLane implements Lane {
       default:
         throw malformed(`a group sent a ${message.type} message`)
     }
+  }
+
+  #newCall(done: (adoption: Adoption) => void): number {
+    this.#adoptionsByCall ??= new Map()
+    this.#adoptionsByCall.set(++this.#adoptionCount, done)
+    return this.#adoptionCount
   }
 
   #passRun(run: Span): void {

@@ -24,6 +24,8 @@ const idMax = 0x7fff_ffff
 export class Channel implements LinkListener, LaneCarrier {
   position: StatZxid = 0
   isReady = false
+  /** The channel that takes the new work since this one was replaced. */
+  current: (() => Channel | undefined) | undefined
   readonly #environment: Environment
   readonly #plan: SearchPlan
   readonly #search: ReplicaSearch
@@ -50,6 +52,12 @@ export class Channel implements LinkListener, LaneCarrier {
 
   get isRemote(): boolean {
     return this.isReady && this.#search.link?.isLocal === false
+  }
+
+  /** See `Lane.isDetour`. */
+  get isDetour(): boolean {
+    const current = this.current?.()
+    return current?.isReady === true && !current.isRemote
   }
 
   get hasLanes(): boolean {

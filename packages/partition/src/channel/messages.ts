@@ -12,7 +12,14 @@
 import type { JuteReader, JuteWriter } from '@quorate/protocol'
 import type { Identity, WatchKind } from '@quorate/tree'
 import type { GroupId, StatZxid } from '../model/records.ts'
-import type { Arrival, Handover, LaneClient, LaneSession } from '../ports/groups.ts'
+import type {
+  Arrival,
+  HandedWatch,
+  Handover,
+  LaneClient,
+  LaneSession,
+  WatchChange,
+} from '../ports/groups.ts'
 import { malformed } from './call-codec.ts'
 
 export const channelVersion = 1
@@ -38,6 +45,8 @@ interface Bodies {
   identify: { readonly session: LaneSession }
   reset: {}
   adopt: { readonly call: number; readonly handover: Handover }
+  /** Answered with `adopted`. It is sent only within one server, so no earlier release receives it. */
+  mirror: { readonly call: number } & WatchChange
   /** Answers `receiptAsked`. */
   receipt: {}
   close: {}
@@ -177,6 +186,18 @@ const codecs: { readonly [Type in MessageType]: Codec<Bodies[Type]> } = {
     },
     read: (reader) => ({ reason: readText(reader), wasIdle: reader.readBoolean() }),
   },
+  mirror: {
+    write(writer, { call, set, removed }) {
+      writer.writeInt(call)
+      writeWatches(writer, set)
+      writeWatches(writer, removed)
+    },
+    read: (reader) => ({
+      call: reader.readInt(),
+      set: readWatches(reader),
+      removed: readWatches(reader),
+    }),
+  },
 }
 
 const types = Object.keys(codecs) as MessageType[]
@@ -259,8 +280,12 @@ function writeHandover(writer: JuteWriter, handover: Handover): void {
   writer.writeString(handover.unit)
   writer.writeInt(handover.to)
   writer.writeLong(handover.isAfterLoss === true ? -handover.releasedAt : handover.releasedAt)
-  writer.writeInt(handover.watches.length)
-  for (const { path, kind } of handover.watches) {
+  writeWatches(writer, handover.watches)
+}
+
+function writeWatches(writer: JuteWriter, watches: readonly HandedWatch[]): void {
+  writer.writeInt(watches.length)
+  for (const { path, kind } of watches) {
     writer.writeString(path)
     writer.writeByte(watchKinds.indexOf(kind))
   }
@@ -270,12 +295,13 @@ function readHandover(reader: JuteReader): Handover {
   const unit = readText(reader)
   const to = reader.readInt()
   const releasedAt = reader.readLong()
-  const watches = readList(reader, () => ({
-    path: readText(reader),
-    kind: readChoice(reader, watchKinds),
-  }))
+  const watches = readWatches(reader)
   if (releasedAt >= 0) return { unit, to, releasedAt, watches }
   return { unit, to, releasedAt: -releasedAt, watches, isAfterLoss: true }
+}
+
+function readWatches(reader: JuteReader): HandedWatch[] {
+  return readList(reader, () => ({ path: readText(reader), kind: readChoice(reader, watchKinds) }))
 }
 
 function readList<Item>(reader: JuteReader, readItem: () => Item): Item[] {

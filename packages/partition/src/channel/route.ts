@@ -2,9 +2,10 @@
  * The way from this server to one group, or to one replica of it. New work goes to the current channel, which is opened on demand.
  *
  * 1. After a failed search the next one is delayed, which paces the callers' retries.
- * 2. A remote channel is replaced once the local replica serves. Its lanes cannot move, so it stays open until they have closed, and
+ * 2. A remote channel is replaced once the local replica serves. It stays open until the gateway has moved its lanes, and
  *    barriers and the position cover it.
- * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or ordered call has shown.
+ * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or ordered call has shown. New ordered
+ *    calls wait meanwhile, for a limited time, because otherwise a busy channel would never be replaced.
  */
 import { assertInvariant } from '@quorate/protocol'
 import type { CallName, Outcome } from '../model/commands.ts'
@@ -16,6 +17,7 @@ import type { SearchPlan } from './replica-search.ts'
 
 const backoffMsMin = 10
 const backoffMsMax = 200
+const drainPollMs = 10
 
 export class Route {
   /** Set by all work. The owner clears it to find idle routes. */
@@ -28,7 +30,8 @@ export class Route {
   /** The channels that barriers cover besides the current one: those that were replaced, and a successor that is ready. */
   readonly #others = new Set<Channel>()
   #failureCount = 0
-  #callCount = 0
+  /** The ordered calls that wait for the successor. Undefined unless it is being promoted. */
+  #waitingCalls: (() => void)[] | undefined
 
   constructor(options: LinkOptions, plan: Omit<SearchPlan, 'delayMs'>) {
     this.#options = options
@@ -48,8 +51,9 @@ export class Route {
   }
 
   call(bytes: Uint8Array, done: (outcome: Outcome<CallName>) => void, isUnordered: boolean): void {
-    if (!isUnordered) this.#callCount++
-    this.#channel().call(bytes, done, isUnordered)
+    if (isUnordered || this.#waitingCalls === undefined)
+      this.#channel().call(bytes, done, isUnordered)
+    else this.#waitingCalls.push(() => this.call(bytes, done, false))
   }
 
   openLane(client: LaneClient, listener: LaneListener): Lane {
@@ -84,25 +88,44 @@ export class Route {
   }
 
   close(reason: string): void {
-    for (const channel of [this.#current, this.#successor, ...this.#others]) channel?.ended(reason)
+    for (const channel of [this.#successor, this.#current, ...this.#others]) channel?.ended(reason)
   }
 
   #promote(successor: Channel): void {
+    const { environment, timeoutMs } = this.#options
     const replaced = this.#current
-    const callCount = this.#callCount
-    if (replaced?.isRemote !== true || replaced.hasCalls)
-      return successor.ended('It came too early')
+    if (replaced?.isRemote !== true) return successor.ended('It is no longer needed')
     this.#others.add(successor)
-    successor.barrier((isReached) => {
-      if (!isReached) return
-      if (this.#current !== replaced || this.#callCount !== callCount)
-        return successor.ended('It came too early')
-      assertInvariant(successor.isReady, 'a channel becomes current only when it has caught up')
-      this.#others.delete(successor)
-      this.#others.add(replaced)
-      this.#current = successor
-      this.#successor = undefined
-    })
+    this.#waitingCalls = []
+    let hasDrained = false
+    const poll = (leftMs: number): void => {
+      if (this.#successor !== successor) return
+      if (leftMs <= 0) return successor.ended('It came too early')
+      environment.clock.after(drainPollMs, () => poll(leftMs - drainPollMs))
+      if (hasDrained || replaced.hasCalls) return
+      hasDrained = true
+      successor.barrier((isReached) => isReached && this.#replace(replaced))
+    }
+    poll(timeoutMs)
+  }
+
+  #replace(replaced: Channel): void {
+    const successor = this.#successor
+    assertInvariant(
+      successor?.isReady === true,
+      'a channel becomes current only when it has caught up',
+    )
+    this.#others.delete(successor)
+    this.#others.add(replaced)
+    replaced.current = () => this.#current
+    this.#current = successor
+    this.#endPromotion()
+  }
+
+  #endPromotion(): void {
+    const calls = this.#waitingCalls ?? []
+    this.#successor = this.#waitingCalls = undefined
+    for (const call of calls) call()
   }
 
   #channel(): Channel {
@@ -116,10 +139,11 @@ export class Route {
   #open(plan: SearchPlan): Channel {
     const channel: Channel = new Channel(this.#options, plan, () => {
       this.#others.delete(channel)
-      if (this.#successor === channel) this.#successor = undefined
+      if (this.#successor === channel) this.#endPromotion()
       if (this.#current !== channel) return
       this.#current = undefined
       this.#failureCount = channel.isReady ? 0 : this.#failureCount + 1
+      if (this.#waitingCalls !== undefined) this.#successor!.ended('It is no longer needed')
     })
     return channel
   }

@@ -15,7 +15,7 @@ import { isAllowed } from '@quorate/tree'
 import type { Adoption } from '../channel/messages.ts'
 import { isAtOrBelow } from '../model/owners.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
-import type { Handover } from '../ports/groups.ts'
+import type { Handover, WatchChange } from '../ports/groups.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
 import type { EventJournal, JournaledEvent, Stay } from './event-journal.ts'
 import type { LaneTable } from './lane-table.ts'
@@ -75,6 +75,21 @@ export class Handovers {
       else if (copyOf(units.tree, handover.unit)?.state === 'sealed') done('retry')
       else done(this.#adoptUnchanged(lane, handover))
     })
+  }
+
+  /** See `Lane.mirror`. The gateway may still list a watch that fired without an event before its unit left. */
+  mirror({ connection }: ServedLane, { set, removed }: WatchChange): void {
+    const { units } = this.#parts
+    const { tree, platform, patterns } = units
+    for (const { path, kind } of set) {
+      const unit = patterns.unitOf(path)
+      if (unit === undefined || units.has(unit))
+        addWatch(tree.watches, [platform.utf8Encode(path), kind], connection!)
+    }
+    for (const { path: text, kind } of removed) {
+      const path = platform.utf8Encode(text)
+      tree.watches.remove(path, 0, path.length, connection!, watcherTypeByKind[kind])
+    }
   }
 
   /** The replica is about to answer this read. @param reader stands at its record, and is not advanced */

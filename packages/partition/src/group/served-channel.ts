@@ -279,6 +279,11 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
             lane.notify({ type: 'adopted', id, call: message.call, adoption }),
           ),
         )
+      case 'mirror':
+        return lane?.inOrder(() => {
+          served.handovers.mirror(lane, message)
+          lane.notify({ type: 'adopted', id, call: message.call, adoption: 'adopted' })
+        })
       case 'receipt':
         return lane?.receiptReceived()
       case 'close':

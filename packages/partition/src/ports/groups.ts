@@ -55,6 +55,11 @@ export interface HandedWatch {
   readonly kind: WatchKind
 }
 
+export interface WatchChange {
+  readonly set: readonly HandedWatch[]
+  readonly removed: readonly HandedWatch[]
+}
+
 /** One client connection's stream of requests to one group, which answers them in order as an ordinary server does. */
 export interface Lane {
   /** One whole frame without its length. The caller may reuse the bytes. */
@@ -73,6 +78,12 @@ export interface Lane {
    * If the unit has already left again, the watches are handed over again through `released`. `done` is not called if the lane closes first.
    */
   adopt(handover: Handover, done: (outcome: 'adopted' | 'retry' | 'lost') => void): void
+  /** Whether the lane leads to another server, although a new lane would lead to this server's replica. Both then have the next two methods. */
+  readonly isDetour?: boolean
+  /** A barrier on the lane's own channel. The lane has then received exactly the events up to `position`, which is undefined on a failure. */
+  reach?(done: (position: StatZxid | undefined) => void): void
+  /** Changes the watches without sending any missed event. Only for a lane to this server. `done` is not called if it closes first. */
+  mirror?(change: WatchChange, done: () => void): void
   /** Stops the group from answering while the client is slow, within a few megabytes. Events still arrive. */
   pause(): void
   resume(): void

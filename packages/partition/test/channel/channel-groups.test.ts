@@ -47,6 +47,23 @@ test('a local replica takes over new work, and the remote channel ends with its 
   assert.deepEqual([isReached(), world.nowMs], [true, nowMs])
 })
 
+test('a local replica takes over although the remote channel always has a call in flight', () => {
+  const { world, endpoint, remote, isReached } = remoteWorld([1, 3])
+  const { lane } = new TestLane(world, 1, { id })
+  isReached()
+  world.acceptors.set('1/1', (link) => endpoint.accept(link))
+  const answered: number[] = []
+  const asked = Array.from({ length: 30 }, (_, at) => at)
+  for (const at of asked) {
+    remote.link!.pause()
+    world.groups.call(1, 'status', {}, ({ ok }) => ok && answered.push(at))
+    world.run(70)
+    remote.link!.resume()
+    world.run()
+  }
+  assert.deepEqual([lane.isDetour, answered], [true, asked])
+})
+
 test('work for an unreachable group fails, lanes first, and retries are delayed', () => {
   const { world, isReached } = remoteWorld([2])
   const lane = new TestLane(world, 1, { id })

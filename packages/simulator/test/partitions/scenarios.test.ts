@@ -8,6 +8,7 @@ import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'
 import type { PartitionServer } from '../../src/partitions/servers/partition-server.ts'
 import { create } from '../../src/partitions/workload/areas.ts'
+import { returnUnderLoad } from './outages.ts'
 import { play } from './play.ts'
 
 const [a, b] = ['/units/a', '/units/b']
@@ -91,6 +92,11 @@ test("a client with watches does not notice the death of the server that has its
     assert.deepEqual(client.events, [{ event: EventType.nodeDataChanged, path: a }])
     assert.equal(client.lostConnectionCount, 0)
   })
+})
+
+test('clients return to the local replica, and then do not notice the death of the remote one', async () => {
+  const settings = { leaderDiskLagMs: 0, zxidCounterMax: 0xffff_fffe }
+  await play({ settings, groups: 1 }, returnUnderLoad)
 })
 
 test('a move does not block the close that it waits for, if the session has also written in the target', async () => {

@@ -4,6 +4,7 @@
  * 1. While a task prepares, answers or retries a request, no request is sent.
  * 2. After a refusal the lane refuses the later requests too. When all have been answered, they are sent again in the same order.
  * 3. The gateway's own reply is written only while no request is in flight.
+ * 4. While a lane returns to this server's replica, only pings are taken.
  */
 import {
   assertInvariant,
@@ -33,6 +34,7 @@ import type { Request } from '../routing/request.ts'
 import { kindsFiredBy } from '../watches/lane-watches.ts'
 import type { ClientOutput } from './client-output.ts'
 import type { ClientSession } from './client-session.ts'
+import { returnLane } from './lane-return.ts'
 import type { GroupLane } from './lanes.ts'
 import { ReadFreshness } from './read-freshness.ts'
 import type { ReleaseOrder } from './release-order.ts'
@@ -50,6 +52,7 @@ export class Dispatcher {
   /** Undefined until the client opens a stream. */
   #streams: ChangeStreams | undefined
   #taskCount = 0
+  #isReturning = false
   /** The first request that the lane has refused. */
   #refused: { readonly request: Request; readonly err: number } | undefined
   /** The failed attempts since the last reply. */
@@ -84,12 +87,31 @@ export class Dispatcher {
     this.#streams?.advance()
   }
 
+  /** Starts to move the lanes that lead to other servers without need. @returns whether there are any */
+  returnLanes(): boolean {
+    const { lanes, tasks, isServed } = this.#session
+    if (this.#isReturning || !isServed || !lanes.all.some((lane) => lane.isDetour)) return false
+    this.#isReturning = true
+    tasks.run(this.#returnLanes(), () => (this.#isReturning = false))
+    return true
+  }
+
+  *#returnLanes(): Task {
+    const session = this.#session
+    const isQuiet = (): boolean =>
+      this.#taskCount === 0 && this.#requests.inFlightCount === 0 && this.#order.isIdle
+    for (const lane of session.lanes.all) {
+      yield* session.tasks.until(isQuiet)
+      if (session.isServed) yield* returnLane(session, this.#order, lane)
+    }
+  }
+
   /** Starts on the waiting requests, until one has to wait. */
   #takeRequests(): void {
     const requests = this.#requests
     while (this.#mayTakeRequest()) {
       const request = requests.peek()
-      if (request === undefined) return
+      if (request === undefined || (this.#isReturning && request.type !== OpCode.ping)) return
       const group = ownerOf(this.#session.shared.placement, request.unit)
       if (!requests.admits(request, group)) return
       const verdict = requests.offer(request, group)

@@ -238,6 +238,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#hasInputSinceTick = false
     if (this.#isEstablished) this.#session.closeIfEnded()
     this.#checkProgress(nowMs)
+    if (this.#dispatcher.returnLanes()) this.#advance()
     this.#endEvent()
   }
 
@@ -387,6 +388,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     // Otherwise the timeout would count from the last tick, and the session could expire early.
     if (this.#hasInputSinceTick) this.touch()
     for (const lane of this.#session.lanes.all) this.#removeLane(lane)
+    this.#session.lanes.closeStandby()
     this.#requests.abandon()
     this.#session.shared.admission.close(this.#client)
     this.#session.shared.batchReads.forget(this.#requests)

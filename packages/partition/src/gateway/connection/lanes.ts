@@ -1,13 +1,13 @@
 /**
  * The lanes of one connection, and their barriers. A lane carries the connection's requests to one group.
  *
- * 1. A connection has at most one lane per group.
+ * 1. A connection has at most one lane per group, and one standby lane whose output it does not see.
  * 2. A lane has at most one request of the gateway's own in flight.
  * 3. A lane's `syncedAt` only rises.
  */
-import { assertInvariant, readInt32, Xid } from '@quorate/protocol'
+import { assertInvariant, readInt32, readLong, Xid } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
-import type { GroupId } from '../../model/records.ts'
+import type { GroupId, StatZxid } from '../../model/records.ts'
 import type {
   Arrival,
   Handover,
@@ -16,8 +16,9 @@ import type {
   LaneListener,
   LaneLoss,
   LaneSession,
+  WatchChange,
 } from '../../ports/groups.ts'
-import { copyOf } from '../routing/frames.ts'
+import { copyOf, zxidAt } from '../routing/frames.ts'
 import type { Moment } from '../routing/request.ts'
 import type { SharedResources } from '../shared-resources.ts'
 import { LaneWatches } from '../watches/lane-watches.ts'
@@ -36,12 +37,16 @@ export interface LaneEvents {
   laneClosed(lane: GroupLane, cause: 'unavailable' | 'dropped', loss: LaneLoss | undefined): void
 }
 
+/** A standby lane with more events is closed. */
+const standbyBytesMax = 4 * 1_048_576
+
 export class Lanes {
   readonly #shared: SharedResources
   readonly #tasks: Tasks
   readonly #events: LaneEvents
   readonly #describeClient: () => LaneClient
   #all: readonly GroupLane[] = []
+  #standby: GroupLane | undefined
   #moment: Moment = 0
   #isPaused = false
 
@@ -74,12 +79,33 @@ export class Lanes {
 
   /** The group's lane, which is opened if there is none. */
   open(group: GroupId): GroupLane {
-    return this.find(group) ?? this.#add(group)
+    return this.find(group) ?? this.#add(this.#newLane(group))
   }
 
   remove(lane: GroupLane): void {
     lane.close()
     this.#all = this.#all.filter((each) => each !== lane)
+  }
+
+  /** Opens the lane that is to replace the group's present one; see `returnLane`. */
+  openStandby(group: GroupId): GroupLane {
+    assertInvariant(this.#standby?.isOpen !== true, 'one lane at a time is replaced', group)
+    this.#standby = this.#newLane(group)
+    this.#standby.standBy()
+    return this.#standby
+  }
+
+  closeStandby(): void {
+    this.#standby?.close()
+  }
+
+  /** Replaces a lane that has delivered all events up to the position. @returns the later events that the standby lane has received */
+  takeOver(old: GroupLane, position: StatZxid): readonly Uint8Array[] {
+    const next = this.#standby!
+    this.#standby = undefined
+    this.remove(old)
+    this.#add(next).identify(this.#describeClient().session)
+    return next.succeed(old, position)
   }
 
   /** Stops or resumes the replies of all groups. */
@@ -116,10 +142,13 @@ export class Lanes {
     if (!lane.hasBarrier && lane.isOpen) this.#tasks.run(this.barrier(lane.group))
   }
 
-  #add(group: GroupId): GroupLane {
-    const lane = new GroupLane(group, this.#tasks, this.#events, (listener) =>
+  #newLane(group: GroupId): GroupLane {
+    return new GroupLane(group, this.#tasks, this.#events, (listener) =>
       this.#shared.groups.openLane(group, this.#describeClient(), listener),
     )
+  }
+
+  #add(lane: GroupLane): GroupLane {
     if (this.#isPaused) lane.port.pause()
     this.#all = [...this.#all, lane]
     return lane
@@ -129,7 +158,7 @@ export class Lanes {
 export class GroupLane implements LaneListener {
   readonly group: GroupId
   readonly port: Lane
-  readonly watches: LaneWatches = new LaneWatches()
+  watches: LaneWatches = new LaneWatches()
   /** Whether `watches` has entries that the group is still adopting. */
   isAdopting = false
   readonly #tasks: Tasks
@@ -137,6 +166,11 @@ export class GroupLane implements LaneListener {
   #syncedAt: Moment = 0
   #barrierCount = 0
   #isOpen = true
+  /** The events so far, while this is a standby lane. */
+  #standby: { readonly events: Uint8Array[]; bytes: number } | undefined
+  /** The lane that this one has replaced delivered the events up to here. The first barrier passes that position. */
+  #deliveredUpTo: StatZxid = 0
+  #interrupt: (() => void) | undefined
   #answered: ((reply: Uint8Array | undefined) => void) | undefined
 
   constructor(
@@ -160,6 +194,11 @@ export class GroupLane implements LaneListener {
     return this.#syncedAt
   }
 
+  /** See `Lane.isDetour`. */
+  get isDetour(): boolean {
+    return this.#isOpen && this.port.isDetour === true
+  }
+
   get hasBarrier(): boolean {
     return this.#barrierCount > 0
   }
@@ -169,6 +208,7 @@ export class GroupLane implements LaneListener {
   }
 
   synced(moment: Moment): void {
+    this.#deliveredUpTo = 0
     if (moment > this.#syncedAt) this.#syncedAt = moment
   }
 
@@ -199,9 +239,32 @@ export class GroupLane implements LaneListener {
     })
   }
 
+  /** See `Lane.reach`. Undefined if the lane closes first. */
+  reach(): Task<StatZxid | undefined> {
+    return this.#whileOpen<StatZxid | undefined>((done) => this.port.reach!(done))
+  }
+
+  mirror(change: WatchChange): Task {
+    return this.#whileOpen<void>((done) => this.port.mirror!(change, done))
+  }
+
+  standBy(): void {
+    this.#standby = { events: [], bytes: 0 }
+  }
+
+  /** See {@link Lanes.takeOver}. */
+  succeed(old: GroupLane, position: StatZxid): readonly Uint8Array[] {
+    const { events } = this.#standby!
+    this.#standby = undefined
+    this.#deliveredUpTo = position
+    this.watches = old.watches
+    return events.filter((event) => readLong(event, zxidAt) > position)
+  }
+
   close(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
+    this.#standby?.events.splice(0)
     this.port.close()
   }
 
@@ -216,27 +279,58 @@ export class GroupLane implements LaneListener {
   frame(bytes: Uint8Array, start: number, end: number): void {
     const xid = readInt32(bytes, start)
     if (xid === Xid.ping) return
-    if (xid === Xid.notification) this.#events.notified(this, bytes, start, end)
+    if (xid === Xid.notification) this.#notified(bytes, start, end)
     else if (this.#answered === undefined) this.#events.replied(this, bytes, start, end)
     else this.#answer(copyOf(bytes, start, end))
   }
 
   identified(identities: readonly Identity[]): void {
-    this.#events.identified(identities)
+    if (this.#standby === undefined) this.#events.identified(identities)
   }
 
   released(handover: Handover): void {
-    this.#events.unitReleased(this, handover)
+    if (this.#standby === undefined) this.#events.unitReleased(this, handover)
+    else this.#giveUp()
   }
 
   arrived(arrival: Arrival): void {
-    this.#events.unitArrived(this, arrival)
+    if (this.#standby === undefined) this.#events.unitArrived(this, arrival)
+    else this.#giveUp()
   }
 
   closed(cause: 'unavailable' | 'dropped', loss?: LaneLoss): void {
     this.#isOpen = false
-    this.#events.laneClosed(this, cause, loss)
+    if (this.#standby === undefined) this.#events.laneClosed(this, cause, loss)
     this.#answer(undefined)
+    this.#interrupt?.()
+  }
+
+  #notified(bytes: Uint8Array, start: number, end: number): void {
+    const standby = this.#standby
+    if (standby !== undefined) {
+      standby.events.push(copyOf(bytes, start, end))
+      standby.bytes += end - start
+      if (standby.bytes > standbyBytesMax) this.#giveUp()
+    } else if (this.#deliveredUpTo === 0 || readLong(bytes, start + zxidAt) > this.#deliveredUpTo)
+      this.#events.notified(this, bytes, start, end)
+  }
+
+  #giveUp(): void {
+    this.close()
+    this.#interrupt?.()
+  }
+
+  *#whileOpen<Result>(start: (done: (result: Result) => void) => void): Task<Result | undefined> {
+    if (!this.#isOpen) return undefined
+    return yield* this.#tasks.wait<Result | undefined>((done) => {
+      const finish = (result?: Result): void => {
+        if (this.#interrupt !== finish) return
+        this.#interrupt = undefined
+        done(result)
+      }
+      this.#interrupt = finish
+      start(finish)
+    })
   }
 
   #answer(reply: Uint8Array | undefined): void {

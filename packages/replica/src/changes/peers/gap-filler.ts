@@ -35,6 +35,8 @@ const waitMsMin = 5_000
 const silenceMsMin = 2_000
 const retryMsMin = 50
 const retryMsMax = 60_000
+/** An unreachable member is tried this often, so that the length of an outage does not delay the copy. */
+const redialMs = 1_000
 
 /** A member that is behind or between terms may still get the entries, so it does not say that it lacks them. */
 export function exportChunks(
@@ -104,6 +106,11 @@ export class GapFiller {
   review(): void {
     const isBusy = this.#timer !== undefined || this.#links.size > 0
     if (!this.#isInTerm || isBusy || this.#parts.journal.gap === undefined) return
+    this.#restart()
+  }
+
+  #restart(): void {
+    this.#cancel()
     this.#progressAtMs = this.#parts.driver.monotonicMs
     this.#after(0, () => this.#askAll())
   }
@@ -125,7 +132,7 @@ export class GapFiller {
         if (this.#links.size > 0) return
         if (!isSame(gap, journal.gap)) this.#askAll()
         else if (lackingIds.size === links.length) this.#giveUp()
-        else this.#retryLater(gap, lackingIds)
+        else this.#retryLater(gap, lackingIds, links)
       })
   }
 
@@ -163,7 +170,11 @@ export class GapFiller {
       this.#copiedBytes += chunks.shift()!.length
   }
 
-  #retryLater(gap: JournalPosition, lackingIds: ReadonlySet<number>): void {
+  #retryLater(
+    gap: JournalPosition,
+    lackingIds: ReadonlySet<number>,
+    links: readonly MemberLink[],
+  ): void {
     const { journal, driver, serverId, tickTimeMs, memberships } = this.#parts
     const waitedMs = driver.monotonicMs - this.#progressAtMs
     // After a restore or an upgrade, all journals begin at the same place. A member that is down is then not worth waiting for.
@@ -180,7 +191,29 @@ export class GapFiller {
         fields: { zxid: gap.zxid },
       })
     }
-    this.#after(Math.min(retryMsMin + Math.floor(waitedMs / 2), retryMsMax), () => this.#askAll())
+    const delayMs = Math.min(retryMsMin + Math.floor(waitedMs / 2), retryMsMax)
+    this.#redialUntil(driver.monotonicMs + delayMs, links)
+  }
+
+  /** Asks only the unreachable members until the next round is due, or one of them is reached. */
+  #redialUntil(dueAtMs: number, failed: readonly MemberLink[]): void {
+    const { journal, driver, linkMembers } = this.#parts
+    const ids = new Set(failed.filter((it) => it.isUnreachable).map((it) => it.memberId))
+    const leftMs = Math.max(0, Math.ceil(dueAtMs - driver.monotonicMs))
+    if (ids.size === 0 || leftMs <= redialMs) return this.#after(leftMs, () => this.#askAll())
+    this.#after(redialMs, () => {
+      const { gap } = journal
+      const links = linkMembers().filter(({ memberId }) => ids.has(memberId))
+      if (gap === undefined || links.length === 0) return this.#askAll()
+      for (const link of links) this.#links.add(link)
+      for (const link of links)
+        this.#ask(link, gap, () => {
+          link.close()
+          this.#links.delete(link)
+          if (!link.isUnreachable) this.#restart()
+          else if (this.#links.size === 0) this.#redialUntil(dueAtMs, links)
+        })
+    })
   }
 
   #giveUp(): void {

@@ -50,11 +50,17 @@ export class MemberLink implements PeerLinkListener {
   #answered: ((frame: JuteReader | undefined) => void) | undefined
   #silence: Appointment | undefined
   #hasReceived = false
+  #hasTimedOut = false
   #isClosed = false
 
   constructor(parts: MemberLinkParts, memberId: number) {
     this.#parts = parts
     this.memberId = memberId
+  }
+
+  /** Whether the last question failed without a connection, or for lack of any answer in time. */
+  get isUnreachable(): boolean {
+    return this.#link === undefined || this.#hasTimedOut
   }
 
   /** Calls `done` later, unless the link is closed or released first. It gives up when no bytes have arrived for `silenceMsMax`. */
@@ -125,9 +131,11 @@ export class MemberLink implements PeerLinkListener {
 
   #watch(silenceMsMax: number): void {
     this.#hasReceived = false
-    this.#silence = this.#parts.driver.after(silenceMsMax, () =>
-      this.#hasReceived ? this.#watch(silenceMsMax) : this.closed(),
-    )
+    this.#silence = this.#parts.driver.after(silenceMsMax, () => {
+      if (this.#hasReceived) return this.#watch(silenceMsMax)
+      this.#hasTimedOut = true
+      this.closed()
+    })
   }
 }
 

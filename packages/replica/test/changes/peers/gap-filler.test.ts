@@ -127,7 +127,7 @@ describe('a member whose journal has a gap', () => {
     assert.equal(new PeerClient(followers[0]).read(start).status, ChangeStatus.expired)
   })
 
-  it('stops waiting for silent members, and still copies from one that returns', () => {
+  it('stops waiting for silent members, and copies promptly from one that returns minutes later', () => {
     const { world, leader, followers, start } = peerWorld()
     const [resume] = [leader, followers[1]].map(silence)
     world.run(200)
@@ -136,10 +136,11 @@ describe('a member whose journal has a gap', () => {
     const client = new PeerClient(followers[0])
     assert.equal(client.read(start).status, ChangeStatus.later)
     assert.equal(client.valuesAfter(start), ChangeStatus.expired)
+    world.run(120_000)
     resume()
-    world.runUntil(() => codesOf(followers[0]).includes('CHANGES_COPIED'))
+    world.run(3_000)
     assert.deepEqual(codesOf(followers[0]), ['CHANGES_UNAVAILABLE', 'CHANGES_COPIED'])
-    assert.deepEqual(client.valuesAfter(start), valuesUpTo(10))
+    assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), valuesUpTo(10))
   })
 
   it('refuses old cursors promptly when all journals begin at a restored state, though a member is down', () => {
