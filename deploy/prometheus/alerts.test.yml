@@ -611,6 +611,20 @@ tests:
       - eval_time: 20m
         alertname: QuorateGroupNoQuorum
         exp_alerts: []
+  - name: QuorateServerStalled fires, but not for one short stall
+    interval: 15s
+    input_series:
+      - series: 'quorate_stalled{job="quorate",instance="a",code="DISK_STALLED"}'
+        values: 1x20
+      - series: 'quorate_stalled{job="quorate",instance="b",code="LAGGING"}'
+        values: 1 0x20
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateServerStalled
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', code: 'DISK_STALLED', severity: 'critical' }
+            exp_annotations:
+              summary: 'a reports DISK_STALLED. Run quorate status to see which disk or link is slow.'
   - name: QuorateServerNotReady fires
     interval: 1m
     input_series:

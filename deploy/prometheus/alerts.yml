@@ -41,6 +41,14 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} is in the quorum but not ready. Its /readyz says why.'
+      # A server that lags is disconnected from time to time, so the state need not be continuous.
+      - alert: QuorateServerStalled
+        expr: max_over_time(quorate_stalled[1m]) == 1
+        for: 90s
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}. Run quorate status to see which disk or link is slow.'
       - alert: QuorateGroupNoQuorum
         expr: max by (namespace, job) (quorate_failure_tolerance) < 0
         for: 1m

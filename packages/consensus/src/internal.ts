@@ -1,5 +1,6 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export * from './quorum/health.ts'
+export * from './quorum/progress-watch.ts'
 export { takeoverFenceCxid } from './parts/takeover-fence.ts'
 export { labelsIn, serverLabel, shownAddressOf } from './quorum/server-label.ts'
 export { receiptSession } from './parts/touch-reports.ts'

@@ -34,6 +34,7 @@ import { type Machine, thisMachine } from './machine.ts'
 import { Maintenance } from './maintenance/maintenance.ts'
 import { DigestHistory, ObservedHistory } from './monitoring/digest-history.ts'
 import { ServerHealth } from './monitoring/server-health.ts'
+import { ServerProgress } from './monitoring/server-progress.ts'
 import { ServerInspection } from './monitoring/server-inspection.ts'
 import { ServerMeters } from './monitoring/server-meters.ts'
 import { ServerMetrics } from './monitoring/server-metrics.ts'
@@ -104,6 +105,7 @@ export class Server implements RunningServer {
   readonly #files: ReplicaFiles
   readonly #driver: ReplicaDriver
   readonly #clientPort: ClientPort<ServedConnection>
+  readonly #progress: ServerProgress
   readonly #health: ServerHealth
   readonly #inspection: ServerInspection
   readonly #snapshots: RequestedSnapshots
@@ -215,6 +217,7 @@ export class Server implements RunningServer {
       { ...clientPortOptionsOf(config), tls: security.clientTls, acceptJoin: options.acceptJoin },
       this.#partitions ?? this.#driver,
     )
+    this.#progress = this.#newProgress()
     this.#health = this.#newHealth(isDiskless)
     this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
     this.#backups = Backups && this.#newBackups(Backups)
@@ -231,8 +234,20 @@ export class Server implements RunningServer {
     return new Backups({ ...parts, settings: backup!, dataDir, dataLogDir })
   }
 
+  #newProgress(): ServerProgress {
+    return new ServerProgress({
+      driver: this.#driver,
+      config: this.#config,
+      ensemble: this.#ensemble,
+      groups: this.#partitions?.figures,
+      log: this.#log,
+      notify: (serverId) => this.operations.members.reportLag(serverId),
+    })
+  }
+
   #newHealth(isDiskless: boolean): ServerHealth {
     return new ServerHealth({
+      progress: this.#progress,
       driver: this.#driver,
       tickTimeMs: this.#config.tickTimeMs,
       isDiskless,
@@ -289,9 +304,11 @@ export class Server implements RunningServer {
       admission: partitions?.node.gateway.admission ?? driver.replica.inspection.admission,
       openConnection,
       maintenance: new Maintenance(parts),
+      livenessProbed: () => this.#syncPolicy.livenessProbed(),
       members: new MemberReports({
         ...records,
         questions: ensemble?.questions,
+        lagReported: () => this.#progress.lagReported(),
         driver,
         partitions,
       }),
@@ -459,6 +476,7 @@ export class Server implements RunningServer {
         this.#driver.ticked()
         this.#partitions?.ticked()
         this.#ensemble?.ticked()
+        this.#progress.ticked()
         this.#diagnosis.ticked()
         this.#clientPort.sweep(performance.now())
       },

@@ -67,6 +67,11 @@ const messagesByReason = {
     'The server accepts no clients, because it is drained, stopping or leaving the ensemble.',
   NOT_SERVING: 'The server is stopping, or cannot write its transaction log.',
   DISK_FULL: 'The server is a voter, but cannot vote because its disk is full.',
+  DISK_STALLED: 'Writes to the transaction log do not complete. Check the disk of dataLogDir.',
+  LAGGING:
+    'The server has fallen behind its leader. Check the link from the leader, and the load of this server.',
+  COMMITS_STALLED:
+    'Writes are on the disk of this server, but are not being committed. Check the disks and links of the other voters.',
   CATCHING_UP: "The server's replicas of partition groups are not all in sync yet.",
   JOINING:
     'The ensemble is waiting for this server to become a voter, or to take its replicas of partition groups.',
@@ -85,8 +90,10 @@ function answerProbe(
 ): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false
   const [path] = url.split('?', 1)
-  if (path === '/livez') sendJson(response, 200, { live: true })
-  else if (path === '/readyz') {
+  if (path === '/livez') {
+    context.server()?.operations?.livenessProbed?.()
+    sendJson(response, 200, { live: true })
+  } else if (path === '/readyz') {
     const reason = whyNotReady(context)
     if (reason === undefined) sendJson(response, 200, { ready: true, mode: context.server()!.mode })
     else sendJson(response, 503, { ready: false, code: reason, message: messagesByReason[reason] })

@@ -1,4 +1,5 @@
 /** Judges the health of each member and of the ensemble. */
+import { formatHostPort } from '@quorate/protocol'
 import { type ServingMember, zxidLag } from '@quorate/server'
 import { leaderZxidOf, type Survey, type SurveyedMember } from './survey.ts'
 
@@ -20,7 +21,7 @@ export interface AssessedMember extends SurveyedMember {
   readonly serving?: ServingMember
   /** Transactions behind the leader. Undefined unless the member replicates from a leader that answered. */
   readonly lag?: number | undefined
-  readonly problem?: string
+  readonly problem?: string | undefined
 }
 
 export interface Assessment {
@@ -34,10 +35,17 @@ export interface Assessment {
 
 export function assess(survey: Survey, lagMax: number): Assessment {
   const leaderZxid = leaderZxidOf(survey.members)
-  const members = survey.members.map((member) => assessMember(member, leaderZxid, lagMax))
+  const laggingIds = new Set<number | undefined>(
+    survey.members.flatMap(({ probe }) => (probe?.state === 'serving' && probe.laggingIds) || []),
+  )
+  const members = survey.members
+    .map((member) => assessMember(member, leaderZxid, lagMax))
+    .map((it): AssessedMember =>
+      it.health === 'ok' && laggingIds.has(it.id) ? { ...it, health: 'lagging' } : it,
+    )
   const has = (...healths: readonly MemberHealth[]): boolean =>
     members.some(({ health }) => healths.includes(health))
-  const notes: string[] = []
+  const notes = stallNotes(members)
   if (survey.discoveryProblem !== undefined)
     notes.push(
       `Cannot read the list of members (${survey.discoveryProblem}), so only the given addresses were checked. List every member, or add conf to 4lw.commands.whitelist.`,
@@ -73,13 +81,33 @@ function assessMember(
   if (probe === undefined) return { ...member, health: 'unknown' }
   if (probe.state === 'unreachable')
     return { ...member, health: 'unreachable', problem: probe.reason }
-  if (probe.state === 'not-serving') return { ...member, health: 'not-serving' }
+  if (probe.state === 'not-serving')
+    return { ...member, health: 'not-serving', problem: probe.notReady }
   if (probe.role === 'read-only') return { ...member, serving: probe, health: 'read-only' }
   const hasLeader = leaderZxid !== undefined && probe.role !== 'standalone'
   const lag = hasLeader ? zxidLag(leaderZxid, probe.zxid) : undefined
   if (probe.notReady !== undefined)
     return { ...member, serving: probe, lag, health: 'not-ready', problem: probe.notReady }
   return { ...member, serving: probe, lag, health: (lag ?? 0) > lagMax ? 'lagging' : 'ok' }
+}
+
+/** Names the disks and links that hold the ensemble up. */
+function stallNotes(members: readonly AssessedMember[]): string[] {
+  const notes = members.flatMap(({ id, address, problem }) => {
+    const name = `server ${id ?? (address && formatHostPort(address))}`
+    if (problem === 'DISK_STALLED')
+      return `The transaction log of ${name} is stalled. Check the disk of its dataLogDir.`
+    const source = members.find(({ serving }) => serving?.laggingIds?.some((it) => it === id))?.id
+    if (source === undefined && problem !== 'LAGGING') return []
+    return `Replication from ${source === undefined ? 'the leader' : `server ${source}`} to ${name} is too slow. Check that link, and the load of ${name}.`
+  })
+  if (
+    members.some(
+      ({ problem, serving }) => problem === 'COMMITS_STALLED' && serving?.role === 'leader',
+    )
+  )
+    notes.unshift('No write is being committed, because no quorum of disks acknowledges it.')
+  return notes
 }
 
 function groupDoubts(members: readonly AssessedMember[]): readonly string[] {

@@ -25,6 +25,8 @@ export interface LeaderReport {
   readonly isReconfiguring: boolean
   /** `observerMasterPort` is set, so `peers` may lack observers that are running. */
   readonly hasHiddenObservers: boolean
+  /** The leader's own log has stopped completing writes. */
+  readonly isLogStalled?: boolean
 }
 
 export interface AgentEvent {

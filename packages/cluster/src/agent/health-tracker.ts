@@ -71,7 +71,7 @@ export class HealthTracker {
     const before = this.#healthById.get(id)
     const peer: PeerReport | undefined =
       id === serverId
-        ? { id, isCaughtUp: true, silentMs: 0, isApache: false }
+        ? { id, isCaughtUp: report.isLogStalled !== true, silentMs: 0, isApache: false }
         : report.peers.find((other) => other.id === id)
     const isHealthy = peer !== undefined && peer.isCaughtUp && peer.silentMs <= policy.contactMs
     const connectedAtMs = peer?.connectedAtMs

@@ -29,5 +29,6 @@ export function leaderReportOf(
     }),
     isReconfiguring: lastSeen.version > committed.version,
     hasHiddenObservers: hasObserverMasters,
+    ...(status.isLogStalled === true && { isLogStalled: true }),
   }
 }

@@ -24,13 +24,13 @@ export interface LearnerView {
 }
 
 export interface LearnerStatus extends LearnerView {
-  /** The last transaction that the learner has acknowledged as durable, or −1. Zab's observers acknowledge only if {@link isReconfigurable}. */
+  /** The last transaction that the learner has acknowledged as durable, or −1. A Zab observer that is not {@link isReconfigurable} acknowledges late or never. */
   readonly ackedZxid: Zxid
   /** When the last message from the learner arrived, on the engine's clock. */
   readonly lastContactMs: number
   /** When its current connection was opened, on the engine's clock. */
   readonly connectedAtMs?: number
-  /** Whether it serves, may vote if it is made a voter, and has on its disk what the leader had about a tick ago. */
+  /** Whether it serves, may vote if it is made a voter, and has on its disk what the leader had a tick or two ago. */
   readonly isCaughtUp?: boolean
   /** Zab only: whether it is a Quorate server that follows reconfigurations. */
   readonly isReconfigurable?: boolean
@@ -53,6 +53,8 @@ export interface EngineStatus {
   readonly pendingSyncCount: number
   /** The server that this observer is connected to; undefined unless it observes. */
   readonly observerMasterId: number | undefined
+  /** Whether this server's own log has stopped completing writes. The replica adds it. */
+  readonly isLogStalled?: boolean
 }
 
 export interface Engine {

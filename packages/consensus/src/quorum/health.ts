@@ -57,7 +57,8 @@ export interface LeaderState {
 /** The health of group 0. Undefined unless this server leads it, and for weighted quorums. Call it only while the server serves. */
 export function rootHealthOf(leader: LeaderState): GroupHealth | undefined {
   const { serverId, status, memberships, nowMs, tickTimeMs } = leader
-  if (memberships === undefined) return { id: 0, voters: [serverId], inSync: [serverId] }
+  const own = status?.isLogStalled === true ? [] : [serverId]
+  if (memberships === undefined) return { id: 0, voters: [serverId], inSync: own }
   const { committed, lastSeen } = memberships
   if (status?.state !== 'leading' || committed.quorums instanceof HierarchicalQuorums)
     return undefined
@@ -69,7 +70,7 @@ export function rootHealthOf(leader: LeaderState): GroupHealth | undefined {
     id: 0,
     voters: committed.quorums.voterIds,
     nextVoters: lastSeen.version > committed.version ? lastSeen.quorums.voterIds : undefined,
-    inSync: [serverId, ...learners.map((learner) => learner.serverId)],
+    inSync: [...own, ...learners.map((learner) => learner.serverId)],
   }
 }
 

@@ -28,6 +28,14 @@ export const engineNames: Readonly<Record<Ensemble['engine'], string>> = {
   paxos: 'Multi-Paxos',
 }
 
+/** The codes of `notReady` that get a badge. */
+export const notReadyLabels: ReadonlyMap<string | null, string> = new Map([
+  ['DRAINING', 'Draining'],
+  ['DISK_STALLED', 'Log disk stalled'],
+  ['LAGGING', 'Lagging'],
+  ['COMMITS_STALLED', 'Writes stalled'],
+])
+
 export function serverName(id: number, isStandalone = false): string {
   return isStandalone ? 'This server' : `Server ${id}`
 }
@@ -50,6 +58,10 @@ export function healthOf(ensemble: Ensemble): Health {
     return { label: 'Writes stopped', tone: 'danger', summary }
   }
   const problems = problemsOf(ensemble)
+  if (members.some(({ role, notReady }) => role === 'leader' && notReady === 'COMMITS_STALLED')) {
+    const summary = ['No write is being committed.', ...problems].join(' ')
+    return { label: 'Writes stalled', tone: 'danger', summary }
+  }
   if (engine === 'standalone') {
     if (hasQuorum && problems.length > 0)
       return { label: 'Degraded', tone: 'warning', summary: problems.join(' ') }

@@ -80,6 +80,11 @@ export class TxnLog {
     return this.#bytesSinceRoll
   }
 
+  /** The bytes that have been written to the current file. */
+  get filePosition(): number {
+    return this.#file?.position ?? 0
+  }
+
   /** The error that makes the log reject appends, if any. */
   get failure(): LogError | undefined {
     return this.#failure
@@ -190,7 +195,7 @@ export class TxnLog {
 
   #finishSync(done: Done): void {
     const { fileSizeMax } = this.#options
-    if (fileSizeMax > 0 && (this.#file?.position ?? 0) > fileSizeMax && !this.#hasNewFilePending())
+    if (fileSizeMax > 0 && this.filePosition > fileSizeMax && !this.#hasNewFilePending())
       this.roll()
     this.#isSyncing = false
     done()

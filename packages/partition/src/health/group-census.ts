@@ -35,6 +35,7 @@ interface Entry {
   status: GroupStatus | undefined
   sample?: LeaderSample | undefined
   isAsking: boolean
+  askedAtMs?: number
   isAvailable: boolean
 }
 
@@ -61,9 +62,11 @@ export class GroupCensus {
     }
   }
 
-  /** Undefined if the group had no leader when it was last asked, and on the root group's followers. */
-  sampleOf(group: GroupId): LeaderSample | undefined {
-    return this.#entryByGroup.get(group)?.sample
+  /** Undefined if the group had no leader when it was last asked or has stopped answering, and on the root group's followers. */
+  sampleOf(group: GroupId, waitMsMax: number): LeaderSample | undefined {
+    const { sample, isAsking, askedAtMs = 0 } = this.#entryByGroup.get(group) ?? {}
+    const waitedMs = isAsking === true ? this.#parts.environment.clock.nowMs - askedAtMs : 0
+    return waitedMs > waitMsMax ? undefined : sample
   }
 
   /** Call this only during a root term. */
@@ -94,6 +97,7 @@ export class GroupCensus {
       else groups.call(rootGroup, 'markFounded', { id }, () => (entry.isAsking = false))
     }
     entry.isAsking = true
+    entry.askedAtMs = askedAtMs
     groups.call(id, 'status', {}, (outcome) => {
       if (outcome.ok) entry.status = outcome.value
       const serverId = outcome.ok ? outcome.value.leaderId : undefined

@@ -6,7 +6,7 @@
  * 2. Every link on the quorum port begins with a preamble, the root group's included.
  */
 import type { Dialling, DialListener, PeerLink, PeerLinkListener, Role } from '@quorate/consensus'
-import { rootHealthOf } from '@quorate/consensus/internal'
+import { progressLimitMs, rootHealthOf } from '@quorate/consensus/internal'
 import { assertInvariant } from '@quorate/protocol'
 import type { ServerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
@@ -156,7 +156,7 @@ export class PartitionNode {
     const connectedAtMs = new Map(status?.learners.map((it) => [it.serverId, it.connectedAtMs]))
     const founded = this.placement.groups.filter(({ founders }) => founders.length === 0)
     const groups = founded.map((record) => {
-      const sample = this.#census.sampleOf(record.id)
+      const sample = this.#census.sampleOf(record.id, progressLimitMs(tickTimeMs))
       const isPresent = (id: number): boolean =>
         root.inSync.includes(id) && (connectedAtMs.get(id) ?? -Infinity) <= sample!.askedAtMs
       return dataGroupHealthOf(record, sample?.status, isPresent)

@@ -1,4 +1,6 @@
 /** The state of a replica that the four-letter words report, and the log that backups read. */
+import type { EngineStatus } from '@quorate/consensus'
+import { type Progress, ProgressWatch } from '@quorate/consensus/internal'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -14,10 +16,12 @@ const logReadCountMax = 32
 
 export class ReplicaInspection {
   readonly #terms: TermHost
+  readonly #progress: ProgressWatch
   #logReadCount = 0
 
   constructor(terms: TermHost) {
     this.#terms = terms
+    this.#progress = new ProgressWatch(terms.options.tickTimeMs)
   }
 
   /** Includes the connections that are held between terms. */
@@ -119,6 +123,24 @@ export class ReplicaInspection {
   get lastLoggedZxid(): Zxid {
     const { history } = this.#terms.deployment
     return (history instanceof DiskHistory ? history : history.tree).lastZxid
+  }
+
+  /** At most half a tick old; as unsupported as {@link admission}. */
+  get progress(): Progress {
+    return this.#progress.progress
+  }
+
+  /** The replica calls it every half tick. */
+  sampleProgress({ learners }: EngineStatus): void {
+    const { deployment, driver, isInTerm, tree } = this.#terms
+    const disk = deployment.history instanceof DiskHistory ? deployment.history : undefined
+    this.#progress.sample({
+      nowMs: driver.monotonicMs,
+      logStep: disk?.logStep,
+      durableZxid: disk?.durableZxid ?? 0,
+      committedZxid: isInTerm ? tree.lastZxid : undefined,
+      learners,
+    })
   }
 
   requestLatencies(): RequestLatenciesView {

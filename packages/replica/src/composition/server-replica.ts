@@ -98,7 +98,9 @@ export class ServerReplica {
 
   /** Undefined until the history is loaded. */
   engineStatus(): EngineStatus | undefined {
-    return this.#engine?.status()
+    const status = this.#engine?.status()
+    const { isLogStalled } = this.inspection.progress
+    return status && isLogStalled ? { ...status, isLogStalled } : status
   }
 
   /** See {@link Engine.offerMembership}. */
@@ -241,6 +243,7 @@ export class ServerReplica {
     this.#deployment.history.ticked?.()
     this.terms.changePeers.ticked()
     this.terms.largeNodes.ticked()
+    this.inspection.sampleProgress(this.#engine.status())
     this.#maintainStore()
     this.terms.shareBacklog(true)
   }

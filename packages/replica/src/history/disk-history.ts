@@ -340,6 +340,10 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     )
   }
 
+  get logStep(): string | undefined {
+    return this.#log.step
+  }
+
   whenLogIdle(done: () => void): void {
     this.#log.whenIdle(done)
   }

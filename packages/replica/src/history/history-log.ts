@@ -55,6 +55,12 @@ export class HistoryLog {
     return this.#durableZxid
   }
 
+  /** See `ProgressSample.logStep`. One sync may need many writes. */
+  get step(): string | undefined {
+    if (!this.#isSyncing && !this.#isClosing) return undefined
+    return `${this.#durableZxid}/${this.#log.filePosition}`
+  }
+
   append(proposal: Proposal): void {
     if (this.#hasFailed) return
     const { zxid, bytes } = proposal

@@ -6,8 +6,7 @@ import type { SessionId } from '@quorate/protocol'
 import { noTraffic, type TrafficReport } from '@quorate/replica/internal'
 import type { NoAnswer, PeerQuestions } from '../ensemble/peer-questions.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
-import { notServing } from '../four-letter-words/answer.ts'
-import { srvr } from '../four-letter-words/server-words.ts'
+import { srvrAnswer } from '../four-letter-words/answer.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
@@ -48,6 +47,7 @@ interface MemberAnswers {
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
   readonly traffic: TrafficReport
+  readonly lagging: Record<string, never>
   /** The first sessions that are connected to the member, by ID. */
   readonly sessions: { readonly sessions: readonly ConnectedSession[]; readonly localCount: number }
   /** `isEnding`: the member is the one that expires the session, and has not finished yet. */
@@ -61,6 +61,8 @@ export interface MemberReportsParts {
   readonly diagnosis: ServerDiagnosis
   readonly inspection: ServerInspection
   readonly loadHistory: LoadHistory
+  /** Another member has called {@link MemberReports.reportLag} for this one. */
+  readonly lagReported: () => void
   readonly partitions: Pick<PartitionHost, 'node'> | undefined
 }
 
@@ -68,6 +70,8 @@ interface Asking {
   inFlightCount: number
   pauseMs: number
   pausedUntilMs: number
+  /** The questions that the member has answered in this term. If it closes the connection on one of them, the network is at fault. */
+  readonly knownTypes: Set<string>
 }
 
 const answerMsMax = 2_000
@@ -78,6 +82,7 @@ const inFlightMax = 16
 const pauseMsMax = 60_000
 /** Of Apache ZooKeeper's servers only the leader is reached, and it logs a stack trace. An upgrade of it causes an election. */
 const leaderPauseMsMax = 3_600_000
+const outagePauseMsMax = 1_000
 const periodsMax = 2_048
 const sessionsMax = 2_048
 /** The most watches that are counted one by one. */
@@ -103,11 +108,20 @@ export class MemberReports {
     return await this.#poll(serverId, question)
   }
 
+  /** Notifies a member that it lags behind this one. An earlier release closes the connection. */
+  reportLag(serverId: number): void {
+    void this.#parts.questions?.ask(serverId, { type: 'lagging' }, answerMsMax)
+  }
+
   /** Undefined if the question is unknown or malformed. */
   answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
     const { diagnosis, inspection, loadHistory } = this.#parts
     const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
-    if (type === 'srvr') return { text: inspection.isServing ? srvr(inspection) : notServing }
+    if (type === 'srvr') return { text: srvrAnswer(inspection) }
+    if (type === 'lagging') {
+      this.#parts.lagReported()
+      return {}
+    }
     if (type === 'load' && typeof since === 'number')
       return { nowMs: Date.now(), samples: loadHistory.since(since) }
     if (type === 'roles') {
@@ -128,13 +142,16 @@ export class MemberReports {
     const { leadership } = events
     for (const [id, asking] of this.#askingById) {
       if (membership?.memberById.has(id) !== true) this.#askingById.delete(id)
-      if (leadership !== this.#leadership) asking.pauseMs = asking.pausedUntilMs = 0
+      if (leadership === this.#leadership) continue
+      asking.pauseMs = asking.pausedUntilMs = 0
+      asking.knownTypes.clear()
     }
     this.#leadership = leadership
     const asking = this.#askingById.get(serverId) ?? {
       inFlightCount: 0,
       pauseMs: 0,
       pausedUntilMs: 0,
+      knownTypes: new Set(),
     }
     this.#askingById.set(serverId, asking)
     // After a pause, one question is enough to find out whether the member has changed.
@@ -145,8 +162,10 @@ export class MemberReports {
     const { pauseMs } = asking
     const answer = await this.#parts.questions!.ask(serverId, question, answerMsMax)
     asking.inFlightCount--
+    if (typeof answer !== 'string') asking.knownTypes.add(question.type)
     // Questions that were in flight together lengthen the pause only once.
-    const limitMs = serverId === leadership?.leaderId ? leaderPauseMsMax : pauseMsMax
+    const unknownMs = serverId === leadership?.leaderId ? leaderPauseMsMax : pauseMsMax
+    const limitMs = asking.knownTypes.has(question.type) ? outagePauseMsMax : unknownMs
     asking.pauseMs = answer === 'unsupported' ? Math.min(4 * pauseMs + 500, limitMs) : 0
     asking.pausedUntilMs = monotonicMs() + asking.pauseMs
     return answer

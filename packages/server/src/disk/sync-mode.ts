@@ -36,6 +36,7 @@ const slowSyncMs = 5
  */
 export class SyncPolicy {
   #lastSyncMs = 0
+  #isProbed = false
   readonly #connectionCount: () => number
 
   constructor(connectionCount: () => number) {
@@ -46,8 +47,13 @@ export class SyncPolicy {
     this.#lastSyncMs = durationMs
   }
 
+  /** If a blocking fsync hung, the probes would go unanswered, and the server would be killed for its disk. */
+  livenessProbed(): void {
+    this.#isProbed = true
+  }
+
   choose(): SyncMode {
-    if (this.#lastSyncMs > slowSyncMs) return 'threaded'
+    if (this.#isProbed || this.#lastSyncMs > slowSyncMs) return 'threaded'
     return this.#connectionCount() <= connectionsWithoutOtherWork ? 'blocking' : 'threaded'
   }
 }

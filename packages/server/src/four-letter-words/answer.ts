@@ -44,6 +44,8 @@ export function answerWord(
       return server.mode === 'read-only' || server.health?.notReady === 'WRITES_STOPPED'
         ? 'ro'
         : 'rw'
+    case 'srvr':
+      return srvrAnswer(server)
     case 'hash':
       // As in Apache ZooKeeper, only this word omits the newline after the not-serving message.
       return server.isServing ? hash(server) : notServing
@@ -75,6 +77,7 @@ type PlainWord = Exclude<
   | 'gtmk'
   | 'stmk'
   | 'isro'
+  | 'srvr'
   | 'hash'
   | 'auto'
   | 'dump'
@@ -91,9 +94,15 @@ const answers: Readonly<Record<PlainWord, (server: InspectedServer) => string>> 
     server.resetServerStats()
     return 'Server stats reset.\n'
   },
-  srvr,
   stat,
   wchc,
   wchp,
   wchs,
+}
+
+/** Compatibility: a server that does not serve because its disk is stalled says so in a second line. */
+export function srvrAnswer(server: InspectedServer): string {
+  if (server.isServing) return srvr(server)
+  const code = server.health?.notReady
+  return code === 'DISK_STALLED' ? `${notServing}\nNot ready: ${code}\n` : `${notServing}\n`
 }

@@ -96,6 +96,9 @@ export type NotReadyCode =
   | 'DRAINING'
   | 'NOT_SERVING'
   | 'DISK_FULL'
+  | 'DISK_STALLED'
+  | 'LAGGING'
+  | 'COMMITS_STALLED'
   | 'CATCHING_UP'
   | 'JOINING'
   | 'WRITES_STOPPED'
@@ -106,6 +109,8 @@ export interface HealthView {
   readonly failureTolerance: number | undefined
   /** The data groups that lack a replica, or have one that is not in sync. Only the leader knows them. */
   readonly degradedGroupCount: number | undefined
+  /** The servers that have fallen behind this one. */
+  readonly laggingIds?: readonly number[]
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */
   readonly isManaged: boolean
 }

@@ -27,6 +27,8 @@ export interface ServingMember {
   readonly failureTolerance?: number
   /** The code with which the member's `/readyz` fails, such as JOINING. */
   readonly notReady?: string
+  /** The servers that have fallen behind this one. Absent if there are none. */
+  readonly laggingIds?: readonly number[]
   /** Only from a server with scheduled backups. It describes the whole ensemble. */
   readonly backups?: ProbedBackups
   /** The values of `mntr` by name, without `zk_`. Present if requested and if the whitelist allows the word. */
@@ -44,7 +46,7 @@ interface ProbedBackups {
 export type MemberProbe =
   | ServingMember
   /** The process answers, but it is starting, stopping or without a quorum. */
-  | { readonly state: 'not-serving' }
+  | { readonly state: 'not-serving'; readonly notReady?: string }
   | { readonly state: 'unreachable'; readonly reason: string }
 
 export interface ProbeOptions {
@@ -86,7 +88,9 @@ export async function probeMember(
 }
 
 export function parseSrvr(text: string): MemberProbe {
-  if (text.startsWith(notServing)) return { state: 'not-serving' }
+  const notReady = /^Not ready: ([A-Z_]{1,40})$/m.exec(text)?.[1]
+  const readiness = notReady === undefined ? {} : { notReady }
+  if (text.startsWith(notServing)) return { state: 'not-serving', ...readiness }
   const field = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]
   const role = field(/^Mode: (standalone|leader|follower|observer|read-only)\r?$/m)
   const zxid = field(/^Zxid: 0x([\da-f]{1,16})\r?$/m)
@@ -104,7 +108,7 @@ export function parseSrvr(text: string): MemberProbe {
   const unavailable = field(/^Unavailable groups: (\d{1,15})$/m)
   const degraded = field(/^Degraded groups: (\d{1,15})$/m)
   const tolerance = field(/^Failure tolerance: (-?\d{1,15})$/m)
-  const notReady = field(/^Not ready: ([A-Z_]{1,40})$/m)
+  const lagging = field(/^Lagging servers: (\d{1,16}(?:,\d{1,16}){0,1023})$/m)
   return {
     state: 'serving',
     role: role as ServerMode,
@@ -117,7 +121,8 @@ export function parseSrvr(text: string): MemberProbe {
     ...(unavailable !== undefined && { unavailableGroupCount: Number(unavailable) }),
     ...(degraded !== undefined && { degradedGroupCount: Number(degraded) }),
     ...(tolerance !== undefined && { failureTolerance: Number(tolerance) }),
-    ...(notReady !== undefined && { notReady }),
+    ...(lagging !== undefined && { laggingIds: lagging.split(',').map(Number) }),
+    ...readiness,
     ...backupsIn(text),
   }
 }

@@ -52,6 +52,7 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
     'Failure tolerance': health?.isManaged === true ? health.failureTolerance : undefined,
     'Degraded groups': health?.degradedGroupCount || undefined,
     'Unavailable groups': unavailableGroupCount || undefined,
+    'Lagging servers': health?.laggingIds?.join(',') || undefined,
     'Not ready': mode === 'read-only' ? undefined : health?.notReady,
   }
   return Object.entries(values)

@@ -4,6 +4,7 @@
  * 1. The sum of a counter never falls, although a replica may leave or restart its count. Prometheus would mistake that for a reset.
  */
 import { isMainThread } from 'node:worker_threads'
+import type { Progress } from '@quorate/consensus/internal'
 import type { GroupId } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
 import { monotonicMs } from '../event-loop/timers.ts'
@@ -19,6 +20,7 @@ import { type LearnerLag, learnerLags } from './server-metrics.ts'
 
 export interface GroupFigures {
   readonly summable: ReplicaFigures
+  readonly progress?: Progress
   /** Undefined while the replica has no leader. */
   readonly serving:
     | {
@@ -48,6 +50,7 @@ export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
   const status = replica.engineStatus()
   return {
     summable: figuresOf(measured),
+    progress: replica.inspection.progress,
     serving: replica.isServing
       ? {
           isLeader: replica.state === 'leading',

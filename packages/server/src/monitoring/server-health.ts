@@ -6,9 +6,11 @@ import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { HealthView, NotReadyCode } from '../four-letter-words/inspected-server.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
+import type { ServerProgress } from './server-progress.ts'
 
 export interface HealthSources {
   readonly driver: ReplicaDriver
+  readonly progress: ServerProgress
   readonly tickTimeMs: number
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -37,14 +39,17 @@ export class ServerHealth implements HealthView {
   }
 
   get notReady(): NotReadyCode | undefined {
-    const { driver, ensemble, partitions, agent, isDraining } = this.#sources
+    const { driver, ensemble, partitions, progress, agent, isDraining } = this.#sources
     if (isDraining()) return 'DRAINING'
+    if (progress.isLogStalled) return 'DISK_STALLED'
     if (!driver.isServing) return ensemble === undefined ? 'NOT_SERVING' : 'NO_QUORUM'
     if (this.#isReadOnly) return 'READ_ONLY'
     if (this.#hasLostVote) return 'DISK_FULL'
     const replicas = partitions?.replicaState
     if (replicas === 'loading') return 'STARTING'
     if (partitions?.areWritesStopped === true) return 'WRITES_STOPPED'
+    if (progress.isLagging) return 'LAGGING'
+    if (progress.areCommitsStalled) return 'COMMITS_STALLED'
     if (replicas === 'joining' || agent()?.isPromotionDue === true) return 'JOINING'
     return replicas === 'catching-up' ? 'CATCHING_UP' : undefined
   }
@@ -67,6 +72,10 @@ export class ServerHealth implements HealthView {
   get failureTolerance(): number | undefined {
     const { groups } = this
     return groups && ensembleTolerance(groups)
+  }
+
+  get laggingIds(): readonly number[] {
+    return this.#sources.progress.laggingIds
   }
 
   get degradedGroupCount(): number | undefined {

@@ -18,6 +18,8 @@ import type { ServerInspection } from './server-inspection.ts'
 import type { ServerMetrics } from './server-metrics.ts'
 
 export interface ServerOperations {
+  /** Call it for each liveness probe. From then on, a standalone server never waits for its disk on the event loop. */
+  readonly livenessProbed?: () => void
   /** Roles, elections, stalls and ended sessions. */
   readonly diagnosis: ServerDiagnosis
   /** This server's load over the last five minutes. */

@@ -6,11 +6,11 @@ const roles = { type: 'roles' } as const
 
 /** Server 1, whose leader, server 2, closes every connection without an answer. */
 function underApacheLeader(context: TestContext) {
-  const state = { nowMs: 0, askedCount: 0, leadership: { leaderId: 2 } }
+  const state = { nowMs: 0, askedCount: 0, answers: false, leadership: { leaderId: 2 } }
   context.mock.method(performance, 'now', () => state.nowMs)
-  const ask = (): Promise<string> => {
+  const ask = (): Promise<string | object> => {
     state.askedCount++
-    return Promise.resolve('unsupported')
+    return Promise.resolve(state.answers ? {} : 'unsupported')
   }
   const diagnosis = { serverId: 1, membership: { memberById: new Set([1, 2]) }, events: state }
   const parts = { diagnosis, questions: { ask } } as unknown as MemberReportsParts
@@ -42,4 +42,14 @@ it('sends the request to end a session although polling is paused or at its limi
   assert.equal(state.askedCount, 17)
   await Promise.all([reports.ask(2, roles), reports.ask(2, end)])
   assert.equal(state.askedCount, 18)
+})
+
+it('asks again promptly after an outage in which a member that had answered closed every connection', async (context) => {
+  const { state, reports } = underApacheLeader(context)
+  for (; state.nowMs < 120_000; state.nowMs += 1_000) {
+    state.answers = state.nowMs === 0
+    await reports.ask(2, roles)
+  }
+  state.answers = true
+  assert.deepEqual(await reports.ask(2, roles), {})
 })

@@ -3,6 +3,8 @@ import { buildVersion } from '@quorate/server/internal'
 import { counter, gauge, type MetricGroup, secondsOf } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 
+const stallCodes = ['DISK_STALLED', 'LAGGING', 'COMMITS_STALLED'] as const
+
 const roles = [
   'starting',
   'looking',
@@ -65,6 +67,14 @@ export const quorateMetrics: MetricGroup = {
       '1 while `/readyz` succeeds, otherwise 0.',
       (reading) => reading.figure('quorate_ready') ?? 0,
     ),
+    {
+      name: 'quorate_stalled',
+      type: 'gauge',
+      labels: ['code'],
+      help: '1 while `/readyz` fails with this code, otherwise 0. The codes are DISK_STALLED, LAGGING and COMMITS_STALLED.',
+      read: ({ inspection }) =>
+        stallCodes.map((code) => [{ code }, Number(inspection?.health.notReady === code)]),
+    },
     gauge(
       'quorate_failure_tolerance',
       'How many more servers can fail before the ensemble or one of its partition groups loses its quorum, or -1 if a group has none. Only on the leader, and not with weighted quorums.',

@@ -31,7 +31,9 @@ export const ensembleMemberSchema = z.object({
   notReady: z
     .string()
     .nullable()
-    .describe('The code with which /readyz fails although the member serves, such as JOINING.'),
+    .describe(
+      'The code with which /readyz fails although the member serves, such as JOINING. DISK_STALLED is also given if it does not serve.',
+    ),
   problem: z.string().nullable().describe('Why values of this member are unknown.'),
 })
 export type EnsembleMember = z.infer<typeof ensembleMemberSchema>

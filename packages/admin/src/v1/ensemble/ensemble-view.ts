@@ -42,6 +42,8 @@ export function ensembleView(
     const server = isSelf ? context.server() : undefined
     const address =
       (member && clientAddressOf(member)) ?? (server && { host: server.address, port: server.port })
+    const isLagging = (isLeader ? health : confirmed)?.laggingIds?.includes(id) === true
+    const code = (isSelf ? health : probe)?.notReady ?? (isLagging ? 'LAGGING' : null)
     const hasLag = isInQuorum && zxid !== undefined && leaderZxid !== undefined
     return {
       id,
@@ -54,8 +56,7 @@ export function ensembleView(
       zxid: zxid === undefined ? null : `0x${formatZxid(zxid)}`,
       lag: hasLag ? zxidLag(leaderZxid, zxid) : null,
       connections: isSelf ? inspection.connectionCount : (probe?.connectionCount ?? null),
-      notReady:
-        (isInQuorum || role === 'standalone' ? (isSelf ? health : probe)?.notReady : null) ?? null,
+      notReady: isInQuorum || role === 'standalone' || code === 'DISK_STALLED' ? code : null,
       problem: probe?.problem ?? null,
     }
   }

@@ -17,7 +17,7 @@ import { MemberPoll } from './member-poll.ts'
 
 export interface ProbeResult extends Pick<
   ServingMember,
-  'notReady' | 'failureTolerance' | 'degradedGroupCount'
+  'notReady' | 'laggingIds' | 'failureTolerance' | 'degradedGroupCount'
 > {
   readonly role: ObservedRole
   readonly zxid?: Zxid
@@ -77,7 +77,7 @@ export class MemberProbes {
       return { role: 'unknown', problem }
     }
     const probe = await probeMember(address, tls)
-    if (probe.state === 'not-serving') return { role: 'looking' }
+    if (probe.state === 'not-serving') return { ...probe, role: 'looking' }
     if (probe.state === 'unreachable') {
       const role = unreachablePattern.test(probe.reason) ? 'unreachable' : 'unknown'
       return { role, problem: `Cannot ask its client port: ${probe.reason}.` }
@@ -101,7 +101,7 @@ async function probeQuorumPort({ id }: Member, operations: ServerOperations): Pr
   const answer = await askMember(operations, id, { type: 'srvr' })
   const probe = typeof answer === 'string' ? undefined : parseSrvr(answer.text)
   if (probe?.state === 'serving') return probe
-  if (probe?.state === 'not-serving') return { role: 'looking' }
+  if (probe?.state === 'not-serving') return { ...probe, role: 'looking' }
   const problem = `It does not answer on its quorum port, and the line server.${id} has no client port.`
   return { role: 'unknown', problem }
 }

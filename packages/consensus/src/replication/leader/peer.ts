@@ -121,7 +121,7 @@ export class Peer implements Learner, ChannelHandler {
     const { nowMs } = ports.clock
     const isServing = this.phase === 'serving'
     const limitMs = options.tickTimeMs * (isServing ? options.syncLimit : options.initLimit)
-    this.#lag.sample(log.lastZxid)
+    this.#lag.sample({ lastZxid: log.lastZxid, ackedZxid: this.ackedZxid })
     if (this.ackedZxid >= this.#awaitedZxid || this.phase === 'matching') {
       this.#awaitedZxid = log.lastZxid
       this.#awaitedSinceMs = nowMs

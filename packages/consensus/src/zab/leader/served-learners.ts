@@ -114,7 +114,7 @@ export class ServedLearners {
     const { tickTimeMs, initLimit, syncLimit } = this.#parts.options
     const { nowMs } = this.#parts.ports.clock
     for (const handler of this.#handlers) {
-      handler.lag.sample(pingZxid)
+      handler.lag.sample({ lastZxid: pingZxid, ackedZxid: handler.ackedZxid })
       if (handler.noteProgress()) moved(handler)
       const limitMs = tickTimeMs * (handler.phase === 'serving' ? syncLimit : initLimit)
       if (handler.silentMs(nowMs) > limitMs) dismissSilent(handler, limitMs)

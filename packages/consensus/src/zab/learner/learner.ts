@@ -63,6 +63,7 @@ export class Learner implements ChannelOwner {
   /** The leader's NEWLEADER carried no membership. */
   #isLeaderBefore35 = false
   #term: LearningTerm | undefined
+  #deferredAck: number | undefined
   /** Set once the leader has asked for this server's history. The role then never serves. */
   #sender: HistorySender | undefined
 
@@ -87,6 +88,8 @@ export class Learner implements ChannelOwner {
         const showsProgress =
           this.#epoch.leaderHas(PeerCapability.reconfigurable) && !parts.options.isDiskless
         if (!isObserver || showsProgress) this.#connection.channel?.send(PacketType.ack, zxid)
+        else if (this.#epoch.leaderHas(PeerCapability.keeperWrites) && !parts.options.isDiskless)
+          this.#deferredAck = zxid
       },
       broken: (code, reason, hasGap = false) => {
         if (!hasGap || this.#phase !== 'synchronising' || !this.#state.recoverFromGap(code, reason))
@@ -427,6 +430,7 @@ export class Learner implements ChannelOwner {
     const { type, zxid, bytes, start, end } = packet
     switch (type) {
       case PacketType.ping:
+        this.#sendDeferredAck()
         return this.#term?.answerPing(zxid)
       case PacketType.revalidate:
         return this.#term?.takeRevalidation(bytes, start, end)
@@ -450,6 +454,13 @@ export class Learner implements ChannelOwner {
       default:
         return this.#unexpected(type)
     }
+  }
+
+  /** An observer that cannot be promoted acknowledges once per ping, which is enough for a Quorate leader to notice its lag. */
+  #sendDeferredAck(): void {
+    if (this.#deferredAck !== undefined)
+      this.#connection.channel?.send(PacketType.ack, this.#deferredAck)
+    this.#deferredAck = undefined
   }
 
   /** Until this server serves clients there is no host to deliver to, so the transaction is applied directly. */

@@ -5,7 +5,7 @@ import { Badge } from '../../components/badge.tsx'
 import { RoleBadge } from '../../components/role-badge.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, unknownValue } from '../../format/format.ts'
-import { serverName } from '../../format/roles.ts'
+import { notReadyLabels, serverName } from '../../format/roles.ts'
 import { TransferButton } from './maintenance.tsx'
 
 export interface MemberTableProps {
@@ -41,7 +41,9 @@ export function MemberTable({ state, loads }: MemberTableProps) {
         <>
           <div class="row">
             <RoleBadge role={member.role} />
-            {member.notReady === 'DRAINING' && <Badge tone="warning">Draining</Badge>}
+            {notReadyLabels.has(member.notReady) && (
+              <Badge tone="warning">{notReadyLabels.get(member.notReady)}</Badge>
+            )}
             {mayAdminister.value && <TransferButton member={member} />}
           </div>
           {member.problem !== null && <p class="member-detail">{member.problem}</p>}

@@ -82,6 +82,7 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
   const isServing = parts.service() !== undefined
   const isLeading = isServing && replica.state === 'leading'
   const caughtUp = (engine?.learners ?? []).filter(({ isCaughtUp }) => isCaughtUp === true)
+  const own = engine?.isLogStalled === true ? [] : [serverId]
   return {
     serverId,
     leaderId: isLeading ? serverId : isServing ? engine?.leaderId : undefined,
@@ -91,7 +92,7 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
     zxid: isServing ? tree.lastZxid : 0,
     voters: members.filter(({ isVoter }) => isVoter).map(({ id }) => id),
     observers: members.filter(({ isVoter }) => !isVoter).map(({ id }) => id),
-    caughtUp: isLeading ? [serverId, ...caughtUp.map((learner) => learner.serverId)] : [],
+    caughtUp: isLeading ? [...own, ...caughtUp.map((learner) => learner.serverId)] : [],
     nodeCount: tree.znodes.count,
     ephemeralCount: tree.ephemeralCount,
     watchCount: tree.watches.watchCount,
