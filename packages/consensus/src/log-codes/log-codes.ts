@@ -210,7 +210,7 @@ const table = {
   LEADER_LOST: { area: 'roles', level: 'warn', meaning: 'The connection to the leader or observer master closed.', action: 'If that server was not stopped on purpose, check its log and the network.' },
   LEADER_SILENT: { area: 'roles', level: 'warn', meaning: 'Nothing arrived from the leader or observer master within the time limit.', action: 'Check that server for pauses and the network for a partition.' },
   LEADER_UNREACHABLE: { area: 'roles', level: 'warn', meaning: 'This server could not connect to the elected leader or to an observer master.', action: 'Check that the server is running and that its port is reachable.' },
-  LEADER_LEFT: { area: 'roles', level: 'warn', meaning: 'The elected server started a new election before it had established an epoch.' },
+  LEADER_LEFT: { area: 'roles', level: 'warn', meaning: 'The elected server started a new election before this server had synchronised with it.' },
   LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet, or a configuration that cannot be parsed. With Raft and Paxos, also a malformed transaction.', action: 'If it repeats, report a bug with the logs of both servers.' },
   LEADER_WITHOUT_QUORUM: { area: 'roles', level: 'warn', meaning: 'This leader did not gain a quorum within `initLimit`, or has lost its quorum.', action: 'Check the other voters and the network. If synchronisation takes too long, raise `initLimit`.' },
   TRANSFER_STARTED: { area: 'roles', level: 'info', meaning: 'This server is handing over the leadership of `group` to the server `to`, because of a transfer request, a drain or a stop signal. Group 0 is the ensemble, or its root group.' },

@@ -16,6 +16,8 @@ export interface RoleEnd {
   readonly isTransfer?: boolean
   /** If set, this server is not a candidate for a short time, so that another one is elected. */
   readonly givesWay?: boolean
+  /** Zab only: like `givesWay`, but for this long. */
+  readonly givesWayMs?: number
   /** An epoch that some voter has accepted: the next must be higher. */
   readonly epochHeard?: number
 }

@@ -412,9 +412,11 @@ export class ReplicatedEngine implements Engine {
   }
 
   #roleEnded({ code, reason, designatedLeader, givesWay }: RoleEnd): void {
-    const { options } = this.#server
+    const { options, log } = this.#server
     const isUnreachable = this.state === 'looking'
     if (isUnreachable) this.#unreachable = this.#activity?.leader
+    const isDeposed = code === 'LEADER_WITHOUT_QUORUM' || code === 'EPOCH_BEHIND'
+    if (isDeposed && log.window.head !== undefined) this.#eligibility.abstain()
     if (givesWay === true) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)
     this.#reportEnd(code, reason)
     if (designatedLeader === options.serverId) return this.#switchTo(this.#campaign(), reason)

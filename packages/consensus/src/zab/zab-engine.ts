@@ -323,6 +323,8 @@ export class ZabEngine {
       if (this.#isStopped) return
       const { isDiskless, serverId } = this.#options
       if (end.givesWay === true) this.giveWay()
+      else if (end.givesWayMs !== undefined)
+        this.#givesWayUntilMs = this.#ports.clock.nowMs + end.givesWayMs
       const mayNotLead = isDiskless && end.designatedLeader === serverId
       if (end.designatedLeader === undefined || mayNotLead) return this.#lookAfter(lookDelayMs)
       this.#followDesignated(end.designatedLeader)

@@ -11,6 +11,20 @@ const writeMs = 2_000
 /** The writes that follow one another in an election without a rival. */
 const writeCounts = { zab: 4, raft: 3, paxos: 4 }
 
+for (const engine of consensusNames)
+  test(`${engine}: the next term does not depend on an entry that the deposed leader could not replicate`, () => {
+    for (let seed = 1; seed <= 8; seed++) {
+      const ensemble = new Ensemble(engine, { tickTimeMs, seed }).serve()
+      const { world, leader, servers } = ensemble
+      world.run(300)
+      for (const a of servers) for (const b of servers) world.cut(a.id, b.id)
+      const zxid = leader.submit('write')
+      world.runUntil(() => leader.term === undefined)
+      world.healAll()
+      assert.ok(ensemble.serve().leader.history.applied.every((it) => it.zxid !== zxid))
+    }
+  })
+
 for (const engine of consensusNames) {
   for (const tickMs of [tickTimeMs, 20_000])
     test(`${engine}: voters and observers serve soon after a cut of two minutes, and log little, with a tick of ${tickMs} ms`, () => {

@@ -29,6 +29,19 @@ describe('a leader', () => {
   const behind = { lastZxid: 0, epoch: 0 }
   const level = { lastZxid: z11, epoch: 1 }
 
+  test('gives way when a quorum has abandoned stalled synchronisations', () => {
+    const fixture = leading([1, 2, 3])
+    const leader = fixture.lead()
+    const peers = [2, 3].map((id) => follow(fixture, leader, { id, ...behind }))
+    fixture.run(300)
+    for (const peer of peers) {
+      assert.equal(fixture.isOver, false)
+      peer.listener?.closed('the peer closed the connection')
+      fixture.run(1)
+    }
+    assert.equal(fixture.end?.givesWay, true)
+  })
+
   test('leads on without a quorum while a voter takes what it is sent, and no longer', () => {
     const fixture = leading([1, 2, 3])
     const peer = follow(fixture, fixture.lead(), { id: 2, ...behind })

@@ -84,8 +84,9 @@ async function gracefulStops(stage: Stage): Promise<void> {
     await bed.sleep(random.below(1_000))
     const leaders = running(voters).filter((it) => ledBy(bed, it).length > 0)
     const server = random.pick(leaders.length > 0 && random.chance(0.7) ? leaders : running(voters))
-    await stopGracefully(bed, server)
-    if (2 * running(voters).length <= voters.length) break
+    const leavesQuorum = 2 * (running(voters).length - 1) > voters.length
+    await stopGracefully(bed, server, leavesQuorum)
+    if (!leavesQuorum) break
     await clients.expectService(running(servers), `the graceful stop of ${server.host.name}`)
   }
   stopWriting()
@@ -100,9 +101,15 @@ async function gracefulStops(stage: Stage): Promise<void> {
 }
 
 /** Models SIGTERM: the server hands over the groups that it leads, follows its successors for a moment, and exits. */
-async function stopGracefully(bed: DrillBed, server: EnsembleServer): Promise<void> {
+async function stopGracefully(
+  bed: DrillBed,
+  server: EnsembleServer,
+  leavesQuorum: boolean,
+): Promise<void> {
   server.host.note('is asked to stop')
   const handing = ledBy(bed, server).filter((it) => it.transferLeadership(undefined, true))
+  if (handing.length > 0 && !leavesQuorum)
+    bed.violate('closed-quorum', `${server.host.name} hands over, but its exit leaves no quorum`)
   const endUs = bed.scheduler.nowUs + handoverMsMax * usPerMs
   while (bed.scheduler.nowUs < endUs && handing.some(({ role }) => role !== 'following'))
     await bed.sleep(5)

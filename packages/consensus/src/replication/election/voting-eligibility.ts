@@ -11,6 +11,8 @@ import type { Server } from '../protocol.ts'
 import { electionStepMs, jittered } from './timing.ts'
 
 const backoffTicksMax = 2
+/** Long enough for two rounds of polls, in multiples of `electionStepMs`. */
+const abstentionSteps = 10
 
 export class VotingEligibility {
   readonly #server: Server
@@ -20,6 +22,7 @@ export class VotingEligibility {
   #lostCount = 0
   #servedEpoch = 0
   #givesWayUntilMs = Number.NEGATIVE_INFINITY
+  #abstainsUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(server: Server) {
     this.#server = server
@@ -62,7 +65,8 @@ export class VotingEligibility {
 
   /** The server's own role is not considered: an observer may not know yet that it has been promoted. */
   mayVoteFor(candidate: ServerState): boolean {
-    const { options, state } = this.#server
+    const { options, ports, state } = this.#server
+    if (ports.clock.nowMs < this.#abstainsUntilMs) return false
     if (options.isDiskless || this.mustJoin || !this.mayFollow(candidate)) return false
     return !state.isBlank || candidate.clusterId === ''
   }
@@ -88,6 +92,16 @@ export class VotingEligibility {
     this.#lostCount = 0
     this.#servedEpoch = this.#server.state.current.epoch
     this.giveWay(0)
+    this.#abstainsUntilMs = Number.NEGATIVE_INFINITY
+  }
+
+  /**
+   * This server has lost its quorum with entries that it could not replicate, perhaps because its links drop large packets. Its log would
+   * win the next election and stall that term too, so the others get a moment to elect a leader without it.
+   */
+  abstain(): void {
+    this.giveWay(abstentionSteps * electionStepMs(this.#server.options))
+    this.#abstainsUntilMs = this.#givesWayUntilMs
   }
 
   giveWay(durationMs: number): void {

@@ -24,6 +24,7 @@ import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { jointQuorum, type QuorumSystem } from '../../quorum/quorum-system.ts'
 import { type Membership, staysLeader, withVersion } from '../../quorum/membership.ts'
 import { Broadcast } from './broadcast.ts'
+import { Departures } from './departures.ts'
 import { Discovery } from './discovery.ts'
 import { Handover } from './handover.ts'
 import { HistoryFetch } from '../history-transfer/history-fetch.ts'
@@ -65,6 +66,7 @@ export class Leader implements HandlerOwner {
   #deadlineMs = 0
   readonly #startedAtMs: number
   readonly #handover: Handover
+  readonly #departures: Departures
   readonly #contact: QuorumContact
 
   constructor(parts: RoleParts) {
@@ -75,6 +77,7 @@ export class Leader implements HandlerOwner {
     this.#life = new RoleLife(ports.clock)
     this.#startedAtMs = ports.clock.nowMs
     this.#learners = new ServedLearners(parts, this)
+    this.#departures = new Departures(parts)
     this.#handover = new Handover(parts, {
       handlers: this.#learners.handlers,
       isQuorum: (isIn) => this.#broadcast.isQuorum(isIn),
@@ -277,6 +280,11 @@ export class Leader implements HandlerOwner {
     if (handler.feed.hadGap) this.#sync?.logHadGap(handler.serverId)
     this.#contact.update()
     this.#learners.left(handler, reason)
+    this.#departures.left(handler)
+    if (!this.#isEstablished && this.#departures.hasQuorumStalled) {
+      const stall = 'the synchronisation of a quorum has stalled; check the links of this server'
+      this.#life.after(0, () => this.#end('LEADER_WITHOUT_QUORUM', stall, { givesWay: true }))
+    }
     // Learners that are dismissed at the end of the role must not trigger confirmations.
     if (this.#host === undefined) return
     this.#host.learnerLeft(handler)
@@ -504,8 +512,9 @@ export class Leader implements HandlerOwner {
 
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
-    if (!this.#broadcast.isQuorum((serverId) => this.#isInSync(serverId)))
-      this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')
+    if (this.#broadcast.isQuorum((serverId) => this.#isInSync(serverId))) return
+    const { givesWayMs } = this.#departures
+    this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })
   }
 
   #handOver({ code, reason, ...next }: RoleEnd): void {

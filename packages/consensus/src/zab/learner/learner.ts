@@ -163,10 +163,10 @@ export class Learner implements ChannelOwner {
 
   /**
    * The elected leader has started a new election. Stop waiting for its epoch: it keeps the connection open in case it wins, but may need
-   * this server's vote to win. Once the epoch has arrived, a closed connection signals the leader's departure instead.
+   * this server's vote to win. Afterwards it closes the connection, but that goes unnoticed if the synchronisation has stalled.
    */
   leaderLeft(): void {
-    if (this.#connection.isAtMaster || this.#hasEpoch) return
+    if (this.#connection.isAtMaster || (this.#hasEpoch && !this.#isEarlyInSync)) return
     this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)
   }
 
@@ -486,6 +486,7 @@ export class Learner implements ChannelOwner {
   get #leaderPhase(): LeaderPhase {
     const hasHeartbeats =
       this.#epoch.leaderHas(PeerCapability.heartbeats) && offersHeartbeats(this.#parts.options)
+    // Such a leader keeps sending data or pings after its epoch, so silence means that the connection has stalled.
     if (this.#phase !== 'serving')
       return hasHeartbeats && this.#isEarlyInSync ? 'pinging-steadily' : 'starting'
     if (hasHeartbeats) return 'beating'
@@ -493,10 +494,11 @@ export class Learner implements ChannelOwner {
     return isSteady ? 'pinging-steadily' : 'serving'
   }
 
-  /** A Quorate leader that has sent its epoch keeps sending data or pings, so silence means that the connection has stalled. */
+  /** Whether a synchronisation has begun, and little would be lost by starting again. */
   get #isEarlyInSync(): boolean {
+    if (!this.#hasEpoch || this.#phase === 'serving') return false
     const receivedBytes = this.#connection.channel?.receivedBytes ?? 0
-    return this.#hasEpoch && this.#sender === undefined && receivedBytes <= cheapRestartBytesMax
+    return this.#sender === undefined && receivedBytes <= cheapRestartBytesMax
   }
 
   #report(kind: string, zxid: Zxid): void {

@@ -6,7 +6,7 @@ import { LeaderDialler } from '../../../src/zab/learner/leader-dialler.ts'
 import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
 import { RoleLife } from '../../../src/parts/role-life.ts'
 import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
-import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
+import { acceptEpoch, RoleFixture, servingLearner } from '../role-fixture.ts'
 import { inEpoch1 } from '../../world/transactions.ts'
 import { VirtualTime } from '../../world/virtual-time.ts'
 
@@ -45,10 +45,16 @@ test('a learner that waits for its leader looks for one again when the leader do
   assert.equal(fixture.end?.code, 'LEADER_LEFT')
 })
 
-test('a learner that has an epoch detects the loss of its leader by the connection alone', () => {
+test('a learner that awaits its synchronisation does so too, because its connection may have stalled', () => {
   const fixture = new RoleFixture({ disk: inEpoch1 })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, makeZxid(2, 0))
+  fixture.leaderLeft()
+  assert.equal(fixture.end?.code, 'LEADER_LEFT')
+})
+
+test('a serving learner detects the loss of its leader by the connection alone', () => {
+  const { fixture } = servingLearner(undefined)
   fixture.leaderLeft()
   assert.equal(fixture.isOver, false)
 })

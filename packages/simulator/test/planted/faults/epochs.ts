@@ -95,7 +95,8 @@ export const epochFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'consensus/src/zab/leader/leader.ts',
-        original: "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')",
+        original:
+          "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })",
         planted: 'return',
       },
     ],
