@@ -13,7 +13,7 @@ for (const [at, consensus] of consensusNames.entries()) {
   })
 
   test(`a server reaches a remote ${consensus} group within 3 s after an outage of minutes`, async () => {
-    const options = { settings: { tickTimeMs: 2_000 }, partitions: { checkpointIntervalMs: 5_000 } }
+    const options = { partitions: { checkpointIntervalMs: 5_000 } }
     await play({ ...options, consensus, observerCount: 1, groups: 1 }, (bed) =>
       channelAfterOutage(bed, 120_000 + 1_300 * at),
     )

@@ -25,13 +25,17 @@ export function* returnLane(session: ClientSession, order: ReleaseOrder, old: Gr
   const { lanes } = session
   if (!old.isDetour) return
   // The next request opens a new lane.
-  if (old.watches.isEmpty) return lanes.remove(old)
+  if (old.watches.isEmpty) {
+    lanes.remove(old)
+    return
+  }
   const { passedCount } = order
   const next = lanes.openStandby(old.group)
   const position = yield* mirror(session, { old, next })
   const isUndisturbed = order.isIdle && order.passedCount === passedCount
-  if (position === undefined || !isUndisturbed || !old.isOpen || !next.isOpen) return next.close()
-  for (const event of lanes.takeOver(old, position)) order.holdEvent(next, event, 0, event.length)
+  if (position === undefined || !isUndisturbed || !old.isOpen || !next.isOpen) next.close()
+  else
+    for (const event of lanes.takeOver(old, position)) order.holdEvent(next, event, 0, event.length)
 }
 
 /** @returns the old lane's position, from which both lanes have the same watches; undefined if one has closed */
