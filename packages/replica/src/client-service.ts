@@ -152,7 +152,7 @@ export class ClientService
     this.#journal = parts.canHold ? new RequestJournal() : undefined
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.#order, after })
-    this.leases = leasesOf(this, after)
+    this.leases = leasesOf(this, options, after)
     this.#output = new ClientOutput(this, options)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold

@@ -202,17 +202,22 @@ export class Gateway {
     })
   }
 
-  #newLeases({ environment, rootService }: GatewayParts): SessionLeases<GatewayConnection> {
+  #newLeases({
+    environment,
+    options,
+    rootService,
+  }: GatewayParts): SessionLeases<GatewayConnection> {
     return new SessionLeases({
       clock: environment.clock,
+      queuedReplyBytesMax: options.queuedReplyBytesMax,
       after: (delayMs, run) => void environment.clock.after(delayMs, run),
       touch({ sessionId }) {
-        rootService?.()?.touch(sessionId)
+        rootService?.()?.touch?.(sessionId)
         return rootService !== undefined
       },
-      isInTerm: ({ sessionId }) => rootService!()?.serves(sessionId) === true,
+      isInTerm: ({ sessionId }) => rootService!()?.serves?.(sessionId) === true,
       confirmTouches: (confirmed) =>
-        rootService!()!.confirmTouches((graceMs) => environment.defer(() => confirmed(graceMs))),
+        rootService!()!.confirmTouches!((graceMs) => environment.defer(() => confirmed(graceMs))),
       isInputPaused: (connection) => connection.isInputPaused,
       drained: (connection) => this.drained(connection),
       drop: (connection, code, reason) => connection.drop(code, reason),

@@ -414,7 +414,9 @@ export class ClientConnection
   close(ending?: 'asked'): void {
     if (this.isClosed) return
     this.flush()
-    this.lease.release(this.flow.isHeld ? undefined : this.link)
+    // Unconfirmed output is sent only if its last reply tells the client that it cannot go on.
+    const isFinal = ending === 'asked' || this.flow.phase === 'refused'
+    this.lease.release(isFinal && !this.flow.isHeld ? this.link : undefined)
     this.flow.close()
     this.link.close(ending)
   }

@@ -1,4 +1,5 @@
 /** Connects `SessionLeases` to a replica's client service. */
+import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import { SessionLeases } from '../sessions/session-leases.ts'
 import type { ClientConnection } from './client-connection.ts'
@@ -11,10 +12,12 @@ interface LeaseHost extends Pick<AuthorityHost, 'nowMs' | 'drop' | 'isInputPause
 /** @param after advances the host's clock, and outlasts terms */
 export function leasesOf(
   host: LeaseHost,
+  { queuedReplyBytesMax }: ReplicaOptions,
   after: (delayMs: number, run: () => void) => void,
 ): SessionLeases<ClientConnection> {
   return new SessionLeases({
     clock: host,
+    queuedReplyBytesMax,
     after,
     touch({ session, flow }) {
       if (!flow.isHeld) host.authority.touch(session!)

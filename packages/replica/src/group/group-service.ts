@@ -36,11 +36,11 @@ export interface GroupService {
   /** Calls `done`, perhaps at once, when this replica has applied everything that was committed before this call. */
   barrier(done: () => void): void
   /** In the root group: whether the session has a connection here that is not held. */
-  serves(id: SessionId): boolean
+  serves?(id: SessionId): boolean
   /** Records activity of a session that it serves. */
-  touch(id: SessionId): void
+  touch?(id: SessionId): void
   /** See `Authority.confirmTouches`. Only for a member of an ensemble that serves a session. */
-  confirmTouches(confirmed: (graceMs: number) => void): void
+  confirmTouches?(confirmed: (graceMs: number) => void): void
   /** See `ReplicaHistory.openImage`. */
   openImage(ready: (image: SnapshotImage) => void): Appointment
   /** Writes the buffered replies and events of all connections that are not held to their links. */

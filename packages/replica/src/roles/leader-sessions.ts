@@ -54,12 +54,16 @@ export class LeaderSessions implements SessionExpiryHost {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) {
-      this.#refusals.refuse(id, () => this.#host.refuse(connection, id))
+      this.#refusals.delay(id, () => this.#host.refuse(connection, id))
       return
     }
-    this.#moveTo(connection, session, timeoutMs)
+    const mustWait = this.#moveTo(connection, session, timeoutMs)
     session.needsTakeoverFence = true
-    this.#host.welcome(connection, session)
+    if (!mustWait) return this.#host.welcome(connection, session)
+    this.#term.confirmLeadership(() => {
+      if (session.isClosing || session.owner !== connection) connection.close()
+      if (!connection.isClosed) this.#host.welcome(connection, session)
+    })
   }
 
   /**
@@ -80,14 +84,15 @@ export class LeaderSessions implements SessionExpiryHost {
   revalidate(learner: Learner, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) {
-      this.#refusals.refuse(id, () => this.#term.answerRevalidation(learner, id, false))
+      this.#refusals.delay(id, () => this.#term.answerRevalidation(learner, id, false))
       return
     }
-    this.#moveTo(learner, session, timeoutMs)
+    const mustWait = this.#moveTo(learner, session, timeoutMs)
     // Look the session up again when answering: it may end while the answer waits, and no later transaction would tell the learner.
-    this.#refusals.answer(id, () =>
-      this.#term.answerRevalidation(learner, id, this.#sessions.get(id) !== undefined),
-    )
+    const answer = (): void =>
+      this.#term.answerRevalidation(learner, id, this.#sessions.get(id) !== undefined)
+    if (mustWait) this.#refusals.delay(id, answer)
+    else this.#refusals.answer(id, answer)
   }
 
   /**
@@ -133,8 +138,9 @@ export class LeaderSessions implements SessionExpiryHost {
   /**
    * Compatibility: an Apache ZooKeeper leader proposes a session's timeout only once. The next leader gives the client that long to
    * reconnect, even if it has negotiated a longer timeout since. Quorate proposes the longer timeout as well.
+   * @returns whether the client must wait for that commit, before which another leader could expire the session without a warning
    */
-  #moveTo(owner: object, session: Session, timeoutMs: number): void {
+  #moveTo(owner: object, session: Session, timeoutMs: number): boolean {
     const { tree, pipeline } = this.#parts
     const { nowMs, wallMs } = this.#host
     session.timeoutMs = timeoutMs
@@ -145,6 +151,7 @@ export class LeaderSessions implements SessionExpiryHost {
     const proposedMs = tree.timeoutMsBySession.get(session.id) ?? 0
     if (timeoutMs > proposedMs)
       pipeline.createSession(serverWrite(OpCode.createSession, session, wallMs), timeoutMs)
+    return timeoutMs > proposedMs && !this.#parts.isStandalone
   }
 
   /**

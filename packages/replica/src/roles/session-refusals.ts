@@ -1,5 +1,5 @@
 /**
- * Delays a leader's refusals of sessions until its leadership is confirmed.
+ * Delays a leader's refusals of sessions, and its grants of longer timeouts, until its leadership is confirmed.
  *
  * A learner receives the answers about a session in the order in which it asked. An answer that could be sent at once therefore waits for
  * the session's pending refusals.
@@ -19,13 +19,13 @@ export class SessionRefusals {
     this.#term = term
   }
 
-  refuse(id: SessionId, refuse: () => void): void {
+  delay(id: SessionId, answer: () => void): void {
     this.#countBySession.set(id, (this.#countBySession.get(id) ?? 0) + 1)
     this.#term.confirmLeadership(() => {
       const left = this.#countBySession.get(id)! - 1
       if (left === 0) this.#countBySession.delete(id)
       else this.#countBySession.set(id, left)
-      refuse()
+      answer()
     })
   }
 

@@ -25,6 +25,8 @@ export interface LeasedConnection {
 
 export interface LeasePorts<Connection> {
   readonly clock: { readonly nowMs: number }
+  readonly queuedReplyBytesMax: number
+  /** Calls `run` after the input that has arrived by then. */
   after(delayMs: number, run: () => void): void
   /** Records activity of the session. @returns whether another server could expire it */
   touch(connection: Connection): boolean
@@ -34,7 +36,7 @@ export interface LeasePorts<Connection> {
   confirmTouches(confirmed: (graceMs: number) => void): void
   /** Whether this server leaves the client's pings unread for its own reasons. */
   isInputPaused(connection: Connection): boolean
-  /** The output that waited has been sent, and the link has nothing queued. */
+  /** The output that waited has been sent, and the link has no backlog. */
   drained(connection: Connection): void
   drop(connection: Connection, code: LogCode, reason: string): void
 }
@@ -51,12 +53,11 @@ export class SessionLease {
   overdrawnMs: number | undefined
   withheld: Uint8Array[] | undefined
   withheldBytes = 0
-  isRevoked = false
+  needsConfirmation = false
 
-  /** Passes the withheld output to the link. Without a link, or if the lease is revoked, it is discarded. */
+  /** Passes the withheld output to the link. Without a link, it is discarded. */
   release(link?: ClientLink): void {
-    if (!this.isRevoked)
-      for (const bytes of this.withheld ?? []) link?.write(bytes, 0, bytes.length)
+    for (const bytes of this.withheld ?? []) link?.write(bytes, 0, bytes.length)
     this.withheld = undefined
     this.withheldBytes = 0
   }
@@ -105,7 +106,8 @@ export class SessionLeases<Connection extends LeasedConnection> {
     const { nowMs } = this.#ports.clock
     if (nowMs <= lease.heardMs || connection.isClosed) return
     lease.heardMs = nowMs
-    if (this.#ports.touch(connection)) this.#enlist(connection)
+    lease.needsConfirmation = this.#ports.touch(connection)
+    if (lease.needsConfirmation) this.#enlist(connection)
     else this.#extend(connection, nowMs)
   }
 
@@ -115,9 +117,9 @@ export class SessionLeases<Connection extends LeasedConnection> {
     const { nowMs } = this.#ports.clock
     if (lease.withheld === undefined && (nowMs <= lease.untilMs || this.#maySendLate(connection)))
       return link.write(bytes, 0, length)
+    lease.withheld ??= []
+    lease.withheld.push(new Uint8Array(bytes.subarray(0, length)))
     lease.withheldBytes += length
-    if ((lease.withheld ??= []).push(new Uint8Array(bytes.subarray(0, length))) === 1)
-      this.#hurry(connection)
     return true
   }
 
@@ -134,15 +136,27 @@ export class SessionLeases<Connection extends LeasedConnection> {
     this.#rounds.clear()
   }
 
+  /** If not, it arranges for the output to be sent later. */
   #maySendLate(connection: Connection): boolean {
     const { lease } = connection
-    const { nowMs } = this.#ports.clock
     if (this.#ports.isInputPaused(connection)) this.heard(connection)
-    if (nowMs <= lease.untilMs) return true
-    if (lease.heardMs > lease.confirmedMs) return false
-    if (lease.overdrawnMs === undefined) this.#awaitClient(connection)
-    lease.overdrawnMs = nowMs
-    return true
+    if (!lease.needsConfirmation) this.#overdraw(connection)
+    else if (lease.heardMs > lease.confirmedMs) this.#hurry(connection)
+    // After a pause of this server, the ping of a client that seems silent may still be unread.
+    else
+      this.#ports.after(0, () => {
+        if (connection.isClosed || lease.withheld === undefined) return
+        if (lease.heardMs > lease.confirmedMs || !this.#ports.isInTerm(connection))
+          return this.#hurry(connection)
+        this.#overdraw(connection)
+        this.#release(connection)
+      })
+    return !lease.needsConfirmation
+  }
+
+  #overdraw(connection: Connection): void {
+    if (connection.lease.overdrawnMs === undefined) this.#awaitClient(connection)
+    connection.lease.overdrawnMs = this.#ports.clock.nowMs
   }
 
   #awaitClient(connection: Connection): void {
@@ -163,7 +177,8 @@ export class SessionLeases<Connection extends LeasedConnection> {
 
   /** Output is withheld. The client may be waiting for it before it pings again, so it counts as active. */
   #hurry(connection: Connection): void {
-    if (this.#ports.clock.nowMs <= this.#endOf(connection, connection.lease.askedMs)) return
+    const { askedMs, confirmedMs } = connection.lease
+    if (askedMs > confirmedMs && this.#ports.clock.nowMs <= this.#endOf(connection, askedMs)) return
     this.heard(connection)
     this.#active.add(connection)
     this.#askIn(0)
@@ -223,18 +238,27 @@ export class SessionLeases<Connection extends LeasedConnection> {
           `The leader and its quorum have not confirmed the session's activity for ${waitedMs} ms`,
         )
     }
-    if (nextMs < Infinity) this.#ports.after(nextMs, () => this.#awaitAnswer(round, askedMs))
-    else round.clear()
+    if (nextMs === Infinity) return round.clear()
+    const check = (): void => this.#awaitAnswer(round, askedMs)
+    // The second timer lets this server handle an answer that arrived while it was paused.
+    this.#ports.after(nextMs, () => {
+      if (round.size > 0) this.#ports.after(retryMs, check)
+    })
   }
 
   #confirmed(connection: Connection, heardMs: number): void {
-    const { lease, link, isClosed } = connection
+    const { lease, isClosed } = connection
     assertInvariant(heardMs >= lease.confirmedMs, 'confirmations arrive in order', heardMs)
     this.#extend(connection, heardMs)
     if (isClosed || lease.withheld === undefined) return
-    if (this.#ports.clock.nowMs > lease.untilMs) return this.#hurry(connection)
+    if (this.#ports.clock.nowMs > lease.untilMs) this.#hurry(connection)
+    else this.#release(connection)
+  }
+
+  #release(connection: Connection): void {
+    const { lease, link } = connection
     lease.release(link)
-    if (link.queuedBytes === 0) this.#ports.drained(connection)
+    if (link.queuedBytes <= this.#ports.queuedReplyBytesMax) this.#ports.drained(connection)
   }
 
   #extend(connection: Connection, confirmedMs: number): void {
@@ -247,7 +271,6 @@ export class SessionLeases<Connection extends LeasedConnection> {
   }
 
   #drop(connection: Connection, code: LogCode, reason: string): void {
-    connection.lease.isRevoked = true
     if (!connection.isClosed) this.#ports.drop(connection, code, reason)
   }
 }

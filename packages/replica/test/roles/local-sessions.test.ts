@@ -171,7 +171,7 @@ test('a longer timeout from a reconnect during the upgrade to a global session s
   const session = { sessionId, passwd: sessionPassword(sessionId), timeOut: 30_000 }
   world.isCommitting = false
   sendCreate(client, '/mine', { ...ephemeral })
-  away.connectedClient(session)
+  away.client().sendConnect(session)
   world.isCommitting = true
   world.settle()
   world.elect(home)

@@ -408,9 +408,9 @@ test('a learner does not report the shorter timeout of a closed connection that 
   // An Apache ZooKeeper leader expires the session by the timeout that was reported last.
   const world = new TestEnsemble({ globalOutstandingLimit: 1 })
   const [, follower] = world.servers
-  const old = follower.connectedClient({ timeOut: 4_000 })
+  const { sessionId } = follower.connectedClient({ timeOut: 30_000 }).connection
+  const old = comeBack(follower, sessionId, 4_000)
   const busy = follower.connectedClient()
-  const { sessionId } = old.connection
   vanish(old)
   world.isConfirming = false
   for (const client of [old, busy]) {
@@ -423,4 +423,19 @@ test('a learner does not report the shorter timeout of a closed connection that 
   world.isConfirming = true
   world.settle()
   assert.equal(world.ping().get(sessionId) ?? 30_000, 30_000)
+})
+
+test('a longer timeout is granted only when it is committed', () => {
+  for (const at of [0, 1]) {
+    const world = new TestEnsemble()
+    const { sessionId } = world.servers[2].connectedClient({ timeOut: 4_000 }).connection
+    const client = world.servers[at].client()
+    world.isCommitting = false
+    client.sendConnect({ sessionId, passwd: sessionPassword(sessionId), timeOut: 30_000 })
+    world.settle()
+    assert.equal(client.connection.sessionTimeoutMs, 0)
+    world.isCommitting = true
+    world.settle()
+    assert.equal(client.connection.sessionTimeoutMs, 30_000)
+  }
 })

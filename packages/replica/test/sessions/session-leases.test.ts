@@ -26,6 +26,7 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
       },
     },
     after: (delayMs, run) => clock.wakeAfter(delayMs, run),
+    queuedReplyBytesMax: 0,
     touch: () => !isStandalone,
     isInTerm: () => state.isInTerm,
     confirmTouches: (confirmed) => rounds.push(confirmed),
@@ -34,7 +35,6 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
     drop(_, code) {
       state.code = code
       connection.isClosed = true
-      connection.lease.release(link)
     },
   })
   leases.begin(connection, { atMs: 0, isCommitted })
@@ -79,7 +79,7 @@ test('a round that takes a third of the timeout closes the connection without it
   await clock.advance(4_999)
   ping(1)
   assert.equal(state.code, '')
-  await clock.advance(1)
+  await clock.advance(21)
   assert.deepEqual([sent, state.code], [[], 'SESSION_UNCONFIRMED'])
 })
 
@@ -120,6 +120,19 @@ test('the heartbeat of a rate-limited client waits for a confirmation too', asyn
   assert.deepEqual(sent, [1])
 })
 
+test('an event does not overtake a ping that arrived during a pause of the server', async () => {
+  const { clock, sent, ping, write, confirm } = fixture()
+  await clock.advance(1_000)
+  confirm()
+  await clock.advance(6_000)
+  write(1)
+  ping(2)
+  await clock.advance(1)
+  assert.deepEqual(sent, [])
+  confirm()
+  assert.deepEqual(sent, [1, 2])
+})
+
 for (const isStandalone of [false, true])
   for (const pingsAgain of [false, true])
     test(`a silent client gets events, and is warned unless it returns (${JSON.stringify({ isStandalone, pingsAgain })})`, async () => {
@@ -128,6 +141,7 @@ for (const isStandalone of [false, true])
       confirm()
       await clock.advance(7_000)
       write(1)
+      await clock.advance(0)
       assert.deepEqual(sent, [1])
       if (pingsAgain) ping(2)
       await clock.advance(3_000)

@@ -4,7 +4,7 @@ import { disconnect } from './withhold.ts'
 
 export const laggingLink: Fault = {
   name: 'network.lagging-link',
-  weight: 8,
+  weight: 12,
   durationLeastMs: 2_500,
   durationMostMs: 5_000,
   begin(targets, random) {
@@ -19,7 +19,7 @@ export const laggingLink: Fault = {
     const link = random.chance(0.8) ? network.link(leader, name) : network.link(name, leader)
     world.scheduler.note('nemesis', 'narrows the link from % to %', link.from, link.to)
     world.faults.hit('network.lagging-link')
-    link.bytesPerMs = random.between(1, 3)
+    link.bytesPerMs = random.between(1, 2)
     return () => {
       link.bytesPerMs = Infinity
       // The arrival times of the backlog are fixed, so it would outlast the fault.

@@ -288,7 +288,7 @@ export class ClientOutput {
 
   closeLink(): void {
     if (this.#isLinkGone) return
-    this.#port.lease.release(this.#link)
+    this.#port.lease.release(this.#session.ending === 'asked' ? this.#link : undefined)
     this.#link.close(this.#session.ending)
   }
 
