@@ -48,6 +48,8 @@ export class ProgressWatch {
   #joinedById = new Map<number, LearnerStatus>()
   #sampledAtMs: number | undefined
   #runningMs = 0
+  /** Only this time counts against commits. A large batch that keeps this log busy takes as long on the other servers. */
+  #logIdleMs = 0
 
   constructor(tickTimeMs: number) {
     this.#tickTimeMs = tickTimeMs
@@ -57,12 +59,14 @@ export class ProgressWatch {
   /** Call it every half tick. */
   sample(sample: ProgressSample): void {
     const { nowMs, logStep, durableZxid, committedZxid = Infinity } = sample
-    this.#runningMs += Math.min(nowMs - (this.#sampledAtMs ?? nowMs), this.#tickTimeMs)
+    const passedMs = Math.min(nowMs - (this.#sampledAtMs ?? nowMs), this.#tickTimeMs)
     this.#sampledAtMs = nowMs
+    this.#runningMs += passedMs
+    if (logStep === undefined) this.#logIdleMs += passedMs
     const commitStep = durableZxid > committedZxid ? committedZxid : undefined
     this.progress = {
       isLogStalled: this.#log.lastedMs(logStep, this.#runningMs) >= logStallMs,
-      areCommitsStalled: this.#commits.lastedMs(commitStep, this.#runningMs) >= this.#limitMs,
+      areCommitsStalled: this.#commits.lastedMs(commitStep, this.#logIdleMs) >= this.#limitMs,
       lagging: this.#lagging(sample),
     }
   }

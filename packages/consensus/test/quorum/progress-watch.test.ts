@@ -94,3 +94,10 @@ test('a learner is caught up within two ticks if it makes progress, and otherwis
   })
   assert.deepEqual(verdicts, [true, false, false])
 })
+
+test('commits are not stalled while the log works through a large batch', () => {
+  assert.equal(
+    timeline((at) => ({ logStep: `${at}`, durableZxid: 9, committedZxid: 1 })),
+    healthy,
+  )
+})
