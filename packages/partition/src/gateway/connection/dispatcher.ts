@@ -4,7 +4,7 @@
  * 1. While a task prepares, answers or retries a request, no request is sent.
  * 2. After a refusal the lane refuses the later requests too. When all have been answered, they are sent again in the same order.
  * 3. The gateway's own reply is written only while no request is in flight.
- * 4. While a lane returns to this server's replica, only pings are taken.
+ * 4. While a lane returns to this server's replica, only pings are taken, for at most a quarter of the session timeout.
  */
 import {
   assertInvariant,
@@ -52,7 +52,8 @@ export class Dispatcher {
   /** Undefined until the client opens a stream. */
   #streams: ChangeStreams | undefined
   #taskCount = 0
-  #isReturning = false
+  /** `overdue`: requests are taken again, so the attempt fails. The next one waits for a session timeout. */
+  #returning: { phase: 'blocking' | 'overdue' } | undefined
   /** The first request that the lane has refused. */
   #refused: { readonly request: Request; readonly err: number } | undefined
   /** The failed attempts since the last reply. */
@@ -89,21 +90,27 @@ export class Dispatcher {
 
   /** Starts to move the lanes that lead to other servers without need. @returns whether there are any */
   returnLanes(): boolean {
-    const { lanes, tasks, isServed } = this.#session
-    if (this.#isReturning || !isServed || !lanes.all.some((lane) => lane.isDetour)) return false
-    this.#isReturning = true
-    tasks.run(this.#returnLanes(), () => (this.#isReturning = false))
+    const { lanes, tasks, isServed, timeoutMs } = this.#session
+    if (this.#returning || !isServed || !lanes.all.some((lane) => lane.isDetour)) return false
+    this.#returning = { phase: 'blocking' }
+    const attempt = this.#returning
+    tasks.run(tasks.sleep(Math.floor(timeoutMs / 4)), () => (attempt.phase = 'overdue'))
+    tasks.run(
+      this.#returnLanes(() => attempt.phase === 'overdue'),
+      () => (this.#returning = undefined),
+    )
     return true
   }
 
-  *#returnLanes(): Task {
+  *#returnLanes(isOverdue: () => boolean): Task {
     const session = this.#session
     const isQuiet = (): boolean =>
       this.#taskCount === 0 && this.#requests.inFlightCount === 0 && this.#order.isIdle
     for (const lane of session.lanes.all) {
-      yield* session.tasks.until(isQuiet)
-      if (session.isServed) yield* returnLane(session, this.#order, lane)
+      yield* session.tasks.until(() => isQuiet() || isOverdue())
+      if (session.isServed && !isOverdue()) yield* returnLane(session, this.#order, lane, isOverdue)
     }
+    if (isOverdue()) yield* session.tasks.sleep(session.timeoutMs)
   }
 
   /** Starts on the waiting requests, until one has to wait. */
@@ -111,7 +118,11 @@ export class Dispatcher {
     const requests = this.#requests
     while (this.#mayTakeRequest()) {
       const request = requests.peek()
-      if (request === undefined || (this.#isReturning && request.type !== OpCode.ping)) return
+      if (
+        request === undefined ||
+        (this.#returning?.phase === 'blocking' && request.type !== OpCode.ping)
+      )
+        return
       const group = ownerOf(this.#session.shared.placement, request.unit)
       if (!requests.admits(request, group)) return
       const verdict = requests.offer(request, group)

@@ -6,7 +6,7 @@
  * 2. When the old lane has passed that point, the watches that have fired on it are removed from the new one.
  * 3. When it has passed that point too, it is closed. The new lane delivers the events after the old one's last position.
  *
- * Nothing changes for the client before step 3. If a lane closes or a unit moves until then, the attempt is given up.
+ * Nothing changes for the client before step 3. If a lane closes, a unit moves or the time runs out until then, the attempt is given up.
  */
 import type { StatZxid } from '../../model/records.ts'
 import type { HandedWatch } from '../../ports/groups.ts'
@@ -21,7 +21,12 @@ const batchCountMax = 2_000
 const batchPathLengthMax = 1_048_576
 
 /** The connection has no request in flight, and holds no output. */
-export function* returnLane(session: ClientSession, order: ReleaseOrder, old: GroupLane): Task {
+export function* returnLane(
+  session: ClientSession,
+  order: ReleaseOrder,
+  old: GroupLane,
+  isOverdue: () => boolean,
+): Task {
   const { lanes } = session
   if (!old.isDetour) return
   // The next request opens a new lane.
@@ -32,7 +37,7 @@ export function* returnLane(session: ClientSession, order: ReleaseOrder, old: Gr
   const { passedCount } = order
   const next = lanes.openStandby(old.group)
   const position = yield* mirror(session, { old, next })
-  const isUndisturbed = order.isIdle && order.passedCount === passedCount
+  const isUndisturbed = order.isIdle && order.passedCount === passedCount && !isOverdue()
   if (position === undefined || !isUndisturbed || !old.isOpen || !next.isOpen) next.close()
   else
     for (const event of lanes.takeOver(old, position)) order.holdEvent(next, event, 0, event.length)

@@ -300,7 +300,9 @@ export class GroupLane implements LaneListener {
 
   closed(cause: 'unavailable' | 'dropped', loss?: LaneLoss): void {
     this.#isOpen = false
-    if (this.#standby === undefined) this.#events.laneClosed(this, cause, loss)
+    const isBehind = loss !== undefined && loss.position > 0 && loss.position < this.#deliveredUpTo
+    const known = isBehind ? { ...loss, position: this.#deliveredUpTo } : loss
+    if (this.#standby === undefined) this.#events.laneClosed(this, cause, known)
     this.#answer(undefined)
     this.#interrupt?.()
   }

@@ -35,25 +35,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
       {
         file: 'replica/src/roles/leader-barriers.ts',
         original: 'this.#fence(fenceCxid(request.xid), session, () => fenced(err))',
-        planted: 'this.#term.confirmLeadership(() => fenced(err), 0)',
-      },
-      // Of itself a confirmation waits for what was proposed before it, and would be as good a fence.
-      {
-        file: 'consensus/src/zab/leader/leading-term.ts',
-        original: 'confirmLeadership(confirmed: () => void): void {',
-        planted: 'confirmLeadership(confirmed: () => void, after?: Zxid): void {',
-      },
-      {
-        file: 'consensus/src/zab/leader/leading-term.ts',
-        original: 'this.#parts.confirmation.ask(confirmed)',
-        planted: 'this.#parts.confirmation.ask(confirmed, after)',
-      },
-      {
-        file: 'consensus/src/zab/leader/leadership-confirmation.ts',
-        original: `ask(confirmed: () => void): void {
-    this.#asked.push({ after: this.#parts.lastProposed(), confirmed })`,
-        planted: `ask(confirmed: () => void, after = this.#parts.lastProposed()): void {
-    this.#asked.push({ after, confirmed })`,
+        planted: 'this.#term.confirmQuorum(() => fenced(err))',
       },
     ],
   },
