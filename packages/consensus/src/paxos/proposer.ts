@@ -127,7 +127,10 @@ export class Proposer implements Activity {
       ? state.current.clusterId
       : this.#best.promise.clusterId
     const clusterId = known === '' ? newClusterId(() => ports.random()) : known
+    const isStored = clusterId === state.current.clusterId
     state.update({ clusterId, acceptedEpoch: this.#parts.epoch })
+    // The other acceptors store the ballot at the same time. The leader counts no acceptance until its own is on disk.
+    if (isStored) return this.#parts.won()
     this.#claimsUntilMs = ports.clock.nowMs + 2 * state.voteMs
     state.whenDurable(this.#parts.won)
   }

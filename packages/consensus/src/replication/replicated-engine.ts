@@ -223,18 +223,25 @@ export class ReplicatedEngine implements Engine {
       this.#eligibility.mayVoteFor(sender) &&
       this.#protocol.wouldSupport(sender)
     answer({ isGranted, sender: this.#describe() })
-    if (kind === QuestionKind.discover && sender.isCampaigning) return this.#awaitCandidate()
+    if (kind === QuestionKind.discover && sender.isCampaigning)
+      return this.#awaitCandidate(from, sender)
     if (!(this.#activity instanceof LeaderSearch)) return
     if (isGranted) this.#activity.supportedOther(from)
     else if (sender.leaderId === -1) this.#activity.searcherHeard(from)
   }
 
   /** The candidate gets twice the time that this server's disk needs, so one whose disk hangs does not hold up the election. */
-  #awaitCandidate(): void {
-    const { options, state } = this.#server
+  #awaitCandidate(from: number, { lastZxid }: ServerState): void {
+    const { options, state, log } = this.#server
+    // Of two candidates that have not asked for votes yet, one withdraws, so that they do not split the votes.
+    const withdraws =
+      this.#activity?.isCampaigning === false &&
+      !state.isDurable &&
+      (lastZxid - log.lastZxid || from - options.serverId) > 0
     if (state.isBlank) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)
     state.rehearseVote()
-    if (this.#activity instanceof LeaderSearch) this.#switchTo(this.#search(yieldSteps), '')
+    if (withdraws || this.#activity instanceof LeaderSearch)
+      this.#switchTo(this.#search(yieldSteps), '')
   }
 
   /** If the sender is this server's leader, its search for a leader shows that it has stepped down, even if it is still connected. */

@@ -9,7 +9,7 @@ const voters = [1, 2, 3, 4, 5]
 /** Replacing a file takes two fsyncs of a second each. */
 const writeMs = 2_000
 /** The writes that follow one another in an election without a rival. */
-const writeCounts = { zab: 4, raft: 3, paxos: 4 }
+const writeCount = 3
 
 for (const engine of consensusNames)
   test(`${engine}: the next term does not depend on an entry that the deposed leader could not replicate`, () => {
@@ -49,7 +49,7 @@ for (const engine of consensusNames) {
         for (const it of followers) it.slowDiskMs = writeMs - 200 * ((it.id + seed) % 5)
         if (failure === 'crashes') leader.crash()
         else ensemble.isolate(leader)
-        const limitMs = 1_500 + writeCounts[engine] * writeMs
+        const limitMs = 1_500 + writeCount * writeMs
         world.runUntil(() => followers.every(({ term }) => term?.epoch === epoch + 1), limitMs)
       }
     })
@@ -67,7 +67,7 @@ for (const engine of consensusNames) {
     world.run(300)
     for (const server of servers) server.slowDiskMs = writeMs
     assert.equal(leader.member?.transferLeadership(followers[0].id), true)
-    world.runUntil(() => followers[0].term?.role === 'leading', 500 + writeCounts[engine] * writeMs)
+    world.runUntil(() => followers[0].term?.role === 'leading', 500 + writeCount * writeMs)
   })
 
   test(`${engine}: a successor whose disk hangs is replaced`, () => {

@@ -103,6 +103,18 @@ describe('a rolling restart', { timeout: 180_000 }, () => {
 })
 
 describe('in a partitioned ensemble', { timeout: 180_000 }, () => {
+  it('a stopping server hands over no group that needs its vote', async (t) => {
+    const { ensemble } = await start(t, partitioned)
+    await untilGroupsServe(ensemble.server(1), 2)
+    await untilHealthy(ensemble)
+    await ensemble.stop(((await ensemble.leader()) % 3) + 1)
+    const leader = await ensemble.leader()
+    const { inspection, maintenance } = ensemble.server(leader).operations!
+    await until(() => inspection.health.failureTolerance === 0)
+    await maintenance.drainForStop()
+    assert.ok(!ensemble.log(leader).lines.some(({ code }) => code === 'TRANSFER_STARTED'))
+  })
+
   it('the balancer gives a drained server no leadership until the drain is undone', async (t) => {
     const { ensemble } = await start(t, partitioned)
     await untilGroupsServe(ensemble.server(1), 2)

@@ -101,11 +101,10 @@ export class LeaderSearch implements Activity {
   }
 
   #awaitRivals(): void {
-    const { options, state } = this.#server
     const { life, eligibility } = this.#parts
     if (!eligibility.isEpochOpen) return
     this.#rivalWait?.cancel()
-    this.#rivalWait = life.after(Math.min(state.voteMs, pollPauseMsMax(options)), () => {
+    this.#rivalWait = life.after(pollPauseMsMax(this.#server.options), () => {
       this.#rivalWait = undefined
       if (this.#poll?.isOpen === true) this.#campaignIfSupported()
     })

@@ -103,7 +103,7 @@ export class Leader implements Activity, PeerOwner {
     const announcement = { kind: QuestionKind.announce, sender: this.#server.describe() }
     for (const member of configurations.latest.memberById.values())
       if (member.id !== options.serverId) elections.ask(member, announcement, () => {})
-    ports.host.requestTurnEnd()
+    this.#server.state.whenDurable(() => ports.host.requestTurnEnd())
   }
 
   accept(channel: PeerChannel, join: Join, features: number): void {

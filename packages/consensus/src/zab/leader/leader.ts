@@ -400,9 +400,12 @@ export class Leader implements HandlerOwner {
       (done) => history.writeEpoch('currentEpoch', this.#epoch, done),
       () => {
         this.#progressed()
-        this.#synchronise()
+        this.#hasOwnAck = true
+        this.#tryEstablish()
       },
     )
+    // The learners store the epoch at the same time as this server, which saves two fsyncs in sequence.
+    this.#synchronise()
   }
 
   /** Synchronises every learner that has accepted the epoch. */
@@ -422,12 +425,11 @@ export class Leader implements HandlerOwner {
     this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#sync.begin(handler)
-    this.#hasOwnAck = true
     this.#tryEstablish()
   }
 
   #tryEstablish(): void {
-    if (this.#isEstablished || !this.#hasOwnAck) return
+    if (this.#isEstablished || !this.#hasOwnAck || this.#sync === undefined) return
     // A voter of either configuration counts in that configuration, even if it is connected as an observer.
     const inSync = new Set([this.#parts.options.serverId])
     for (const handler of this.#learners.handlers)

@@ -46,6 +46,11 @@ export const electionFaults: readonly PlantedFault[] = [
         planted: 'return 0',
       },
       {
+        file: 'consensus/src/replication/election/leader-search.ts',
+        original: 'this.#awaitRivals()',
+        planted: '',
+      },
+      {
         file: 'consensus/src/replication/election/poll.ts',
         original: ' * 2 ** lostCount',
         planted: '',
