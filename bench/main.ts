@@ -18,6 +18,7 @@ const published = { regeneratesDocs: true }
 
 const benchmarks: Readonly<Record<string, Benchmark>> = {
   peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd', ...published },
+  recovery: { script: 'peers/recovery.ts', summary: 'long cuts and slow elections', ...published },
   writes: {
     script: 'writes/main.ts',
     summary: 'writes on slow disks and long links',

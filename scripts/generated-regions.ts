@@ -5,7 +5,12 @@ import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-r
 import { floodTables } from '../bench/floods/flood-report.ts'
 import { renderFsyncTable } from '../bench/fsync/fsync-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
-import { peerTables, renderHeadlineFigures, renderPeerChart } from '../bench/peers/peer-report.ts'
+import {
+  peerTables,
+  renderHeadlineFigures,
+  renderPeerChart,
+  renderRecovery,
+} from '../bench/peers/peer-report.ts'
 import { renderScalingTable } from '../bench/scaling/scaling-report.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTables } from '../bench/tls/tls-report.ts'
@@ -36,6 +41,11 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     name: 'leader changes',
     render: renderFigures('peers-leader-changes', peerTables['leader-changes']),
   },
+  ...['cuts', 'election'].map((part) => ({
+    page: 'docs/performance.md',
+    name: `recovery ${part}`,
+    render: renderFigures(`recovery-${part}`, renderRecovery),
+  })),
   {
     page: 'docs/performance.md',
     name: 'admin server',

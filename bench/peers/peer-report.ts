@@ -62,6 +62,16 @@ function renderLeaderChanges(medians: Medians): string {
   return [medians.conditions, ...tables].join('\n\n')
 }
 
+export function renderRecovery(medians: Medians): string {
+  const rows = medians.cases
+    .filter((name) => name !== 'version')
+    .map((name) => ({ title: name, case: name, figure: 'outageMs' }))
+  const table = medians.table('Time until all servers serve, ms (range)', rows, {
+    showsRange: true,
+  })
+  return `${medians.conditions}\n\n${table}`
+}
+
 export const peerTables: Readonly<Record<'comparison' | 'leader-changes', Render>> = {
   comparison: renderPeerTables,
   'leader-changes': renderLeaderChanges,
