@@ -227,7 +227,7 @@ for (const consensus of consensusNames)
         assert.deepEqual(
           client
             .takeReplies()
-            .map(({ xid, body }) => [xid, Number(decode(pathRecord, body).path!.slice(4))]),
+            .map(({ xid, body }) => [xid, Number(decode(pathRecord, body).path.slice(4))]),
           [0, missedCount + 1, missedCount + 2].map((number, at) => [sent[at], number]),
         )
         assert.equal(leader.member.counters()['requests_resubmitted'], 2)
