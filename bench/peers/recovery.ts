@@ -82,7 +82,7 @@ const scenarios = {
   },
   election: {
     name: `kill -9 of the leader, ${slowFsyncMs} ms per fsync`,
-    async run(cluster: Cluster) {
+    run: async (cluster: Cluster) => {
       await (await cluster.awaitLeader()).kill()
       return timeToServe(cluster)
     },
@@ -119,10 +119,11 @@ async function measure(
       report(name, { outageMs })
       if (key !== 'election') continue
       const sinceMs = performance.now()
-      await using _session = await RawSession.open(cluster.running[0]!.port)
+      const session = await RawSession.open(cluster.running[0]!.port)
       report('The same, until a new session is committed', {
         outageMs: outageMs + performance.now() - sinceMs,
       })
+      await session.close()
     }
   })
 }
