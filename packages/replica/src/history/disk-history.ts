@@ -376,6 +376,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
       durableZxid: () => this.#log.durableZxid,
       requestSync: () => this.sync(() => {}),
       roll: () => this.roll(),
+      keptZxid: (zxid) => this.changeJournal?.neededLogZxidBefore(zxid) ?? Infinity,
       flushJournal: (done) => (this.changeJournal ? this.changeJournal.flush(done) : done()),
       isTransferring: () => this.#images.isOpen,
       failed: (error) => this.#fail(error),

@@ -62,6 +62,14 @@ export abstract class JournalQueries {
     return (loans && this.chunks.all.find(loans.isBorrowing))?.loan!.afterZxid ?? Infinity
   }
 
+  /** Like {@link neededLogZxid}, but only as far back as this server has applied everything up to the zxid, so that its log has no gap. */
+  neededLogZxidBefore(zxid: Zxid): Zxid {
+    const { live } = this.chunks
+    const own = live.slice(live.findLastIndex(({ isImported }) => isImported) + 1)
+    if (own.length === 0 || own.at(-1)!.to.zxid < zxid) return Infinity
+    return Math.max(this.neededLogZxid, own[0]!.from.zxid)
+  }
+
   /** Whether the last transaction has an entry. */
   get hasNewEntry(): boolean {
     return this.lastEntryZxid === this.position.zxid

@@ -187,3 +187,9 @@ test('chunks of versions 2 and 3, and their file of values, are read whole', () 
     )
   }
 })
+
+test('a conversion keeps borrowed values only if the journal shows that their log has no gap', () => {
+  const { journal } = loadedServer()
+  assert.equal(journal.neededLogZxidBefore(journal.end.zxid), 1)
+  assert.equal(journal.neededLogZxidBefore(journal.end.zxid + 1), Infinity)
+})

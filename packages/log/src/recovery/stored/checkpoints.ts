@@ -69,8 +69,16 @@ export function restoreCheckpoint({ store }: StoreLocation, zxid: Zxid, done: Do
   )
 }
 
-/** Makes a new, durable store the current one, and replaces the snapshot that it was loaded from with a checkpoint marker file. */
-export function adoptStore(location: StoreLocation, created: OpenStore, done: Done): void {
+/**
+ * Makes a new, durable store the current one, and replaces the snapshot that it was loaded from with a checkpoint marker file.
+ * @param keptZxid the log is kept from here on, and must have no gap after it
+ */
+export function adoptStore(
+  location: StoreLocation,
+  created: OpenStore,
+  done: Done,
+  keptZxid: Zxid = Infinity,
+): void {
   const { disk } = location
   const data = versionDirectory(location.dataDirectory)
   const log = versionDirectory(location.logDirectory)
@@ -78,7 +86,7 @@ export function adoptStore(location: StoreLocation, created: OpenStore, done: Do
   // Only the older snapshots show where the older logs have gaps, so both are removed together.
   const removeOlderLogs: Step = (next) => {
     const logs = listLogs(disk, log)
-    const first = logs.findLastIndex((file) => file.zxid <= zxid)
+    const first = logs.findLastIndex((file) => file.zxid <= Math.min(zxid, keptZxid))
     removeFiles(disk, log, logs.slice(0, Math.max(first, 0)), next)
   }
   const removeOtherSnapshots: Step = (next) => {

@@ -45,6 +45,8 @@ export interface StoredRecoveryOptions
   readonly logged?: RecoveryTarget['replay'] | undefined
   /** Receives each replayed transaction. If recovery falls back to a checkpoint, the calls restart at an earlier zxid. */
   readonly replayed?: RecoveryTarget['replay'] | undefined
+  /** A migration from this snapshot keeps the log from the returned zxid on, which must have no gap. Default: only what a replay needs. */
+  readonly keptZxid?: ((snapshotZxid: Zxid) => Zxid) | undefined
   /** Called before replayed transactions are written to the store, which waits for `done`. */
   readonly flushing?: ((done: () => void) => void) | undefined
 }
@@ -160,7 +162,13 @@ class StoredRecoveryRun {
     inSteps(
       [
         log.snapshotZxid === undefined ? createEmpty : complete,
-        (next) => adoptStore(this.#options, this.#open!, next),
+        (next) =>
+          adoptStore(
+            this.#options,
+            this.#open!,
+            next,
+            this.#options.keptZxid?.(log.snapshotZxid ?? 0),
+          ),
         (next) => loadInSlices(this.#replay(log), this.#pacing, next),
       ],
       (error) => (error ? this.#fail(storeFailed('create', error)) : this.#finish(log)),

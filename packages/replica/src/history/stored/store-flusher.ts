@@ -26,6 +26,8 @@ export interface FlusherHost {
   roll(): void
   /** See `ChangeJournal.flush`. */
   flushJournal(done: () => void): void
+  /** See `ChangeJournal.neededLogZxidBefore`. */
+  readonly keptZxid?: (snapshotZxid: Zxid) => Zxid
   /** Whether the state is being sent to a peer, which then needs the log after it. */
   isTransferring(): boolean
   /** A flush has ended, so clean nodes can be evicted and another flush may start. */

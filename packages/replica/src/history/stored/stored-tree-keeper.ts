@@ -106,6 +106,7 @@ export class StoredTreeKeeper implements TreeKeeper {
       ...this.#loads.pacing(progressed),
       logged: recentCountMax > 0 ? keepRecent : undefined,
       replayed: keepsAll ? keepReplayed : undefined,
+      keptZxid: this.#host.keptZxid,
       flushing: (flushed: () => void) => this.#host.flushJournal(flushed),
     }
     recoverStored(options, (error, recovery) => {
