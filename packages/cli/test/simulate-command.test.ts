@@ -63,3 +63,8 @@ test('arguments that say nothing clear are refused', () => {
   ]
   for (const args of wrong) assert.throws(() => parse(simulateSyntax, args), args.join(' '))
 })
+
+test('a drill can be named as a fault', () => {
+  const { request } = parse(simulateSyntax, ['--seed', '1', '--faults', 'drill.outage'])
+  assert.deepEqual(request.faultNames, ['drill.outage'])
+})

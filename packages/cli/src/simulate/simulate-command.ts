@@ -204,5 +204,8 @@ function groupsOf(text: string, flag: string): number | 'auto' {
 }
 
 function faultNamesOf(text: string): readonly string[] {
-  return text === 'none' ? [] : faultsByName(text.split(',')).map(({ name }) => name)
+  const names = text === 'none' ? [] : text.split(',')
+  // It checks all names, but returns no drills.
+  faultsByName(names)
+  return faultNames.filter((name) => names.includes(name))
 }

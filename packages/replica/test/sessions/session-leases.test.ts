@@ -16,7 +16,7 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
     pause() {},
     resume() {},
     close() {},
-    write: (bytes: Uint8Array) => sent.push(bytes[0]!) > 0,
+    write: (bytes: Uint8Array) => sent.push(bytes[0]) > 0,
   }
   const connection = { link, lease: new SessionLease(), sessionTimeoutMs: 12_000, isClosed: false }
   const leases = new SessionLeases({

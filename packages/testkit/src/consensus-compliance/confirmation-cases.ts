@@ -71,6 +71,7 @@ export const confirmationCases: readonly CaseDefinition[] = [
         const { epochMax } = ensemble.agreement
         // The leader keeps asking, and ObservedServer checks each answer.
         askUntilItGivesUp(ensemble, deposed)
+        assert.equal(deposed.confirmations, 0)
         ensemble.runUntil('there is a successor', () => ensemble.agreement.epochMax > epochMax)
       }
     },

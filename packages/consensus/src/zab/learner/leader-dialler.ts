@@ -19,6 +19,8 @@ const retryMsMax = 100
  * to masters, because an attempt on an unresponsive port takes seconds.
  */
 const attemptsMs = 5_000
+/** A master that has not answered by then is passed over. It may be the leader that has just failed. */
+const masterDialMs = 1_500
 
 export interface LeaderDiallerParts {
   readonly ports: Pick<ZabPorts, 'clock' | 'dial' | 'dialMaster'>
@@ -89,14 +91,23 @@ export class LeaderDialler {
 
   #dial(peerId: number): void {
     if (this.#isOver) return
-    const { ports, leaderId } = this.#parts
+    const { ports, leaderId, life } = this.#parts
+    const passOver = (): void => {
+      if (!this.#isOver) this.#dialling?.cancel()
+      this.#failed(`it did not answer within ${masterDialMs} ms`)
+    }
+    const timer = peerId === leaderId ? undefined : life.after(masterDialMs, passOver)
     const listener: DialListener = {
       opened: (link) => {
+        timer?.cancel()
         this.#isOver = true
         this.#openedAtMs = ports.clock.nowMs
         return this.#listener.opened(link)
       },
-      failed: (reason) => this.#failed(reason),
+      failed: (reason) => {
+        timer?.cancel()
+        this.#failed(reason)
+      },
     }
     this.#peerId = peerId
     if (peerId === leaderId) this.#leaderDialledAtMs ??= ports.clock.nowMs

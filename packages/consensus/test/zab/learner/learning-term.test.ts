@@ -24,7 +24,10 @@ const nameByOp = new Map<number, string>([
 ])
 
 /** A term whose requests to the leader are texts: what is asked for, and the client's xid; or the timeout of a session that lives. */
-function termOf(servesObservers = true): { term: LearningTerm; requests: () => readonly string[] } {
+function termOf(
+  servesObservers = true,
+  mayPing = true,
+): { term: LearningTerm; requests: () => readonly string[] } {
   const requests: string[] = []
   const splitter = new QuorumPacketSplitter()
   const channel = new PacketChannel(
@@ -36,6 +39,7 @@ function termOf(servesObservers = true): { term: LearningTerm; requests: () => r
             readTouches(data, from, to, (_session, timeoutMs) =>
               requests.push(`touch ${timeoutMs}`),
             )
+          if (type === PacketType.revalidate && data[from + 7] === 0) requests.push('receipt')
           if (type !== PacketType.request) return true
           const request = decodeRequestData(data, from, to)
           requests.push(`${nameByOp.get(request.type)} ${request.cxid}`)
@@ -56,6 +60,7 @@ function termOf(servesObservers = true): { term: LearningTerm; requests: () => r
     },
   )
   const term = new LearningTerm({
+    mayPing,
     role: 'following',
     epoch: 1,
     leaderId: 3,
@@ -174,4 +179,15 @@ test('a follower that serves no observers remembers nothing of where sessions ar
   term.revalidateFor(observer, session, 1_000)
   term.forward(create(1))
   assert.deepEqual(requests(), ['create 1'])
+})
+
+test('a receipt follows the activity that it confirms, which an earlier release must ask for', () => {
+  for (const mayPing of [true, false]) {
+    const { term, requests } = termOf(true, mayPing)
+    term.observerTouched(session, 4_000)
+    term.revalidateFor(observer, 0n as SessionId, 0)
+    assert.equal(requests().length, mayPing ? 2 : 0)
+    term.answerPing(1)
+    assert.deepEqual(requests(), ['touch 4000', 'receipt'])
+  }
 })

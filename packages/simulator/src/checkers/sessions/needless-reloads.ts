@@ -39,8 +39,12 @@ export class NeedlessReloads {
         break
       case 'serverEnded':
       case 'synchronised':
-      case 'epochOnDisk':
       case 'hardStateOnDisk':
+        this.#mayApplyFromUs = 0
+        break
+      case 'epochOnDisk':
+        // A new Zab leader applies its log while it is still storing the epoch.
+        this.#justifiedZxid = this.#loggedZxid
         this.#mayApplyFromUs = 0
         break
       case 'proposed':
