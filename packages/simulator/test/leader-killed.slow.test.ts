@@ -116,7 +116,7 @@ const ways = kinds.flatMap((options) =>
 
 test('a create is answered and done once whenever the leader ends', async () => {
   let pointCount = 0
-  for (const [seed, way] of ways.entries()) {
+  for (const [seed, way] of [...ways, ...ways.slice(0, 2)].entries()) {
     let at = 0
     while (await endLeaderAt(seed, way, at)) at++
     assert.ok(at > 10, `${at} events`)
