@@ -1,15 +1,18 @@
 import { ErrorCode } from '@quorate/protocol'
 import type { Observation, ServiceDue } from '../../history/observation.ts'
+import { unitOf } from '../../partitions/model/units.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 
 /** Time to notice a failure, for the kernel to repeat a connection request, and for the fixed waits of an election. */
 const timersMs = 4_000
 /**
- * Zab needs the most consecutive fsyncs: ten to establish an epoch, and one for a new log file. Up to three transactions follow, which open
- * a session, attach it to a data group and write. Each of them may first wait for an fsync in flight.
+ * An election with a synchronisation takes up to eleven consecutive fsyncs. That leaves room for three steps, such as opening a session and
+ * writing, each of which may first wait for an fsync in flight.
  */
 const syncCount = 17
+/** The first write to a data group takes five steps: the session, the two transactions of its attachment, a barrier and the write. */
+const dataGroupSyncCount = 4
 const roundTripCount = 40
 
 /**
@@ -34,7 +37,10 @@ export class ServiceRecovery implements Checker {
       this.#writes = writes
       this.#cause = cause
       this.#sinceUs = atUs
-      this.#boundMs = timersMs + syncCount * syncMs + roundTripCount * roundTripMs
+      const addedCount = writes.some(({ path }) => unitOf(path) !== undefined)
+        ? dataGroupSyncCount
+        : 0
+      this.#boundMs = timersMs + (syncCount + addedCount) * syncMs + roundTripCount * roundTripMs
     } else if (observation.type === 'replied' && observation.err === ErrorCode.Ok) {
       const { client, operation } = observation
       if (operation?.type !== 'setData') return undefined
