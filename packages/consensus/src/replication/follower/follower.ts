@@ -241,6 +241,8 @@ export class Follower implements Activity, ReceiverOwner {
     this.hasHeartbeats = includesHeartbeats(features)
     this.#backlog.isEnabled = includesBacklogs(features)
     channel.send(Message.ready, features)
+    // If it were lost together with a large request, the leader would wait for all of initLimit.
+    channel.packets.flush()
     termStarting(epoch)
     const term = new FollowingTerm({
       role: this.#role,
