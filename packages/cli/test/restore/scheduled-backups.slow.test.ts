@@ -126,7 +126,9 @@ test('no member takes over on an empty mount point', options, async () => {
   const [origin] = await members[0].program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
   const metrics = async (): Promise<string> => await (await fetch(`${origin}/metrics`)).text()
   await until(async () => /^quorate_backup_failing 1/m.test(await metrics()), wait)
-  assert.match((await runTool(statusCommand, [members[0].address])).output, /Backups are failing/)
+  // A member learns of another one's failure at its next poll.
+  const status = async () => (await runTool(statusCommand, [members[0].address])).output
+  await until(async () => (await status()).includes('Backups are failing'), wait)
   assert.deepEqual(readdirSync(directory), [])
   renameSync(away, directory)
   await untilArchived(directory)
