@@ -31,6 +31,7 @@ const regressions = [
   '--seed 912402328 --consensus paxos',
   '--seed 912500024 --consensus raft --duration-ms 8000 --stream-clients 3 --flood-clients 1',
   '--seed 251 --consensus paxos --duration-ms 8000 --load 40',
+  '--seed 912601489 --faults drill.outage',
   '--seed 912602264 --consensus raft --storage mixed --faults drill.large-packets',
   '--seed 912602162 --partitions --consensus raft --faults drill.slow-disks',
   '--seed 912601030 --faults drill.slow-disks',

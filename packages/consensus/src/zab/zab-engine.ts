@@ -35,6 +35,9 @@ import type { ZabOptions, ZabPorts, ZabReport } from './zab-ports.ts'
 /** How long a leader that has handed over votes only for others: longer than an election, but short in case no other server can lead. */
 const giveWayTicks = 2
 
+/** By then, the voters of a new leader have connected to it. */
+const announcementDelayMs = 1_000
+
 export class ZabEngine {
   readonly #options: ZabOptions
   readonly #ports: ZabPorts<LogCode>
@@ -190,7 +193,7 @@ export class ZabEngine {
     if (this.#isStopped) return
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
-    if (notification.state === PeerState.leading) this.#transfer?.announced(from)
+    if (notification.state === PeerState.leading) this.#leaderHeard(from, notification.peerEpoch)
     this.#election.received(from, notification)
   }
 
@@ -284,6 +287,7 @@ export class ZabEngine {
         this.#avoidance.served()
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
+        if (this.#role instanceof Leader) this.#announceLater(this.#role)
       },
       servedBy: (epoch, peerId) => {
         if (epoch !== this.#served.epoch) this.#served = { epoch, peerIds: new Set() }
@@ -305,6 +309,24 @@ export class ZabEngine {
           )
     this.#role = role
     role.start()
+  }
+
+  /** An absent voter may have won an earlier round of the same election. It would wait for its electors for all of initLimit. */
+  #announceLater(role: Leader): void {
+    this.#retryTimer = this.#ports.clock.after(announcementDelayMs, () => {
+      if (this.#role === role)
+        this.#election.announce(Array.from(role.handlers, (it) => it.serverId))
+    })
+  }
+
+  #leaderHeard(serverId: number, epoch: number): void {
+    this.#transfer?.announced(serverId)
+    const isWaiting = this.#role instanceof Leader && !this.#hasEpoch
+    if (isWaiting && epoch > this.#ports.history.currentEpoch)
+      this.#ended({
+        code: 'EPOCH_BEHIND',
+        reason: `server ${serverId} already leads epoch ${epoch}`,
+      })
   }
 
   #ended(end: RoleEnd): void {

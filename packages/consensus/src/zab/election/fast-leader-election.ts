@@ -234,9 +234,10 @@ export class FastLeaderElection {
   }
 
   /** Sends this server's role to the other voters, which do not answer. */
-  announce(): void {
+  announce(knowingIds: readonly number[] = []): void {
     for (const id of this.#electorate.voterIds)
-      if (id !== this.#serverId) this.#transport.send(id, this.#notificationOf(this.vote))
+      if (id !== this.#serverId && !knowingIds.includes(id))
+        this.#transport.send(id, this.#notificationOf(this.vote))
   }
 
   /** Resets the round and the connections when a new configuration becomes active. This server keeps its role and its vote. */

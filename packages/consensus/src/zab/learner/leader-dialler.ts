@@ -20,7 +20,7 @@ const retryMsMax = 100
  */
 const attemptsMs = 5_000
 /** A master that has not answered by then is passed over. It may be the leader that has just failed. */
-const masterDialMs = 1_500
+const masterDialMs = 1_250
 
 export interface LeaderDiallerParts {
   readonly ports: Pick<ZabPorts, 'clock' | 'dial' | 'dialMaster'>
