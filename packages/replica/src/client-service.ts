@@ -13,9 +13,9 @@ import type { Admission } from './admission/admission.ts'
 import type { Frame } from './admission/request-operations.ts'
 import { StoredLimits } from './admission/stored-limits.ts'
 import { Auditor } from './audit/auditor.ts'
-import { ChangeRequests } from './changes/serving/change-requests.ts'
-import { type ChangePorts, ChangeService } from './changes/serving/change-service.ts'
-import { changeLimitDefaults } from './changes/serving/change-source.ts'
+import { ChangeRequests } from './change-streams/serving/change-requests.ts'
+import { type ChangePorts, ChangeService } from './change-streams/serving/change-service.ts'
+import { changeLimitDefaults } from './change-streams/serving/change-source.ts'
 import { ColdReads, type Load } from './cold/cold-reads.ts'
 import { ColdRequests } from './cold/cold-requests.ts'
 import { ClientInput, type InputHost } from './connection/client-input.ts'
@@ -29,8 +29,8 @@ import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
 import type { ReleaseReason } from './hold/release-reason.ts'
 import { releaseReport } from './hold/release-report.ts'
-import { type JournalEntry, RequestJournal } from './hold/request-journal.ts'
-import type { ChangeJournal } from './journal/change-journal.ts'
+import { type UnansweredRequest, UnansweredRequests } from './hold/unanswered-requests.ts'
+import type { ChangeJournal } from './change-journal/change-journal.ts'
 import type { ClientLink, ReplicaReport } from './driver-port.ts'
 import type { ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
 import { OutcomeHandler } from './requests/outcome-handler.ts'
@@ -124,7 +124,7 @@ export class ClientService
   #connectedCount = 0
   readonly #connectionsBySession = new SessionConnections()
   readonly #silent: SilentConnections<ClientConnection>
-  readonly #journal: RequestJournal | undefined
+  readonly #unanswered: UnansweredRequests | undefined
   #takeoverCount: number
   /** Rises when a term ends, which cancels the timers of its authority. */
   #endedTermCount = 0
@@ -149,7 +149,7 @@ export class ClientService
     )
     // Start from the clock, so that the cxids differ from those of fences that an earlier service still has in flight.
     this.#takeoverCount = this.wallMs
-    this.#journal = parts.canHold ? new RequestJournal() : undefined
+    this.#unanswered = parts.canHold ? new UnansweredRequests() : undefined
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.#order, after })
     this.leases = leasesOf(this, options, after)
@@ -167,7 +167,7 @@ export class ClientService
       order: this.#order,
       options,
       cold,
-      journal: this.#journal,
+      unanswered: this.#unanswered,
       changes: this.#changeRequests,
     })
     const connects = new ConnectHandler(tree, options, this.changes !== undefined)
@@ -221,7 +221,7 @@ export class ClientService
     this.#endTerm()
     this.authority.termEnded?.()
     this.#output.flushAll()
-    this.hold.begin(this.connections(), this.#journal!.take(), contactMs)
+    this.hold.begin(this.connections(), this.#unanswered!.take(), contactMs)
   }
 
   /** A transaction has been applied, in a term or between terms. */
@@ -311,7 +311,7 @@ export class ClientService
       if (connection.session !== undefined && !connection.isClosed) this.#input.touch(connection)
     this.authority.ticked()
     this.admission.ticked()
-    this.#journal?.trim()
+    this.#unanswered?.trim()
     this.changes?.ticked()
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
     const pinged = this.#options.group?.isRoot === false ? [] : this.connections()
@@ -524,7 +524,7 @@ export class ClientService
     connection.close()
   }
 
-  loadFor(writes: Iterable<JournalEntry>): Load | undefined {
+  loadFor(writes: Iterable<UnansweredRequest>): Load | undefined {
     return this.authority.preparesWrites === true ? this.cold?.loadForWrites(writes) : undefined
   }
 
@@ -534,7 +534,7 @@ export class ClientService
     this.#options.observer?.sessionResumed?.(connection, resentWriteCount)
   }
 
-  resubmit(entry: JournalEntry): void {
+  resubmit(entry: UnansweredRequest): void {
     this.#stats.counters.requests_resubmitted++
     this.#router.resubmit(entry)
   }

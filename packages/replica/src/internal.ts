@@ -3,18 +3,18 @@ export { disclosureOf, parentOf } from './requests/outcome-access.ts'
 export { answerOf } from './requests/outcome-handler.ts'
 export { planStep, type StepRefusal, stepRefusalBody } from './requests/subtree-plan.ts'
 export { computedPasswords } from './sessions/session-passwords.ts'
-export type { LogCursor, LogPage, LogPageHead } from './history/log-page.ts'
-export type { ChangeJournal, JournalStatus } from './journal/change-journal.ts'
-export type { PositionCheck } from './journal/journal-queries.ts'
-export { isSamePosition, type JournalMarker, type JournalPosition } from './journal/chunk.ts'
-export type { JournalReader } from './journal/journal-reader.ts'
-export { journalDirectory } from './journal/segment-files.ts'
-export type { ChangeService, StreamRequest } from './changes/serving/change-service.ts'
+export type { LogCursor, LogPage, LogPageHead } from './persistence/log-page.ts'
+export type { ChangeJournal, JournalStatus } from './change-journal/change-journal.ts'
+export type { PositionCheck } from './change-journal/journal-queries.ts'
+export { isSamePosition, type JournalMarker, type JournalPosition } from './change-journal/chunk.ts'
+export type { JournalReader } from './change-journal/journal-reader.ts'
+export { journalDirectory } from './change-journal/segment-files.ts'
+export type { ChangeService, StreamRequest } from './change-streams/serving/change-service.ts'
 export {
   changeLimitDefaults,
   type ChangeLimits,
   type GroupView,
-} from './changes/serving/change-source.ts'
+} from './change-streams/serving/change-source.ts'
 export {
   type Cursor,
   cursorAt,
@@ -23,10 +23,10 @@ export {
   listingOf,
   readCursor,
   readHistoryCursor,
-} from './changes/serving/cursor.ts'
-export type { HistoryQuery } from './changes/serving/history-builder.ts'
-export { stampedAfter, stampedAt } from './changes/serving/stamp.ts'
-export { type Waiter, WaitLimits } from './changes/serving/wait-limits.ts'
+} from './change-streams/serving/cursor.ts'
+export type { HistoryQuery } from './change-streams/serving/history-builder.ts'
+export { stampedAfter, stampedAt } from './change-streams/serving/stamp.ts'
+export { type Waiter, WaitLimits } from './change-streams/serving/wait-limits.ts'
 export {
   formatLimits,
   type Limit,

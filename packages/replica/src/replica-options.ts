@@ -6,7 +6,7 @@ import {
   type SaslServer,
 } from '@quorate/protocol'
 import type { AuditSink } from './audit/audit-event.ts'
-import type { ChangeLimits } from './changes/serving/change-source.ts'
+import type { ChangeLimits } from './change-streams/serving/change-source.ts'
 import type { GroupMode } from './group/group-mode.ts'
 import type { ServiceObserver } from './sessions/service-observer.ts'
 import type { SessionPasswords } from './sessions/session-passwords.ts'

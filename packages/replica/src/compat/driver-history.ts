@@ -3,8 +3,8 @@ import type { Appointment, Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { ReplicaReport } from '../driver-port.ts'
-import type { StandaloneHistory } from '../history/member-history.ts'
-import type { Replayed } from '../history/snapshot-schedule.ts'
+import type { StandaloneHistory } from '../persistence/member-history.ts'
+import type { Replayed } from '../persistence/snapshot-schedule.ts'
 
 /** The driver of the deprecated `Replica`. A `ServerReplica` takes a `ServerDriver`. */
 export interface ReplicaDriver<Code extends string = string> {

@@ -5,7 +5,7 @@ import { ServerReplica } from '../composition/server-replica.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 import { DriverHistory, type ReplicaDriver } from './driver-history.ts'
-import type { Replayed } from '../history/snapshot-schedule.ts'
+import type { Replayed } from '../persistence/snapshot-schedule.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 

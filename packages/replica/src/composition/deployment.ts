@@ -1,8 +1,8 @@
 /** Everything in which a standalone server and a member of an ensemble differ. The rest of the replica is the same for both. */
 import type { Engine, Term } from '@quorate/consensus'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import type { ReplicaHistory } from '../history/member-history.ts'
-import type { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
+import type { ReplicaHistory } from '../persistence/member-history.ts'
+import type { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 
 export interface Deployment {
   readonly isStandalone: boolean

@@ -1,9 +1,9 @@
 /** Where a replica keeps its history, and how that history reports to the driver. */
 import type { LogCode } from '@quorate/consensus'
 import { LoadProgressReporter, type RecoveryReport } from '@quorate/log'
-import type { DiskHistoryOptions } from '../history/disk-history.ts'
-import { ChangeJournal } from '../journal/change-journal.ts'
-import { type JournalSettings, journalSettingsOf } from '../journal/journal-settings.ts'
+import type { DiskHistoryOptions } from '../persistence/disk-history.ts'
+import { ChangeJournal } from '../change-journal/change-journal.ts'
+import { type JournalSettings, journalSettingsOf } from '../change-journal/journal-settings.ts'
 import type { TermHost } from './term-host.ts'
 
 /** How the log and the snapshots are written and read. */

@@ -6,9 +6,9 @@
  */
 import { checkDataEngine, createEngine, type Engine } from '@quorate/consensus'
 import { StepQueue } from '@quorate/log'
-import { DiskHistory } from '../history/disk-history.ts'
-import type { StandaloneHistory } from '../history/member-history.ts'
-import { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
+import { DiskHistory } from '../persistence/disk-history.ts'
+import type { StandaloneHistory } from '../persistence/member-history.ts'
+import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { FullDiskAuthority } from '../roles/full-disk-authority.ts'
 import type { Deployment } from './deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from './disk-storage.ts'

@@ -21,12 +21,16 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
-import { type NotedRequest, noteWriter, type OpenNote } from '../changes/peers/writer-notes.ts'
+import {
+  type NotedRequest,
+  noteWriter,
+  type OpenNote,
+} from '../change-streams/peers/writer-notes.ts'
 import { DeprecatedConnectionMembers } from '../compat/connection-members.ts'
 import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { LanePort } from '../group/lane-port.ts'
-import type { ChangeJournal } from '../journal/change-journal.ts'
+import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'

@@ -5,7 +5,7 @@
  * 2. A write carries its session's reconnect count and is refused if that is stale, so the leader ignores which server it came through.
  * 3. Only the root group tracks sessions. In a data group a session id merely owns ephemerals.
  */
-import type { JournalHooks } from '../journal/journal-hooks.ts'
+import type { JournalHooks } from '../change-journal/journal-hooks.ts'
 import type { GroupService } from './group-service.ts'
 import type { GroupLeader, LeaderRules } from './leader-rules.ts'
 

@@ -2,7 +2,7 @@
 import type { Appointment } from '@quorate/consensus'
 import type { SessionId } from '@quorate/protocol'
 import type { Identity, SnapshotImage, Tree } from '@quorate/tree'
-import type { ChangeService } from '../changes/serving/change-service.ts'
+import type { ChangeService } from '../change-streams/serving/change-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 

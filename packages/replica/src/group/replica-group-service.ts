@@ -8,7 +8,7 @@
 import type { Appointment } from '@quorate/consensus'
 import { encode, ErrorCode, OpCode, reconfigRequest, type SessionId } from '@quorate/protocol'
 import { agentIdentity, type SnapshotImage, type Tree } from '@quorate/tree'
-import type { ChangeService } from '../changes/serving/change-service.ts'
+import type { ChangeService } from '../change-streams/serving/change-service.ts'
 import type { ClientService } from '../client-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'

@@ -28,7 +28,7 @@ import {
 import type { Authority } from '../roles/authority.ts'
 import { isWrite } from '../roles/write-types.ts'
 import type { ReleaseReason } from './release-reason.ts'
-import type { JournalEntry } from './request-journal.ts'
+import type { UnansweredRequest } from './unanswered-requests.ts'
 
 /** What the hold needs from its client service. */
 export interface HoldHost {
@@ -37,11 +37,11 @@ export interface HoldHost {
   /** Closes a connection, without sending its withheld output. */
   release(connection: ClientConnection, reason: ReleaseReason): void
   /** Starts to load the nodes that this server reads to prepare these writes, if any. Requests the end of an iteration when done. */
-  loadFor(writes: Iterable<JournalEntry>): Load | undefined
+  loadFor(writes: Iterable<UnansweredRequest>): Load | undefined
   /** The connection is no longer held. Its requests are submitted again next. */
   resuming(connection: ClientConnection, resentWriteCount: number): void
   /** Submits a request again, to the current authority. */
-  resubmit(entry: JournalEntry): void
+  resubmit(entry: UnansweredRequest): void
   /** Sends the connection's withheld output, and processes its input again. */
   resumed(connection: ClientConnection): void
   /** Connections have been resumed or released. No transaction is being applied. */
@@ -59,9 +59,9 @@ interface HeldConnection {
   /** The start of the epoch in which its requests were submitted. */
   readonly epochZxid: Zxid
   /** The writes whose transactions have not been applied, oldest first. */
-  readonly writes: Queue<JournalEntry>
+  readonly writes: Queue<UnansweredRequest>
   /** Its syncs, linearizable reads and outcome queries, which start again. */
-  readonly barriers: JournalEntry[]
+  readonly barriers: UnansweredRequest[]
   /** What has to wait until the applied transactions are known to be committed. */
   readonly whenCommitted: (() => void)[]
   isClosing: boolean
@@ -90,7 +90,7 @@ export class ConnectionHold {
    */
   begin(
     connections: Iterable<ClientConnection>,
-    unanswered: readonly JournalEntry[],
+    unanswered: readonly UnansweredRequest[],
     contactMs: number,
   ): void {
     const { host, order } = this.#parts

@@ -18,7 +18,7 @@ import type {
   StateReceiver,
 } from '@quorate/consensus'
 import { assertInvariant, epochOf, formatZxid, type Zxid } from '@quorate/protocol'
-import type { MemberHistory } from '../history/member-history.ts'
+import type { MemberHistory } from '../persistence/member-history.ts'
 
 export type HistoryPorts = EnginePorts['log'] & EnginePorts['snapshots'] & EnginePorts['hardState']
 

@@ -12,13 +12,13 @@ import {
   Xid,
 } from '@quorate/protocol'
 import type { Auditor } from '../audit/auditor.ts'
-import type { ChangeRequests } from '../changes/serving/change-requests.ts'
+import type { ChangeRequests } from '../change-streams/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { authenticate, isAuthenticatedEnough } from '../connection/authentication.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { asksOutcomes } from '../connection/connect-handler.ts'
 import type { DeferredRequest } from '../connection/outstanding-requests.ts'
-import type { JournalEntry, RequestJournal } from '../hold/request-journal.ts'
+import type { UnansweredRequest, UnansweredRequests } from '../hold/unanswered-requests.ts'
 import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
 import { asksChildrenPage } from './children-page-reply.ts'
@@ -59,7 +59,7 @@ export class RequestRouter {
   readonly #throttledOpWaitMs: number
   readonly #reader: JuteReader
   readonly #cold: ColdRequests | undefined
-  readonly #journal: RequestJournal | undefined
+  readonly #unanswered: UnansweredRequests | undefined
   readonly #changes: ChangeRequests | undefined
 
   constructor(parts: {
@@ -70,11 +70,11 @@ export class RequestRouter {
     readonly options: ReplicaOptions
     readonly cold: ColdRequests | undefined
     /** Undefined if connections are not held between terms. */
-    readonly journal: RequestJournal | undefined
+    readonly unanswered: UnansweredRequests | undefined
     readonly changes: ChangeRequests | undefined
   }) {
     this.#changes = parts.changes
-    this.#journal = parts.journal
+    this.#unanswered = parts.unanswered
     this.#cold = parts.cold
     this.#host = parts.host
     this.#reads = parts.reads
@@ -157,13 +157,13 @@ export class RequestRouter {
   }
 
   /** Submits a request of an earlier term again. It keeps its place among the replies of its connection. */
-  resubmit(entry: JournalEntry): void {
+  resubmit(entry: UnansweredRequest): void {
     const { body } = entry
     const request = { ...entry.request, timeMs: this.#host.wallMs }
     const { connection, type, xid } = request
     const reader = this.#reader.reset(body, 0, body.length)
     const refusal = refusalOf(connection)
-    this.#journal?.add(request, body, 0, body.length)
+    this.#unanswered?.add(request, body, 0, body.length)
     if (request.confirm !== undefined) request.confirm()
     else if (type === OpCode.outcomes) this.#outcomes.ask(request, reader)
     else if (refusal !== undefined) {
@@ -289,7 +289,7 @@ export class RequestRouter {
       }
     }
     if (isRemoval) keeper.removalSubmitted(connection)
-    this.#journal?.add(request, bytes, start + 8, end)
+    this.#unanswered?.add(request, bytes, start + 8, end)
   }
 
   /** @throws JuteError if the record cannot be decoded */
@@ -337,7 +337,7 @@ export class RequestRouter {
           else connection.reply(xid, this.#host.lastZxid, err)
         }),
       )
-    this.#journal?.add(request, bytes, 0, 0)
+    this.#unanswered?.add(request, bytes, 0, 0)
     request.confirm()
   }
 
@@ -377,7 +377,7 @@ export class RequestRouter {
     reader.readInt()
     if (this.#refuseUnauthenticated(connection, xid)) return
     const request = this.#ordered(connection, xid, OpCode.outcomes)
-    this.#journal?.add(request, bytes, start + 8, end)
+    this.#unanswered?.add(request, bytes, start + 8, end)
     this.#outcomes.ask(request, reader)
   }
 

@@ -12,7 +12,7 @@ import {
 } from '@quorate/replica'
 import type { SnapshotImage, TreeError } from '@quorate/tree'
 import { testGroupMode } from '../group/test-group-mode.ts'
-import { folder, root, started } from '../history/disk-history-fixture.ts'
+import { folder, root, started } from '../persistence/disk-history-fixture.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'
 
 interface Settings {

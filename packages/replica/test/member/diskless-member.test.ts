@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreateMode, ErrorCode, sessionPassword } from '@quorate/protocol'
-import { contentsOf } from '../history/disk-history-fixture.ts'
+import { contentsOf } from '../persistence/disk-history-fixture.ts'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 

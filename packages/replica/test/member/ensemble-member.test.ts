@@ -18,7 +18,7 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
-import { holdSyncs } from '../history/disk-history-fixture.ts'
+import { holdSyncs } from '../persistence/disk-history-fixture.ts'
 import { closeSession, create, createDefaults, exists, sendCreate } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Engine, parseMembership } from '@quorate/consensus'
-import type { MemberHistory } from '../../src/history/member-history.ts'
+import type { MemberHistory } from '../../src/persistence/member-history.ts'
 import { RepairingEngine } from '../../src/member/repairing-engine.ts'
 
 test('a member that lost its store still learns of a newer membership', (t) => {

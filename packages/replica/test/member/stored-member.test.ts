@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { ErrorCode } from '@quorate/protocol'
-import { stateOf } from '../history/disk-history-fixture.ts'
+import { stateOf } from '../persistence/disk-history-fixture.ts'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 

@@ -49,7 +49,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'One transaction in fifty is not written to the log.',
     edits: [
       {
-        file: 'replica/src/history/history-log.ts',
+        file: 'replica/src/persistence/history-log.ts',
         original: 'this.#log.append(zxid, bytes)',
         planted: 'if (zxid % 50 !== 0) this.#log.append(zxid, bytes)',
       },

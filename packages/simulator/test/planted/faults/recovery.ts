@@ -81,7 +81,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/history/periodic-snapshots.ts',
+        file: 'replica/src/persistence/periodic-snapshots.ts',
         original: '    if (this.#schedule.isDueAfter(lengthBytes)) this.#isDue = true\n',
         planted: `    if (!this.#schedule.isDueAfter(lengthBytes)) return
     const { watches } = this.#history.tree

@@ -1,7 +1,7 @@
 /** Bugs in the handling of a stored tree. */
 import type { PlantedFault } from '../planted-fault.ts'
 
-const flusher = 'replica/src/history/stored/store-flusher.ts'
+const flusher = 'replica/src/persistence/stored/store-flusher.ts'
 
 export const storageFaults: readonly PlantedFault[] = [
   {
@@ -30,7 +30,7 @@ export const storageFaults: readonly PlantedFault[] = [
     explanation: 'A copy of a store has the zxid of the tree, but lacks its unwritten changes.',
     edits: [
       {
-        file: 'replica/src/history/stored/files/file-image.ts',
+        file: 'replica/src/persistence/stored/files/file-image.ts',
         original: '.toReversed()',
         planted: '.filter(({ key }) => key[0] === 0x54).toReversed()',
       },

@@ -1,7 +1,7 @@
 /** Bugs in recording and serving change streams. */
 import type { PlantedFault } from '../planted-fault.ts'
 
-const pageBuilder = 'replica/src/changes/serving/page-builder.ts'
+const pageBuilder = 'replica/src/change-streams/serving/page-builder.ts'
 
 const faults: readonly PlantedFault[] = [
   {
@@ -46,7 +46,7 @@ const faults: readonly PlantedFault[] = [
     isAlwaysSearched: true,
     edits: [
       {
-        file: 'replica/src/changes/serving/idle-streams.ts',
+        file: 'replica/src/change-streams/serving/idle-streams.ts',
         original: 'while (entries.nextChange())',
         planted: 'if (entries.nextChange())',
       },
@@ -57,7 +57,7 @@ const faults: readonly PlantedFault[] = [
     explanation: 'The change journal keeps the transactions that the log has dropped.',
     edits: [
       {
-        file: 'replica/src/journal/change-journal.ts',
+        file: 'replica/src/change-journal/change-journal.ts',
         original: 'const last = this.chunks.match(before, position)',
         planted:
           'const last = this.chunks.match(before, position) && { ...this.chunks.all.at(-1).to }',
@@ -69,7 +69,7 @@ const faults: readonly PlantedFault[] = [
     explanation: 'A stream shows the earlier values of a node that its reader may no longer read.',
     edits: [
       {
-        file: 'replica/src/changes/serving/reader-access.ts',
+        file: 'replica/src/change-streams/serving/reader-access.ts',
         original: 'return latest === undefined || this.allows(latest, perms)',
         planted: 'return true',
       },

@@ -55,7 +55,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
         planted: 'if (start < 0)',
       },
       {
-        file: 'replica/src/history/history-log.ts',
+        file: 'replica/src/persistence/history-log.ts',
         original: 'if (zxid > this.#lastZxid && !isSuccessor(this.#lastZxid, zxid)) {',
         planted: 'if (false) {',
       },
@@ -107,7 +107,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A TRUNC truncates the log but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original:
           "if (error === undefined) return this.#load('truncated', progressed, () => finish(true))",
         planted: `if (error === undefined) {
@@ -124,12 +124,12 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A SNAP replaces the data on disk but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original: 'const { temporary: path, zxid } = state\n',
         planted: 'const { temporary: path, zxid } = state\n    const kept = this.#tree\n',
       },
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original: 'if (tree instanceof Error) return this.#fail(tree)\n',
         planted: 'if (tree instanceof Error) return this.#fail(tree)\n        tree = kept\n',
       },
@@ -146,19 +146,19 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // NEWLEADER, and nothing gets between them.
     edits: [
       {
-        file: 'replica/src/history/history-log.ts',
+        file: 'replica/src/persistence/history-log.ts',
         original: '      this.#log.append(zxid, bytes)\n',
         planted: `      if (this.onlyInMemory === undefined) this.#log.append(zxid, bytes)
       else this.onlyInMemory.proposals.push(proposal)
 `,
       },
       {
-        file: 'replica/src/history/history-log.ts',
+        file: 'replica/src/persistence/history-log.ts',
         original: 'const upTo = this.#lastZxid\n',
         planted: 'const upTo = this.onlyInMemory?.durable ?? this.#lastZxid\n',
       },
       {
-        file: 'replica/src/history/history-log.ts',
+        file: 'replica/src/persistence/history-log.ts',
         original: '  roll(): void {\n',
         planted: `  appendHeld({ zxid, bytes }) {
     this.#log.append(zxid, bytes)
@@ -168,7 +168,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original: '  roll(): void {\n',
         planted: `  get onlyInMemory() {
     return this.#log.onlyInMemory
@@ -182,7 +182,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original:
           '    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))\n',
         planted: `    const { onlyInMemory } = this
@@ -212,7 +212,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/history/disk-history.ts',
+        file: 'replica/src/persistence/disk-history.ts',
         original: '        adoptReceivedState(disk, this.#directories, state, ',
         planted:
           'this.onlyInMemory = { durable: this.durableZxid, state, proposals: [] }\n;((done) => done())(',
@@ -243,7 +243,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
         planted: 'if (false)',
       },
       {
-        file: 'replica/src/history/history-log-reader.ts',
+        file: 'replica/src/persistence/history-log-reader.ts',
         original: 'return this.#reader.next() && this.#isNext(this.#reader.zxid)',
         planted: 'return this.#reader.next()',
       },
@@ -288,7 +288,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // had proposed something to nobody but itself, takes such a snapshot when it is back, and is told to cut its log by the next leader.
     edits: [
       {
-        file: 'replica/src/history/periodic-snapshots.ts',
+        file: 'replica/src/persistence/periodic-snapshots.ts',
         original: 'this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)\n',
         planted: `this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
     this.#isDue = this.#history.replayed.replayedCount > 0

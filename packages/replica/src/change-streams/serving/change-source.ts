@@ -1,0 +1,72 @@
+/** What pages of changes are built from, and for whom. */
+import type { Platform, Zxid } from '@quorate/protocol'
+import type { Identity, Tree } from '@quorate/tree'
+import type { ChangeJournal } from '../../change-journal/change-journal.ts'
+
+/** Only tests change these. Each works down to 1. */
+export interface ChangeLimits {
+  /** A page ends with the change that takes it to this size. */
+  readonly pageBytes: number
+  /** A page ends with the transaction that takes the journal entries read for it to this size. */
+  readonly scanBytes: number
+  /** The nodes that one page of a listing visits. */
+  readonly listedNodes: number
+  /** The work for all pages of one event-loop iteration, in bytes read and written. */
+  readonly turnBytes: number
+  /** A stream that has waited this long gets a progress cursor at the next tick. */
+  readonly progressMs: number
+  readonly waitingPerConnection: number
+  readonly waitingPerServer: number
+}
+
+export const changeLimitDefaults: ChangeLimits = {
+  pageBytes: 256 * 1_024,
+  scanBytes: 1_048_576,
+  listedNodes: 2_048,
+  turnBytes: 4 * 1_048_576,
+  progressMs: 5_000,
+  waitingPerConnection: 10_000,
+  waitingPerServer: 100_000,
+}
+
+export interface ChangeSource {
+  readonly tree: Tree
+  readonly journal: ChangeJournal
+  readonly limits: ChangeLimits
+  readonly options: {
+    readonly platform: Platform
+    readonly skipAcl: boolean
+    readonly anySaslUserId?: string | undefined
+  }
+}
+
+/** One client connection, which is the unit of limits and of fairness. */
+export interface ChangeReader {
+  /** Read whenever a page is built. */
+  readonly identities: readonly Identity[]
+  /** Whether its pages must wait, because it does not read its output. */
+  readonly isBlocked?: boolean
+}
+
+/** Adapts a request to one group of a partitioned ensemble. It is consulted while a page is built. */
+export interface GroupView {
+  /** A stream reads no transaction after this zxid. A page that stops there is not caught up. */
+  readonly untilZxid?: Zxid | undefined
+  /** A history ends without the transactions up to this zxid, and without the earlier state. */
+  readonly downToZxid?: Zxid | undefined
+  /** `PageBuilder.hiddenUntil`, before and after the page. The gateway keeps it, because all groups share one listing. */
+  hiddenUntil?: Uint8Array | undefined
+  /** The page lists only this subtree of the stream's nodes. The listing has not passed its end. */
+  readonly listedTop?: Uint8Array | undefined
+  /** `skip` leaves out the node and its descendants. `stop` ends the page before the node. */
+  lists?(path: Uint8Array): 'node' | 'skip' | 'stop'
+  /** Whether the latest ACL of a node that has left the group since `zxid` grants `perms`. Undefined if it has not left. `path` is a view. */
+  allowsLatest?(path: Uint8Array, czxid: Zxid, zxid: Zxid, perms: number): boolean | undefined
+}
+
+/** A page makes about this many blocking reads of a stored tree at most, which is half of what an event-loop iteration allows. */
+export const blockingReadsPerPageMax = 64
+
+export function blockingReadsOf({ storage }: Tree): number {
+  return storage === undefined ? 0 : storage.blockingReads
+}

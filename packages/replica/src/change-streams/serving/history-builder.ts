@@ -1,0 +1,206 @@
+/**
+ * Builds one page of a node's history, by reading the journal backwards.
+ *
+ * 1. The records follow the same access rules as a stream. Sessions and writers also need the ADMIN permission.
+ * 2. The last page ends with the state from before the oldest change that the reader was sent, if that state is known and was readable.
+ */
+import {
+  ChangeFlag,
+  ChangeStatus,
+  ChangeType,
+  decode,
+  type HistoryPage,
+  type HistoryRecord,
+  Perms,
+  type SessionId,
+  spanEquals,
+  type Stat,
+  stat,
+  statLength,
+  type Zxid,
+} from '@quorate/protocol'
+import { absent } from '@quorate/tree'
+import type { JournalReader } from '../../change-journal/journal-reader.ts'
+import type { ChangeReader, ChangeSource, GroupView } from './change-source.ts'
+import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
+import { ReaderAccess } from './reader-access.ts'
+import { stampedAfter } from './stamp.ts'
+
+export interface HistoryQuery {
+  readonly reader: ChangeReader
+  /** A valid path. */
+  readonly path: Uint8Array
+  readonly before: Uint8Array | null
+  /** At least 1. */
+  readonly limit: number
+  readonly view?: GroupView | undefined
+}
+
+const recordsMax = 1_000
+/** What a record counts against the page's size besides its value. */
+const recordBytes = 128
+const noSession = 0n as SessionId
+const noStat = decode(stat, new Uint8Array(statLength))
+const noWriter = { session: noSession, address: '', identities: [] }
+
+export class HistoryBuilder {
+  /** The work of reading, as for `ChangeLimits.turnBytes`. */
+  costBytes = 0
+  readonly #source: ChangeSource
+  readonly #query: HistoryQuery
+  readonly #access: ReaderAccess
+  readonly #records: HistoryRecord[] = []
+  #lengthBytes = 0
+  #oldestZxid: Zxid = 0
+
+  constructor(source: ChangeSource, query: HistoryQuery) {
+    this.#source = source
+    this.#query = query
+    this.#access = new ReaderAccess(source, query.reader.identities, query.view)
+  }
+
+  /** The records have no addresses and identities yet. @param before a cursor that `CursorCheck` has admitted */
+  build(before: HistoryCursor | undefined): HistoryPage {
+    const { journal } = this.#source
+    this.#oldestZxid = before?.oldestZxid ?? 0
+    const beginZxid = journal.begin.zxid
+    const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1, this.#isOwnPath)
+    const next = this.#addChanges(entries, before)
+    this.costBytes += entries.scannedBytes + this.#lengthBytes
+    if (next === undefined && this.#query.view?.downToZxid === undefined) this.#addEarlierState()
+    // The journal has failed to read values, but still retains their changes.
+    const isIncomplete = entries.isBroken && journal.begin.zxid === beginZxid
+    return {
+      status: isIncomplete ? ChangeStatus.later : ChangeStatus.ok,
+      beginsAtZxid: journal.begin.zxid,
+      beginsAtMs: journal.beginMs,
+      next: next === undefined ? null : encodeHistoryCursor(next),
+      records: isIncomplete ? [] : this.#records,
+    }
+  }
+
+  /** A node whose ACL has never been set last changed at its mzxid, so the later entries need not be read. */
+  #newestZxid(): Zxid {
+    const { znodes } = this.#source.tree
+    const node = this.#query.view === undefined ? this.#readableNode() : absent
+    return node !== absent && znodes.aversion(node) === 0 ? znodes.mzxid(node) : Infinity
+  }
+
+  /** @returns where the next page starts, if there is one */
+  #addChanges(
+    entries: JournalReader,
+    before: HistoryCursor | undefined,
+  ): HistoryCursor | undefined {
+    const downToZxid = this.#query.view?.downToZxid ?? -1
+    for (let isFirst = true; entries.nextEntry() && entries.zxid > downToZxid; isFirst = false) {
+      let index = entries.zxid === before?.zxid ? before.index : 0
+      if (!isFirst && entries.scannedBytes >= this.#source.limits.scanBytes)
+        return this.#cursorAt(entries, index)
+      const records = this.#recordsOf(entries)
+      for (; index < records.length; index++) {
+        const record = records[records.length - 1 - index]
+        if (record === undefined) continue
+        if (this.#isFull()) return this.#cursorAt(entries, index)
+        this.#add(record)
+        this.#oldestZxid = record.zxid
+      }
+      // The earlier state may follow, and needs a place in the page.
+      if (this.#isFull()) return this.#cursorAt(entries, index)
+    }
+    return undefined
+  }
+
+  /** The node's changes in one transaction, oldest first. Hidden ones are undefined, and keep their places. */
+  #recordsOf(change: JournalReader): readonly (HistoryRecord | undefined)[] {
+    let records: (HistoryRecord | undefined)[] | undefined
+    while (this.#nextChange(change)) (records ??= []).push(this.#recordOf(change))
+    return records ?? noRecords
+  }
+
+  #recordOf(change: JournalReader): HistoryRecord | undefined {
+    const visibility = this.#access.visibilityOf(change)
+    if (visibility === 'hidden') return undefined
+    const { type, zxid, timeMs, bytes } = change
+    const session = this.#access.allowsOn(change, Perms.admin) ? change.session : noSession
+    const head = { ...noWriter, type, zxid, timeMs, session }
+    if (visibility === 'unreadable')
+      return { ...head, flags: ChangeFlag.unreadable, value: null, stat: noStat }
+    const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
+    return { ...head, flags: 0, value, stat: statAt(bytes, change.statAt) }
+  }
+
+  #addEarlierState(): void {
+    const { journal, tree } = this.#source
+    if (this.#oldestZxid > journal.begin.zxid) return this.#addStateBefore(this.#oldestZxid)
+    // An earlier page had a change that this server does not retain, so the state before it is unknown.
+    if (this.#oldestZxid !== 0) return
+    const node = this.#readableNode()
+    if (node === absent || tree.znodes.mzxid(node) > journal.begin.zxid) return
+    const bytes = new Uint8Array(statLength)
+    tree.writeStat(node, bytes, 0)
+    this.#addExisting(statAt(bytes, 0), tree.znodes.dataCopy(node))
+  }
+
+  #addStateBefore(zxid: Zxid): void {
+    const change = this.#source.journal.readAfter(zxid - 1, this.#isOwnPath)
+    const isFound = change.nextEntry() && change.zxid === zxid && this.#nextChange(change)
+    this.costBytes += change.scannedBytes
+    if (!isFound || !this.#access.allowsOn(change, Perms.read)) return
+    const { type, bytes, previousStatAt } = change
+    const after = statAt(bytes, change.statAt)
+    if (previousStatAt !== -1) {
+      const value = valueAt(bytes, change.previousValueStart, change.previousValueEnd)
+      this.#addExisting(statAt(bytes, previousStatAt), value)
+    } else if (type === ChangeType.deleted) this.#addExisting(after, null, ChangeFlag.valueMissing)
+    else if (type === ChangeType.acl && this.#access.allows(change.otherAcl, Perms.read)) {
+      const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
+      this.#addExisting({ ...after, aversion: (after.aversion - 1) | 0 }, value)
+    }
+  }
+
+  #addExisting(state: Stat, value: Uint8Array | null, flags = 0): void {
+    const head = { type: ChangeType.existing, flags, zxid: state.mzxid, timeMs: state.mtime }
+    this.#add({ ...noWriter, ...head, value, stat: state })
+  }
+
+  #add(record: HistoryRecord): void {
+    this.#records.push(record)
+    this.#lengthBytes += recordBytes + (record.value?.length ?? 0)
+  }
+
+  /** Steps to the entry's next change of the node. */
+  #nextChange(change: JournalReader): boolean {
+    while (change.nextChange())
+      if (this.#isOwnPath(change.bytes, change.pathStart, change.pathEnd)) return true
+    return false
+  }
+
+  readonly #isOwnPath = (bytes: Uint8Array, start: number, end: number): boolean =>
+    spanEquals(this.#query.path, bytes, start, end)
+
+  #readableNode(): number {
+    const { path, view } = this.#query
+    if ((view?.lists?.(path) ?? 'node') !== 'node') return absent
+    const node = this.#source.tree.znodes.find(path, 0, path.length)
+    return node !== absent && this.#access.mayRead(node) ? node : absent
+  }
+
+  #isFull(): boolean {
+    if (this.#lengthBytes >= this.#source.limits.pageBytes) return true
+    return this.#records.length >= Math.min(this.#query.limit, recordsMax)
+  }
+
+  #cursorAt(entries: JournalReader, index: number): HistoryCursor {
+    return { ...stampedAfter(entries), index, oldestZxid: this.#oldestZxid }
+  }
+}
+
+const noRecords: readonly undefined[] = []
+
+function valueAt(bytes: Uint8Array, start: number, end: number): Uint8Array | null {
+  return end < start ? null : new Uint8Array(bytes.subarray(start, end))
+}
+
+function statAt(bytes: Uint8Array, at: number): Stat {
+  return decode(stat, bytes.subarray(at, at + statLength))
+}

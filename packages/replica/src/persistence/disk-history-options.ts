@@ -1,0 +1,71 @@
+import type { LogCode, Proposal } from '@quorate/consensus'
+import type {
+  Decompressor,
+  Disk,
+  LoadPacing,
+  RecoveryReport,
+  SnapshotWriterOptions,
+  StepQueue,
+  TxnLogOptions,
+} from '@quorate/log'
+import type { Platform } from '@quorate/protocol'
+import type { TreeOptions } from '@quorate/tree'
+import type { HistoryObserver } from '../composition/server-driver.ts'
+import type { ReplicaReport } from '../driver-port.ts'
+import type { ChangeJournal } from '../change-journal/change-journal.ts'
+import type { StoreOptions } from './stored/store-options.ts'
+
+export interface DiskHistoryOptions extends LoadPacing {
+  readonly disk: Disk
+  /** Shows the same files, for the work that no request waits for. Default: `disk`. */
+  readonly backgroundDisk?: Disk | undefined
+  /** dataDir and dataLogDir; their files are in the folder version-2. */
+  readonly dataDirectory: string
+  readonly logDirectory: string
+  /** Changes of the membership that are not durable yet. */
+  readonly membershipWrites: StepQueue
+  readonly treeOptions: TreeOptions
+  readonly platform: Platform
+  /** Transactions kept in `DiskHistory.recent` (`commitLogCount`). */
+  readonly recentCountMax: number
+  readonly logOptions?: Partial<TxnLogOptions>
+  /** Options for the snapshot that the first startup writes. */
+  readonly snapshotOptions?: Partial<SnapshotWriterOptions>
+  readonly decompressor?: Decompressor
+  readonly trustsEmptySnapshot?: boolean
+  /** Default: the tree is kept in memory. */
+  readonly store?: StoreOptions | undefined
+  /** The history starts, flushes and closes it. Its recorder must be in `treeOptions`. Default: none. */
+  readonly changeJournal?: ChangeJournal | undefined
+  /** Whether Zab's files currentEpoch and acceptedEpoch are read and created. Default true. */
+  readonly keepsEpochFiles?: boolean
+  /** Called once, when the history has failed and the server cannot continue. */
+  failed(error: Error): void
+  /**
+   * Called before applied transactions are truncated or replaced. A snapshot that is being written must not be renamed into place afterwards,
+   * or it would restore the discarded transactions (ZOOKEEPER-1549). Also called before a load that changes nothing.
+   */
+  abortSnapshot(): void
+  /** Called right after the engine has applied a transaction outside a term. */
+  applied?(proposal: Proposal): void
+  /** Recovery found a problem that it was able to handle. */
+  reported?(report: RecoveryReport): void
+  /** Receives the events of a store or a transfer for the server's log. */
+  report?(report: ReplicaReport<LogCode>): void
+  /** Called before a snapshot of the tree is opened. The owner must now apply every transaction that the engine has delivered. */
+  imageOpening?(): void
+  /** A write to the store has ended. The owner should call `DiskHistory.maintainStore` soon. */
+  storeFlushed?(): void
+  /** Whether an unusable store leaves the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
+  readonly awaitsLostState?: boolean
+  /** Is notified of each change to this history, except for the transactions that are applied while the server leads or follows. */
+  readonly observer?: HistoryObserver | undefined
+}
+
+/** Decides which of the replayed transactions a load keeps in memory. */
+export function loaderOptionsOf({ recentCountMax, observer }: DiskHistoryOptions): {
+  readonly recentCountMax: number
+  readonly keepsAll: boolean
+} {
+  return { recentCountMax, keepsAll: observer !== undefined && observer.ignoresReplay !== true }
+}

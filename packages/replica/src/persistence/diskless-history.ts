@@ -1,0 +1,219 @@
+/**
+ * The history of a member whose disk is full. It reads the disk once, and keeps what the leader sends afterwards in memory only.
+ *
+ * 1. No file is written, not even the data that a normal startup makes durable again: a full copy-on-write file system (btrfs, ZFS)
+ *    cannot even overwrite existing data. The log, snapshots and epochs on disk record this server's promises, and stay unchanged.
+ * 2. The state in memory is not durable and must never be reported as durable. The server neither votes nor counts towards a quorum.
+ * 3. The history cannot be truncated, because it keeps nothing to rebuild the tree from. The server asks the leader for a snapshot instead.
+ */
+import type {
+  Appointment,
+  HardState,
+  Proposal,
+  ProposalReader,
+  StateReceiver,
+} from '@quorate/consensus'
+import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quorate/log'
+import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
+import { Tree } from '@quorate/tree'
+import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
+import type { ChangeJournal } from '../change-journal/change-journal.ts'
+import { type DiskHistoryOptions, loaderOptionsOf } from './disk-history-options.ts'
+import { HardStateFile } from './hard-state-file.ts'
+import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
+import { HistoryLoader } from './history-loader.ts'
+import { HistoryStateReceiver } from './history-state-receiver.ts'
+import type { MemberHistory } from './member-history.ts'
+import { SpoolInMemory } from './spool-in-memory.ts'
+
+export class DisklessHistory extends DeprecatedHistoryMembers implements MemberHistory {
+  currentEpoch = 0
+  acceptedEpoch = 0
+  readonly changeJournal: ChangeJournal | undefined
+  readonly #options: DiskHistoryOptions
+  readonly #loads: HistoryLoadPacer
+  readonly #hardState: HardStateFile
+  #tree: Tree
+  #lastZxid: Zxid = 0
+  #recent: readonly Proposal[] = []
+  #receivedCount = 0
+  #hasFailed = false
+
+  constructor(options: DiskHistoryOptions) {
+    super()
+    this.#options = options
+    this.changeJournal = options.changeJournal
+    this.#loads = new HistoryLoadPacer(options)
+    this.#hardState = new HardStateFile(options.disk, versionDirectory(options.dataDirectory))
+    this.#tree = this.#emptyTree()
+  }
+
+  get tree(): Tree {
+    return this.#tree
+  }
+
+  get lastZxid(): Zxid {
+    return this.#lastZxid
+  }
+
+  get hardState(): HardState | undefined {
+    return this.#hardState.state
+  }
+
+  get recent(): readonly Proposal[] {
+    return this.#recent
+  }
+
+  get membershipText(): string | undefined {
+    const text = this.#tree.membership()
+    if (text === null || text.length === 0) return undefined
+    return this.#options.platform.utf8Decode(text, 0, text.length)
+  }
+
+  start(done: () => void): void {
+    const { treeOptions, observer } = this.#options
+    const loader = new HistoryLoader(treeOptions, loaderOptionsOf(this.#options))
+    const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
+    recover(options, (error, recovery) => {
+      if (recovery === undefined) return this.#fail(error ?? new Error('recovery returned no data'))
+      for (const report of recovery.reports) this.#options.reported?.(report)
+      for (const { zxid, bytes } of loader.replayed)
+        observer?.applied(zxid, bytes, 0, bytes.length, true)
+      this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
+      if (!this.#attempt(() => this.#readEngineFiles())) return
+      observer?.loaded(this.#tree, 'held')
+      done()
+    })
+  }
+
+  append({ zxid }: Proposal): void {
+    assertInvariant(zxid > this.#lastZxid, 'zxids increase', zxid, this.#lastZxid)
+    this.#lastZxid = zxid
+  }
+
+  sync(done: () => void): void {
+    done()
+  }
+
+  apply(proposal: Proposal): void {
+    const { zxid, bytes } = proposal
+    this.#tree.apply(bytes, 0, bytes.length)
+    this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
+    this.#options.applied?.(proposal)
+  }
+
+  /** Keeps the epoch in memory only. This is safe because an epoch that only an observer accepts is not a promise to anyone. */
+  writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void {
+    this[name] = epoch
+    done()
+  }
+
+  writeHardState(): void {
+    assertInvariant(false, 'a server without a disk promises nothing')
+  }
+
+  truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
+    const isUnapplied = zxid === this.#tree.lastZxid
+    if (isUnapplied) this.#lastZxid = zxid
+    done(isUnapplied)
+  }
+
+  receiveState(zxid: Zxid): StateReceiver {
+    const { platform } = this.#options
+    const disk = new SpoolInMemory()
+    const spool = new StateSpool({
+      disk,
+      platform,
+      directory: '',
+      zxid,
+      attempt: ++this.#receivedCount,
+      failed: (error) => this.#fail(error),
+    })
+    return new HistoryStateReceiver(this.#options, () => ({
+      spool,
+      install: (done, progressed) =>
+        spool.seal(() => this.#install({ disk, path: spool.path, zxid }, progressed, done)),
+    }))
+  }
+
+  /** Never needed: images are for learners and snapshots, and this server neither leads nor takes snapshots. */
+  openImage(): Appointment {
+    return { cancel() {} }
+  }
+
+  readAfter(): ProposalReader | undefined {
+    return undefined
+  }
+
+  sizesAfter(): { readonly snapshotBytes: number; readonly logBytes: number } {
+    return { snapshotBytes: 0, logBytes: 0 }
+  }
+
+  ticked(): void {
+    this.changeJournal?.ticked()
+  }
+
+  close(done: () => void): void {
+    this.#loads.abandon()
+    done()
+  }
+
+  whenLogIdle(done: () => void): void {
+    done()
+  }
+
+  #readEngineFiles(): void {
+    const { disk, dataDirectory, keepsEpochFiles = true } = this.#options
+    this.#hardState.read()
+    if (!keepsEpochFiles) return
+    const directory = versionDirectory(dataDirectory)
+    const epoch = epochOf(this.#lastZxid)
+    this.currentEpoch = readEpoch(disk, directory, 'currentEpoch') ?? epoch
+    const accepted = readEpoch(disk, directory, 'acceptedEpoch') ?? this.currentEpoch
+    this.acceptedEpoch = Math.max(accepted, epoch)
+  }
+
+  #install(state: ReceivedSnapshot, progressed: (() => void) | undefined, done: () => void): void {
+    if (!this.#attempt(() => this.#options.abortSnapshot())) return
+    // Drop the old tree first, because there may not be enough memory for two.
+    this.#tree = this.#emptyTree()
+    this.changeJournal?.leaveTree()
+    this.#loads.loadReceived(state, progressed, (tree) => {
+      if (tree instanceof Error) return this.#fail(tree)
+      this.#adopt(tree, state.zxid, [])
+      this.#options.observer?.loaded(tree, 'held')
+      done()
+    })
+  }
+
+  #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
+    this.#tree = tree
+    this.#lastZxid = lastZxid
+    this.#recent = recent
+    this.changeJournal?.treeLoaded(tree)
+  }
+
+  #emptyTree(): Tree {
+    const tree = new Tree(this.#options.treeOptions)
+    tree.createSystemNodes()
+    return tree
+  }
+
+  /** @returns whether `run` succeeded; if not, the failure has been reported */
+  #attempt(run: () => void): boolean {
+    try {
+      run()
+      return true
+    } catch (error) {
+      this.#fail(asError(error))
+      return false
+    }
+  }
+
+  #fail(error: Error): void {
+    if (this.#hasFailed) return
+    this.#hasFailed = true
+    this.#loads.abandon()
+    this.#options.failed(error)
+  }
+}

@@ -1,0 +1,195 @@
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { LogFileReader, purge } from '@quorate/log'
+import { OpCode, type TxnBody } from '@quorate/protocol'
+import type { ChangeJournal } from '../../src/change-journal/change-journal.ts'
+import { folder, root } from '../persistence/disk-history-fixture.ts'
+import {
+  aclOf,
+  changesOf,
+  create,
+  JournalServer,
+  proposalOf,
+  set,
+  setAcl,
+  textOf,
+} from './journal-fixture.ts'
+
+const heavy = { heavyBytesPerSecond: 0 }
+const texts = Array.from({ length: 12 }, (_, at) => `value ${at} `.repeat(80))
+
+function valuesOf(journal: ChangeJournal): unknown[] {
+  const reader = journal.readAfter(journal.begin.zxid, () => true)
+  return changesOf(reader, (it) => textOf(it.valueBytes, it.valueStart, it.valueEnd))
+}
+
+function bytesBelow({ disk }: JournalServer, directory: string): number {
+  return disk.pathsBelow(directory).reduce((sum, path) => sum + disk.contents(path).length, 0)
+}
+
+/** Writes the texts, with a snapshot after each. */
+function loadedServer(): JournalServer {
+  const server = new JournalServer(heavy)
+  for (const [at, text] of texts.entries()) {
+    server.commit(at === 0 ? create('/a', text) : set('/a', text))
+    server.snapshot()
+  }
+  return server
+}
+
+function purgeLog({ disk }: JournalServer, keptZxid?: number): void {
+  purge({ disk, dataDirectory: folder, logDirectory: folder, retainCount: 3, keptZxid })
+}
+
+function passLogHold(server: JournalServer): void {
+  server.wallMs += 120_000
+  for (let tick = 0; tick < 3; tick++) server.journal.ticked()
+}
+
+for (const [valueBytes, ratioMax] of [
+  [1_000, 1.25],
+  [10_000, 1.04],
+  [100_000, 1.01],
+])
+  test(`a heavy load of ${valueBytes}-byte values writes at most ${ratioMax} bytes per byte stored`, () => {
+    const server = new JournalServer({ bytesMax: 32 << 20, chunkBytes: 16_384 })
+    const write = (): number => {
+      server.commit(...Array(600_000 / valueBytes).fill(set('/a', 'x'.repeat(valueBytes))))
+      server.test.history.roll()
+      server.commit(set('/a', ''))
+      return bytesBelow(server, root)
+    }
+    server.commit(create('/a'))
+    const before = write()
+    const ratio = (write() - before) / 600_000
+    assert.ok(ratio > 1 && ratio <= ratioMax, `${ratio}`)
+  })
+
+test('a light load, or one whose changes are read, needs nothing from the log', () => {
+  const [light, read] = [
+    new JournalServer({ heavyBytesPerSecond: 2_000 }),
+    new JournalServer(heavy),
+  ]
+  read.journal.stopBorrowing()
+  for (const server of [light, read])
+    for (const [at, text] of texts.entries()) {
+      server.monotonicMs += 500
+      server.commit(create(`/${at}`, text))
+      assert.equal(server.journal.neededLogZxid, Infinity)
+    }
+})
+
+test('a purge keeps borrowed values until they have been copied', () => {
+  const server = loadedServer()
+  for (const neededZxid of [1, Infinity]) {
+    server.killAndStart()
+    assert.equal(server.journal.neededLogZxid, neededZxid)
+    purgeLog(server, neededZxid)
+    assert.deepEqual(valuesOf(server.journal), texts)
+    passLogHold(server)
+  }
+  assert.ok(!server.disk.list(folder).includes('log.2'))
+  assert.deepEqual(server.codes, [])
+  server.wallMs += 8 * 24 * 3_600_000
+  server.journal.ticked()
+  assert.doesNotMatch(server.files.join(), /values/)
+})
+
+test('a log that someone has removed costs those changes, with a warning', () => {
+  for (const notice of [(server: JournalServer) => valuesOf(server.journal), passLogHold]) {
+    const server = loadedServer()
+    purgeLog(server)
+    notice(server)
+    assert.deepEqual([...new Set(server.codes)], ['CHANGES_DROPPED'])
+    assert.equal(server.journal.locate(1), 'expired')
+  }
+})
+
+test('a copy that fails is repeated', (t) => {
+  const server = loadedServer()
+  const rename = t.mock.method(server.disk, 'rename', () => assert.fail('EIO'))
+  passLogHold(server)
+  rename.mock.restore()
+  assert.equal(server.journal.neededLogZxid, 1)
+  server.monotonicMs += 10_000
+  passLogHold(server)
+  purgeLog(server)
+  assert.deepEqual(valuesOf(server.journal), texts)
+})
+
+test('a value at the end of a long group commit is found without reading all of it', (t) => {
+  const server = loadedServer()
+  const { lastZxid } = server.test.history
+  const body = set('/a', 'x'.repeat(100_000))
+  server.test.log(Array.from({ length: 60 }, (_, at) => proposalOf(lastZxid + 1 + at, body)))
+  const next = t.mock.method(LogFileReader.prototype, 'next')
+  assert.ok(server.journal.readBefore(Infinity, () => true).nextEntry())
+  assert.ok(next.mock.callCount() > 0 && next.mock.callCount() < 16, `${next.mock.callCount()}`)
+})
+
+test('a reader waits for the fsync of a value that was applied before it', () => {
+  const {
+    journal,
+    test: { history },
+  } = loadedServer()
+  const proposal = proposalOf(history.lastZxid + 1, set('/a', texts[0]))
+  history.append(proposal)
+  history.apply(proposal)
+  let values: unknown
+  journal.whenRead(
+    () => valuesOf(journal),
+    (read) => (values = read),
+  )
+  assert.deepEqual(values, [...texts, texts[0]])
+})
+
+test('repeated ACL changes store a long value once', () => {
+  const server = new JournalServer({ chunkBytes: 16_384 })
+  const text = 'x'.repeat(20_000)
+  server.commit(
+    create('/a', text),
+    ...Array.from({ length: 50 }, (_, at) => setAcl('/a', aclOf('a'), at)),
+  )
+  server.snapshot()
+  server.killAndStart()
+  assert.ok(bytesBelow(server, `${root}/changes`) < 2.5 * text.length)
+  assert.deepEqual(valuesOf(server.journal), Array(51).fill(text))
+})
+
+test('chunks of versions 2 and 3, and their file of values, are read whole', () => {
+  const server = new JournalServer({ ...heavy, chunkBytes: 4_096 })
+  const aclChanges = [setAcl('/a', aclOf('a')), setAcl('/a', aclOf('b'), 2)]
+  const multi = {
+    type: OpCode.multi,
+    txns: [set('/a', texts[1]), create('/b', texts[2])],
+  } as TxnBody
+  for (const bodies of [
+    [create('/a', texts[0]), ...aclChanges],
+    [multi, ...aclChanges],
+  ]) {
+    server.commit(...bodies)
+    server.snapshot()
+  }
+  const fixtures = new URL('../fixtures/changes-3/', import.meta.url)
+  for (const names of [['segment.1'], readdirSync(fixtures)]) {
+    for (const path of server.files) server.disk.remove(path)
+    for (const name of names)
+      server.disk.install(
+        `${root}/changes/${name}`,
+        new Uint8Array(readFileSync(new URL(name, fixtures))),
+      )
+    server.killAndStart()
+    assert.equal(server.journal.neededLogZxid, names.length === 1 ? 3 : Infinity)
+    assert.deepEqual(
+      valuesOf(server.journal),
+      [0, 0, 0, 1, 2, 1, 1].map((at) => texts[at]),
+    )
+  }
+})
+
+test('a conversion keeps borrowed values only if the journal shows that their log has no gap', () => {
+  const { journal } = loadedServer()
+  assert.equal(journal.neededLogZxidBefore(journal.end.zxid), 1)
+  assert.equal(journal.neededLogZxidBefore(journal.end.zxid + 1), Infinity)
+})

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Disk, MemoryDisk, SnapshotWriter, writeSnapshot } from '@quorate/log'
+import { makeZxid } from '@quorate/protocol'
+import { replicaDefaults } from '@quorate/replica'
+import type { SnapshotImage } from '@quorate/tree'
+import { range } from '../../../log/test/log-builder.ts'
+import { PeriodicSnapshots } from '../../src/persistence/periodic-snapshots.ts'
+import { folder, holdSyncs, proposals, started, type TestHistory } from './disk-history-fixture.ts'
+
+/** A disk on which the fsyncs of the log can be delayed. */
+class SlowLog extends MemoryDisk {
+  isSlow = false
+  readonly #waiting = holdSyncs(this, (path) => this.isSlow && path.includes('/log.'))
+
+  catchUp(): void {
+    this.isSlow = false
+    for (const sync of this.#waiting.splice(0)) sync()
+  }
+}
+
+function snapshotsOf({ history }: TestHistory, disk: Disk): PeriodicSnapshots {
+  const driver = {
+    writeSnapshot: (image: SnapshotImage, ended: () => void) =>
+      writeSnapshot(new SnapshotWriter(disk, folder, image), ended),
+    abortSnapshot: () => {},
+  }
+  const options = { ...replicaDefaults, snapCount: 2, random: () => 0 }
+  return new PeriodicSnapshots(options, driver, history)
+}
+
+/** A member that has applied 1:1 to 1:4, of which its own log has only 1:1 and 1:2 on its disk; a snapshot is due. */
+function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => {}): {
+  slow: SlowLog
+  member: TestHistory
+  snapshots: PeriodicSnapshots
+} {
+  const slow = new SlowLog()
+  let snapshots: PeriodicSnapshots | undefined
+  const abortSnapshot = (): void => {
+    if (snapshots !== undefined) historyChanges(snapshots)
+  }
+  const member = started(slow, { abortSnapshot })
+  snapshots = snapshotsOf(member, slow)
+  const all = proposals(1, range(1, 4))
+  member.log(all.slice(0, 2))
+  slow.isSlow = true
+  for (const one of all.slice(2)) member.history.append(one)
+  member.history.sync(() => {})
+  for (const one of all.slice(2)) {
+    // A quorum of other servers has logged them.
+    member.history.apply(one)
+    snapshots.txnApplied(one.bytes.length)
+  }
+  snapshots.takeDue()
+  return { slow, member, snapshots }
+}
+
+test('a snapshot is not written before the log has all of its transactions', () => {
+  // Otherwise a power failure leaves a gap in the log before the snapshot, which is undetectable if a new epoch starts there.
+  const { slow } = lagging()
+  slow.crash()
+  slow.isSlow = false
+  const { history } = started(slow)
+  assert.equal(history.lastZxid, makeZxid(1, 2))
+})
+
+test('a snapshot is written as soon as the log has caught up', () => {
+  const { slow } = lagging()
+  slow.catchUp()
+  assert.ok(slow.list(folder).includes('snapshot.100000004'))
+})
+
+test('a snapshot that waits for the log is aborted when its history changes', () => {
+  const { slow, member, snapshots } = lagging()
+  snapshots.abort()
+  slow.catchUp()
+  assert.ok(!slow.list(folder).includes('snapshot.100000004'))
+  let isOpen = false
+  member.history.openImage((image) => {
+    isOpen = true
+    image.close()
+  })
+  assert.ok(isOpen, 'its image is closed')
+})
+
+test('a snapshot that becomes due during a history change does not bring back dropped transactions', () => {
+  const { slow, member, snapshots } = lagging((history) => {
+    history.abort()
+    // An event-loop iteration ends before the log is closed.
+    history.takeDue()
+  })
+  for (const { zxid, bytes } of proposals(1, range(5, 8))) {
+    member.history.append({ zxid, bytes })
+    member.history.apply({ zxid, bytes })
+    snapshots.txnApplied(bytes.length)
+  }
+  member.history.truncate(makeZxid(1, 2), (isDone) => assert.ok(isDone))
+  slow.catchUp()
+  assert.equal(member.history.lastZxid, makeZxid(1, 2))
+  assert.deepEqual(
+    slow.list(folder).filter((name) => name.startsWith('snapshot.')),
+    ['snapshot.0'],
+  )
+})
