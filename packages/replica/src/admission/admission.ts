@@ -20,14 +20,14 @@ import {
   readInt32,
   txnType,
 } from '@quorate/protocol'
-import { isWrite } from '../roles/write-types.ts'
+import { isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
 import { readCost, replyCost, writeCost } from './costs.ts'
 import { FairQueue } from './fair-queue.ts'
 import { LightClients } from './light-clients.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
-import { type Frame, isUpkeep } from './request-operations.ts'
+import type { Frame } from '../front/request-view.ts'
 import { TrafficMeter } from './traffic-meter.ts'
 import {
   type AdmissionCounters,
@@ -158,7 +158,7 @@ export class Admission implements AdmissionView {
       return 'waits'
     }
     client.reservation = undefined
-    if (!isUpkeep(type)) {
+    if (!operationOf(type).isUpkeep) {
       client.hasWorked = true
       this.#light.add(client.ordinal, cost)
     }

@@ -2,7 +2,7 @@
 import type { SessionId } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { ClientLink } from '../driver-port.ts'
-import type { Frame } from './request-operations.ts'
+import type { Frame } from '../front/request-view.ts'
 
 export interface AdmittedConnection {
   readonly link: Pick<ClientLink, 'remoteAddress' | 'remotePort' | 'isAgent'>

@@ -9,7 +9,7 @@ import {
 } from '@quorate/tree/internal'
 import type { DescribedClient } from './client-description.ts'
 import { type Limit, limitName } from './limits.ts'
-import type { Frame, Operation } from './request-operations.ts'
+import type { Frame, PathAccess } from '../front/request-view.ts'
 
 /** After a pause, this much of a second's allowance may be used at once. It also makes up for late timers. */
 const burstMs = 100
@@ -88,7 +88,7 @@ export class EnforcedLimit {
   }
 
   /** Like {@link covers}, but also for an operation that reaches the subtree from above. */
-  isReachedBy(operation: Operation): boolean {
+  isReachedBy(operation: PathAccess): boolean {
     const { bytes, start, end, depth = 0 } = operation
     const isCovered = this.covers(operation)
     if (isCovered || depth === 0) return isCovered

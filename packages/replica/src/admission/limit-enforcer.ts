@@ -10,10 +10,11 @@ import type { LogCode } from '@quorate/consensus'
 import { formatSessionId, OpCode, readInt32, spanEquals, utf8Decode } from '@quorate/protocol'
 import { isSuper } from '@quorate/tree'
 import type { ReplicaReport } from '../driver-port.ts'
+import { operationOf } from '../front/operations.ts'
 import { type AdmittedClient, noLimits, type Reservation } from './admitted-client.ts'
 import { EnforcedLimit } from './enforced-limit.ts'
 import { type LimitMeasure, LimitsError, parseLimits } from './limits.ts'
-import { type Frame, isUpkeep, type Operation, operationsOf } from './request-operations.ts'
+import { type Frame, type PathAccess, accessesOf } from '../front/request-view.ts'
 import type { TrafficMeter } from './traffic-meter.ts'
 import type { AdmissionCounters } from './traffic-report.ts'
 
@@ -75,11 +76,11 @@ export class LimitEnforcer {
     const own = this.#ownLimits(client)
     const type = readInt32(frame.bytes, frame.start + 4)
     if (own === undefined) client.lastLimits = noLimits
-    if (own === undefined || isUpkeep(type)) return unlimited
+    if (own === undefined || operationOf(type).isUpkeep) return unlimited
     // Delaying the end of a working session would delay the release of its locks. Other sessions are part of a flood of connections.
     if (type === OpCode.closeSession)
       return client.hasWorked ? unlimited : this.#reserve(client, own, frame, briefWaitMsMax)
-    const operations = own.length + this.#pathLimits.length === 0 ? [] : operationsOf(frame)
+    const operations = own.length + this.#pathLimits.length === 0 ? [] : accessesOf(frame)
     const onPaths = this.#pathLimits.filter((limit) =>
       operations.some((it) => limit.isReachedBy(it)),
     )
@@ -132,7 +133,7 @@ export class LimitEnforcer {
   #outstandingMax(
     client: AdmittedClient,
     limits: readonly EnforcedLimit[],
-    operations: readonly Operation[],
+    operations: readonly PathAccess[],
     isWrite: boolean,
   ): number {
     const { lastLimits, peer } = client
@@ -154,7 +155,7 @@ export class LimitEnforcer {
   #exceededMeasure(
     client: AdmittedClient,
     limit: EnforcedLimit,
-    operations: readonly Operation[],
+    operations: readonly PathAccess[],
   ): LimitMeasure | undefined {
     const { valueBytes = Infinity } = limit.limit
     if (!limit.seats(client)) return 'sessions'
@@ -217,7 +218,7 @@ export class LimitEnforcer {
 }
 
 /** The watches that a request sets within a limit on watches. */
-function watchCount(limit: EnforcedLimit, operations: readonly Operation[]): number {
+function watchCount(limit: EnforcedLimit, operations: readonly PathAccess[]): number {
   if (limit.limit.watches === undefined) return 0
   return operations.filter((it) => it.setsWatch && limit.covers(it)).length
 }

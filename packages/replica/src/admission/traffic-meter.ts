@@ -10,7 +10,7 @@ import { type Platform, slash } from '@quorate/protocol'
 import type { AdmittedClient, LimitCounts, Sample, Second } from './admitted-client.ts'
 import { eventCost } from './costs.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
-import { type Frame, operationsOf } from './request-operations.ts'
+import { type Frame, accessesOf } from '../front/request-view.ts'
 import { reportTraffic } from './traffic-summary.ts'
 import type { TrafficReport } from './traffic-report.ts'
 
@@ -62,7 +62,7 @@ export class TrafficMeter {
   ): void {
     let sample = end - start < largeBytes ? client.smallSample : client.largeSample
     if (sample?.second !== this.#second || sample.left-- <= 0) {
-      const path = operationsOf({ bytes, start, end }, 1)[0]
+      const path = accessesOf({ bytes, start, end }, 1)[0]
       if (end - start < largeBytes) sample = client.smallSample = this.#begin(client, 'small', path)
       else sample = client.largeSample = this.#begin(client, 'large', path)
     }
@@ -77,7 +77,7 @@ export class TrafficMeter {
     if (lengthBytes >= largeBytes && request !== undefined) {
       sample = client.largeSample
       if (sample?.second !== this.#second || sample.left-- <= 0)
-        sample = client.largeSample = this.#begin(client, 'large', operationsOf(request, 1)[0])
+        sample = client.largeSample = this.#begin(client, 'large', accessesOf(request, 1)[0])
     } else if (client.largeSample?.second === this.#second && sample?.second !== this.#second)
       sample = client.largeSample
     if (sample === undefined) return

@@ -4,8 +4,10 @@
  * The record codecs are not used: they refuse null strings, which some clients send for empty ones and which the server accepts.
  */
 import { JuteError, type JuteReader, OpCode, Perms, txnHeaderLength } from '@quorate/protocol'
-import { WriteRequest } from '@quorate/tree'
-import { nextOperation, noResult, resultMarkLength } from '@quorate/tree/internal'
+import { isCreate } from '@quorate/tree'
+import { noResult, resultMarkLength } from '@quorate/tree/internal'
+import { operationOf } from '../front/operations.ts'
+import { RequestView } from '../front/request-view.ts'
 import type { AuditOperation } from './audit-event.ts'
 
 export interface AuditedRequest {
@@ -50,33 +52,6 @@ const permLetters = [
 /** In any other scheme, including a misspelled one, a password or its hash may follow the first colon. */
 const schemesWithoutSecrets: ReadonlySet<string> = new Set(['world', 'ip', 'sasl', 'x509'])
 
-/** @returns undefined for a type of request or transaction that is not audited */
-export function auditOperationOf(type: number): AuditOperation | undefined {
-  switch (type) {
-    case OpCode.create:
-    case OpCode.create2:
-    case OpCode.createContainer:
-    case OpCode.createTTL:
-    case OpCode.createIfNotExists:
-      return 'create'
-    case OpCode.delete:
-    case OpCode.deleteContainer:
-    case OpCode.removeRecursive:
-    case OpCode.tryRemove:
-      return 'delete'
-    case OpCode.setData:
-      return 'setData'
-    case OpCode.setACL:
-      return 'setAcl'
-    case OpCode.multi:
-      return 'multiOperation'
-    case OpCode.reconfig:
-      return 'reconfig'
-    default:
-      return undefined
-  }
-}
-
 /** @param reader positioned at the request's record. If the record is malformed, only the operation is returned. */
 export function readAuditedRequest(operation: AuditOperation, reader: JuteReader): AuditedRequest {
   try {
@@ -107,11 +82,8 @@ function readZnodeType(reader: JuteReader): string | undefined {
 
 function readZnodeTypes(reader: JuteReader): (string | undefined)[] {
   const types: (string | undefined)[] = []
-  const write = new WriteRequest()
-  for (let type; (type = nextOperation(reader)) !== undefined;) {
-    write.read(type, reader)
-    types.push(auditOperationOf(type) === 'create' ? znodeTypeNames[write.flags] : undefined)
-  }
+  for (const view = new RequestView().openAt(OpCode.multi, reader); view.next();)
+    types.push(isCreate(view.type) ? znodeTypeNames[view.write!.flags] : undefined)
   return types
 }
 
@@ -132,7 +104,7 @@ export function readAppliedOperations(reader: JuteReader): readonly AppliedOpera
 }
 
 function readApplied(type: number, reader: JuteReader): AppliedOperation {
-  if (auditOperationOf(type) === undefined) return { type }
+  if (operationOf(type).audit === undefined) return { type }
   const znode = reader.readString() ?? ''
   return type === OpCode.setACL ? { type, znode, acl: readAclText(reader) } : { type, znode }
 }

@@ -14,12 +14,12 @@ import {
   txnType,
 } from '@quorate/protocol'
 import { absent, type Identity, type Tree } from '@quorate/tree'
+import { operationOf } from '../front/operations.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 import type { AuditEvent, AuditSink } from './audit-event.ts'
 import {
   type AppliedOperation,
   type AuditedRequest,
-  auditOperationOf,
   readAppliedOperations,
   readAuditedRequest,
   requestTextLengthMax,
@@ -43,7 +43,7 @@ export class Auditor {
 
   /** Sets `request.settled` if the request is audited. `body` is positioned at the request's record and is not advanced. */
   requested(request: OrderedRequest, body: JuteReader): void {
-    const operation = auditOperationOf(request.type)
+    const operation = operationOf(request.type).audit
     if (operation === undefined) return
     const reader = this.#reader.reset(body.bytes, body.position, body.end)
     this.#pending.set(request, readAuditedRequest(operation, reader))
@@ -113,7 +113,7 @@ function changesOf(
   let index = 0
   return parts.flatMap(({ type, znode, acl, isImplied }) => {
     const znodeType = isImplied === true ? undefined : asked.znodeTypes?.[index++]
-    const operation = auditOperationOf(type)
+    const operation = operationOf(type).audit
     if (operation === undefined) return []
     return [{ operation, znode, znodeType, acl: askedAcl ?? acl, result: 'success' }]
   })

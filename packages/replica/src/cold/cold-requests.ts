@@ -12,7 +12,8 @@
 import { OpCode, readInt32 } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import { isWrite } from '../roles/write-types.ts'
+import { isWrite } from '../front/operations.ts'
+import { operationIn } from '../front/request-view.ts'
 import { type ChildListScan, ChildListScans } from './child-list-scans.ts'
 import type { ColdReads, Load } from './cold-reads.ts'
 import { type PathVisitor, RequestPaths } from './request-paths.ts'
@@ -84,7 +85,7 @@ export class ColdRequests {
     const type = readInt32(bytes, start + 4)
     const isChange = (isWrite(type) || type === OpCode.deleteSubtree) && type !== OpCode.sync
     this.#isCold = this.#closesEphemerals(connection, type)
-    this.#mayBlock = (isChange && this.#preparesWrites) || scansStore(bytes, start, end)
+    this.#mayBlock = (isChange && this.#preparesWrites) || operationIn(bytes, start, end).scansStore
     this.#paths.visit(type, bytes, start + 8, end, this.#inspect)
     const mayBlock = this.#mayBlock
     const isTooHeavy = isChange && this.#isTooHeavy(connection)
@@ -231,15 +232,4 @@ function releaseIfUnneeded(used: UsedLoad): boolean {
   if (!isClosed && requests.answeredCount < used.submittedCount) return false
   used.load.release()
   return true
-}
-
-/** Whether the request in this frame reads a range of keys, which the store can only do by blocking. */
-function scansStore(bytes: Uint8Array, start: number, end: number): boolean {
-  let type = readInt32(bytes, start + 4)
-  if (type === OpCode.linearizableRead && end - start >= 12) type = readInt32(bytes, start + 8)
-  return (
-    type === OpCode.getEphemerals ||
-    type === OpCode.getChildrenPage ||
-    type === OpCode.deleteSubtree
-  )
 }

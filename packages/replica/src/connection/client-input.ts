@@ -7,12 +7,13 @@
 import { readInt32 } from '@quorate/protocol'
 import type { WatchTable } from '@quorate/tree'
 import type { Admission, Verdict } from '../admission/admission.ts'
+import { operationIn } from '../front/request-view.ts'
 import { descriptionOf } from './connection-admission.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { BatchReads } from '../keeper/batch-reads.ts'
 import { isKeeperClient } from '../keeper/keeper-api.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
-import { isLongRead, type RequestRouter } from '../requests/request-router.ts'
+import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import type { SessionLeases } from '../sessions/session-leases.ts'
 import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
@@ -220,7 +221,8 @@ export class ClientInput {
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
     if (this.#cold?.isHeld(connection) === true || this.#router.isPreparing(connection))
       return false
-    if (isLongRead(parkedRequest, 0, parkedRequest.length)) return connection.outstandingCount === 0
+    if (operationIn(parkedRequest, 0, parkedRequest.length).isLong)
+      return connection.outstandingCount === 0
     return connection.requests.barrierCount === 0 && connection.requests.answerBytes === 0
   }
 }

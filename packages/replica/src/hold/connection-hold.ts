@@ -26,7 +26,7 @@ import {
   replyWithResult,
 } from '../requests/write.ts'
 import type { Authority } from '../roles/authority.ts'
-import { isWrite } from '../roles/write-types.ts'
+import { isWrite } from '../front/operations.ts'
 import type { ReleaseReason } from './release-reason.ts'
 import type { UnansweredRequest } from './unanswered-requests.ts'
 

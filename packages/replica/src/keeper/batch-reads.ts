@@ -5,10 +5,8 @@
  * 1. Only the multiRead of a client that has read Keeper's flags may be longer, so nothing longer reaches the leader or the log.
  * 2. The input that such clients have buffered is bounded in total. Only bytes that have arrived count, not declared lengths.
  */
-import { JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { nextOperation } from '@quorate/tree/internal'
-import type { Frame } from '../admission/request-operations.ts'
-import { ReadRequest } from '../requests/read-request.ts'
+import { OpCode, readInt32 } from '@quorate/protocol'
+import { type Frame, RequestView } from '../front/request-view.ts'
 
 export const batchBytesMax: number = 32 * 1_048_576
 /** A batch is answered within one event-loop iteration. */
@@ -71,17 +69,9 @@ export class BatchReads {
   }
 
   #hasValidReads({ bytes, start, end }: Frame): boolean {
-    const reader = new JuteReader(bytes, start, end, { lengthMax: this.#juteMaxBuffer })
-    const read = new ReadRequest()
-    try {
-      for (let count = 0; count <= batchReadsMax; count++) {
-        const type = nextOperation(reader)
-        if (type === undefined) return true
-        read.read(type, reader)
-      }
-    } catch (error) {
-      if (!(error instanceof JuteError)) throw error
-    }
+    const view = new RequestView(this.#juteMaxBuffer).open(OpCode.multiRead, bytes, start, end)
+    for (let count = 0; count <= batchReadsMax; count++)
+      if (!view.next()) return view.malformation === undefined
     return false
   }
 }

@@ -1,18 +1,13 @@
 /** Decides which of ClickHouse Keeper's operations a connection may use. ADR 47 gives the reasons. */
-import {
-  Capability,
-  ErrorCode,
-  JuteError,
-  type JuteReader,
-  OpCode,
-  readInt32,
-} from '@quorate/protocol'
-import { absent, type Tree, WriteRequest } from '@quorate/tree'
-import { isKeeperWrite, isWithin, keeperPath, nextOperation } from '@quorate/tree/internal'
+import { Capability, ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
+import { absent, type Tree } from '@quorate/tree'
+import { isKeeperWrite, isWithin, keeperPath } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import { operationOf } from '../front/operations.ts'
+import { RequestView } from '../front/request-view.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { KeeperAccess } from '../requests/planned-reads.ts'
-import { isKeeperRead, ReadRequest } from '../requests/read-request.ts'
+import { ReadRequest } from '../requests/read-request.ts'
 import type { Authority } from '../roles/authority.ts'
 import type { WatchBudget } from '../watches/watch-budget.ts'
 import { keeperFlags } from './keeper-flags.ts'
@@ -35,7 +30,7 @@ export function isKeeperClient({
 
 export class KeeperApi {
   readonly #parts: KeeperApiParts
-  readonly #write = new WriteRequest()
+  readonly #view = new RequestView()
   /** The ordinal of each connection's last recursive remove. */
   readonly #lastRemovals = new WeakMap<ClientConnection, number>()
   /** A data group serves the gateways of other servers too, and each of those applies its own setting. */
@@ -48,12 +43,12 @@ export class KeeperApi {
 
   /** Whether the type is one of Keeper's, and therefore unknown to this server. */
   hides(type: number): boolean {
-    return !this.#isOn && (isKeeperRead(type) || isKeeperWrite(type))
+    return !this.#isOn && operationOf(type).isKeeper
   }
 
   /** Whether this single read is one of Keeper's, or names a path in `/keeper`. @param reader positioned at its record */
   answers(type: number, { bytes, position, remaining }: JuteReader): boolean {
-    if (isKeeperRead(type)) return this.#isOn
+    if (operationOf(type).isKeeper) return this.#isOn
     if (this.#parts.options.keeperApi !== true || !ReadRequest.isKnown(type)) return false
     const length = remaining < 4 ? -1 : Math.min(readInt32(bytes, position), remaining - 4)
     return isWithin(keeperPath, bytes, position + 4, position + 4 + length)
@@ -97,15 +92,8 @@ export class KeeperApi {
    */
   #includes(type: number, reader: JuteReader, matches: (type: number) => boolean): boolean {
     if (type !== OpCode.multi) return matches(type)
-    const { position } = reader
-    try {
-      for (let each; (each = nextOperation(reader)) !== undefined; this.#write.read(each, reader))
-        if (matches(each)) return true
-    } catch (error) {
-      if (!(error instanceof JuteError)) throw error
-    } finally {
-      reader.position = position
-    }
+    for (const view = this.#view.openAt(type, reader); view.next();)
+      if (matches(view.type)) return true
     return false
   }
 

@@ -1,6 +1,6 @@
 /** The latency of answered requests by kind, since the start of the replica. `srst` does not reset it. */
 import { OpCode } from '@quorate/protocol'
-import { isWrite } from '../roles/write-types.ts'
+import { isWrite } from '../front/operations.ts'
 import { Histogram, type HistogramView } from './histogram.ts'
 
 export type RequestKind = 'read' | 'write' | 'sync' | 'ping'

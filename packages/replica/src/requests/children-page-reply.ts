@@ -1,26 +1,18 @@
 /** The reply to getChildrenPage. */
 import {
-  Capability,
   childrenPageNamesMax,
   ErrorCode,
   type JuteReader,
   type JuteWriter,
-  OpCode,
   statLength,
   writeInt32,
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import type { ClientConnection } from '../connection/client-connection.ts'
 
 /** A page ends with the name that takes it past this size. */
 export const childrenPageBytesMax: number = 512 * 1024
 /** Names are fetched in groups, so that long ones are not copied far beyond the end of the page. */
 const groupNames = 1024
-
-/** For a client that has not announced the extension, the operation is unknown, as it is to Apache ZooKeeper. */
-export function asksChildrenPage({ capabilities = 0 }: ClientConnection, type: number): boolean {
-  return type === OpCode.getChildrenPage && (capabilities & Capability.childPages) !== 0
-}
 
 /**
  * @param reader positioned after the request's path

@@ -5,7 +5,6 @@
 import {
   aclList,
   AddWatchMode,
-  Capability,
   ErrorCode,
   getNodeTypeResponse,
   JuteError,
@@ -19,23 +18,24 @@ import {
   Xid,
 } from '@quorate/protocol'
 import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
-import { nextOperation } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientOutput } from '../connection/client-output.ts'
+import { isAnnounced, operationOf } from '../front/operations.ts'
+import { RequestView } from '../front/request-view.ts'
 import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
 import { WatchBudget, type WatchBudgetHost } from '../watches/watch-budget.ts'
-import { asksChildrenPage, childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
+import { childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
 import { PlannedReads } from './planned-reads.ts'
-import { isKeeperRead, ReadRequest, requiredPath } from './read-request.ts'
+import { type ReadRequest, requiredPath } from './read-request.ts'
 import { SubtreeSteps } from './subtree-steps.ts'
 
 export class ReadHandler {
   /** Plans recursive deletes, which read the tree with the client's permissions. */
   readonly subtrees: SubtreeSteps
   readonly keeper: KeeperApi
-  readonly #request = new ReadRequest()
+  readonly #view = new RequestView()
   readonly #tree: Tree
   readonly #options: ReplicaOptions
   readonly #budget: WatchBudget
@@ -61,8 +61,7 @@ export class ReadHandler {
    * @returns false, without doing anything, if this handler does not answer requests of this type
    */
   answer(connection: ClientConnection, xid: number, type: number, reader: JuteReader): boolean {
-    if (!isRead(type) && !asksNodeType(connection, type) && !asksChildrenPage(connection, type))
-      return false
+    if (!operationOf(type).isRead || !isAnnounced(connection, type)) return false
     const refusal = connection.lane?.admitRead(type, reader) ?? ErrorCode.Ok
     if (refusal !== ErrorCode.Ok) {
       connection.reply(xid, this.#tree.lastZxid, refusal)
@@ -91,17 +90,11 @@ export class ReadHandler {
    * @param reader positioned after the header
    */
   expectedBytes(type: number, reader: JuteReader): number {
+    if (type === OpCode.getChildrenPage)
+      return Math.min(childrenPageBytesMax, this.expectedBytes(OpCode.getChildren, reader))
     let sum = 0
-    try {
-      if (type === OpCode.getChildrenPage)
-        return Math.min(childrenPageBytesMax, this.expectedBytes(OpCode.getChildren, reader))
-      if (ReadRequest.isKnown(type)) return this.#expectedBytesOf(this.#request.read(type, reader))
-      if (type === OpCode.multiRead)
-        for (let each; (each = nextOperation(reader)) !== undefined;)
-          sum += this.#expectedBytesOf(this.#request.read(each, reader))
-    } catch (error) {
-      if (!(error instanceof JuteError)) throw error
-    }
+    for (const view = this.#view.openAt(type, reader); view.next() && view.read !== undefined;)
+      sum += this.#expectedBytesOf(view.read)
     return sum
   }
 
@@ -355,46 +348,6 @@ const childBytes = 32
 /** What a node that a scan visits counts for. It stands for the work too, because a filter may leave little output. */
 const scannedNodeBytes = 1_024
 
-function isRead(type: number): boolean {
-  switch (type) {
-    case OpCode.getData:
-    case OpCode.exists:
-    case OpCode.ping:
-    case OpCode.getChildren:
-    case OpCode.getChildren2:
-    case OpCode.getACL:
-    case OpCode.multiRead:
-    case OpCode.getAllChildrenNumber:
-    case OpCode.getEphemerals:
-    case OpCode.addWatch:
-    case OpCode.checkWatches:
-    case OpCode.removeWatches:
-    case OpCode.whoAmI:
-    case OpCode.setWatches:
-    case OpCode.setWatches2:
-      return true
-    default:
-      return isKeeperRead(type)
-  }
-}
-
-/** Whether the type is a read of znodes, which a client may request as a linearizable read. */
-export function isDataRead(type: number): boolean {
-  switch (type) {
-    case OpCode.getData:
-    case OpCode.exists:
-    case OpCode.getChildren:
-    case OpCode.getChildren2:
-    case OpCode.getACL:
-    case OpCode.multiRead:
-    case OpCode.getAllChildrenNumber:
-    case OpCode.getEphemerals:
-      return true
-    default:
-      return isKeeperRead(type)
-  }
-}
-
 function isWatcherType(type: number): type is WatcherType {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive
 }
@@ -405,11 +358,6 @@ const nameByOwnerKind = {
   container: 'container',
   ttl: 'ttl',
 } as const
-
-/** For a client that has not announced the extension, the operation is unknown, as it is to Apache ZooKeeper. */
-function asksNodeType({ capabilities = 0 }: ClientConnection, type: number): boolean {
-  return type === OpCode.getNodeType && (capabilities & Capability.nodeTypes) !== 0
-}
 
 function writeNodeType(tree: Tree, node: number, out: JuteWriter): void {
   const { znodes } = tree

@@ -1,5 +1,6 @@
 /** A read that a multiRead can contain, decoded into spans of the request's bytes. It can be reused, so decoding allocates nothing. */
 import { ChildFilter, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import { operationOf } from '../front/operations.ts'
 
 export class ReadRequest {
   type = 0
@@ -17,13 +18,7 @@ export class ReadRequest {
   limit = 0
 
   static isKnown(type: number): boolean {
-    return (
-      type === OpCode.getData ||
-      type === OpCode.exists ||
-      type === OpCode.getChildren ||
-      type === OpCode.getChildren2 ||
-      isKeeperRead(type)
-    )
+    return operationOf(type).paths === 'read'
   }
 
   /** @throws JuteError when the type is not known, or the bytes are not its record */
@@ -51,13 +46,6 @@ export class ReadRequest {
     const { type, filter, withStats, withData } = this
     return type === OpCode.listRecursive || filter !== ChildFilter.all || withStats || withData
   }
-}
-
-/** Whether the type is one of the reads that ClickHouse Keeper adds. */
-export function isKeeperRead(type: number): boolean {
-  return (
-    type === OpCode.filteredList || type === OpCode.listWithData || type === OpCode.listRecursive
-  )
 }
 
 export function unknownRead(type: number): JuteError {

@@ -2,34 +2,23 @@
  * Dispatches a connection's requests in order, as reads, writes, syncs or authentication. A request that must not overtake a write of the
  * same connection is deferred until that write is answered.
  */
-import {
-  Capability,
-  ErrorCode,
-  JuteError,
-  JuteReader,
-  OpCode,
-  readInt32,
-  Xid,
-} from '@quorate/protocol'
+import { ErrorCode, JuteError, JuteReader, OpCode, readInt32, Xid } from '@quorate/protocol'
 import type { Auditor } from '../audit/auditor.ts'
 import type { ChangeRequests } from '../change-streams/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { authenticate, isAuthenticatedEnough } from '../connection/authentication.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import { asksOutcomes } from '../connection/connect-handler.ts'
 import type { DeferredRequest } from '../connection/outstanding-requests.ts'
+import { operationIn } from '../front/request-view.ts'
 import type { UnansweredRequest, UnansweredRequests } from '../hold/unanswered-requests.ts'
 import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
-import { asksChildrenPage } from './children-page-reply.ts'
-import { isDataRead, type ReadHandler } from './read-handler.ts'
-import { isKeeperRead } from './read-request.ts'
+import type { ReadHandler } from './read-handler.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { Authority } from '../roles/authority.ts'
-import { isWrite } from '../roles/write-types.ts'
+import { isAnnounced, isWrite, operationOf } from '../front/operations.ts'
 import { SaslHandler } from './sasl-handler.ts'
-import { asksSubtreeDelete } from './subtree-steps.ts'
 import type { OrderedRequest } from './write.ts'
 
 /** The replica, as the router sees it. */
@@ -106,7 +95,7 @@ export class RequestRouter {
     }
     if (connection.flow.phase === 'refused') return
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
-    if (isCold || isLongRead(bytes, start, end) || this.#isLargeRead(bytes, start, end))
+    if (isCold || operationIn(bytes, start, end).isLong || this.#isLargeRead(bytes, start, end))
       connection.flow.park(bytes.slice(start, end))
     else this.routeParked(connection, bytes, start, end)
   }
@@ -124,11 +113,11 @@ export class RequestRouter {
       this.#evaluateSasl(connection, bytes, start, end)
     } else if (isExtension(type) && this.#hasLongAnswers(connection)) {
       connection.flow.park(bytes.slice(start, end))
-    } else if (type === OpCode.linearizableRead && isLinearizableReader(connection)) {
+    } else if (type === OpCode.linearizableRead && isAnnounced(connection, type)) {
       this.#readLinearizably(connection, bytes.slice(start, end))
-    } else if (type === OpCode.outcomes && asksOutcomes(connection)) {
+    } else if (type === OpCode.outcomes && isAnnounced(connection, type)) {
       this.#askOutcomes(connection, bytes, start, end)
-    } else if (asksSubtreeDelete(connection, type)) {
+    } else if (type === OpCode.deleteSubtree && isAnnounced(connection, type)) {
       this.#deleteSubtree(connection, bytes, start, end)
     } else if (type === OpCode.getHistory && this.#delaysHistory(connection, bytes, start, end)) {
       connection.flow.park(bytes.slice(start, end))
@@ -218,7 +207,7 @@ export class RequestRouter {
     const isWrapped = readInt32(bytes, start + 4) === OpCode.linearizableRead && end - start >= 12
     const bodyStart = start + (isWrapped ? 12 : 8)
     const type = readInt32(bytes, bodyStart - 4)
-    if (type !== OpCode.multiRead && !isKeeperRead(type)) return false
+    if (type !== OpCode.multiRead && !operationOf(type).isKeeper) return false
     const reader = this.#reader.reset(bytes, bodyStart, end)
     return this.#reads.expectedBytes(type, reader) > this.#options.queuedReplyBytesMax
   }
@@ -346,7 +335,8 @@ export class RequestRouter {
     if (type === undefined) connection.reply(xid, this.#host.lastZxid, ErrorCode.MarshallingError)
     else if (
       this.#reads.keeper.hides(type) ||
-      (!isDataRead(type) && !asksChildrenPage(connection, type))
+      !operationOf(type).isDataRead ||
+      !isAnnounced(connection, type)
     )
       connection.reply(xid, this.#host.lastZxid, ErrorCode.Unimplemented)
     else this.#reads.answer(connection, xid, type, this.#reader.reset(bytes, 12, bytes.length))
@@ -517,18 +507,6 @@ export class RequestRouter {
   }
 }
 
-/**
- * Whether the request in this frame is a getEphemerals, deleteSubtree or getHistory. A connection may run one such request per event-loop
- * iteration, with nothing in flight before it. Otherwise a packet full of them could keep other clients waiting for minutes.
- */
-export function isLongRead(bytes: Uint8Array, start: number, end: number): boolean {
-  let type = readInt32(bytes, start + 4)
-  if (type === OpCode.linearizableRead && end - start >= 12) type = readInt32(bytes, start + 8)
-  return (
-    type === OpCode.getEphemerals || type === OpCode.deleteSubtree || type === OpCode.getHistory
-  )
-}
-
 /** The error with which all requests on a connection from a gateway are currently refused, if any. */
 function refusalOf({ lane }: ClientConnection): number | undefined {
   return lane === undefined || lane.refusal === ErrorCode.Ok ? undefined : lane.refusal
@@ -537,8 +515,4 @@ function refusalOf({ lane }: ClientConnection): number | undefined {
 /** Whether the type is a Quorate extension that stays in flight like a write. */
 function isExtension(type: number): boolean {
   return type === OpCode.linearizableRead || type === OpCode.outcomes
-}
-
-function isLinearizableReader({ capabilities }: ClientConnection): boolean {
-  return capabilities !== undefined && (capabilities & Capability.linearizableReads) !== 0
 }

@@ -1,23 +1,16 @@
 /** Turns a deleteSubtree request into an ordinary multi. Each request is one step of a recursive delete, and the client repeats it. */
 import {
   assertInvariant,
-  Capability,
   deleteSubtreeResponse,
   ErrorCode,
   JuteError,
   type JuteReader,
-  OpCode,
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { planStep, type StepPlan, stepRefusalBody, type SubtreeOptions } from './subtree-plan.ts'
 
 type AccessCheck = (connection: ClientConnection, node: number, perms: number) => boolean
-
-/** For a client that has not announced the extension, the operation is unknown, as it is to Apache ZooKeeper. */
-export function asksSubtreeDelete({ capabilities = 0 }: ClientConnection, type: number): boolean {
-  return type === OpCode.deleteSubtree && (capabilities & Capability.subtreeDeletes) !== 0
-}
 
 export class SubtreeSteps {
   readonly #tree: Tree

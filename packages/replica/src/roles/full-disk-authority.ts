@@ -10,7 +10,7 @@ import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/pro
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import type { OrderedRequest } from '../requests/write.ts'
-import { isWrite } from './write-types.ts'
+import { isWrite } from '../front/operations.ts'
 import { WritelessAuthority } from './writeless-authority.ts'
 import type { AuthorityParts } from './authority.ts'
 

@@ -48,7 +48,7 @@ import { LeaderBarriers } from './leader-barriers.ts'
 import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from './leader-sessions.ts'
 import { globalError, hasMoved, isLogged, ownerError, SessionChecks } from './session-checks.ts'
-import { isWrite, isServerWrite } from './write-types.ts'
+import { isWrite, isServerWrite } from '../front/operations.ts'
 
 const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 

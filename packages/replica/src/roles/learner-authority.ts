@@ -51,7 +51,7 @@ import {
 import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 import { Revalidations } from './revalidations.ts'
 import { isLogged } from './session-checks.ts'
-import { isWrite, isWriteSince35 } from './write-types.ts'
+import { isWrite, operationOf } from '../front/operations.ts'
 
 /** A forwarded request that waits for its transaction. */
 interface Forwarded {
@@ -239,7 +239,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
       else this.#forwardWrite(request, type, noBytes)
     } else if (session.isLocal && session.isClosing) {
       this.fail(request, ErrorCode.SessionExpired)
-    } else if (this.#term.isLeaderBefore35 && isWriteSince35(type)) {
+    } else if (this.#term.isLeaderBefore35 && operationOf(type).isSince35) {
       // Compatibility: a leader older than 3.5 drops the request, so a client of an Apache ZooKeeper follower waits forever.
       this.fail(request, ErrorCode.Unimplemented)
     } else {

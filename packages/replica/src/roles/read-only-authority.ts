@@ -8,7 +8,7 @@
 import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/protocol'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { OrderedRequest } from '../requests/write.ts'
-import { isWrite } from './write-types.ts'
+import { isWrite } from '../front/operations.ts'
 import { WritelessAuthority } from './writeless-authority.ts'
 
 export class ReadOnlyAuthority extends WritelessAuthority {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { digestId, ErrorCode, OpCode, pathWatchRequest, utf8Encode, Xid } from '@quorate/protocol'
 import { formatLimits, type Limit, limitsPath, parseLimits } from '../../src/admission/limits.ts'
-import { operationsOf } from '../../src/admission/request-operations.ts'
+import { accessesOf } from '../../src/front/request-view.ts'
 import {
   authenticate,
   create,
@@ -175,7 +175,7 @@ const readsOrRefuses = (text: string): boolean => {
 
 const hasPathsWithin = (type: number, body: number[]): boolean => {
   const bytes = Uint8Array.of(0, 0, 0, 1, 0, 0, 0, type, ...body)
-  const operations = operationsOf({ bytes, start: 0, end: bytes.length })
+  const operations = accessesOf({ bytes, start: 0, end: bytes.length })
   return operations.every(({ start, end }) => start >= 8 && start <= end && end <= bytes.length)
 }
 

@@ -124,6 +124,10 @@ export class ClientSession {
     return this.#timeoutMs
   }
 
+  get capabilities(): number | undefined {
+    return this.#capabilities
+  }
+
   get identities(): readonly Identity[] {
     return this.#identities
   }

@@ -1,8 +1,6 @@
 /** Locates the operations of a multi or a multiRead, without decoding their data. */
 import { JuteError, type JuteReader, OpCode } from '@quorate/protocol'
-import { ReadRequest } from '@quorate/replica/internal'
-import { isCreate, WriteRequest } from '@quorate/tree'
-import { nextOperation } from '@quorate/tree/internal'
+import { RequestView } from '@quorate/replica/internal'
 import type { UnitFinder } from '../../model/unit-finder.ts'
 
 export interface MultiOperation {
@@ -17,8 +15,7 @@ export interface MultiOperation {
   readonly end: number
 }
 
-const read = new ReadRequest()
-const write = new WriteRequest()
+const view = new RequestView()
 
 /** @throws JuteError if the request is malformed, or has an operation that its type does not allow */
 export function multiOperations(
@@ -27,25 +24,17 @@ export function multiOperations(
   finder: UnitFinder,
 ): MultiOperation[] {
   const operations: MultiOperation[] = []
-  const isWrite = multiType === OpCode.multi
-  for (;;) {
-    const start = reader.position
-    const type = nextOperation(reader)
-    if (type === undefined) return operations
-    const { pathStart, pathEnd } = isWrite ? readWrite(type, reader) : read.read(type, reader)
-    const unit = finder.unitOf(reader.bytes, pathStart, pathEnd)
-    const isNamedByServer = isWrite && isCreate(type) && write.isSequential
+  view.openAt(multiType, reader)
+  for (let start = view.position; view.next(); start = view.position) {
+    if (view.isPathNull) throw new JuteError('JUTE_NULL', 'the path of an operation is null')
+    const { type, start: pathStart, end: pathEnd, position: end } = view
+    const found = finder.unitOf(view.bytes, pathStart, pathEnd)
     const { isTopNode } = finder
-    operations.push({
-      type,
-      unit: isNamedByServer && isTopNode ? undefined : unit,
-      isTopNode,
-      pathStart,
-      pathEnd,
-      start,
-      end: reader.position,
-    })
+    const unit = view.isSequential && isTopNode ? undefined : found
+    operations.push({ type, unit, isTopNode, pathStart, pathEnd, start, end })
   }
+  if (view.malformation !== undefined) throw view.malformation
+  return operations
 }
 
 /** The index of the first operation that is in another unit than the first, or -1. */
@@ -56,12 +45,4 @@ export function firstCrossing(operations: readonly MultiOperation[]): number {
 /** Whether the operation may delete the node at its path. */
 export function isDelete(type: number): boolean {
   return type === OpCode.delete || type === OpCode.tryRemove || type === OpCode.removeRecursive
-}
-
-function readWrite(type: number, reader: JuteReader): WriteRequest {
-  if (!WriteRequest.isMultiOp(type))
-    throw new JuteError('JUTE_UNKNOWN_TYPE', `invalid operation type ${type} in a multi`)
-  write.read(type, reader)
-  if (write.isPathNull) throw new JuteError('JUTE_NULL', 'the path of an operation is null')
-  return write
 }

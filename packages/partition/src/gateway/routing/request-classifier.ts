@@ -2,15 +2,8 @@
  * Decides where a request has to go. Unknown requests and malformed writes go to the root group, which answers them as an
  * unpartitioned server does. So does everything from a client that has yet to authenticate.
  */
-import {
-  AddWatchMode,
-  Capability,
-  JuteError,
-  JuteReader,
-  OpCode,
-  readInt32,
-} from '@quorate/protocol'
-import { isKeeperFlagsPath, isKeeperRead, ReadRequest } from '@quorate/replica/internal'
+import { AddWatchMode, JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
+import { isAnnounced, isKeeperFlagsPath, operationOf, ReadRequest } from '@quorate/replica/internal'
 import { isCreate } from '@quorate/tree'
 import { isKeeperWrite } from '@quorate/tree/internal'
 import { limitedPath } from '../../rules/unit-pins.ts'
@@ -66,96 +59,40 @@ export class RequestClassifier {
   }
 
   #classify(request: Request, reader: JuteReader): void {
-    if (this.#isHidden(request.type)) return
-    switch (request.type) {
-      case OpCode.checkNotExists:
-      case OpCode.removeRecursive:
-      case OpCode.checkStat:
-      case OpCode.tryRemove:
-      case OpCode.setData:
-      case OpCode.delete:
-      case OpCode.setACL:
-        this.#route(request, reader, 'write')
-        break
-      case OpCode.create:
-      case OpCode.create2:
-      case OpCode.createContainer:
-      case OpCode.createTTL:
-      case OpCode.createIfNotExists:
-        this.#route(request, reader, 'write')
-        // The root group has the names of all top nodes, and creates the new ones. If one exists, only its owner may accept a write.
-        if (this.#finder.isTopNode && request.type !== OpCode.createIfNotExists)
-          request.unit = undefined
-        else if (request.unit === undefined)
-          this.#findQuotas(request, [
-            { type: request.type, pathStart: this.#pathStart, pathEnd: this.#pathEnd },
-          ])
-        break
-      case OpCode.multi:
-        this.#classifyMulti(request, 'write')
-        break
-      case OpCode.sync:
-        this.#route(request, reader, 'sync')
-        break
-      case OpCode.addWatch:
-      case OpCode.checkWatches:
-      case OpCode.removeWatches:
-        this.#classifyWatchRequest(request, reader)
-        break
-      case OpCode.setWatches:
-      case OpCode.setWatches2:
-        request.kind = 'composite'
-        break
-      case OpCode.partitionAdmin:
-        if (this.#shared.admin !== undefined) request.kind = 'composite'
-        break
-      case OpCode.outcomes:
-        if (this.#session.can(Capability.outcomes)) request.kind = 'composite'
-        break
-      case OpCode.deleteSubtree:
-        if (this.#session.can(Capability.subtreeDeletes)) request.kind = 'composite'
-        break
-      case OpCode.readChanges:
-      case OpCode.getHistory:
-        if (this.#session.can(Capability.changes)) request.kind = 'composite'
-        break
-      case OpCode.getNodeType:
-        if (this.#session.can(Capability.nodeTypes)) this.#route(request, reader, 'read')
-        break
-      case OpCode.linearizableRead:
-        if (!this.#session.can(Capability.linearizableReads)) break
-        request.operation = reader.readInt()
-        this.#classifyRead(request, reader)
-        break
-      default:
-        this.#classifyRead(request, reader)
+    if (request.type === OpCode.linearizableRead && this.#isKnown(request.type)) {
+      request.operation = reader.readInt()
+      if (!operationOf(request.operation).isDataRead) return
     }
+    const type = request.operation
+    const { route, paths, use, isWrite } = operationOf(type)
+    if (route === 'root' || !this.#isKnown(type)) return
+    if (type === OpCode.getEphemerals) reader.skipBuffer()
+    if (route === 'gateway') request.kind = 'composite'
+    else if (paths === 'read') this.#classifyNodeRead(request, reader)
+    else if (paths === 'write') this.#classifyWrite(request, reader)
+    else if (paths === 'multi') this.#classifyMulti(request, isWrite ? 'write' : 'read')
+    else if (type === OpCode.sync) this.#route(request, reader, 'sync')
+    else if (use === undefined) this.#classifyWatchRequest(request, reader)
+    else this.#route(request, reader, 'read')
+    if (type === OpCode.getAllChildrenNumber && this.#isAboveUnits(request))
+      request.kind = 'composite'
   }
 
-  #classifyRead(request: Request, reader: JuteReader): void {
-    const { operation } = request
-    if (this.#isHidden(operation)) return
-    if (ReadRequest.isKnown(operation)) return this.#classifyNodeRead(request, reader)
-    switch (operation) {
-      case OpCode.getACL:
-        this.#route(request, reader, 'read')
-        break
-      case OpCode.getChildrenPage:
-        if (this.#session.can(Capability.childPages)) this.#route(request, reader, 'read')
-        break
-      case OpCode.getAllChildrenNumber:
-        this.#route(request, reader, 'read')
-        if (this.#isAboveUnits(request)) request.kind = 'composite'
-        break
-      case OpCode.getEphemerals:
-        reader.skipBuffer()
-        request.kind = 'composite'
-        break
-      case OpCode.multiRead:
-        this.#classifyMulti(request, 'read')
-        break
-      default:
-    }
+  /** The root group refuses what is unknown here. Data groups accept Keeper's operations from any gateway. */
+  #isKnown(type: number): boolean {
+    if (type === OpCode.partitionAdmin) return this.#shared.admin !== undefined
+    if (operationOf(type).isKeeper) return this.#shared.options.keeperApi === true
+    return isAnnounced(this.#session, type)
+  }
+
+  #classifyWrite(request: Request, reader: JuteReader): void {
+    const { type } = request
+    this.#route(request, reader, 'write')
+    if (!isCreate(type)) return
+    // The root group has the names of all top nodes, and creates the new ones. If one exists, only its owner may accept a write.
+    if (this.#finder.isTopNode && type !== OpCode.createIfNotExists) request.unit = undefined
+    else if (request.unit === undefined)
+      this.#findQuotas(request, [{ type, pathStart: this.#pathStart, pathEnd: this.#pathEnd }])
   }
 
   #classifyNodeRead(request: Request, reader: JuteReader): void {
@@ -169,11 +106,6 @@ export class RequestClassifier {
     const mayReadFlags = this.#shared.options.keeperApi === true && type === OpCode.getData
     if (mayReadFlags && isKeeperFlagsPath(bytes, pathStart, pathEnd))
       this.#session.keeperFlagsRead()
-  }
-
-  /** Whether the type is one of ClickHouse Keeper's, which the root group then refuses. Data groups accept them from any gateway. */
-  #isHidden(type: number): boolean {
-    return this.#shared.options.keeperApi !== true && (isKeeperRead(type) || isKeeperWrite(type))
   }
 
   #classifyMulti(request: Request, kind: 'read' | 'write'): void {
