@@ -134,6 +134,12 @@ export class WatchTable {
     return this.#data.watchCount + this.#children.watchCount
   }
 
+  /** The memory that the watches and their paths occupy. Takes constant time. */
+  get memoryBytes(): number {
+    const pathCount = this.#data.pathCount + this.#children.pathCount
+    return 100 * this.watchCount + 500 * pathCount + this.longPathBytes
+  }
+
   /** The bytes of watched paths beyond the first 1,024 of each. A path counts once in each table that has it. */
   get longPathBytes(): number {
     return this.#data.longPathBytes + this.#children.longPathBytes
