@@ -35,6 +35,7 @@ const regressions = [
   '--seed 912602264 --consensus raft --storage mixed --faults drill.large-packets',
   '--seed 912602162 --partitions --consensus raft --faults drill.slow-disks',
   '--seed 912601030 --faults drill.slow-disks',
+  '--seed 912601019 --faults drill.graceful-stops',
   '--seed 912601019 --clients 6 --load 60 --duration-ms 5000',
   '--seed 5 --storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
 ]

@@ -20,8 +20,9 @@ export class DrillClients {
     this.#bed = bed
   }
 
-  connect(server: Machine): ScriptedClient {
-    const client = new ScriptedClient(this.#nextName(), this.#bed, settingsFor(server))
+  connect(server: Machine, sessionTimeoutMs?: number): ScriptedClient {
+    const settings = settingsFor(server, sessionTimeoutMs)
+    const client = new ScriptedClient(this.#nextName(), this.#bed, settings)
     client.process.start()
     return client
   }
@@ -33,7 +34,8 @@ export class DrillClients {
   keepWriting(server: Machine, valueBytes = 0): () => void {
     const { world, network, scheduler, paths } = this.#bed
     const host = new Host(this.#nextName(), scheduler)
-    const next = (): Operation => this.#write(paths[this.#writeCount % paths.length]!, valueBytes)
+    const next = (): Operation =>
+      this.nextWrite(paths[this.#writeCount % paths.length]!, valueBytes)
     const workload = { next, answered() {} }
     const settings = settingsFor(server)
     const client = new SimulatedClient(host, { world, network, settings, workload })
@@ -58,26 +60,26 @@ export class DrillClients {
     })
     const end = (): void => bed.world.observe({ type: 'ended' })
     const timeout = bed.scheduler.after(patienceMs * usPerMs, 'drill', 'gives up', end)
-    await Promise.all(probes.map(({ client, path }) => client.insist(this.#write(path, 0))))
+    await Promise.all(probes.map(({ client, path }) => client.insist(this.nextWrite(path, 0))))
     timeout.cancel()
     bed.scheduler.note('drill', 'has service')
     for (const { client } of probes) client.process.kill(false)
   }
 
-  #nextName(): string {
-    return `client${++this.#clientCount}`
-  }
-
-  #write(path: string, valueBytes: number): Operation {
+  nextWrite(path: string, valueBytes: number): Operation {
     const data = String(++this.#writeCount).padEnd(valueBytes, '.')
     return { type: 'setData', path, data, version: -1 }
   }
+
+  #nextName(): string {
+    return `client${++this.#clientCount}`
+  }
 }
 
-function settingsFor({ host }: Machine): ClientSettings {
+function settingsFor({ host }: Machine, sessionTimeoutMs = 30_000): ClientSettings {
   return {
     servers: [host.name],
-    sessionTimeoutMs: 30_000,
+    sessionTimeoutMs,
     acceptsReadOnly: false,
     depthMax: 2,
     burstChance: 0,

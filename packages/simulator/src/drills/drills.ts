@@ -1,5 +1,6 @@
 /** The recovery drills. Each applies one lasting fault to a healthy ensemble, and states when service is due. */
 import { engineDefaults } from '@quorate/consensus'
+import { CreateMode } from '@quorate/protocol'
 import { calmDisk } from '../disk/simulated-disk.ts'
 import type { Link } from '../network/link.ts'
 import type { Prng } from '../prng.ts'
@@ -137,6 +138,37 @@ async function largePackets(stage: Stage): Promise<void> {
   await clients.expectService(servers, `the end of ${what}`)
 }
 
+/** One large write fills the narrow link between the leader and a learner, for longer than the sessions of the learner's idle clients last. */
+async function laggingLink({ bed, clients, random, servers }: Stage): Promise<void> {
+  const leader = bed.root.leader!
+  const learner = random.pick(servers.filter((it) => it !== leader))
+  const [from, to] = random.chance(0.8) ? [leader, learner] : [learner, leader]
+  const link = bed.network.link(from.host.name, to.host.name)
+  const writer = clients.connect(from)
+  const timeoutsMs = [4_000, random.between(4_000, 8_000)]
+  const holders = timeoutsMs.map((ms) => clients.connect(learner, ms))
+  for (const [at, holder] of holders.entries())
+    await holder.insist({
+      type: 'create',
+      path: `/lock${at}`,
+      data: '',
+      mode: CreateMode.ephemeral,
+    })
+  await bed.sleep(random.below(2_000))
+  const lagMs = random.between(6_000, 15_000)
+  const what = `a lag of ${lagMs} ms from ${link.from} to ${link.to}`
+  bed.scheduler.note('drill', 'begins %', what)
+  link.bytesPerMs = random.between(5, 10)
+  const write = clients.nextWrite(random.pick(bed.paths), lagMs * link.bytesPerMs)
+  await Promise.all([writer.ask(write), bed.sleep(lagMs)])
+  link.bytesPerMs = Infinity
+  await bed.sleep(link.backlogUs(bed.scheduler.nowUs) / usPerMs)
+  for (const { process } of [writer, ...holders]) process.kill(false)
+  await clients.expectService(servers, what)
+  // Unanswered reconnects renew a session too, which `session-lifetimes` cannot see. It finds any session that outlasts this wait.
+  await bed.sleep(Math.max(...timeoutsMs) + 2 * engineDefaults.tickTimeMs)
+}
+
 /** The links between each of these servers and all others, in both directions. */
 function linksOf({ root, network }: DrillBed, chosen: readonly EnsembleServer[]): readonly Link[] {
   return root.servers.flatMap((from) =>
@@ -164,4 +196,5 @@ export const drills: readonly Drill[] = [
   { name: 'drill.outage', voterCounts: [3, 3, 3, 3, 3, 5], run: outage },
   { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
   { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
+  { name: 'drill.lagging-link', voterCounts: [3, 3, 3, 5], run: laggingLink },
 ]

@@ -13,7 +13,6 @@ export const faultKinds = [
   'network.forsake-leader',
   'network.slow-link',
   'network.withhold',
-  'network.lagging-link',
   'network.cut-in-sync',
   'network.reorder',
   'network.duplicate-dial',

@@ -8,7 +8,6 @@ import { crashInSync } from './crash-in-sync.ts'
 import { cutInSync } from './cut-in-sync.ts'
 import { diskFaults } from './disk-faults.ts'
 import type { Fault, FaultTargets } from './fault.ts'
-import { laggingLink } from './lagging-link.ts'
 import { leaderChangeFaults } from './leader-changes.ts'
 import { linkFaults } from './link-faults.ts'
 import { lull } from './lull.ts'
@@ -19,7 +18,6 @@ import { processFaults } from './process-faults.ts'
 export const allFaults: readonly Fault[] = [
   ...networkFaults,
   ...linkFaults,
-  laggingLink,
   ...diskFaults,
   ...processFaults,
   crashAtOperation,

@@ -69,6 +69,8 @@ const acknowledgementUsMax: Readonly<Record<Port, number>> = {
 
 /** Messages on a bandwidth-limited link usually arrive in parts. */
 const narrowSplitChance = 0.8
+/** A long message on such a link arrives packet by packet, so its receiver sees no silence. */
+const packetBytes = 1_400
 
 const noBytes = new Uint8Array(0)
 const arena = new ByteArena()
@@ -247,7 +249,12 @@ export class Endpoint {
   }
 
   #sendPart(bytes: Uint8Array, endsMessage: boolean): void {
-    this.#transmit('n% delivers % bytes', { type: 'bytes', bytes, endsMessage, cause: '' })
+    let rest = bytes
+    while (this.#parts.wayOut.isNarrow && rest.length > packetBytes) {
+      this.#sendPart(rest.subarray(0, packetBytes), false)
+      rest = rest.subarray(packetBytes)
+    }
+    this.#transmit('n% delivers % bytes', { type: 'bytes', bytes: rest, endsMessage, cause: '' })
   }
 
   #transmitReset(cause: string): void {

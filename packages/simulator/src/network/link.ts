@@ -54,10 +54,15 @@ export class Link {
     return waiting
   }
 
+  /** The time until all queued bytes are transmitted. A later change of the bandwidth does not shorten it. */
+  backlogUs(nowUs: number): number {
+    return Math.max(0, this.#busyUntilUs - nowUs)
+  }
+
   /** The time to transmit these bytes on a bandwidth-limited link, including the wait for earlier bytes. */
   queueUs(nowUs: number, length: number): number {
     if (!this.isNarrow) return 0
-    const startUs = Math.max(nowUs, this.#busyUntilUs)
+    const startUs = nowUs + this.backlogUs(nowUs)
     this.#busyUntilUs = startUs + Math.ceil((length * 1_000) / this.bytesPerMs)
     return this.#busyUntilUs - nowUs
   }
