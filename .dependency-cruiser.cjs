@@ -21,9 +21,10 @@ const allow = {
     'cluster',
     'partition',
   ],
+  config: ['protocol', 'consensus', 'log', 'replica', 'cluster', 'partition'],
+  security: ['protocol', 'gssapi', 'consensus', 'replica', 'client', 'config'],
   server: [
     'protocol',
-    'gssapi',
     'tree',
     'consensus',
     'log',
@@ -31,6 +32,8 @@ const allow = {
     'client',
     'cluster',
     'partition',
+    'config',
+    'security',
   ],
   admin: [
     'protocol',

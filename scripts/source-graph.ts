@@ -1,5 +1,6 @@
 /** Which source files of a room are reached from outside: by its public faces, its command, or a worker's URL. */
 import { posix } from 'node:path'
+import type { Manifest } from './package-tarballs.ts'
 import { exists, filesBelow, readText } from './repository.ts'
 
 /** A quoted relative path to a TypeScript file: an import, an export, or the URL of a worker. */
@@ -8,17 +9,12 @@ const reference = /['"`](\.{1,2}\/[^'"`\s]+\.tsx?)['"`]/g
 /** Source files of `room` that nothing outside the room and none of its entries leads to. */
 export function unreachedFiles(room: string): readonly string[] {
   const source = `packages/${room}/src`
+  const { exports = {} } = JSON.parse(
+    readText(`packages/${room}/package.json`),
+  ) as Partial<Manifest>
   const entries = [
-    `${source}/index.ts`,
-    `${source}/node/index.ts`,
-    `${source}/node/internal.ts`,
-    `${source}/node/internal-tls.ts`,
-    `${source}/partitions/index.ts`,
-    `${source}/settings.ts`,
-    `${source}/internal.ts`,
+    ...Object.values(exports).map((entry) => posix.join('packages', room, entry['source']!)),
     `${source}/main.ts`,
-    `${source}/v1/contract/index.ts`,
-    ...filesBelow(`${source}/exports`, '.ts'),
   ]
   const reached = new Set<string>()
   const open = entries.filter((entry) => exists(entry))

@@ -9,7 +9,7 @@ import { createSecureContext } from 'node:tls'
 import { DevelopmentCa, readTlsClientOptions } from '@quorate/server'
 import { quickJvm } from '../../harness/foreign-programs.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
-import { awkwardNames } from '../../packages/server/test/security/tls/awkward-names.ts'
+import { awkwardNames } from '../../packages/security/test/tls/awkward-names.ts'
 
 const directory = scratchDirectory('key-stores')
 const password = 'changeit'

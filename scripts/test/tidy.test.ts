@@ -87,7 +87,7 @@ test('every error number of the protocol is in the reference', () => {
 // The compiler checks the other direction: it rejects a code that is not in the table.
 test('every code in the log code table is emitted somewhere', () => {
   const serverSource =
-    /^packages\/(protocol|log|consensus|replica|cluster|partition|server|admin|cli)\//
+    /^packages\/(protocol|log|consensus|replica|cluster|partition|config|security|server|admin|cli)\//
   // Comments, comparisons and members of union types name a code without emitting it.
   const mentions = /^\s*(?:\/\/|\/?\*).*|(?:[=!]==|\bcase|(?<!\|)\|)\s*'\w+'|'\w+'\s*\|(?!\|)/gm
   const emitted = new Set(
@@ -107,7 +107,7 @@ test('every code in the log code table is emitted somewhere', () => {
 })
 
 test('every four-letter word is in the reference', () => {
-  const source = readText('packages/server/src/four-letter-words/word.ts')
+  const source = readText('packages/config/src/admin/words.ts')
   const words = [...source.matchAll(/^ {2}'([a-z]{4})',$/gm)].map(([, word]) => word!)
   const page = readText('docs/reference/diagnostics.md')
   assert.ok(words.includes('ruok'))

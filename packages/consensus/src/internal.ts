@@ -1,4 +1,5 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export type * from './log-codes/log-sink.ts'
 export * from './quorum/health.ts'
 export * from './quorum/progress-watch.ts'
 export { takeoverFenceCxid } from './parts/takeover-fence.ts'

@@ -1,5 +1,5 @@
 /** The public API of the server package. */
-export * from './config/index.ts'
+export * from '@quorate/config'
 // For tools that read the files of a membership store.
 export {
   type Member,
@@ -13,9 +13,9 @@ export {
   type ConfigurationDisk,
   blockingConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
-export { dynamicFilePath, formatDynamicFile } from './membership-store/dynamic-file.ts'
+export { dynamicFilePath, formatDynamicFile } from '@quorate/config/internal'
 export { FileMembershipStore } from './membership-store/file-membership-store.ts'
-export type { MembershipFiles } from './membership-store/membership-files.ts'
+export type { MembershipFiles } from '@quorate/config/internal'
 export { DataLock, lockDirectories, type Releasable } from './storage/data-lock.ts'
 export type { ObservedRole } from './diagnosis/role-history.ts'
 export type { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
@@ -47,14 +47,14 @@ export { startServer, startStandaloneServer } from './lifecycle/start-server.ts'
 export { type RecoveredTree, recoverTree, recoveryFailed } from './storage/recovered-tree.ts'
 export { replicaOptionsOf, storageOf, type TreeNotices } from './lifecycle/server-options.ts'
 export { ExitCode, ServerError, type ServerErrorCode } from './lifecycle/server-error.ts'
-export { checkSecurity, openHttps, type ServerSecurity } from './security/server-security.ts'
+export { checkSecurity, openHttps, type ServerSecurity } from './lifecycle/server-security.ts'
 export { Server, type ServerOptions } from './server.ts'
 export type { LogCode } from '@quorate/consensus'
 export { type LogLine, type LogLevel, type LogSink, ServerLog } from './logging/server-log.ts'
 export { packageVersion } from './monitoring/server-version.ts'
 export { missingDataWarnings } from './storage/missing-data.ts'
 export { isDiskFull } from './disk/disk-full.ts'
-export { editConfigBytes } from './config/sources/config-text.ts'
+export { editConfigBytes } from '@quorate/config/internal'
 // For tools that read or change the engine of a stopped server.
 export {
   type ConsensusName,
@@ -64,7 +64,7 @@ export {
   hardStateFileName,
   memberHardState,
 } from '@quorate/consensus'
-export { setZooCfgKey, zooCfgValue } from './membership-store/zoo-cfg-edit.ts'
+export { setZooCfgKey, zooCfgValue } from '@quorate/config/internal'
 export * from './storage/data-engine.ts'
 export { logMarkerPath, logMarkerText } from './storage/log-marker.ts'
 export { removeScratchStores, ScratchStore } from './storage/scratch-store.ts'
@@ -81,12 +81,26 @@ export {
   treeStoresOf,
 } from './storage/tree-stores.ts'
 export { storeDirectoryOf } from './storage/rocksdb/store-files.ts'
-export * from './security/development-ca.ts'
+export {
+  type CertificateOptions,
+  DevelopmentCa,
+  type IssuedCertificate,
+  type IssueOptions,
+} from '@quorate/security'
 // For clients that take their SASL credentials from a JAAS file.
-export { digestCredentialsOf } from './security/sasl/digest-users.ts'
-export * from './security/sasl/jaas.ts'
-export { readTlsClientOptions, type TlsClientSettings } from './security/tls/client-options.ts'
-export { describeTlsError } from './security/tls/tls-errors.ts'
+export { digestCredentialsOf } from '@quorate/security'
+export {
+  type JaasFile,
+  type JaasModule,
+  type JaasProperties,
+  type JaasSection,
+  jaasSection,
+  kerberosModuleOf,
+  parseJaas,
+  readJaasFile,
+} from '@quorate/security'
+export { readTlsClientOptions, type TlsClientSettings } from '@quorate/security'
+export { describeTlsError } from '@quorate/security'
 // For `quorate leave`.
 export * from './join/open-leave.ts'
 // For the admin server.
@@ -95,7 +109,8 @@ export type { Transfer } from './maintenance/leadership.ts'
 export type { DrainStatus, Maintenance } from './maintenance/maintenance.ts'
 export * from './maintenance/maintenance-error.ts'
 export type { ServerOperations } from './monitoring/server-operations.ts'
-export { listeningHost, plainAddress } from './network/addresses.ts'
-export type { HttpsAcceptor } from './security/tls/https-acceptor.ts'
+export { listeningHost } from './network/addresses.ts'
+export { plainAddress } from '@quorate/client/internal'
+export type { HttpsAcceptor } from '@quorate/security/tls'
 export type { ServerMetrics, ServingMetrics } from './monitoring/server-metrics.ts'
 export * from './compat/start-server-alone.ts'

@@ -2,11 +2,12 @@
  * One running server, standalone or an ensemble member: its lock, disk, replica and ports. They are opened in that order and closed in
  * reverse.
  */
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
+import { isKeeperWord } from '@quorate/config/internal'
 import type { LogCode, Membership } from '@quorate/consensus'
 import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import { type AgentFactory, agentFactoryOf } from './autopilot/agent-factory.ts'
 import type { BackupSchedule } from './backup/backup-schedule.ts'
-import type { ServerConfig } from './config/server-config.ts'
 import { LoadHistory } from './diagnosis/load-history.ts'
 import { MemberReports } from './diagnosis/member-reports.ts'
 import { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
@@ -18,7 +19,6 @@ import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { KeeperWords } from './four-letter-words/keeper-words.ts'
-import { isKeeperWord } from './four-letter-words/word.ts'
 import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
 import {
@@ -47,14 +47,13 @@ import {
 import { limitConnections } from './network/descriptor-shares.ts'
 import type { PartitionHost } from './partitions/partition-host.ts'
 import { ReplicaDriver, type ReplicaDriverOptions } from './replica-driver.ts'
-import { openSecurity, type ServerSecurity } from './security/server-security.ts'
+import { openSecurity, type ServerSecurity } from './lifecycle/server-security.ts'
 import { openDirectories, withAbsolutePaths } from './storage/open-directories.ts'
 import type { Releasable } from './storage/data-lock.ts'
 import { claimDirectory } from './storage/engine-check.ts'
 import { recoveryFailed } from './storage/recovered-tree.ts'
 import { ReplicaFiles } from './storage/replica-files.ts'
 import { RequestedSnapshots } from './storage/requested-snapshots.ts'
-import type { EnsembleConfig } from './config/ensemble-config.ts'
 import type { AcceptJoin } from './network/client-port/socket-link.ts'
 
 /** The options of {@link Server.start}. */

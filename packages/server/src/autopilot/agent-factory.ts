@@ -1,6 +1,5 @@
 /** Decides whether a server runs the cluster agent, and loads its code only then. */
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
 import type { AgentHost } from './host-agent.ts'
 

@@ -7,11 +7,11 @@ import {
   LoadAgent,
   type LoadPolicy,
 } from '@quorate/cluster'
+import type { AutopilotConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import { absent, type Tree } from '@quorate/tree'
 import { nodeWorld, type Transport } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import type { AutopilotConfig } from '../config/scaling/autopilot-config.ts'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs, Timers } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'

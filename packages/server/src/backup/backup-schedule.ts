@@ -7,10 +7,10 @@
  * 3. No failure leaves this class, and a stop does not wait for the directory.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { BackupConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { StoredBackup } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
-import type { BackupConfig } from '../config/backup-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { LogSink } from '../logging/server-log.ts'

@@ -1,6 +1,6 @@
 /** What the rest of the server and the admin server see of scheduled backups. */
+import type { BackupConfig } from '@quorate/config/internal'
 import type { Zxid } from '@quorate/protocol'
-import type { BackupConfig } from '../config/backup-config.ts'
 
 export interface LastBackup {
   readonly timeMs: number

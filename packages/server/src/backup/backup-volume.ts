@@ -1,6 +1,6 @@
 /** Notices that the volume of the backups is gone. Its mount point would accept new backups, on a disk that is lost with the server. */
 import { basename, dirname, join } from 'node:path'
-import type { BackupConfig } from '../config/backup-config.ts'
+import type { BackupConfig } from '@quorate/config/internal'
 import type { BackupPeers } from './backup-peers.ts'
 import type { BackupRecord } from './backup-record.ts'
 import { DirectoryError, type DirectoryProcess } from './directory-process.ts'

@@ -1,4 +1,5 @@
 /** Records a server's events and how its sessions ended, logs expiries and slow requests, and exposes these to the admin server. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode, Membership, MembershipStore, Role } from '@quorate/consensus'
 import { OpCode } from '@quorate/protocol'
 import type {
@@ -9,7 +10,6 @@ import type {
   ServiceObserver,
   SessionEnding,
 } from '@quorate/replica'
-import type { ServerConfig } from '../config/server-config.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import { expiryLine, type SlowRequest, slowRequestLine } from './diagnosis-lines.ts'

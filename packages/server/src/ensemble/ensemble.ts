@@ -1,4 +1,5 @@
 /** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import type {
   LogCode,
   Member,
@@ -7,8 +8,7 @@ import type {
   PeerPort as PortName,
 } from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
+import type { PeerAuthenticator } from '@quorate/security'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
@@ -22,11 +22,10 @@ import type {
 import { PeerPort } from '../network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import type { PeerTlsSource } from '../security/peer-tls/peer-tls.ts'
+import type { PeerTlsSource } from '../network/peer-ports/peer-tls.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { MemberAddresses } from './member-addresses.ts'
 import { OwnPorts } from './own-ports.ts'
-import type { PeerAuthenticator } from './peer-authentication.ts'
 import { PeerConnections, type PeerConnectionsOptions } from './peer-connections.ts'
 import { PeerQuestions, type PeerQuestionsOptions } from './peer-questions.ts'
 import { QuorumAlarm } from './quorum-alarm.ts'

@@ -1,5 +1,6 @@
 /** Dials the ports of other servers for the engine, and hands it the connections that other servers open. */
 import type { NetConnectOpts, Socket } from 'node:net'
+import type { EnsembleConfig } from '@quorate/config'
 import type {
   Dialling,
   DialListener,
@@ -11,14 +12,13 @@ import type {
 } from '@quorate/consensus'
 import type { PartitionNode } from '@quorate/partition'
 import type { ServerReplica } from '@quorate/replica'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
+import type { PeerAuthentication } from '@quorate/security'
 import type { Machine } from '../machine.ts'
 import { PeerDial } from '../network/peer-ports/peer-dial.ts'
 import type { Enter } from '../network/peer-ports/peer-socket-link.ts'
 import type { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
 import { EarlyLearners } from './early-learners.ts'
 import { atPort } from './own-ports.ts'
-import type { PeerAuthentication } from './peer-authentication.ts'
 import type { PeerQuestions } from './peer-questions.ts'
 
 export interface PeerConnectionsOptions {

@@ -1,5 +1,5 @@
 /** The word `admn`, which tells the `quorate` command where the server's admin port is. Its answer is one line of JSON. */
-import type { AdminConfig } from '../config/admin/admin-config.ts'
+import type { AdminConfig } from '@quorate/config'
 
 export interface AdminListing {
   /** The ports on which the server listens for clients. A caller that has dialled another one is behind a port mapping. */

@@ -1,10 +1,10 @@
 /** Answers a four-letter word. Each answer is one complete string, after which the connection is closed. */
+import type { FourLetterWord, KeeperWord } from '@quorate/config/internal'
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
 import { dump, wchc, wchp, wchs } from './list-words.ts'
 import type { DirectorySizes, EphemeralListing, InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
-import type { FourLetterWord, KeeperWord } from './word.ts'
 
 export type Whitelist = ReadonlySet<string> | 'all'
 

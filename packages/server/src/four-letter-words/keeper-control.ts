@@ -6,15 +6,15 @@
  * 3. A snapshot is taken only if purging limits the space of old ones.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { ServerConfig } from '@quorate/config'
+import type { KeeperControlWord } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { MaintenanceError } from '../maintenance/maintenance-error.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
 import type { InspectedServer } from './inspected-server.ts'
-import type { KeeperControlWord } from './word.ts'
 
 export interface KeeperControlParts {
   readonly config: ServerConfig

@@ -1,10 +1,10 @@
 /** Answers the words of ClickHouse Keeper, in Keeper's format. A zxid stands for a log index, and its epoch for the term. */
+import type { KeeperWord } from '@quorate/config/internal'
 import { epochOf } from '@quorate/protocol'
 import { keeperApiVersion } from '@quorate/replica/internal'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { notServing, notWhitelisted } from './answer.ts'
 import { KeeperControl, type KeeperControlParts } from './keeper-control.ts'
-import type { KeeperWord } from './word.ts'
 
 export interface KeeperWordParts extends KeeperControlParts {
   readonly driver: ReplicaDriver

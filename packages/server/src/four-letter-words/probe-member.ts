@@ -2,11 +2,11 @@
 import { connect } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { hostResolver } from '@quorate/client/internal'
+import type { FourLetterWord } from '@quorate/config/internal'
 import type { EngineName } from '@quorate/consensus'
 import { counterOf, epochOf, type HostPort, type Zxid } from '@quorate/protocol'
 import { notServing } from './answer.ts'
 import type { ServerMode } from './inspected-server.ts'
-import type { FourLetterWord } from './word.ts'
 
 export interface ServingMember {
   readonly state: 'serving'

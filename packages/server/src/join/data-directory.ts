@@ -17,17 +17,21 @@ import {
   parseIdentity,
   type ServerIdentity,
 } from '@quorate/cluster'
+import { decodeConfigText, type EnsembleConfig } from '@quorate/config'
+import {
+  formatNextFile,
+  hasDatabase,
+  identityFileName,
+  membershipFileName,
+  nextFilePath,
+  parseNextFile,
+} from '@quorate/config/internal'
 import type { Membership } from '@quorate/consensus'
 import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
-import { hasDatabase } from '../config/directories.ts'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import { decodeConfigText } from '../config/sources/config-text.ts'
 import { makeDurableDirectory, syncNames } from '../disk/durable-directory.ts'
 import { NodeDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { blockingConfigurationDisk as disk } from '../membership-store/configuration-disk.ts'
-import { formatNextFile, nextFilePath, parseNextFile } from '../membership-store/dynamic-file.ts'
-import { identityFileName, membershipFileName } from '../membership-store/membership-files.ts'
 import { type Directories, logMarkerPath } from '../storage/log-marker.ts'
 import { adoptRestoredData, restoredZxidOf } from '../storage/restored-data.ts'
 import { storeDirectoryOf, StoreFiles } from '../storage/rocksdb/store-files.ts'

@@ -8,12 +8,12 @@ import {
   type JoinCredential,
   joinWord,
 } from '@quorate/cluster'
+import { printable } from '@quorate/config/internal'
 import type { LogCode, Membership } from '@quorate/consensus'
-import { printable } from '../config/config-problem.ts'
+import type { TlsCredentials } from '@quorate/security/tls'
 import { monotonicMs, Timers } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { AcceptJoin, JoinConnection } from '../network/client-port/socket-link.ts'
-import type { TlsCredentials } from '../security/tls/credentials.ts'
 import {
   certifiedCredential,
   credentialOf,

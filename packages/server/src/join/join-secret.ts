@@ -2,9 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import { createHmac, randomBytes } from 'node:crypto'
 import type { JoinCredential } from '@quorate/cluster'
-import { isUtf16 } from '../config/sources/config-text.ts'
-import { describeStrayCharacters } from '../config/values/stray-characters.ts'
-import { readSecretFile } from '../security/secret-file.ts'
+import { describeStrayCharacters, isUtf16 } from '@quorate/config/internal'
+import { readSecretFile } from '../secrets/secret-file.ts'
 
 export function credentialOf(secret: Uint8Array): JoinCredential {
   return {

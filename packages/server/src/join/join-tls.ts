@@ -4,15 +4,20 @@ import type { TLSSocket } from 'node:tls'
 import type { Link, Transport } from '@quorate/client/core'
 import { JoinError } from '@quorate/cluster'
 import { type Membership, membershipOf } from '@quorate/consensus'
+import { describeTlsError } from '@quorate/security'
+import {
+  acceptTls,
+  assertTrusted,
+  CertificateHosts,
+  dialTls,
+  HandshakeAborted,
+  handshakeOf,
+  HostAliases,
+  PeerVerifier,
+  type TlsCredentials,
+} from '@quorate/security/tls'
 import { certifiedJoinWord } from '../network/client-port/first-bytes.ts'
 import type { JoinConnection } from '../network/client-port/socket-link.ts'
-import { CertificateHosts } from '../security/peer-tls/certificate-hosts.ts'
-import { assertTrusted, HandshakeAborted, handshakeOf } from '../security/peer-tls/handshake.ts'
-import { HostAliases } from '../security/peer-tls/host-aliases.ts'
-import { PeerVerifier } from '../security/peer-tls/peer-verifier.ts'
-import type { TlsCredentials } from '../security/tls/credentials.ts'
-import { acceptTls, dialTls } from '../security/tls/secure-sockets.ts'
-import { describeTlsError } from '../security/tls/tls-errors.ts'
 
 /** The server is not verified here, because the join protocol authenticates both ends. */
 export function secureTransport(inner: Transport, credentials: TlsCredentials): Transport {

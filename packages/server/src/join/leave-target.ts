@@ -1,9 +1,8 @@
 /** What `quorate leave` needs from a server's configuration: its credentials, addresses and identity. */
 import { type LeaveOptions, otherAddresses } from '@quorate/cluster'
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { isWildcardHost } from '@quorate/protocol'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
-import { TlsCredentials } from '../security/tls/credentials.ts'
+import { TlsCredentials } from '@quorate/security/tls'
 import { JoinDirectory } from './data-directory.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
 

@@ -1,7 +1,6 @@
 /** The entry points of `quorate leave`. They load the code of joining only when they are called. */
 import type { TlsOptions } from '@quorate/client'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import type { JoinEndpoint } from './join-endpoint.ts'
 import type { LeaveTarget } from './leave-target.ts'
 

@@ -9,12 +9,11 @@
  * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper exits
  * and must be restarted.
  */
+import type { ServerConfig } from '@quorate/config'
+import { isSameFileSystem, withSecurePort } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import { withSecurePort } from '../config/security/client-tls-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
-import { isSameFileSystem } from '../disk/paths.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'

@@ -1,10 +1,10 @@
 /** Derives the options of the replica and the client port from the configuration. */
 import { hash } from 'node:crypto'
+import type { ServerConfig } from '@quorate/config'
 import type { Disk } from '@quorate/log'
 import { type DiskStorage, replicaDefaults, type ReplicaOptions } from '@quorate/replica'
 import type { TreeOptions } from '@quorate/tree'
 import type { ClientPortOptions } from '../network/client-port/client-port.ts'
-import type { ServerConfig } from '../config/server-config.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 

@@ -1,7 +1,7 @@
 /** Checks that come before a start changes its data directory, so that a start that fails does not affect the next one. */
+import type { ServerConfig } from '@quorate/config'
 import { type Member, parseServerLine } from '@quorate/consensus'
 import { type Disk, isPartitioned, isStoredDirectory } from '@quorate/log'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { Machine } from '../machine.ts'
 import { ClientListener } from '../network/client-port/client-listener.ts'
 import { checkPeerPort } from '../network/peer-ports/peer-port.ts'

@@ -4,7 +4,7 @@ import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervis
 import type { RunningServer } from './running-server.ts'
 import { checkBeforeChange } from './start-checks.ts'
 import { thisMachine } from '../machine.ts'
-import { openSecurity } from '../security/server-security.ts'
+import { openSecurity } from './server-security.ts'
 import { Server, type ServerOptions } from '../server.ts'
 
 /** {@link DiskFullSupervisor} locks the directories of a server that is started this way. */

@@ -7,25 +7,13 @@
  */
 import { createRequire } from 'node:module'
 import { isatty, WriteStream } from 'node:tty'
+import type { LogLevel, LogLine, LogSink } from '@quorate/consensus/internal'
 import type { Logger } from 'pino'
 import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
 import { logText } from './log-text.ts'
 
-export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
-
-export interface LogLine<Code extends string = string> {
-  readonly level: LogLevel
-  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
-  readonly code: Code
-  readonly message: string
-  readonly fields?: Readonly<Record<string, unknown>>
-}
-
-/** Receives the server's log events. */
-export interface LogSink<Code extends string = string> {
-  write(line: LogLine<Code>): void
-}
+export type { LogLevel, LogLine, LogSink }
 
 const urgentLevels: ReadonlySet<LogLevel> = new Set(['warn', 'error', 'fatal'])
 const keptLinesMax = 1_000

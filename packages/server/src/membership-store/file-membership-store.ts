@@ -9,26 +9,26 @@
  *
  * A failed write is logged and the change stays in effect. Its transaction is in the log, and is replayed after a restart.
  */
-import type { LogCode, Membership, MembershipStore } from '@quorate/consensus'
-import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
-import { ConfigError } from '../config/config-problem.ts'
-import { dynamicFileOf } from '../config/path-readings.ts'
-import { decodeConfigText, editConfigBytes } from '../config/sources/config-text.ts'
-import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
-import type { LogLine } from '../logging/server-log.ts'
-import { absolutePath } from '../disk/paths.ts'
-import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
+import { ConfigError, decodeConfigText } from '@quorate/config'
 import {
+  absolutePath,
+  dynamicFileOf,
   dynamicFilePath,
+  editConfigBytes,
+  editZooCfg,
   formatDynamicFile,
   formatNextFile,
+  type MembershipFiles,
   type MembershipText,
   nextFilePath,
   parseDynamicFile,
   parseNextFile,
-} from './dynamic-file.ts'
-import type { MembershipFiles } from './membership-files.ts'
-import { editZooCfg } from './zoo-cfg-edit.ts'
+} from '@quorate/config/internal'
+import type { LogCode, Membership, MembershipStore } from '@quorate/consensus'
+import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
+import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
+import type { LogLine } from '../logging/server-log.ts'
+import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
 
 type Report = (line: LogLine<LogCode>) => void
 

@@ -1,6 +1,6 @@
 /** The measurements of one replica, as plain data that can cross threads. A partitioned server adds up those of its replicas. */
+import type { ServerConfig } from '@quorate/config'
 import type { HistogramView, ServerReplica } from '@quorate/replica'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { TermRecord } from '../ensemble/term-record.ts'
 import type { ServerMeters, SummaryView } from './server-meters.ts'
 

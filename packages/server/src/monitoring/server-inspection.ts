@@ -1,5 +1,6 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
+import type { ServerConfig } from '@quorate/config'
 import { type Disk, listSnapshots, versionDirectory } from '@quorate/log'
 import type { PartitionNode } from '@quorate/partition'
 import type { SessionId, Zxid } from '@quorate/protocol'
@@ -13,7 +14,6 @@ import type {
 import type { BackupStatus } from '../backup/backup-status.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { Digest, DigestHistory } from './digest-history.ts'
 import { readInBackground } from '../disk/background-files.ts'
 import { fileRangeOf, sharedMeasurement, totalSizes } from './file-figures.ts'

@@ -3,7 +3,7 @@ import type { HistogramView, RequestLatenciesView, ServerReplica } from '@quorat
 import type { EngineStatus, LearnerStatus } from '@quorate/consensus'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import { monotonicMs } from '../event-loop/timers.ts'
-import type { ServerSecurity } from '../security/server-security.ts'
+import type { ServerSecurity } from '../lifecycle/server-security.ts'
 
 /** Known only while a server serves. */
 export interface ServingMetrics {

@@ -1,4 +1,4 @@
-/** The addresses that ports listen on, and those of their clients. */
+/** The addresses that ports listen on. */
 import { isIP } from 'node:net'
 import { hostResolver } from '@quorate/client/internal'
 import { isWildcardHost } from '@quorate/protocol'
@@ -16,9 +16,4 @@ export async function listeningHost(address: string | undefined): Promise<string
   if (address === undefined || isWildcardHost(address)) return undefined
   if (isIP(address) !== 0) return address
   return (await hostResolver.addressesOf(address))[0]
-}
-
-/** Converts an IPv4-mapped IPv6 address to IPv4, so that limits and ACLs treat it as IPv4. */
-export function plainAddress(address: string): string {
-  return address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address
 }

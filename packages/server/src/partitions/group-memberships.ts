@@ -1,12 +1,11 @@
 /** A data group keeps its membership in the file `membership` in its directory. A group without that file is not stored yet. */
+import { formatNextFile, membershipFileName, parseNextFile } from '@quorate/config/internal'
 import { type LogCode, parseMembership } from '@quorate/consensus'
 import { type Disk, handOver, writeFileAtomically } from '@quorate/log'
 import { whenDone } from '../disk/node-disk.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ConfigurationDisk } from '../membership-store/configuration-disk.ts'
-import { formatNextFile, parseNextFile } from '../membership-store/dynamic-file.ts'
 import { FileMembershipStore } from '../membership-store/file-membership-store.ts'
-import { membershipFileName } from '../membership-store/membership-files.ts'
 import { readSmallFile } from '../storage/data-engine.ts'
 
 export async function writeFirstMembership(

@@ -1,8 +1,8 @@
 /** The messages between the main thread and a data group's thread. Links opened by the main thread have odd IDs. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import type { GroupId, LinkKind } from '@quorate/partition'
 import type { AuditEvent, EnsembleParts } from '@quorate/replica'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import type { Digest } from '../monitoring/digest-history.ts'

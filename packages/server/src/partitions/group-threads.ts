@@ -1,7 +1,7 @@
 /** Runs each of this server's data groups in a directory of its own, and on a thread of its own if there are cores for it. */
 import { availableParallelism } from 'node:os'
+import type { ServerConfig } from '@quorate/config'
 import type { GroupId, LocalReplica, LocalReplicas, ReplicaStart } from '@quorate/partition'
-import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { thisMachine } from '../machine.ts'

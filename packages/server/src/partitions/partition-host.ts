@@ -1,5 +1,7 @@
 /** The parts that only a partitioned server has. This module is loaded only for such a server. */
 import type { RegistryState } from '@quorate/cluster'
+import type { PartitionConfig } from '@quorate/config'
+import type { FourLetterWord } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import {
   type CallName,
@@ -12,9 +14,7 @@ import {
 } from '@quorate/partition'
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import type { ServerReplicaParts } from '@quorate/replica'
-import type { PartitionConfig } from '../config/scaling/partition-config.ts'
 import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
-import type { FourLetterWord } from '../four-letter-words/word.ts'
 import { HostedFigures } from '../monitoring/group-figures.ts'
 import type { ClientPortHandler } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'

@@ -9,11 +9,11 @@
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
+import { absolutePath, isSameDirectory } from '@quorate/config/internal'
 import { versionDirectory } from '@quorate/log'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import { makeDurableDirectory, syncAncestors } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
-import { absolutePath, isSameDirectory } from '../disk/paths.ts'
 import { type FileLock, isFileLocked, readLockFile, releaseFile, tryLockFile } from './file-lock.ts'
 import { describeOwner, isHeldByRecord, ownRecord } from './lock-owner.ts'
 

@@ -1,7 +1,6 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quorate/log'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
-import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {

@@ -4,6 +4,12 @@
  */
 import { readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import {
+  formatNextFile,
+  membershipFileName,
+  nextFilePath,
+  parseNextFile,
+} from '@quorate/config/internal'
 import type { Membership } from '@quorate/consensus'
 import {
   type Disk,
@@ -14,8 +20,6 @@ import {
   writeFileAtomically,
 } from '@quorate/log'
 import { whenDone } from '../disk/node-disk.ts'
-import { formatNextFile, nextFilePath, parseNextFile } from '../membership-store/dynamic-file.ts'
-import { membershipFileName } from '../membership-store/membership-files.ts'
 import { readSmallFile } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'
 

@@ -1,10 +1,10 @@
 /** The first steps of a start: resolves the directories, locks them, and warns if data seems to be missing. */
+import type { ServerConfig } from '@quorate/config'
+import { absolutePath } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../logging/server-log.ts'
-import { absolutePath } from '../disk/paths.ts'
 
 /** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE */
 export function openDirectories(

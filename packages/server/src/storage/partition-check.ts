@@ -1,4 +1,6 @@
 /** Keeps a server from starting on a partitioned data directory without the settings that it was partitioned with. */
+import type { ServerConfig } from '@quorate/config'
+import { printable } from '@quorate/config/internal'
 import {
   type Disk,
   groupsDirectory,
@@ -10,8 +12,6 @@ import {
   versionDirectory,
   writePartitionMarker,
 } from '@quorate/log'
-import { printable } from '../config/config-problem.ts'
-import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { whenDone } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'

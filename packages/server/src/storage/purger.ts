@@ -1,8 +1,8 @@
 /** Removes the snapshots and logs that recovery from the retained snapshots does not need, in the disk's background. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import { type DataFile, type Disk, fileSize, findPurgeable, versionDirectory } from '@quorate/log'
 import { inBackground, whenRead } from '@quorate/log/internal'
-import type { ServerConfig } from '../config/server-config.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { isStoredMode } from './tree-stores.ts'
 

@@ -1,9 +1,9 @@
 /** Loads a server's tree from disk without starting the server. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import { type Disk, LoadProgressReporter, type Recovery, StepQueue } from '@quorate/log'
 import { DiskHistory } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { storageOf, type TreeNotices } from '../lifecycle/server-options.ts'

@@ -1,9 +1,9 @@
 /** The log, snapshots and store of one replica: a server's only one, or one group of a partitioned server. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import type { Disk } from '@quorate/log'
 import { whenDiskIdle } from '@quorate/log/internal'
 import type { DiskStorage, ServerReplica } from '@quorate/replica'
-import type { ServerConfig } from '../config/server-config.ts'
 import { isDiskFull } from '../disk/disk-full.ts'
 import type { SyncMode } from '../disk/sync-mode.ts'
 import { storageOf } from '../lifecycle/server-options.ts'

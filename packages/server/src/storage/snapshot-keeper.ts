@@ -4,6 +4,7 @@
  * Compatibility: a snapshot that cannot be written is logged and retried at the next snapshot, since all of its data
  * is also in the log; Apache ZooKeeper stops with exit code 10.
  */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import {
   type Disk,
@@ -14,7 +15,6 @@ import {
 } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
 import { compress } from 'snappyjs'
-import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { Machine } from '../machine.ts'
 import { nativePlatform } from '../platform/native-platform.ts'

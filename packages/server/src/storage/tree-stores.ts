@@ -1,8 +1,8 @@
 /** Decides from the configuration and the data directory whether a server needs a key-value store, and with which budget. */
+import type { ServerConfig } from '@quorate/config'
 import { type Disk, isStoredDirectory } from '@quorate/log'
 import type { StoreOptions } from '@quorate/replica'
 import type { StoreDirectory } from '@quorate/tree'
-import type { ServerConfig } from '../config/server-config.ts'
 import { descriptorSharesOf } from '../network/descriptor-shares.ts'
 import { loadBinding } from './rocksdb/binding.ts'
 import { defaultBudgetBytes, memorySharesOf } from './rocksdb/memory-shares.ts'

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { thisMachine } from '../../src/machine.ts'
 import { create, placed, untilGroupsServe } from '../partitions/placed-units.ts'
-import { jaasSetting, saslSwitches } from '../security/peer-sasl/peer-jaas.ts'
+import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
 import { createEnsemble, peerTlsSettings, type TestEnsemble, threeVoters } from './test-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 

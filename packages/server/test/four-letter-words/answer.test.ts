@@ -1,6 +1,7 @@
 /** The expected texts are what Apache ZooKeeper 3.8.0 answered in the same situation, but for the version. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { type FourLetterWord, fourLetterWords, type KeeperWord } from '@quorate/config/internal'
 import { OpCode, type SessionId } from '@quorate/protocol'
 import type { ConnectionView, LatencyView, SessionsView } from '@quorate/replica'
 import { answerWord, type Whitelist } from '../../src/four-letter-words/answer.ts'
@@ -9,11 +10,6 @@ import type {
   InspectedServer,
   ListedConnection,
 } from '../../src/four-letter-words/inspected-server.ts'
-import {
-  fourLetterWords,
-  type FourLetterWord,
-  type KeeperWord,
-} from '../../src/four-letter-words/word.ts'
 
 const noLatency: LatencyView = { minMs: 0, averageMs: 0, maxMs: 0, count: 0 }
 const session = 0x100001d5eb60000n as SessionId

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { createSecureContext, createServer } from 'node:tls'
 import { nodeWorld } from '@quorate/client'
+import type { TlsCredentials } from '@quorate/security/tls'
 import { DevelopmentCa } from '../../src/index.ts'
 import { secureTransport } from '../../src/join/join-tls.ts'
-import type { TlsCredentials } from '../../src/security/tls/credentials.ts'
 
 test('a caller notices a close that follows the handshake', { timeout: 20_000 }, async (t) => {
   const identity = await (await DevelopmentCa.create()).issue({ name: 'a', hosts: ['127.0.0.1'] })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { askWord, consensusNames, DevelopmentCa } from '../../src/index.ts'
-import { bare, loopback, usage as only } from '../security/tls/bare-certificates.ts'
+import { bare, loopback, usage as only } from '../../../security/test/tls/bare-certificates.ts'
 import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
 import { until } from '../../../../harness/wait.ts'
 

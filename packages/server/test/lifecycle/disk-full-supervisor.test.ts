@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { constants } from 'node:os'
 import { it } from 'node:test'
+import { resolveConfig } from '@quorate/config'
 import { MemoryDisk } from '@quorate/log'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import { ExitCode, ServerError } from '../../src/lifecycle/server-error.ts'
 import {
   DiskFullSupervisor,

@@ -10,7 +10,7 @@ import type { PartitionHost } from '../../src/partitions/partition-host.ts'
 import { createEnsemble, peerTlsSettings, type TestEnsemble } from '../ensemble/test-ensemble.ts'
 import { JoinedServers } from '../join/joined-servers.ts'
 import { create, placed, untilGroupsServe } from '../partitions/placed-units.ts'
-import { jaasSetting, saslSwitches } from '../security/peer-sasl/peer-jaas.ts'
+import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
 import { untilClosed } from '../server-fixture.ts'
 import { BusyClients } from './busy-clients.ts'
 

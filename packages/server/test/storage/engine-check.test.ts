@@ -4,7 +4,7 @@ import { describe, it } from 'node:test'
 import { MemoryDisk, readEpoch } from '@quorate/log'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { checkDirectoryEngine, claimDirectory } from '../../src/storage/engine-check.ts'
-import { resolveLines } from '../config/config-fixture.ts'
+import { resolveLines } from '../../../config/test/config-fixture.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
 const standalone = resolveLines('').config

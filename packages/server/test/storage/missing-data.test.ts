@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path'
 import { beforeEach, describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { resolveConfig } from '../../src/config/server-config.ts'
+import { resolveConfig } from '@quorate/config'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
 import { missingDataWarnings } from '../../src/storage/missing-data.ts'

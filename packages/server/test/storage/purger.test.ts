@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { ServerConfig } from '@quorate/config'
 import { MemoryDisk, rethrow, writeFileAtomically } from '@quorate/log'
 import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
-import type { ServerConfig } from '../../src/config/server-config.ts'
 import { Purger } from '../../src/storage/purger.ts'
 
 const directory = '/d/version-2'

@@ -5,27 +5,30 @@
  * Compatibility: the port is opened when the server can serve; Apache ZooKeeper opens it first, and a client may connect
  * to a server that never answers it.
  */
+import { plainAddress } from '@quorate/client/internal'
+import type {
+  ClientTlsConfig,
+  ConnectionThrottleOptions,
+  FourLetterWord,
+} from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { MoveNotice } from '@quorate/protocol'
 import { type ConnectionView, type SessionAttempt, TransientMap } from '@quorate/replica'
 import { hasDescriptorLeft } from '../descriptor-reserve.ts'
 import { admitConnection } from '../descriptor-shares.ts'
-import type { ClientTlsConfig } from '../../config/security/client-tls-config.ts'
-import type { FourLetterWord } from '../../four-letter-words/word.ts'
 import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import type { Accepted } from '../sockets/acceptance.ts'
 import { clientSocketOf } from '../sockets/bare-socket.ts'
 import type { ClientSocket } from '../sockets/client-socket.ts'
 import { type BoundAddress, ClientListener, type ListenAddress } from './client-listener.ts'
 import type { ClientTls } from './client-tls.ts'
-import { ConnectionThrottle, type ConnectionThrottleOptions } from './connection-throttle.ts'
+import { ConnectionThrottle } from './connection-throttle.ts'
 import {
   type InProcessConnection,
   type InProcessListener,
   type InProcessPeer,
   InProcessSocket,
 } from './in-process-socket.ts'
-import { plainAddress } from '../addresses.ts'
 import { type AcceptJoin, type LinkOwner, SocketLink } from './socket-link.ts'
 import type { WrongProtocol } from './first-bytes.ts'
 

@@ -1,8 +1,8 @@
 /** TLS for the client ports of one server. This module is loaded only if a port uses TLS. */
+import type { ClientTlsConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import type { ClientTlsConfig } from '../../config/security/client-tls-config.ts'
+import { TlsCredentials } from '@quorate/security/tls'
 import type { LogSink } from '../../logging/server-log.ts'
-import { TlsCredentials } from '../../security/tls/credentials.ts'
 import type { Accepted } from '../sockets/acceptance.ts'
 import type { ClientSocket } from '../sockets/client-socket.ts'
 import { HandshakeQueue } from './handshake-queue.ts'

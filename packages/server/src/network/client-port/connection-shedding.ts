@@ -8,8 +8,8 @@
  * 4. Rebalancing never closes the connection of a client that got a notice, or of a session that is local or owns ephemeral nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { drainTimeoutMsDefault } from '@quorate/config/internal'
 import type { SessionId } from '@quorate/protocol'
-import { drainTimeoutMsDefault } from '../../config/keys/operation-keys.ts'
 import type { ServedConnection } from './client-port.ts'
 import type { SocketLink } from './socket-link.ts'
 

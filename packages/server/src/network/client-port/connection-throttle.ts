@@ -3,25 +3,8 @@
  * empty (see "BLUE: A New Class of Active Queue Management Algorithms"). With the bucket alone, clients that always arrive late starve
  * while tokens are scarce. Random rejection affects all clients equally.
  */
+import type { ConnectionThrottleOptions } from '@quorate/config/internal'
 import type { SessionAttempt } from '@quorate/replica'
-
-export interface ConnectionThrottleOptions {
-  /** The bucket's capacity, in new sessions. 0 disables the throttle. */
-  readonly tokens: number
-  /** `fillCount` tokens are added per interval of this length. */
-  readonly fillTimeMs: number
-  readonly fillCount: number
-  /** The minimum time between changes of the drop probability. −1 disables random rejection. */
-  readonly freezeTimeMs: number
-  /** Added to the drop probability when the bucket is empty. */
-  readonly dropIncrease: number
-  /** Subtracted from the drop probability when the bucket is nearly full. */
-  readonly dropDecrease: number
-  /** The bucket counts as nearly full if at most this fraction of its tokens is missing. */
-  readonly decreaseRatio: number
-  /** The cost in tokens of each kind of session request. If undefined, each costs 1. */
-  readonly weights: Readonly<Record<SessionAttempt, number>> | undefined
-}
 
 export class ConnectionThrottle {
   readonly #options: ConnectionThrottleOptions

@@ -2,13 +2,9 @@
  * Classifies a connection by its first four bytes. A client's first frame starts with its length, which is small. The first bytes of the
  * other protocols that reach this port read as a length far above any limit.
  */
+import { type FourLetterWord, isKeeperWord } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import {
-  type FourLetterWord,
-  isKeeperWord,
-  telnetCloseCode,
-  wordOf,
-} from '../../four-letter-words/word.ts'
+import { telnetCloseCode, wordOf } from '../../four-letter-words/word.ts'
 
 export type DetectedProtocol =
   | { readonly kind: 'frames' }

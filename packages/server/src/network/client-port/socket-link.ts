@@ -1,7 +1,8 @@
 /** One client's socket: sniffs its first bytes, then hands everything to the replica. */
+import type { FourLetterWord } from '@quorate/config/internal'
 import { readInt32 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
-import { argumentLength, type FourLetterWord } from '../../four-letter-words/word.ts'
+import { argumentLength } from '../../four-letter-words/word.ts'
 import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
 import { detectProtocol, unwantedJoin, type WrongProtocol } from './first-bytes.ts'
 

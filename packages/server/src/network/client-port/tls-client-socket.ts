@@ -7,16 +7,14 @@
  */
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import type { ClientTlsConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import type { ClientTlsConfig } from '../../config/security/client-tls-config.ts'
-import type { TlsCredentials } from '../../security/tls/credentials.ts'
-import { acceptTls } from '../../security/tls/secure-sockets.ts'
-import { describeTlsError } from '../../security/tls/tls-errors.ts'
+import { describeTlsError } from '@quorate/security'
+import { acceptTls, type TlsCredentials, verifyClient } from '@quorate/security/tls'
 import { type Accepted, pausedSocket } from '../sockets/acceptance.ts'
 import type { ClientSocket, SocketListener, SocketPeer } from '../sockets/client-socket.ts'
 import { StreamSocket } from '../sockets/stream-socket.ts'
 import { plainDescriptorOf } from '../sockets/tcp-handle.ts'
-import { verifyClient } from './client-certificate.ts'
 import type { Handshake, HandshakeQueue } from './handshake-queue.ts'
 
 /** What all TLS clients of a server share. */

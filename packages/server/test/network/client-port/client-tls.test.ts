@@ -7,6 +7,7 @@ import { text as textOf } from 'node:stream/consumers'
 import { describe, it, type TestContext } from 'node:test'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { ZooKeeper } from '@quorate/client'
+import { resolveConfig } from '@quorate/config'
 import {
   authPacket,
   createRequest,
@@ -18,9 +19,8 @@ import {
   pathWatchRequest,
   Perms,
 } from '@quorate/protocol'
-import { resolveConfig } from '../../../src/config/server-config.ts'
+import { DevelopmentCa } from '@quorate/security'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
-import { DevelopmentCa } from '../../../src/security/development-ca.ts'
 import { LineLog } from '../../line-log.ts'
 import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import {
-  ConnectionThrottle,
-  type ConnectionThrottleOptions,
-} from '../../../src/network/client-port/connection-throttle.ts'
+import type { ConnectionThrottleOptions } from '@quorate/config/internal'
+import { ConnectionThrottle } from '../../../src/network/client-port/connection-throttle.ts'
 
 function throttle(options: Partial<ConnectionThrottleOptions>, random = () => 0) {
   const all = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { fourLetterWords } from '@quorate/config/internal'
 import { detectProtocol } from '../../../src/network/client-port/first-bytes.ts'
-import { fourLetterWords } from '../../../src/four-letter-words/word.ts'
 
 function greet(text: string, juteMaxBuffer = 1_048_575) {
   return detectProtocol(Buffer.from(text, 'latin1').readInt32BE(0), juteMaxBuffer)

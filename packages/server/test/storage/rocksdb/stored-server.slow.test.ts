@@ -12,7 +12,7 @@ import { LineLog } from '../../line-log.ts'
 import { temporaryRocks } from './store-calls.ts'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { standaloneConfig } from '../../server-fixture.ts'
-import { resolveLines } from '../../config/config-fixture.ts'
+import { resolveLines } from '../../../../config/test/config-fixture.ts'
 
 const limits = { timeout: 120_000 }
 const rocksdb = 'quorate.storage=rocksdb\nquorate.storage.cacheMb=1\n'

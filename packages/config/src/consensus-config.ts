@@ -1,0 +1,62 @@
+/** The consensus engine that a configuration selects, and the settings that only some engines support. */
+import { type ConsensusName, isClusterId } from '@quorate/consensus'
+import { ConfigError } from './config-problem.ts'
+import type { FoundMembership } from './membership/membership.ts'
+import { describeSetting } from './raw-setting.ts'
+import type { Settings } from './settings.ts'
+import { warnInert } from './source-notices.ts'
+
+export interface ConsensusConfig {
+  readonly consensus: ConsensusName
+  /** The ensemble that the data directory must belong to. Undefined: any. */
+  readonly clusterId: string | undefined
+}
+
+/** Keys that tune parts of Zab which the other engines do not have. */
+const zabTuningKeys = [
+  'fastleader.minNotificationInterval',
+  'fastleader.maxNotificationInterval',
+  'leader.maxTimeToWaitForEpoch',
+  'observer.election.DelayMs',
+  'observer.reconnectDelayMs',
+]
+
+/** @throws ConfigError CONFIG_UNSUPPORTED, CONFIG_VALUE_INVALID */
+export function consensusOf(settings: Settings, found: FoundMembership): ConsensusConfig {
+  const consensus = settings.text('quorate.consensus') as ConsensusName
+  if (consensus !== 'zab' && found.isEnsemble) {
+    refuseUnsupported(settings, found, consensus)
+    for (const name of zabTuningKeys) warnInert(settings, name, `${consensus} does not use it`)
+    return { consensus, clusterId: clusterIdOf(settings) }
+  }
+  if (found.isEnsemble) warnInert(settings, 'quorate.clusterId', 'zab has no consensus ID')
+  return { consensus, clusterId: undefined }
+}
+
+function refuseUnsupported(
+  settings: Settings,
+  { membership, origin }: FoundMembership,
+  consensus: ConsensusName,
+): void {
+  const refusal = (found: string, feature: string, remedy: string): ConfigError =>
+    new ConfigError(
+      'CONFIG_UNSUPPORTED',
+      `${found}: the ${consensus} engine does not support ${feature}. ${remedy}, or use quorate.consensus=zab.`,
+    )
+  if (/^(group|weight)\./m.test(membership.text))
+    throw refusal(origin, 'hierarchical quorums', 'Remove the group.* and weight.* lines')
+  const [port] = settings.raw('observerMasterPort')
+  if (port !== undefined && settings.integer('observerMasterPort') !== 0)
+    throw refusal(describeSetting(port), 'observer masters', 'Remove the setting')
+}
+
+function clusterIdOf(settings: Settings): string | undefined {
+  const [setting] = settings.raw('quorate.clusterId')
+  if (setting === undefined) return undefined
+  const clusterId = settings.bare(setting).toLowerCase()
+  if (isClusterId(clusterId)) return clusterId
+  throw new ConfigError(
+    'CONFIG_VALUE_INVALID',
+    `${describeSetting(setting)} is not valid. Expected the 16 hexadecimal digits that mntr shows as zk_quorate_cluster_id.`,
+  )
+}

@@ -1,0 +1,91 @@
+/** Opens SASL for the client port, and refuses a configuration that asks for SASL but cannot provide it. */
+import { ConfigError, type ServerConfig } from '@quorate/config'
+import { type ClientSaslConfig, printable } from '@quorate/config/internal'
+import type { LogSink } from '@quorate/consensus/internal'
+import type { SaslOptions } from '@quorate/replica'
+import { digestUsersOf } from './digest-users.ts'
+import { type JaasFile, jaasSection, kerberosModuleOf, readJaasFile } from './jaas.ts'
+import { openSaslServer } from './server-login.ts'
+
+const service = { protocol: 'zookeeper', serverName: 'zk-sasl-md5' }
+
+/**
+ * @returns undefined if clients cannot log in with SASL, and no setting depends on that
+ * @throws ConfigError
+ */
+export async function openClientSasl(
+  config: ServerConfig,
+  log: LogSink,
+): Promise<SaslOptions | undefined> {
+  const { jaas, kerberos, clientSasl: sasl, enforceAuthSchemes: enforced } = config
+  if (sasl === undefined) return undefined
+  const warn = (message: string): void =>
+    log.write({ level: 'warn', code: 'CONFIG_AUTH_UNUSABLE', message: printable(message) })
+  const isRequired = enforced.length > 0 && enforced.every((scheme) => scheme === 'sasl')
+  const isDemanded = isRequired || sasl.sectionName !== undefined
+  if (jaas === undefined) {
+    if (isDemanded) throw missingFile(isRequired)
+    return undefined
+  }
+  const file = readJaasFile(jaas.location, jaas.properties)
+  for (const warning of file.warnings ?? []) warn(warning)
+  const name = sasl.sectionName ?? 'Server'
+  if (!file.sections.has(name) && !isDemanded && hasOtherPurpose(file, sasl)) {
+    if (sasl.hasProvider || !sasl.isFileUsedByPeers)
+      warn(`The JAAS file ${file.path} has no section "${name}", so clients cannot use SASL.`)
+    return undefined
+  }
+  const section = jaasSection(file, name)
+  const newLogin = await openSaslServer(section, {
+    ...service,
+    superPassword: sasl.superPassword,
+    kerberos,
+  })
+  const isDigest = kerberosModuleOf(section) === undefined
+  // Apache ZooKeeper maps DIGEST-MD5 user names that have a realm too. By default, that leaves them unchanged.
+  const { rules, removesHost, removesRealm, requiresDefaultRealm } = kerberos ?? {}
+  const hasPrincipals =
+    !isDigest || [...digestUsersOf(section).keys()].some((user) => user.includes('@'))
+  const newExchange =
+    !isDigest || rules !== undefined || removesHost || removesRealm || requiresDefaultRealm
+      ? (await import('../kerberos/mapped-exchange.ts')).withMappedNames(
+          newLogin,
+          kerberos ?? {},
+          (message) => hasPrincipals && warn(message),
+        )
+      : newLogin
+  const hasSuper = isDigest && section.modules.some(({ options }) => options.has('user_super'))
+  if (sasl.superPassword !== undefined && !hasSuper) {
+    warn(
+      `SASLAuthenticationProvider.superPassword has no effect, because the section "${name}" of ${file.path} has no option user_super.`,
+    )
+  }
+  if (isDigest && sasl.asksForFips) {
+    warn(
+      `fips-mode=true, but the section "${name}" of ${file.path} uses DIGEST-MD5, which FIPS does not approve. Java clients in FIPS mode will not log in. Use Kerberos or client certificates.`,
+    )
+  }
+  const { superUsers, allowsFailedClients } = sasl
+  // If the refusal arrives before kazoo's `start` has seen the connection, kazoo reports a timeout instead of the wrong password.
+  return { newExchange, superUsers, allowsFailedClients, refusalDelayMs: 100 }
+}
+
+/**
+ * Whether a JAAS file without the server's section is plausibly intended: it is empty, it is for the peers, or it is for the shell,
+ * which shares the server's JVM flags. In any other file the section's name is probably misspelt.
+ */
+function hasOtherPurpose({ sections }: JaasFile, sasl: ClientSaslConfig): boolean {
+  if (sections.size === 0 || sasl.isFileUsedByPeers) return true
+  const names = [...sections.keys()]
+  // The peers' sections are added before `quorum.auth.enableSasl` is turned on.
+  if (names.some((name) => name.startsWith('Quorum'))) return true
+  return !sasl.hasProvider && names.every((name) => name.endsWith('Client'))
+}
+
+function missingFile(isRequired: boolean): ConfigError {
+  const found = isRequired ? 'Clients must authenticate with SASL' : 'sasl.serverconfig is set'
+  return new ConfigError(
+    'CONFIG_KEY_MISSING',
+    `${found}, but there is no JAAS file. Add -Djava.security.auth.login.config=FILE to SERVER_JVMFLAGS.`,
+  )
+}

@@ -1,0 +1,10 @@
+/** Credentials, handshakes and certificate checks. A server without TLS does not load this entry point. */
+export { CertificateHosts } from '../peer-tls/certificate-hosts.ts'
+export { assertTrusted, HandshakeAborted, handshakeOf } from '../peer-tls/handshake.ts'
+export { HostAliases } from '../peer-tls/host-aliases.ts'
+export type { Memberships } from '../peer-tls/member-identities.ts'
+export { type IncomingPeer, PeerVerifier } from '../peer-tls/peer-verifier.ts'
+export { verifyClient } from './client-certificate.ts'
+export { TlsCredentials } from './credentials.ts'
+export { HttpsAcceptor } from './https-acceptor.ts'
+export { acceptTls, dialTls } from './secure-sockets.ts'

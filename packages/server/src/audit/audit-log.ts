@@ -1,0 +1,86 @@
+/** The audit log of one server: a line of tab-separated `name=value` fields for each event, as in Apache ZooKeeper. */
+import { userInfo } from 'node:os'
+import type { AuditConfig } from '@quorate/config/internal'
+import { printableText } from '@quorate/log'
+import type { AuditEvent, AuditSink } from '@quorate/replica'
+import type { LogSink } from '../logging/server-log.ts'
+import { AuditFile } from './audit-file.ts'
+
+type Fields = Readonly<Record<string, string | undefined>>
+
+export class AuditLog {
+  readonly #file: AuditFile
+  readonly #serverUser = printableText(systemUser())
+  #hasStarted = false
+
+  /** @throws Error if the file cannot be opened */
+  constructor(config: AuditConfig, log: LogSink) {
+    this.#file = new AuditFile(config, log, (count) =>
+      this.#serverEntry({ operation: 'auditEntriesLost', count: String(count), result: 'failure' }),
+    )
+  }
+
+  readonly record: AuditSink = (events) => {
+    for (const event of events) this.#file.add(entry(this.#fieldsOf(event)))
+    this.#file.flush()
+  }
+
+  /** Only the first call counts: a restart on a full disk is not a start of the server. */
+  serverStarted(): void {
+    if (this.#hasStarted) return
+    this.#hasStarted = true
+    this.#file.add(this.#serverEntry({ operation: 'serverStart', result: 'success' }))
+    this.#file.flush()
+  }
+
+  /** Records the stop of the server, or the failure of its start. */
+  close(): void {
+    const fields = this.#hasStarted
+      ? { operation: 'serverStop', result: 'invoked' }
+      : { operation: 'serverStart', result: 'failure' }
+    this.#file.add(this.#serverEntry(fields))
+    this.#file.close()
+  }
+
+  #serverEntry(fields: Fields): string {
+    return entry({ user: this.#serverUser, ...fields })
+  }
+
+  #fieldsOf(event: AuditEvent): Fields {
+    const { session, users, ip, operation, znode, znodeType, acl, result } = event
+    return {
+      session,
+      user: users?.map(userText).join(',') ?? this.#serverUser,
+      ip,
+      operation,
+      znode: znode && printableText(znode),
+      znode_type: znodeType,
+      acl: acl && printableText(acl),
+      result,
+    }
+  }
+}
+
+/** @param fields already escaped */
+function entry(fields: Fields): string {
+  let text = ''
+  for (const [name, value] of Object.entries(fields))
+    if (value !== undefined) text += `${text === '' ? '' : '\t'}${name}=${value}`
+  return `${new Date().toISOString()} INFO audit: ${text}\n`
+}
+
+/** A client chooses its digest name freely. The name must not read as two users, or as a certificate's subject. */
+function userText({ scheme, name }: { readonly scheme: string; readonly name: string }): string {
+  const text = printableText(name)
+  if (scheme !== 'digest') return text
+  return text.replaceAll(',', String.raw`\u002c`).replaceAll('=', String.raw`\u003d`)
+}
+
+function systemUser(): string {
+  try {
+    return userInfo().username
+  } catch {
+    // A container may run under an ID that has no name.
+    return String(process.getuid?.())
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Reports a configuration that has administrators, none of whom can log in. They act through the admin server, which takes a digest
+ * password or a certificate, and admits them whatever `enforce.auth.schemes` says.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import type { ConfigNotice, ServerConfig } from '@quorate/config'
+import { isJavaSubject, printable } from '@quorate/config/internal'
+import type { LogCode } from '@quorate/consensus'
+
+/** One kind of administrator. */
+interface Login {
+  /** Why it cannot log in, and the remedy. */
+  readonly obstacle?: string
+}
+
+const code = 'ADMINISTRATOR_UNAVAILABLE'
+const consequence = 'so drains, leadership transfers, limits and manual backups are unavailable'
+
+/** @param storedPath where a server that joins keeps the password, unless the configuration names another administrator */
+export function accessNotice(
+  config: ServerConfig,
+  storedPath: string | undefined,
+): ConfigNotice<LogCode> | undefined {
+  const obstacles = [digestLogin(config, storedPath), certificateLogin(config), saslLogin(config)]
+    .filter((login) => login !== undefined)
+    .map(({ obstacle }) => obstacle)
+  if (obstacles.length === 0) return undefined
+  if (!obstacles.includes(undefined)) {
+    const message = `No administrator can log in to this server, ${consequence}. ${obstacles.join(' ')}`
+    return { level: 'warn', code, message: printable(message) }
+  }
+  if (config.admin?.isReadOnly === false) return undefined
+  const message =
+    config.admin === undefined
+      ? `With admin.enableServer=false, the administrator can log in only on the client port, ${consequence}.`
+      : 'With quorate.admin.readOnly=true, the administrator cannot drain, transfer the leadership or set limits through this server.'
+  return { level: 'info', code, message }
+}
+
+function digestLogin(config: ServerConfig, storedPath: string | undefined): Login | undefined {
+  const { superDigest, adminPasswordFile, join, ensemble, digestAlgorithm = 'sha1' } = config
+  const hasPassword =
+    (superDigest ?? adminPasswordFile) !== undefined ||
+    (storedPath !== undefined && existsSync(storedPath))
+  if (!hasPassword && (storedPath === undefined || join?.enrolment === undefined)) return undefined
+  if (!config.isDigestAuthEnabled)
+    return {
+      obstacle:
+        "The administrator's password needs the digest scheme. Remove DigestAuthenticationProvider.enabled=false, or name a certificate in X509AuthenticationProvider.superUser.",
+    }
+  if (
+    superDigest !== undefined &&
+    !hasHashOfLength(superDigest, createHash(digestAlgorithm).digest().length)
+  )
+    return {
+      obstacle: `No password matches DigestAuthenticationProvider.superDigest, which must be USER:HASH with a base64 ${digestAlgorithm} hash (digestAlg). Compute it again, or replace it with quorate.adminPasswordFile.`,
+    }
+  // A server gets the password when it creates or joins its ensemble.
+  if (hasPassword || ensemble?.serverId === 0) return {}
+  return {
+    obstacle: `The password file ${storedPath} is missing. Copy it from another member, or create one for all members with "openssl rand -hex 16".`,
+  }
+}
+
+function hasHashOfLength(identity: string, lengthBytes: number): boolean {
+  const text = /:(.*)/s.exec(identity)?.[1] ?? ''
+  const hash = Buffer.from(text, 'base64')
+  return hash.toString('base64') === text && hash.length === lengthBytes
+}
+
+function certificateLogin({ x509SuperUser, admin }: ServerConfig): Login | undefined {
+  if (x509SuperUser === undefined) return undefined
+  const key = 'X509AuthenticationProvider.superUser'
+  if (!isJavaSubject(x509SuperUser)) return { obstacle: `Correct the subject in ${key}.` }
+  if (admin === undefined) return {}
+  if (admin.https === undefined)
+    return { obstacle: `${key} needs HTTPS on the admin port. Set admin.forceHttps=true.` }
+  if (admin.https.identifiesClients) return {}
+  return {
+    obstacle: `${key} needs the client port's trust store and revocation lists on the admin port. Set quorate.admin.keyStores=client.`,
+  }
+}
+
+function saslLogin({ clientSasl, jaas, admin }: ServerConfig): Login | undefined {
+  if (!clientSasl?.superUsers.length && clientSasl?.superPassword === undefined) return undefined
+  if (jaas === undefined)
+    return {
+      obstacle: 'A SASL superuser needs a JAAS file. Name one, or set quorate.adminPasswordFile.',
+    }
+  if (admin === undefined) return {}
+  return {
+    obstacle:
+      'A SASL superuser works only on the client port. For the admin port, set quorate.adminPasswordFile or X509AuthenticationProvider.superUser.',
+  }
+}
