@@ -9,7 +9,8 @@ import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
-import type { Admission } from './admission/admission.ts'
+import { dropReport } from './front/front-connection.ts'
+import { FrontEnd } from './front/front-end.ts'
 import type { Frame } from './front/request-view.ts'
 import { StoredLimits } from './admission/stored-limits.ts'
 import { Auditor } from './audit/auditor.ts'
@@ -19,11 +20,9 @@ import { changeLimitDefaults } from './change-streams/serving/change-source.ts'
 import { ColdReads, type Load } from './cold/cold-reads.ts'
 import { ColdRequests } from './cold/cold-requests.ts'
 import { ClientInput, type InputHost } from './connection/client-input.ts'
-import { ClientOutput } from './connection/client-output.ts'
-import { ClientConnection, type ConnectionHost } from './connection/client-connection.ts'
+import { ClientConnection } from './connection/client-connection.ts'
 import { ConnectHandler } from './connection/connect-handler.ts'
-import { admissionOf } from './connection/connection-admission.ts'
-import { leasesOf } from './connection/connection-leases.ts'
+import { backendOf } from './connection/replica-backend.ts'
 import { Handshakes } from './connection/handshakes.ts'
 import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
@@ -37,15 +36,11 @@ import { OutcomeHandler } from './requests/outcome-handler.ts'
 import { ReadHandler } from './requests/read-handler.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { ReplicaStats } from './monitoring/replica-stats.ts'
-import { ReplyBuffers } from './connection/reply-buffers.ts'
 import { ReplyOrder } from './connection/reply-order.ts'
 import { RequestRouter, type RouterHost } from './requests/request-router.ts'
 import type { Authority, AuthorityHost } from './roles/authority.ts'
 import type { AnsweredRequest, Disconnection, SessionEnding } from './sessions/service-observer.ts'
-import type { SessionLeases } from './sessions/session-leases.ts'
 import type { Session } from './sessions/session-tracker.ts'
-import { SilentConnections } from './connection/silent-connections.ts'
-import { TransientMap } from './collections/transient-map.ts'
 import type { WatchBudgetHost } from './watches/watch-budget.ts'
 import { WithheldEvents } from './watches/withheld-events.ts'
 import { isClientTxn, type OrderedRequest } from './requests/write.ts'
@@ -67,21 +62,12 @@ export interface ServicePorts extends ChangePorts {
   failed(error: Error): void
 }
 
-/** State that outlives a service and is passed to the next one. */
-export interface ServiceMemory {
-  readonly stats: ReplicaStats
-  readonly buffers: ReplyBuffers
-}
-
-export function serviceMemory(): ServiceMemory {
-  return { stats: new ReplicaStats(), buffers: new ReplyBuffers() }
-}
-
 export interface ServiceParts {
   readonly options: ReplicaOptions
   readonly tree: Tree
   readonly ports: ServicePorts
-  readonly memory: ServiceMemory
+  /** They outlive the service. */
+  readonly stats: ReplicaStats
   /** Milliseconds on the monotonic clock and since 1970. */
   readonly now: { readonly monotonicMs: number; readonly wallMs: number }
   /** Whether {@link ClientService.suspend} may be called. */
@@ -89,14 +75,15 @@ export interface ServiceParts {
 }
 
 export class ClientService
-  implements ConnectionHost, RouterHost, InputHost, AuthorityHost, WatchBudgetHost, HoldHost
+  implements RouterHost, InputHost, AuthorityHost, WatchBudgetHost, HoldHost
 {
-  readonly buffers: ReplyBuffers
   readonly tree: Tree
   readonly changeJournal: ChangeJournal | undefined
   readonly hold: ConnectionHold
-  readonly admission: Admission
-  readonly leases: SessionLeases<ClientConnection>
+  readonly front: FrontEnd<ClientConnection>
+  readonly input: ClientInput
+  readonly router: RequestRouter
+  readonly order: ReplyOrder
   /** Undefined in a data group. */
   readonly storedLimits: StoredLimits | undefined
   /** That of the current or the last term. {@link serve} sets it before any other call. */
@@ -113,17 +100,10 @@ export class ClientService
   readonly #options: ReplicaOptions
   readonly #ports: ServicePorts
   readonly #stats: ReplicaStats
-  readonly #slowRequestMs: number
-  readonly #order: ReplyOrder
-  readonly #router: RequestRouter
   readonly #changeRequests: ChangeRequests | undefined
-  readonly #input: ClientInput
-  readonly #output: ClientOutput
   readonly #handshakes: Handshakes
-  readonly #connections = new TransientMap<number, ClientConnection>()
   #connectedCount = 0
   readonly #connectionsBySession = new SessionConnections()
-  readonly #silent: SilentConnections<ClientConnection>
   readonly #unanswered: UnansweredRequests | undefined
   #takeoverCount: number
   /** Rises when a term ends, which cancels the timers of its authority. */
@@ -136,14 +116,12 @@ export class ClientService
     this.tree = tree
     this.changeJournal = parts.ports.changeJournal
     this.#ports = parts.ports
-    this.#stats = parts.memory.stats
+    this.#stats = parts.stats
     this.#stats.watches = tree.watches
-    this.#slowRequestMs = options.observer?.slowRequestMs ?? Infinity
-    this.buffers = parts.memory.buffers
     this.nowMs = parts.now.monotonicMs
     this.wallMs = parts.now.wallMs
     this.auditor = options.audit && new Auditor(options.audit, tree, options.platform)
-    this.#order = new ReplyOrder(
+    this.order = new ReplyOrder(
       (request) => this.#writeAnswered(request),
       (connection) => this.hold.closeAsked(connection),
     )
@@ -151,20 +129,19 @@ export class ClientService
     this.#takeoverCount = this.wallMs
     this.#unanswered = parts.canHold ? new UnansweredRequests() : undefined
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
-    this.hold = new ConnectionHold({ host: this, tree, order: this.#order, after })
-    this.leases = leasesOf(this, options, after)
-    this.#output = new ClientOutput(this, options)
+    this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
+    this.front = new FrontEnd(backendOf(this, options, after), options, this.#stats.front)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold
     this.changes = this.#newChangeService(this.changeJournal)
     this.#changeRequests =
       this.changes &&
-      new ChangeRequests(this.changes, this, options, (it) => this.#input.considerParked(it))
-    this.#router = new RequestRouter({
+      new ChangeRequests(this.changes, this, options, (it) => this.input.considerParked(it))
+    this.router = new RequestRouter({
       host: this,
-      reads: new ReadHandler(tree, options, this, this.#output),
-      outcomes: new OutcomeHandler({ tree, host: this, order: this.#order, options }),
-      order: this.#order,
+      reads: new ReadHandler(tree, options, this, this.front),
+      outcomes: new OutcomeHandler({ tree, host: this, order: this.order, options }),
+      order: this.order,
       options,
       cold,
       unanswered: this.#unanswered,
@@ -173,27 +150,17 @@ export class ClientService
     const connects = new ConnectHandler(tree, options, this.changes !== undefined)
     this.#handshakes = new Handshakes(this, connects, this.#stats)
     this.storedLimits = options.group?.isRoot === false ? undefined : new StoredLimits(tree)
-    const sources = { host: this, router: this.#router, order: this.#order }
-    this.admission = admissionOf(sources, options, parts.ports, this.#stats.admissions)
-    this.#input = new ClientInput({
+    this.input = new ClientInput({
       handshakes: this.#handshakes,
       host: this,
-      admission: this.admission,
-      watches: tree.watches,
-      router: this.#router,
-      output: this.#output,
-      stats: this.#stats,
+      front: this.front,
+      router: this.router,
       cold,
     })
-    this.#silent = new SilentConnections(options.tickTimeMs, this.nowMs)
   }
 
   get platform(): Platform {
     return this.#options.platform
-  }
-
-  get juteMaxBuffer(): number {
-    return this.#options.juteMaxBuffer
   }
 
   get lastZxid(): Zxid {
@@ -202,14 +169,14 @@ export class ClientService
 
   /** How often connections were paused because too many requests were in flight, and how many requests were refused as overdue. */
   get throttleCounts(): { readonly waits: number; readonly refusals: number } {
-    const waits = this.admission.fullCount + (this.coldRequests?.heavyWaitCount ?? 0)
-    return { waits, refusals: this.#router.throttledCount }
+    const waits = this.front.admission.fullCount + (this.coldRequests?.heavyWaitCount ?? 0)
+    return { waits, refusals: this.router.throttledCount }
   }
 
   /** Begins a term. Connections that are held stay so until `ConnectionHold.resume`. */
   serve<A extends Authority>(create: (host: AuthorityHost, order: ReplyOrder) => A): A {
     this.cold = this.#newColdReads()
-    const authority = create(this, this.#order)
+    const authority = create(this, this.order)
     this.authority = authority
     this.coldRequests?.termStarted(authority.preparesWrites === true)
     this.changes?.termStarted()
@@ -220,13 +187,13 @@ export class ClientService
   suspend(contactMs: number): void {
     this.#endTerm()
     this.authority.termEnded?.()
-    this.#output.flushAll()
+    this.front.flushAll()
     this.hold.begin(this.connections(), this.#unanswered!.take(), contactMs)
   }
 
   /** A transaction has been applied, in a term or between terms. */
   applied(proposal: Proposal): void {
-    this.admission.applied(proposal.bytes)
+    this.front.admission.applied(proposal.bytes)
     if (this.hold.isEmpty) return
     const connection =
       this.#options.group === undefined
@@ -248,79 +215,70 @@ export class ClientService
 
   connected(link: ClientLink): ClientConnection {
     const connection = new ClientConnection(link, this, ++this.#connectedCount)
-    this.#connections.set(connection.ordinal, connection)
-    this.#input.connected(connection)
+    this.front.open(connection)
     return connection
   }
 
   /** Whether the connection belongs to this service and its disconnect has not been reported yet. */
   has(connection: ClientConnection): boolean {
-    return this.#connections.get(connection.ordinal) === connection
+    return this.front.has(connection)
   }
 
   /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     connection.receivedAtMs = this.nowMs
-    this.#input.received(connection, bytes, start, end)
+    this.input.received(connection, bytes, start, end)
   }
 
   disconnected(connection: ClientConnection): void {
     this.#disconnecting(connection, { kind: 'lost' })
     this.#forget(connection)
     // Resume throttled connections now: this connection's requests no longer count, and no later commit may come to do it.
-    this.admission.release()
-    this.#output.flushAll()
+    this.front.admission.release()
+    this.front.flushAll()
   }
 
   /** The client has read everything that was queued for it. */
   drained(connection: ClientConnection): void {
-    if (!connection.flow.isBacklogged || connection.lease.withheldBytes > 0) return
-    connection.flow.endBacklog()
-    this.#output.forget(connection)
+    this.front.drained(connection)
+  }
+
+  backlogEnded(connection: ClientConnection): void {
     this.#changeRequests?.unblocked(connection)
-    this.#input.backlogEnded(connection)
-    this.#output.flushAll()
+    this.input.backlogEnded(connection)
+    this.front.flushAll()
   }
 
   /** A batch of committed transactions has been applied. Resumes the input that waited for them and flushes their replies. */
   deliveriesEnded(): void {
-    this.#input.resume()
-    this.admission.release()
+    this.input.resume()
+    this.front.admission.release()
     // Writers get their replies before any page is built.
-    this.#output.flushAll()
+    this.front.flushAll()
     this.changes?.deliveriesEnded()
-    this.#output.flushAll()
+    this.front.flushAll()
   }
 
   flush(): void {
-    this.#output.flushAll()
+    this.front.flushAll()
   }
 
   turnEnded(): void {
-    this.#input.turnEnded()
+    this.input.turnEnded()
     // The replies to writes do not wait for the next slice of reads.
-    this.#output.flushAll()
-    this.admission.turnEnded()
+    this.front.flushAll()
+    this.front.admission.turnEnded()
     this.deliveriesEnded()
     this.authority.turnEnded()
   }
 
   ticked(): void {
-    // A client that reads its replies is alive, although its pings are not read until its backlog is cleared.
-    for (const connection of this.#output.takers())
-      if (connection.session !== undefined && !connection.isClosed) this.#input.touch(connection)
+    this.front.ticked()
     this.authority.ticked()
-    this.admission.ticked()
     this.#unanswered?.trim()
     this.changes?.ticked()
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
-    const pinged = this.#options.group?.isRoot === false ? [] : this.connections()
-    for (const connection of this.#silent.find(pinged, this.nowMs))
-      this.drop(
-        connection,
-        'CLIENT_SILENT',
-        'The client sent nothing for longer than its session timeout',
-      )
+    if (this.#options.group?.isRoot !== false) this.front.dropSilent(this.front)
     this.requestTurnEndIfNeeded()
   }
 
@@ -339,11 +297,11 @@ export class ClientService
   }
 
   requestTurnEndIfNeeded(): void {
-    if (this.authority.isTurnEndNeeded || this.#output.isFlushNeeded) this.#ports.requestTurnEnd()
+    if (this.authority.isTurnEndNeeded || this.front.isFlushNeeded) this.#ports.requestTurnEnd()
   }
 
   connections(): Iterable<ClientConnection> {
-    return this.#connections.values()
+    return this.front
   }
 
   view(): ServerView {
@@ -363,10 +321,6 @@ export class ClientService
 
   // Calls from the connections, the router and the authority.
 
-  outputAppeared(connection: ClientConnection): void {
-    this.#output.appeared(connection)
-  }
-
   mayRead(aclId: number, identities: readonly Identity[]): boolean {
     if (this.#options.skipAcl || (this.tree.openPerms(aclId) & Perms.read) !== 0) return true
     return isAllowed(this.tree.aclById(aclId), Perms.read, identities, this.#options.anySaslUserId)
@@ -376,47 +330,17 @@ export class ClientService
     return new WithheldEvents(this.tree, this.#options.anySaslUserId, this.nowMs)
   }
 
-  replyEnded(lengthBytes: number): void {
-    this.#stats.recordReplyBytes(lengthBytes)
-  }
-
-  outputGrew(connection: ClientConnection): void {
-    connection.flush()
-    this.#output.bound(connection)
-    if (connection.bufferedBytes > this.#options.queuedReplyBytesMax)
-      this.hold.release(connection, 'output')
-  }
-
-  eventSent(
-    lengthBytes: number,
-    { admitted }: ClientConnection,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
-    this.#stats.counters.watch_bytes += lengthBytes
-    this.admission.notified(admitted, bytes, start, end, lengthBytes)
-  }
-
   requestAnswered(
     connection: ClientConnection,
     request: AnsweredRequest & { readonly xid: number },
     frame?: Frame,
   ): void {
-    this.#stats.recordAnswer(connection, request, this)
-    this.admission.replied(connection.admitted, request.type, connection.takeReplyBytes(), frame)
-    if (this.nowMs - request.receivedAtMs >= this.#slowRequestMs)
-      this.#options.observer?.requestSlow(connection, request, this.nowMs)
+    this.front.answered(connection, request, this.tree.lastZxid, frame)
   }
 
   drop(connection: ClientConnection, code: LogCode, message: string): void {
     if (connection.isClosed) return
-    this.#ports.report({
-      level: 'warn',
-      code,
-      message: `${message}. Closing the connection.`,
-      fields: connection.logFields,
-    })
+    this.#ports.report(dropReport(connection, code, message))
     this.#disconnecting(connection, { kind: 'dropped', code, reason: message })
     connection.close()
   }
@@ -426,10 +350,7 @@ export class ClientService
   }
 
   isInputPaused(session: Session): boolean {
-    const connection = this.#connectionsBySession.get(session.id)
-    if (connection === undefined || connection.isClosed) return false
-    const { isBacklogged, isThrottled, phase } = connection.flow
-    return !isBacklogged && (isThrottled || phase === 'parked')
+    return this.#connectionsBySession.get(session.id)?.isInputPaused === true
   }
 
   /** @deprecated Use {@link isInputPaused}. */
@@ -498,11 +419,11 @@ export class ClientService
     this.attach(connection, session)
     const handshake = { atMs: connection.establishedAtMs, isCommitted: !session.needsTakeoverFence }
     // A gateway has the lease of a lane's client.
-    if (connection.lane === undefined) this.leases.begin(connection, handshake)
+    if (connection.lane === undefined) this.front.leases.begin(connection, handshake)
     this.#handshakes.accept(connection, session)
     const request = { type: OpCode.createSession, xid: 0, receivedAtMs: this.nowMs }
-    this.#stats.recordAnswer(connection, request, this)
-    if (wasConnecting) this.#input.waitEnded(connection)
+    this.requestAnswered(connection, request)
+    if (wasConnecting) this.input.waitEnded(connection)
   }
 
   refuse(connection: ClientConnection, id: SessionId): void {
@@ -518,7 +439,7 @@ export class ClientService
     else {
       const counts = (this.#releasedCountByReason ??= {})
       counts[reason] = (counts[reason] ?? 0) + 1
-      this.#stats.counters[`connections_released_${reason}`]++
+      this.front.stats.released(reason)
     }
     this.#disconnecting(connection, { kind: 'term-ended', reason })
     connection.close()
@@ -530,19 +451,19 @@ export class ClientService
 
   resuming(connection: ClientConnection, resentWriteCount: number): void {
     this.#stats.counters.connections_resumed++
-    this.leases.heard(connection)
+    this.front.leases.heard(connection)
     this.#options.observer?.sessionResumed?.(connection, resentWriteCount)
   }
 
   resubmit(entry: UnansweredRequest): void {
     this.#stats.counters.requests_resubmitted++
-    this.#router.resubmit(entry)
+    this.router.resubmit(entry)
   }
 
   resumed(connection: ClientConnection): void {
-    this.outputGrew(connection)
+    this.front.outputGrew(connection)
     this.#changeRequests?.unblocked(connection)
-    this.#input.waitEnded(connection)
+    this.input.waitEnded(connection)
   }
 
   /** Nobody answers the requests of a connection whose term has ended, so they must stop counting against the limits now. */
@@ -557,7 +478,7 @@ export class ClientService
 
   #endTerm(): void {
     this.#endedTermCount++
-    this.leases.termEnded()
+    this.front.leases.termEnded()
     this.cold?.stop()
     this.changes?.termEnded()
   }
@@ -584,9 +505,9 @@ export class ClientService
     const { connection, type } = request
     if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
     this.requestAnswered(connection, request)
-    if (connection.requests.deferred.length > 0) this.#router.resume(connection)
-    if (connection.isClosed) this.#router.forget(connection)
-    else this.#input.considerParked(connection)
+    if (connection.requests.deferred.length > 0) this.router.resume(connection)
+    if (connection.isClosed) this.router.forget(connection)
+    else this.input.considerParked(connection)
   }
 
   #disconnecting(connection: ClientConnection, how: Disconnection): void {
@@ -595,14 +516,12 @@ export class ClientService
   }
 
   #forget(connection: ClientConnection): void {
-    connection.flow.close()
-    this.#connections.delete(connection.ordinal, connection)
-    this.#input.forget(connection)
-    this.#output.forget(connection)
+    this.front.forget(connection)
+    this.coldRequests?.forget(connection)
     this.tree.watches.removeAllOf(connection)
-    this.#router.forget(connection)
+    this.router.forget(connection)
     this.#changeRequests?.forget(connection)
-    this.#order.forget(connection)
+    this.order.forget(connection)
     this.hold.forget(connection)
     const { session } = connection
     if (session !== undefined) this.#connectionsBySession.delete(session, connection)

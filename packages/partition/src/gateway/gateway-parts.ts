@@ -1,29 +1,26 @@
 /** What a gateway is built from, and what it counts. */
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
+import type { FrontOptions } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { GroupAccess } from '../ports/group-access.ts'
 
 /** The gateway applies the root replica's limits to the client connections. */
-export type GatewayOptions = Pick<
-  ReplicaOptions,
-  | 'tickTimeMs'
-  | 'juteMaxBuffer'
-  | 'globalOutstandingLimit'
-  | 'outstandingBytesMax'
-  | 'queuedReplyBytesMax'
-  | 'queuedBytesMax'
-  | 'queuedBytesTotalMax'
-  | 'longWatchPathBytesMax'
-  | 'enforceAuthSchemes'
-  | 'skipAcl'
-  | 'keeperApi'
-  | 'anySaslUserId'
-  | 'holdsConnections'
-  | 'sessionPasswords'
-  | 'changeLimits'
->
+export type GatewayOptions = FrontOptions &
+  Pick<
+    ReplicaOptions,
+    | 'globalOutstandingLimit'
+    | 'outstandingBytesMax'
+    | 'longWatchPathBytesMax'
+    | 'enforceAuthSchemes'
+    | 'skipAcl'
+    | 'keeperApi'
+    | 'anySaslUserId'
+    | 'holdsConnections'
+    | 'sessionPasswords'
+    | 'changeLimits'
+  >
 
 export interface AdminRequest {
   /** The request's JSON, as the client sent it. */

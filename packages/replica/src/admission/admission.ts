@@ -325,7 +325,7 @@ export class Admission implements AdmissionView {
     this.#sleeping.add(client)
     this.#ports.after(Math.max(sleepMsMin, Math.min(waitMs, heartbeatMs)), () => {
       if (client.wait !== 'rate' || client.reservation !== reservation) return
-      if (waitMs > heartbeatMs) client.host.sendHeartbeat()
+      if (waitMs > heartbeatMs) peer.sendHeartbeat()
       this.#wakeSoon(client)
     })
     return true

@@ -11,6 +11,8 @@ export interface AdmittedConnection {
   readonly identities: readonly Identity[]
   /** The requests that were admitted and are not answered yet. */
   readonly outstandingCount: number
+  /** Shows the client that the server is alive, although its pings are not answered yet. */
+  sendHeartbeat(): void
 }
 
 export interface ClientDescription {
@@ -19,8 +21,6 @@ export interface ClientDescription {
   watchCountMax(): number
   /** The path of each watch. */
   watchedPaths(): Iterable<Frame>
-  /** Shows the client that the server is alive, although its pings are not answered yet. */
-  sendHeartbeat(): void
 }
 
 /** A client, as a limit sees it. */

@@ -1,17 +1,14 @@
 /** The deprecated members of `ClientConnection`, which inherits them. Their setters bypass the checks of its parts. */
-import type { FlowControl, InputPhase } from '../connection/flow-control.ts'
+import type { InputPhase } from '../front/flow-control.ts'
 import type {
   DeferredRequest,
   OutstandingRequests,
   RequestLoad,
 } from '../connection/outstanding-requests.ts'
-import type { Session } from '../sessions/session-tracker.ts'
+import { FrontConnection } from '../front/front-connection.ts'
 
-export abstract class DeprecatedConnectionMembers {
-  abstract readonly flow: FlowControl
+export abstract class DeprecatedConnectionMembers extends FrontConnection {
   abstract readonly requests: OutstandingRequests
-  abstract readonly session: Session | undefined
-  abstract takeReply(): Uint8Array
 
   /** @deprecated Use `flow.phase`. */
   get isConnecting(): boolean {

@@ -63,14 +63,14 @@ export class ReplicaInspection {
   }
 
   view(): ServerView {
-    const { service, memory, tree } = this.#terms
+    const { service, stats, tree } = this.#terms
     const present = { outstandingCount: 0, sessionCount: tree.timeoutMsBySession.size }
     if (service === undefined)
       for (const held of this.connections()) present.outstandingCount += held.outstandingCount
     let localSessionCount = 0
     for (const bucket of service?.authority.localSessionsByExpiryMs?.values() ?? [])
       localSessionCount += bucket.size
-    return { ...(service?.view() ?? memory.stats.view(tree, present)), localSessionCount }
+    return { ...(service?.view() ?? stats.view(tree, present)), localSessionCount }
   }
 
   /** Undefined while no clients are served. */
@@ -85,10 +85,11 @@ export class ReplicaInspection {
 
   /** Counters by Apache ZooKeeper's metric names. The throttling counters are reset whenever the server has closed all its connections. */
   counters(): Counters {
-    const { connectedService, memory, deployment, largeNodes } = this.#terms
+    const { connectedService, stats, deployment, largeNodes } = this.#terms
     const { waits, refusals } = connectedService?.throttleCounts ?? { waits: 0, refusals: 0 }
     return {
-      ...memory.stats.counters,
+      ...stats.counters,
+      ...stats.front.counters,
       request_throttle_wait_count: waits,
       throttled_ops: refusals,
       quorate_nodes_near_limit: largeNodes.count,
@@ -100,10 +101,10 @@ export class ReplicaInspection {
   get admission(): AdmissionView {
     const terms = this.#terms
     return {
-      counters: terms.memory.stats.admissions,
+      counters: terms.stats.front.admissions,
       report() {
         terms.entered()
-        return terms.connectedService?.admission.report() ?? noTraffic
+        return terms.connectedService?.front.admission.report() ?? noTraffic
       },
     }
   }
@@ -144,12 +145,12 @@ export class ReplicaInspection {
   }
 
   requestLatencies(): RequestLatenciesView {
-    return this.#terms.memory.stats.requestLatencies
+    return this.#terms.stats.front.requestLatencies
   }
 
   /** Resets the latencies and counts, as the word `srst` does. */
   resetStats(): void {
-    this.#terms.memory.stats.reset()
+    this.#terms.stats.front.reset()
   }
 
   #changeCounters(): Counters {

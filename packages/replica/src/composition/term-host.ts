@@ -18,12 +18,7 @@ import type {
 } from '@quorate/consensus'
 import { assertInvariant } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import {
-  ClientService,
-  type ServiceMemory,
-  serviceMemory,
-  type ServicePorts,
-} from '../client-service.ts'
+import { ClientService, type ServicePorts } from '../client-service.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import { ChangePeers } from '../change-streams/peers/change-peers.ts'
 import { ColdLeaderHost } from '../cold/cold-leader-host.ts'
@@ -33,6 +28,7 @@ import type { ReplicaReport } from '../driver-port.ts'
 import { controlSession, ReplicaGroupService } from '../group/replica-group-service.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { LargeNodes } from '../monitoring/large-nodes.ts'
+import { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority, AuthorityParts } from '../roles/authority.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
@@ -60,7 +56,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly deployment: Deployment
   readonly changePeers: ChangePeers
   readonly largeNodes: LargeNodes
-  readonly memory: ServiceMemory = serviceMemory()
+  readonly stats: ReplicaStats = new ReplicaStats()
   readonly #sessionIds: SessionIds
   readonly #isLooking: () => boolean
   #service: ClientService | undefined
@@ -145,7 +141,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
       options,
       tree,
       ports: this,
-      memory: this.memory,
+      stats: this.stats,
       now: { monotonicMs, wallMs },
       canHold: this.#canHold,
     }))
@@ -316,7 +312,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   }
 
   revalidationAsked(): void {
-    this.memory.stats.counters.revalidate_count++
+    this.stats.counters.revalidate_count++
   }
 
   applied(proposal: Proposal): void {

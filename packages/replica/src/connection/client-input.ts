@@ -4,51 +4,34 @@
  * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  */
-import { readInt32 } from '@quorate/protocol'
-import type { WatchTable } from '@quorate/tree'
-import type { Admission, Verdict } from '../admission/admission.ts'
+import { shortFrame } from '../front/frame-splitter.ts'
+import type { FrontEnd } from '../front/front-end.ts'
 import { operationIn } from '../front/request-view.ts'
-import { descriptionOf } from './connection-admission.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
-import { BatchReads } from '../keeper/batch-reads.ts'
-import { isKeeperClient } from '../keeper/keeper-api.ts'
-import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
-import type { SessionLeases } from '../sessions/session-leases.ts'
 import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
-import type { ClientOutput } from './client-output.ts'
-import { invalidLength } from './frame-splitter.ts'
 import type { Handshakes } from './handshakes.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
-  readonly leases: SessionLeases<ClientConnection>
-  readonly juteMaxBuffer: number
   requestTurnEndIfNeeded(): void
 }
 
 export interface InputParts {
   readonly host: InputHost
   readonly handshakes: Handshakes
-  readonly admission: Admission
-  readonly watches: WatchTable
+  readonly front: FrontEnd<ClientConnection>
   readonly router: RequestRouter
-  readonly output: ClientOutput
-  readonly stats: ReplicaStats
   readonly cold: ColdRequests | undefined
 }
 
 export class ClientInput {
-  readonly #admission: Admission
-  readonly #watches: WatchTable
+  readonly #front: FrontEnd<ClientConnection>
   readonly #host: InputHost
   readonly #handshakes: Handshakes
   readonly #router: RequestRouter
-  readonly #output: ClientOutput
-  readonly #stats: ReplicaStats
   readonly #cold: ColdRequests | undefined
-  readonly #batches: BatchReads
   /** Connections whose input may continue. */
   #resumable: ClientConnection[] = []
 
@@ -56,22 +39,8 @@ export class ClientInput {
     this.#host = parts.host
     this.#handshakes = parts.handshakes
     this.#router = parts.router
-    this.#output = parts.output
-    this.#stats = parts.stats
     this.#cold = parts.cold
-    this.#admission = parts.admission
-    this.#watches = parts.watches
-    this.#batches = new BatchReads(parts.host)
-  }
-
-  connected(connection: ClientConnection): void {
-    connection.admitted = this.#admission.open(descriptionOf(connection, this.#watches), () =>
-      this.#continueReading(connection),
-    )
-    connection.splitter.longFrameProblem = (bytes, start, end) =>
-      isKeeperClient(connection) && !connection.isClosed
-        ? this.#batches.problemOf(connection.splitter, { bytes, start, end })
-        : invalidLength(readInt32(bytes, start), this.#host.juteMaxBuffer)
+    this.#front = parts.front
   }
 
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
@@ -81,13 +50,23 @@ export class ClientInput {
     if (phase === 'connecting' || isHeld || isThrottled) this.#boundEarlyInput(connection)
   }
 
+  /** The wait for admission is over. */
+  continueReading(connection: ClientConnection): void {
+    connection.flow.unthrottle()
+    // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
+    if (connection.isClosed) return
+    // The session's heartbeats were not read while the connection was throttled.
+    if (connection.session !== undefined && !connection.flow.isHeld) this.#touch(connection)
+    this.#resumeReading(connection)
+  }
+
   backlogEnded(connection: ClientConnection): void {
     this.#router.resume(connection)
     this.considerParked(connection)
     this.#finishInput(connection)
     this.#resumeReading(connection)
     // Other connections may have been throttled because of the requests that have just been answered.
-    this.#admission.release()
+    this.#front.admission.release()
   }
 
   /** Input that was buffered during a handshake or a hold is handled when the current deliveries or event-loop iteration end. */
@@ -101,12 +80,6 @@ export class ClientInput {
     if (this.#cold === undefined) return
     for (const connection of this.#cold.turnEnded())
       if (this.#isUnparkable(connection)) this.#resumable.push(connection)
-  }
-
-  forget(connection: ClientConnection): void {
-    this.#admission.close(connection.admitted)
-    this.#cold?.forget(connection)
-    this.#batches.forget(connection.splitter)
   }
 
   /** Resumes a connection's delayed request once its nodes are loaded and the syncs and reads before it have been answered. */
@@ -148,20 +121,17 @@ export class ClientInput {
     end: number,
   ): boolean | 'later' {
     if (connection.isClosed) return false
-    const { session, admitted } = connection
-    let verdict: Verdict = 'admitted'
-    if (session === undefined) {
-      if (!this.#admission.admitHandshake(admitted, { bytes, start, end })) verdict = 'waits'
-    } else {
-      this.touch(connection)
-      if (end - start >= 8) verdict = this.#admission.admit(admitted, bytes, start, end)
+    const { session } = connection
+    if (session !== undefined && end - start < 8) {
+      this.#host.drop(connection, 'FRAME_TOO_SHORT', shortFrame(end - start))
+      return false
     }
+    if (session !== undefined) this.#touch(connection)
+    const verdict = this.#front.admit(connection, bytes, start, end)
     if (verdict === 'waits') {
       connection.flow.throttle()
       return 'later'
     }
-    connection.receivedCount++
-    this.#stats.receivedCount++
     if (session === undefined) {
       this.#handshakes.connect(connection, bytes, start, end)
       return connection.flow.phase !== 'connecting'
@@ -172,9 +142,9 @@ export class ClientInput {
     return !this.#isParked(connection)
   }
 
-  touch(connection: ClientConnection): void {
+  #touch(connection: ClientConnection): void {
     this.#host.authority.touch(connection.session!)
-    this.#host.leases.heard(connection)
+    this.#front.leases.heard(connection)
   }
 
   #isParked(connection: ClientConnection): boolean {
@@ -189,18 +159,9 @@ export class ClientInput {
     if (splitter.keptLength > earlyBytesMax) link.pause()
   }
 
-  #continueReading(connection: ClientConnection): void {
-    connection.flow.unthrottle()
-    // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
-    if (connection.isClosed) return
-    // The session's heartbeats were not read while the connection was throttled.
-    if (connection.session !== undefined && !connection.flow.isHeld) this.touch(connection)
-    this.#resumeReading(connection)
-  }
-
   /** Runs after a connection's input: flushes its replies and, if there were writes, requests the end of the iteration. */
   #finishInput(connection: ClientConnection): void {
-    this.#output.inputEnded(connection)
+    this.#front.flush(connection)
     this.#cold?.inputEnded(connection)
     if (connection.flow.isThrottled && !connection.isClosed) {
       if (connection.isReading) connection.link.resume()

@@ -1,5 +1,5 @@
 /** Decides which of ClickHouse Keeper's operations a connection may use. ADR 47 gives the reasons. */
-import { Capability, ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
+import { ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { isKeeperWrite, isWithin, keeperPath } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -18,14 +18,6 @@ export interface KeeperApiParts {
   readonly tree: Tree
   readonly budget: WatchBudget
   readonly host: { readonly authority: Authority }
-}
-
-/** Whether the client has read Keeper's flags, here or through its gateway. */
-export function isKeeperClient({
-  keeperFlags: flags,
-  capabilities = 0,
-}: ClientConnection): boolean {
-  return flags !== undefined || (capabilities & Capability.keeperReplies) !== 0
 }
 
 export class KeeperApi {
@@ -78,8 +70,8 @@ export class KeeperApi {
   accessOf(connection: ClientConnection): KeeperAccess | undefined {
     if (!this.#isOn) return undefined
     return {
-      isKeeperClient: isKeeperClient(connection),
-      setsWatches: isKeeperClient(connection) && connection.lane === undefined,
+      isKeeperClient: connection.isKeeperClient,
+      setsWatches: connection.isKeeperClient && connection.lane === undefined,
       watch: ({ isList, bytes, pathStart, pathEnd }) =>
         this.#parts.budget.add(isList ? 'child' : 'data', bytes, pathStart, pathEnd, connection),
       builtInResult: (request) => this.#builtInResult(connection, request),

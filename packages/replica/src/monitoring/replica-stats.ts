@@ -1,11 +1,9 @@
 /** A replica's statistics, and the views that report them. */
-import type { Platform, SessionId, Zxid } from '@quorate/protocol'
+import type { Platform, SessionId } from '@quorate/protocol'
 import type { Tree, Watcher, WatchTable } from '@quorate/tree'
-import { type AdmissionCounters, noAdmissions } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import { FrontStats } from '../front/front-stats.ts'
 import type { ServerView, SessionIdsByExpiry, SessionsView, WatchesView } from './inspection.ts'
-import { Latency } from './latency.ts'
-import { RequestLatencies } from './request-latencies.ts'
 import type { Authority } from '../roles/authority.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { Session } from '../sessions/session-tracker.ts'
@@ -23,9 +21,7 @@ interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`
   requests_resubmitted: number
   /** Requests of learners to resume a session. */
   revalidate_count: number
-  response_bytes: number
   stale_sessions_expired: number
-  watch_bytes: number
   /** Watches that were not set because of `longWatchPathBytesMax`. */
   watches_refused: number
   /** A gauge: the bytes that currently count against `longWatchPathBytesMax`. */
@@ -33,62 +29,18 @@ interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`
 }
 
 export class ReplicaStats {
-  readonly latency: Latency = new Latency()
-  readonly requestLatencies: RequestLatencies = new RequestLatencies()
-  readonly admissions: AdmissionCounters = noAdmissions()
-  receivedCount = 0
-  sentCount = 0
-  /** −1 before the first reply, as in Apache ZooKeeper. */
-  #lastReplyBytes = -1
-  #minReplyBytes = -1
-  #maxReplyBytes = -1
+  readonly front: FrontStats = new FrontStats()
   /** The watches of the tree that is being served, if one is. */
   watches: WatchTable | undefined
   /** By metric name. */
   readonly counters: ReplicaCounters = countersOf(this)
-
-  recordAnswer(
-    connection: ClientConnection,
-    request: { readonly type: number; readonly xid: number; readonly receivedAtMs: number },
-    now: { readonly nowMs: number; readonly lastZxid: Zxid },
-  ): void {
-    const latencyMs = now.nowMs - request.receivedAtMs
-    this.sentCount++
-    this.latency.record(latencyMs)
-    this.requestLatencies.record(request.type, latencyMs)
-    connection.latency.record(latencyMs)
-    connection.lastLatencyMs = latencyMs
-    connection.lastResponseAtMs = now.nowMs
-    connection.lastOperation = request.type
-    connection.lastZxid = now.lastZxid
-    if (request.xid >= 0) connection.lastCxid = request.xid
-  }
-
-  /** Records the size of a reply, excluding the frame's length prefix. */
-  recordReplyBytes(length: number): void {
-    this.counters.response_bytes += length
-    this.#lastReplyBytes = length
-    if (length > this.#maxReplyBytes) this.#maxReplyBytes = length
-    if (length < this.#minReplyBytes || this.#minReplyBytes === -1) this.#minReplyBytes = length
-  }
-
-  reset(): void {
-    this.latency.reset()
-    this.receivedCount = 0
-    this.sentCount = 0
-    this.#lastReplyBytes = -1
-    this.#minReplyBytes = -1
-    this.#maxReplyBytes = -1
-  }
 
   view(
     tree: Tree,
     present: { readonly outstandingCount: number; readonly sessionCount: number },
   ): ServerView {
     return {
-      latency: this.latency,
-      receivedCount: this.receivedCount,
-      sentCount: this.sentCount,
+      ...this.front.view,
       outstandingCount: present.outstandingCount,
       lastZxid: tree.lastZxid,
       // Apache ZooKeeper counts the root twice, as "" and as "/".
@@ -98,9 +50,6 @@ export class ReplicaStats {
       watchCount: tree.watches.watchCount,
       sessionCount: present.sessionCount,
       globalSessionCount: tree.timeoutMsBySession.size,
-      lastReplyBytes: this.#lastReplyBytes,
-      minReplyBytes: this.#minReplyBytes,
-      maxReplyBytes: this.#maxReplyBytes,
     }
   }
 
@@ -181,9 +130,7 @@ function countersOf(stats: ReplicaStats): ReplicaCounters {
     connections_released_replica: 0,
     requests_resubmitted: 0,
     revalidate_count: 0,
-    response_bytes: 0,
     stale_sessions_expired: 0,
-    watch_bytes: 0,
     watches_refused: 0,
   }
   // A getter in the literal would make every counter slow to update.

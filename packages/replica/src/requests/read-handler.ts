@@ -19,7 +19,7 @@ import {
 } from '@quorate/protocol'
 import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import type { ClientOutput } from '../connection/client-output.ts'
+import type { FrontEnd } from '../front/front-end.ts'
 import { isAnnounced, operationOf } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
 import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
@@ -39,17 +39,17 @@ export class ReadHandler {
   readonly #tree: Tree
   readonly #options: ReplicaOptions
   readonly #budget: WatchBudget
-  readonly #output: Pick<ClientOutput, 'isCongested'>
+  readonly #front: FrontEnd<ClientConnection>
 
   constructor(
     tree: Tree,
     options: ReplicaOptions,
     host: WatchBudgetHost & KeeperApiParts['host'],
-    output: Pick<ClientOutput, 'isCongested'>,
+    front: FrontEnd<ClientConnection>,
   ) {
     const budget = new WatchBudget(tree.watches, options, host)
     this.keeper = new KeeperApi({ options, tree, budget, host })
-    this.#output = output
+    this.#front = front
     this.#budget = budget
     this.#tree = tree
     this.#options = options
@@ -277,7 +277,7 @@ export class ReadHandler {
     return new PlannedReads({
       tree: this.#tree,
       juteMaxBuffer: this.#options.juteMaxBuffer,
-      isCongested: this.#output.isCongested,
+      isCongested: this.#front.isCongested,
       errorOf: (node) => this.#readError(connection, node, Perms.read),
       keeper: this.keeper.accessOf(connection),
     })

@@ -85,14 +85,6 @@ export class RequestRouter {
 
   /** Routes a complete frame, without its length prefix, from a connection that has a session. */
   route(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
-    if (end - start < 8) {
-      this.#host.drop(
-        connection,
-        'FRAME_TOO_SHORT',
-        `A frame of ${end - start} bytes is shorter than the 8-byte request header`,
-      )
-      return
-    }
     if (connection.flow.phase === 'refused') return
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
     if (isCold || operationIn(bytes, start, end).isLong || this.#isLargeRead(bytes, start, end))

@@ -37,7 +37,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
-import { expiryGraceMs } from '../sessions/session-leases.ts'
+import { expiryGraceMs } from '../front/session-leases.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import {

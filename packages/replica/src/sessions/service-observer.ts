@@ -1,6 +1,7 @@
 /** The facts that a server needs to explain ended sessions and slow requests. An observer never changes what the replica does. */
 import type { SessionId } from '@quorate/protocol'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import type { FrontConnection } from '../front/front-connection.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 
 /** How a connection ended while its session lived. */
@@ -41,7 +42,7 @@ export interface AnsweredRequest {
 export interface ServiceObserver {
   /** The latency from which {@link requestSlow} is called; Infinity for never. */
   readonly slowRequestMs: number
-  requestSlow(connection: ClientConnection, request: AnsweredRequest, answeredAtMs: number): void
+  requestSlow(connection: FrontConnection, request: AnsweredRequest, answeredAtMs: number): void
   sessionConnected(connection: ClientConnection): void
   /** The connection has been kept through a leader change, and this many of its writes are submitted again. */
   sessionResumed?(connection: ClientConnection, resentWriteCount: number): void

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { purePlatform, type SessionId } from '@quorate/protocol'
 import { ClientConnection, type ConnectionHost } from '../../src/connection/client-connection.ts'
-import { ReplyBuffers } from '../../src/connection/reply-buffers.ts'
+import { ReplyBuffers } from '../../src/front/reply-buffers.ts'
 import type { ClientLink } from '../../src/driver-port.ts'
 import { Session } from '../../src/sessions/session-tracker.ts'
 

@@ -14,7 +14,8 @@ import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quora
 import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
-import { ClientService, serviceMemory, type ServicePorts } from '../../src/client-service.ts'
+import { ClientService, type ServicePorts } from '../../src/client-service.ts'
+import { ReplicaStats } from '../../src/monitoring/replica-stats.ts'
 import type { Authority, AuthorityParts } from '../../src/roles/authority.ts'
 import { LeaderAuthority } from '../../src/roles/leader-authority.ts'
 import { LearnerAuthority } from '../../src/roles/learner-authority.ts'
@@ -29,7 +30,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   readonly closed: TestClient[] = []
   readonly reports: ReplicaReport[] = []
   readonly sessionIds: SessionIds
-  readonly memory = serviceMemory()
+  readonly stats = new ReplicaStats()
   readonly world: TestEnsemble
   service!: ClientService
   leader: LeaderAuthority | undefined
@@ -311,13 +312,13 @@ export class TestEnsemble {
   }
 
   #serve<A extends Authority>(server: TestServer, create: (parts: AuthorityParts) => A): A {
-    const { serverId, tree, sessionIds, memory } = server
+    const { serverId, tree, sessionIds, stats } = server
     const options = { ...testOptions, serverId, ...this.#options }
     const service = new ClientService({
       options,
       tree,
       ports: server,
-      memory,
+      stats,
       now: { monotonicMs: this.nowMs, wallMs: this.wallMs },
       canHold: false,
     })

@@ -192,7 +192,11 @@ export class ServerDiagnosis implements ServiceObserver {
 
   // Events of the replica.
 
-  requestSlow(connection: ClientConnection, request: AnsweredRequest, answeredAtMs: number): void {
+  requestSlow(
+    connection: Pick<ClientConnection, 'logFields'>,
+    request: AnsweredRequest,
+    answeredAtMs: number,
+  ): void {
     const { type, receivedAtMs, submittedAtMs } = request
     if (type === OpCode.ping) return
     this.#slowCount++

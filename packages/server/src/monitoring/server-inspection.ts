@@ -294,17 +294,14 @@ export class ServerInspection implements InspectedServer {
       yield [`ensemble_auth_${outcome}`, String(count)]
     yield* memberLines(member?.terms.meters ?? new MemberMeters(monotonicMs))
     const figures = this.figures()
-    const traffic = partitions?.node.gateway.traffic
     const counters: Record<string, number> = {
       ...replica.inspection.counters(),
       ...figures.counters,
       ...figures.gauges,
       serving_without_disk: Number(isDiskless),
-      ...(traffic && { response_bytes: traffic.replyBytes }),
+      ...partitions?.node.gateway.traffic.counters,
       ...(partitions && { change_streams_waiting: partitions.node.gateway.waitingStreamCount }),
     }
-    for (const [reason, count] of traffic?.releasedCountByReason ?? [])
-      counters[`connections_released_${reason}`] = count
     for (const [name, value] of Object.entries(counters)) yield [name, String(Math.round(value))]
     yield* summaryLines('fsynctime', figures.syncTime)
     yield* summaryLines('snapshottime', figures.snapshotTime)
@@ -359,17 +356,12 @@ function partitionedView(root: ServerView, { totals, gateway }: PartitionNode): 
   const { traffic, outstandingCount } = gateway
   return {
     ...root,
-    latency: traffic.latency,
-    receivedCount: traffic.answeredCount + outstandingCount,
-    sentCount: traffic.answeredCount + traffic.eventCount,
+    ...traffic.view,
     outstandingCount,
     nodeCount: root.nodeCount + totals.nodeCount,
     approximateDataSize: root.approximateDataSize + totals.dataBytes,
     ephemeralCount: root.ephemeralCount + totals.ephemeralCount,
     watchCount: gateway.watches.totalCount,
-    lastReplyBytes: traffic.lastReplyBytes,
-    minReplyBytes: traffic.minReplyBytes,
-    maxReplyBytes: traffic.maxReplyBytes,
   }
 }
 

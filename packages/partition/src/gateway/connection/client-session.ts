@@ -28,7 +28,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
-import type { ClientLink } from '@quorate/replica'
+import { dropReport, type FrontConnection } from '@quorate/replica/internal'
 import { type Identity, ipIdentity, isAgent, outcomesPerSession } from '@quorate/tree'
 import { closeSession } from '../../control/close-session.ts'
 import type { CallName, Calls, Outcome, Refusal, SessionKey } from '../../model/commands.ts'
@@ -59,11 +59,11 @@ const probe = encode(requestHeader, { xid: 0, type: OpCode.whoAmI })
 
 export class ClientSession {
   readonly shared: SharedResources
+  readonly connection: FrontConnection
   readonly tasks: Tasks
   readonly lanes: Lanes
   /** A partitioned ensemble has only global sessions. */
   readonly isLocal = false
-  readonly #link: ClientLink
   /** The groups that accept the writes of this generation. */
   readonly #attachedGroups = new Set<GroupId>([rootGroup])
   #phase: Phase = 'new'
@@ -80,8 +80,14 @@ export class ClientSession {
   #rootOutageCount = 0
   #ending: 'asked' | undefined
 
-  constructor(link: ClientLink, shared: SharedResources, tasks: Tasks, events: LaneEvents) {
-    this.#link = link
+  constructor(
+    connection: FrontConnection,
+    shared: SharedResources,
+    tasks: Tasks,
+    events: LaneEvents,
+  ) {
+    const { link } = connection
+    this.connection = connection
     this.shared = shared
     this.tasks = tasks
     this.lanes = new Lanes(shared, tasks, events, () => ({
@@ -315,16 +321,13 @@ export class ClientSession {
   /** Logs the reason and closes the connection. */
   drop(code: LogCode, reason: string): void {
     if (this.isClosed) return
-    const remote = `${this.#link.remoteAddress}:${this.#link.remotePort}`
-    const fields = this.#id === 0n ? { remote } : { remote, sessionId: this.key }
-    const message = `${reason}. Closing the connection.`
-    this.shared.environment.report({ level: 'warn', code, message, fields })
+    this.shared.environment.report(dropReport(this.connection, code, reason))
     this.close()
   }
 
   /** Closes a connection that cannot outlast the unavailability of a group, and counts it. */
   release(reason: string, message: string): void {
-    if (!this.isClosed) this.shared.traffic.released(reason)
+    if (!this.isClosed) this.shared.front.stats.released(reason)
     this.drop('GROUP_UNAVAILABLE', message)
   }
 

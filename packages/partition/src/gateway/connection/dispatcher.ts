@@ -143,7 +143,6 @@ export class Dispatcher {
   passReply(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {
     const request = this.#requests.replied(lane)
     const err = readInt32(bytes, start + errAt)
-    this.#output.countLargeReply(end - start)
     if (this.#refused !== undefined || request.isUnitGone || isLaneError(err))
       return this.#notServed(lane, request, err)
     // A replica that has applied a write or answered a sync has everything that was committed before the request was sent.
@@ -162,7 +161,6 @@ export class Dispatcher {
     const kinds = kindsFiredBy(eventTypeOf(bytes, start))
     this.#freshness.eventReleased(lane)
     lane.watches.remove({ unit: patterns.unitOf(path), path, kinds })
-    this.#requests.notified(bytes, start, end)
     this.#output.event(bytes, start, end)
   }
 
@@ -262,14 +260,13 @@ export class Dispatcher {
       this.#requests.inFlightCount === 0,
       'the gateway answers a request itself only while none is in flight',
     )
-    this.#output.countLargeReply(reply.length)
     this.#reply(request, reply, 0, reply.length)
   }
 
   #reply(request: Request, bytes: Uint8Array, start: number, end: number): void {
     this.#failureCount = 0
     this.#output.reply(request, bytes, start, end, this.#order.isIdle)
-    this.#requests.answered(request, end - start)
+    this.#requests.answered(request, this.#output.nextHeaderZxid(false))
   }
 
   #notServed(lane: GroupLane, request: Request, err: number): void {

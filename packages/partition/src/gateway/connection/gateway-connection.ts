@@ -8,28 +8,13 @@
  * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
  */
 import type { LogCode } from '@quorate/consensus'
-import {
-  assertInvariant,
-  Capability,
-  type MoveNotice,
-  OpCode,
-  type SessionId,
-  utf8Encode,
-  type Zxid,
-} from '@quorate/protocol'
-import type { ClientLink, ConnectionView, LatencyView } from '@quorate/replica'
-import {
-  type AdmittedClient,
-  type ClientDescription,
-  type Frame,
-  SessionLease,
-  type SessionLeases,
-} from '@quorate/replica/internal'
+import { assertInvariant, Capability, OpCode, type SessionId } from '@quorate/protocol'
+import type { ClientLink } from '@quorate/replica'
+import { FrontConnection } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover, LaneLoss } from '../../ports/groups.ts'
 import type { SharedResources } from '../shared-resources.ts'
-import { GatewayWatches } from '../watches/gateway-watches.ts'
 import { ClientOutput } from './client-output.ts'
 import { ClientSession, type Handshake } from './client-session.ts'
 import { Dispatcher } from './dispatcher.ts'
@@ -40,25 +25,17 @@ import { type Task, Tasks } from './tasks.ts'
 import { WatchRouter } from './watch-router.ts'
 
 export interface ConnectionHost {
-  readonly leases: SessionLeases<GatewayConnection>
-  /** Flush the connection at the end of this event-loop iteration. */
-  scheduleFlush(connection: GatewayConnection): void
+  /** Flush all output at the end of this event-loop iteration. */
+  readonly requestTurnEnd: () => void
   established(connection: GatewayConnection): void
-  /** The host may drop any connection, including this one. */
-  backlogGrew(connection: GatewayConnection): void
   closed(connection: GatewayConnection): void
 }
 
 /** The time for a handshake, before the session's timeout is known. */
 const handshakeTicks = 20
 
-export class GatewayConnection implements ConnectionView, LaneEvents {
-  readonly link: ClientLink
-  /** It is for Quorate's own use. */
-  readonly lease: SessionLease = new SessionLease()
-  readonly establishedAtMs: number
+export class GatewayConnection extends FrontConnection implements LaneEvents {
   readonly #host: ConnectionHost
-  readonly #client: AdmittedClient
   readonly #dispatcher: Dispatcher
   readonly #watches: WatchRouter
   readonly #order: ReleaseOrder
@@ -72,15 +49,11 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   #isTornDown = false
 
   constructor(link: ClientLink, shared: SharedResources, host: ConnectionHost) {
+    super(link, shared.front)
     const { clock } = shared.environment
-    const session = new ClientSession(link, shared, new Tasks(clock, () => this.#advance()), this)
-    const output = new ClientOutput(link, session, {
-      lease: this.lease,
-      write: (bytes, length) => host.leases.write(this, bytes, length),
-      scheduleFlush: () => host.scheduleFlush(this),
-    })
-    this.#client = shared.admission.open(descriptionOf(this, output), () => this.#takeInput())
-    const requests = new RequestQueue(session, this.#client)
+    const session = new ClientSession(this, shared, new Tasks(clock, () => this.#advance()), this)
+    const output = new ClientOutput(session, host.requestTurnEnd)
+    const requests = new RequestQueue(session)
     const order = new ReleaseOrder(requests, session)
     const watches = new WatchRouter(order, session)
     this.#dispatcher = new Dispatcher(watches, order, requests, output, session)
@@ -90,8 +63,6 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#output = output
     this.#session = session
     this.#host = host
-    this.link = link
-    this.establishedAtMs = clock.nowMs
   }
 
   // What the gateway and the monitoring commands read.
@@ -102,18 +73,6 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   get session(): Pick<ClientSession, 'id' | 'timeoutMs' | 'isLocal'> {
     return this.#session
-  }
-
-  get flow(): Pick<ClientOutput, 'isBacklogged' | 'largeReplyCount'> {
-    return this.#output
-  }
-
-  get remoteAddress(): string {
-    return this.link.remoteAddress
-  }
-
-  get remotePort(): number {
-    return this.link.remotePort
   }
 
   get sessionId(): SessionId {
@@ -128,45 +87,16 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     return this.#session.identities
   }
 
-  get receivedAtMs(): number {
-    return this.#requests.receivedAtMs
+  get capabilities(): number | undefined {
+    return this.#session.capabilities
+  }
+
+  get isKeeperClient(): boolean {
+    return this.#session.isKeeperClient
   }
 
   get outstandingCount(): number {
     return this.#requests.inFlightCount
-  }
-
-  /** The handshake, and the requests that have been sent to a group or answered. */
-  get receivedCount(): number {
-    return this.#output.stats.answeredCount + this.outstandingCount
-  }
-
-  get sentCount(): number {
-    return this.#output.stats.sentCount
-  }
-
-  get lastOperation(): number | undefined {
-    return this.#output.stats.lastOperation
-  }
-
-  get lastCxid(): number {
-    return this.#output.stats.lastCxid
-  }
-
-  get lastZxid(): Zxid {
-    return this.#output.stats.lastZxid
-  }
-
-  get lastResponseAtMs(): number {
-    return this.#output.stats.lastResponseAtMs
-  }
-
-  get lastLatencyMs(): number {
-    return this.#output.stats.lastLatencyMs
-  }
-
-  get latency(): LatencyView {
-    return this.#output.stats.latency
   }
 
   get isReading(): boolean {
@@ -194,10 +124,6 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     return this.#isEstablished && this.#session.can(Capability.moves)
   }
 
-  get takenBytes(): number {
-    return this.#output.takenBytes
-  }
-
   get lanes(): readonly Pick<GroupLane, 'group' | 'watches'>[] {
     return this.#session.lanes.all
   }
@@ -206,28 +132,36 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     return this.#session.lanes.all.reduce((sum, { watches }) => sum + watches.longPathLength, 0)
   }
 
-  resetStats(): void {
-    this.#output.resetStats()
-  }
-
   // Events from the gateway.
 
   received(bytes: Uint8Array, start: number, end: number): void {
+    this.receivedAtMs = this.#session.shared.front.nowMs
     this.#hasInputSinceTick = true
-    this.#host.leases.heard(this)
+    this.#session.shared.front.leases.heard(this)
     this.#dispatcher.received(bytes, start, end)
-    this.#takeInput()
+    this.takeInput()
+  }
+
+  takeInput(): void {
+    const frame = this.#session.isNew ? this.#requests.takeConnectFrame() : undefined
+    if (frame !== undefined) this.#establish(frame)
+    this.#advance()
+  }
+
+  backlogBegan(): void {
+    this.#session.lanes.setPaused(true)
   }
 
   drained(): void {
-    this.#output.drained()
     this.#advance()
   }
 
   /** A client need not wait for the reply when it closes its session, so the connection carries on until then. */
   disconnected(): void {
-    this.#output.linkClosed()
-    if (this.#isEstablished && this.#requests.has(OpCode.closeSession)) this.drained()
+    this.lease.release()
+    this.flow.close()
+    if (this.#isEstablished && this.#requests.has(OpCode.closeSession))
+      this.#session.shared.front.drained(this)
     else this.close()
   }
 
@@ -246,20 +180,10 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#session.touch()
   }
 
-  flush(): void {
-    this.#output.flush()
-    this.#endEvent()
-  }
-
   /** Closes the lane to a group without units before the group is removed, which would otherwise disconnect a client with watches there. */
   leave(group: GroupId): void {
     const lane = this.#session.lanes.find(group)
     if (lane !== undefined && !lane.hasBarrier) this.#session.tasks.run(this.#leave(lane))
-  }
-
-  askToMove(notice: MoveNotice): void {
-    this.#output.askToMove(notice)
-    this.#endEvent()
   }
 
   /** A handshake in progress is given up. One that has not begun waits in the root group. */
@@ -276,9 +200,9 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#endEvent()
   }
 
+  /** @deprecated Use {@link drop}. */
   dropSlowClient(limit: string): void {
-    this.#output.dropSlowClient(limit)
-    this.#endEvent()
+    this.drop('PEER_DOES_NOT_READ', `The client has not read its output; ${limit}`)
   }
 
   drop(code: LogCode, reason: string): void {
@@ -339,12 +263,6 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#advance()
   }
 
-  #takeInput(): void {
-    const frame = this.#session.isNew ? this.#requests.takeConnectFrame() : undefined
-    if (frame !== undefined) this.#establish(frame)
-    this.#advance()
-  }
-
   /** Does everything that no longer has to wait. */
   #advance(): void {
     assertInvariant(!this.#isAdvancing, 'a connection handles one event at a time')
@@ -377,8 +295,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   /** Acts on what the parts have decided about the connection as a whole. */
   #endEvent(): void {
-    if (this.isClosed) this.#tearDown()
-    else if (this.#output.takeBacklogGrowth()) this.#host.backlogGrew(this)
+    if (this.isClosed && !this.#output.isFlushing) this.#tearDown()
   }
 
   #tearDown(): void {
@@ -390,12 +307,10 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     for (const lane of this.#session.lanes.all) this.#removeLane(lane)
     this.#session.lanes.closeStandby()
     this.#requests.abandon()
-    this.#session.shared.admission.close(this.#client)
-    this.#session.shared.batchReads.forget(this.#requests)
     assertInvariant(this.#order.heldBytes === 0, 'a closed connection holds no output')
-    this.#output.flush()
+    this.#output.copyRun()
+    this.closeLink(this.#session.ending)
     this.#host.closed(this)
-    this.#output.closeLink()
   }
 
   get #isEstablished(): boolean {
@@ -406,7 +321,10 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     const session = this.#session
     session.tasks.run(session.establish(frame), (handshake: Handshake | undefined) => {
       if (session.isServed)
-        this.#host.leases.begin(this, { atMs: this.establishedAtMs, isCommitted: true })
+        this.#session.shared.front.leases.begin(this, {
+          atMs: this.establishedAtMs,
+          isCommitted: true,
+        })
       if (handshake !== undefined) this.#output.answerHandshake(handshake)
       if (session.isServed) this.#host.established(this)
       else session.close()
@@ -432,7 +350,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   /** It is not logged, because the client only tries again. */
   #releaseHandshake(): void {
-    if (!this.isClosed) this.#session.shared.traffic.released('handshake')
+    if (!this.isClosed) this.#session.shared.front.stats.released('handshake')
     this.#session.close()
   }
 
@@ -474,7 +392,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     const { answeredCount, isBacklogged } = this.#output
     const { isIdle, passedCount } = this.#order
     const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
-    const isDelayed = this.#client.reservation !== undefined && this.outstandingCount === 0
+    const isDelayed = this.admitted.reservation !== undefined && this.outstandingCount === 0
     const isWaiting =
       !this.#isEstablished || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
     const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)
@@ -487,21 +405,6 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
         'GROUP_UNAVAILABLE',
         `A request or an event has waited for a group for more than ${limitMs} ms`,
       )
-  }
-}
-
-function descriptionOf(connection: GatewayConnection, output: ClientOutput): ClientDescription {
-  const watches = new GatewayWatches([connection])
-  return {
-    connection,
-    watchCountMax: () => watches.totalCount,
-    *watchedPaths(): Iterable<Frame> {
-      for (const [path] of watches.entries()) {
-        const bytes = utf8Encode(path)
-        yield { bytes, start: 0, end: bytes.length }
-      }
-    },
-    sendHeartbeat: () => output.sendHeartbeat(),
   }
 }
 

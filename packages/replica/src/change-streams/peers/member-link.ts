@@ -11,7 +11,7 @@
 import type { Appointment, Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { type Codec, JuteError, JuteReader, JuteWriter, writeInt32 } from '@quorate/protocol'
 import type { PeerDriver, ServerDriver } from '../../composition/server-driver.ts'
-import { FrameSplitter } from '../../connection/frame-splitter.ts'
+import { FrameSplitter } from '../../front/frame-splitter.ts'
 
 export interface QuestionType<Question, Answer> {
   readonly id: number

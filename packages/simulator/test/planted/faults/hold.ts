@@ -6,7 +6,7 @@ const termHost = 'replica/src/composition/term-host.ts'
 
 /** Lets `flush(true)` write to a held connection. */
 const forcedFlush: SourceEdit = {
-  file: 'replica/src/connection/client-connection.ts',
+  file: 'replica/src/front/front-connection.ts',
   original: `  flush(): void {
     if (!this.#isDirty || this.flow.isHeld) return`,
   planted: `  flush(isForced = false): void {
@@ -36,7 +36,7 @@ export const holdFaults: readonly PlantedFault[] = [
     edits: [
       forcedFlush,
       {
-        file: 'replica/src/connection/client-connection.ts',
+        file: 'replica/src/front/front-connection.ts',
         original: '  get bufferedBytes(): number {',
         planted: `  get hasOnlyEvents() {
     return this.#out.position > 0 && this.#out.bytes[7] === 0xff

@@ -110,7 +110,7 @@ const boundaryBugs = [
   bug(
     'reads-ungated',
     'A group answers reads of a unit that it does not serve.',
-    edit('group/read-gate', 'return arePathsServed(units, last, type, reader)', 'return true'),
+    edit('group/read-gate', 'return LaneError.retry', 'continue'),
   ),
   bug(
     'root-election-disconnects',

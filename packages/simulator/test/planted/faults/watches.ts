@@ -12,12 +12,12 @@ export const watchFaults: readonly PlantedFault[] = [
         planted: `    {
       const path = bytes.slice(start, end)
       ;((this as any).late ??= []).push(() => this.sendEvent({ type, zxid }, path, 0, path.length))
-      this.#host.outputAppeared(this)
+      this.#host.front.outputAppeared(this)
     }
 `,
       },
       {
-        file: 'replica/src/connection/client-connection.ts',
+        file: 'replica/src/front/front-connection.ts',
         original: '  flush(): void {\n',
         planted: `  flush(): void {
     const late = (this as any).late ?? []

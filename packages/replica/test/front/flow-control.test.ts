@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { InvariantError } from '@quorate/protocol'
-import { FlowControl, type InputPhase } from '../../src/connection/flow-control.ts'
+import { FlowControl, type InputPhase } from '../../src/front/flow-control.ts'
 
 const request = Uint8Array.of(1, 2, 3)
 

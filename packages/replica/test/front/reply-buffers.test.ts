@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteWriter, purePlatform } from '@quorate/protocol'
-import { ReplyBuffers } from '../../src/connection/reply-buffers.ts'
+import { ReplyBuffers } from '../../src/front/reply-buffers.ts'
 
 test('replies that outgrow their buffers stay intact, and the buffers are reused', () => {
   const buffers = new ReplyBuffers()

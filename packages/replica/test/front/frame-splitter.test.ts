@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { JuteWriter } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { untilCollected } from '../../../../harness/garbage.ts'
-import { FrameSplitter } from '../../src/connection/frame-splitter.ts'
+import { FrameSplitter } from '../../src/front/frame-splitter.ts'
 
 function stream(frames: readonly Uint8Array[]): Uint8Array {
   const writer = new JuteWriter()

@@ -1,0 +1,305 @@
+/**
+ * What the front end keeps for one client connection: its link, its input, the output that it has yet to send, and its statistics. Each
+ * backend extends it, and writes replies straight into the output.
+ *
+ * 1. Frames are sent in the order in which they are written.
+ * 2. Nothing is sent while the connection is held (ADR 38), or before its lease allows it (ADR 54).
+ */
+import type { LogCode } from '@quorate/consensus'
+import {
+  ErrorCode,
+  EventType,
+  formatSessionId,
+  JuteWriter,
+  KeeperState,
+  type MoveNotice,
+  moveNotice,
+  type Platform,
+  type SessionId,
+  watcherEvent,
+  writeInt32,
+  writeLong,
+  Xid,
+  type Zxid,
+} from '@quorate/protocol'
+import type { Identity } from '@quorate/tree'
+import type { AdmittedClient } from '../admission/admitted-client.ts'
+import type { ClientLink, ReplicaReport } from '../driver-port.ts'
+import type { ConnectionView } from '../monitoring/inspection.ts'
+import { Latency } from '../monitoring/latency.ts'
+import { FlowControl } from './flow-control.ts'
+import { FrameSplitter } from './frame-splitter.ts'
+import type { ReplyBuffers } from './reply-buffers.ts'
+import { SessionLease, type SessionLeases } from './session-leases.ts'
+
+/** What a connection needs of its front end. */
+export interface FrontHost {
+  readonly buffers: ReplyBuffers
+  readonly platform: Platform
+  readonly juteMaxBuffer: number
+  readonly nowMs: number
+  readonly leases?: SessionLeases<FrontConnection>
+  /** The connection has output, which must be flushed before the event-loop iteration ends. */
+  outputAppeared(connection: FrontConnection): void
+  replyEnded(lengthBytes: number): void
+  /** The buffered output is large enough to be flushed now. */
+  outputGrew(connection: FrontConnection): void
+  /** `bytes[start, end)` is the event's path. */
+  eventSent(
+    lengthBytes: number,
+    connection: FrontConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void
+}
+
+const noBytes = new Uint8Array(0)
+/** Buffered replies are flushed above this size, so that a burst of large reads cannot grow one buffer to gigabytes. */
+const gatheredBytesMax = 1_048_576
+
+export abstract class FrontConnection implements ConnectionView {
+  abstract readonly session: { readonly timeoutMs: number } | undefined
+  abstract readonly sessionId: SessionId
+  abstract readonly sessionTimeoutMs: number
+  abstract readonly identities: readonly Identity[]
+  /** Undefined unless the client is Quorate's. */
+  abstract readonly capabilities: number | undefined
+  /** Whether the client has read Keeper's flags. */
+  abstract readonly isKeeperClient: boolean
+  abstract readonly outstandingCount: number
+  abstract readonly isReading: boolean
+  /** Whether this server leaves the client's input unread for its own reasons. */
+  abstract readonly isInputPaused: boolean
+  abstract readonly isClosed: boolean
+  /** The driver's link, or a wrapper around it. */
+  link: ClientLink
+  readonly splitter: FrameSplitter
+  readonly establishedAtMs: number
+  readonly latency: Latency = new Latency()
+  /** Whether input is being read and, if not, why. */
+  readonly flow: FlowControl = new FlowControl()
+  /** It is for Quorate's own use. */
+  readonly lease: SessionLease = new SessionLease()
+  /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
+  admitted!: AdmittedClient
+  /** When the last input arrived, on the monotonic clock. Its requests may be processed later. */
+  receivedAtMs: number
+  receivedCount = 0
+  sentCount = 0
+  lastOperation: number | undefined
+  /** −1 before the first request, and after {@link resetStats}. */
+  lastCxid = -1
+  lastZxid: Zxid = -1
+  lastResponseAtMs = 0
+  lastLatencyMs = 0
+  readonly #host: FrontHost
+  readonly #out: JuteWriter
+  #isDirty = false
+  #lastFlushBytes = 0
+  #flushedBytes = 0
+  #replyStart = 0
+  #replyBytes = 0
+
+  constructor(link: ClientLink, host: FrontHost) {
+    this.link = link
+    this.#host = host
+    this.splitter = new FrameSplitter(host.juteMaxBuffer, host.buffers)
+    this.establishedAtMs = this.receivedAtMs = host.nowMs
+    this.#out = new JuteWriter(0, host.platform, host.buffers)
+    this.#out.bytes = noBytes
+  }
+
+  get remoteAddress(): string {
+    return this.link.remoteAddress
+  }
+
+  get remotePort(): number {
+    return this.link.remotePort
+  }
+
+  /** When the latency of the next request began. It leaves out a wait that an administrator's limit has imposed. */
+  get requestedAtMs(): number {
+    return Math.max(this.receivedAtMs, this.admitted.limitedUntilMs)
+  }
+
+  /** All output that the client has read, or that the operating system has accepted for it. */
+  get takenBytes(): number {
+    return this.#flushedBytes - this.link.queuedBytes - this.lease.withheldBytes
+  }
+
+  /** Output that has not been flushed. */
+  get bufferedBytes(): number {
+    return this.#out.position
+  }
+
+  /** The fields that identify the connection in log messages. */
+  get logFields(): Readonly<Record<string, unknown>> {
+    const remote = `${this.remoteAddress}:${this.remotePort}`
+    return this.sessionId === 0n
+      ? { remote }
+      : { remote, sessionId: formatSessionId(this.sessionId) }
+  }
+
+  resetStats(): void {
+    this.receivedCount = 0
+    this.sentCount = 0
+    this.latency.reset()
+    this.lastOperation = undefined
+    this.lastCxid = -1
+    this.lastZxid = -1
+    this.lastLatencyMs = 0
+    this.lastResponseAtMs = 0
+  }
+
+  /** The output, for whole frames that the caller counts itself. */
+  output(expectedBytes: number = this.#lastFlushBytes): JuteWriter {
+    const out = this.#out
+    if (out.bytes === noBytes) out.bytes = this.#host.buffers.takeFirst(expectedBytes)
+    if (!this.#isDirty) {
+      this.#isDirty = true
+      this.#host.outputAppeared(this)
+    }
+    return out
+  }
+
+  /** Starts a frame; the caller writes its body to the returned writer and then calls {@link endFrame}. */
+  beginFrame(): JuteWriter {
+    const out = this.output()
+    this.#replyStart = out.reserve(4)
+    return out
+  }
+
+  endFrame(): void {
+    writeInt32(this.#out.bytes, this.#replyStart, this.#out.position - this.#replyStart - 4)
+  }
+
+  /** Starts a reply: its frame and header. {@link endReply} ends it, or {@link failReply} turns it into an error. */
+  beginReply(xid: number, zxid: Zxid, err: number): JuteWriter {
+    const out = this.beginFrame()
+    const at = out.reserve(16)
+    writeInt32(out.bytes, at, xid)
+    writeLong(out.bytes, at + 4, zxid)
+    writeInt32(out.bytes, at + 12, err)
+    return out
+  }
+
+  /** Discards the body of the current reply and sets its error code. */
+  failReply(err: number): void {
+    const out = this.#out
+    out.position = this.#replyStart + 20
+    writeInt32(out.bytes, this.#replyStart + 16, err)
+  }
+
+  endReply(): void {
+    this.endFrame()
+    this.countReply(this.#out.position - this.#replyStart)
+    this.flushIfLong()
+  }
+
+  /** Ends a reply that is an event for the path `bytes[start, end)`. */
+  endEvent(bytes: Uint8Array, start: number, end: number): void {
+    this.endFrame()
+    this.countEvent(this.#out.position - this.#replyStart, bytes, start, end)
+    this.flushIfLong()
+  }
+
+  /** @param lengthBytes with the frame's length prefix */
+  countReply(lengthBytes: number): void {
+    this.sentCount++
+    this.#replyBytes += lengthBytes
+    this.#host.replyEnded(lengthBytes - 4)
+  }
+
+  countEvent(lengthBytes: number, bytes: Uint8Array, start: number, end: number): void {
+    this.sentCount++
+    this.#host.eventSent(lengthBytes, this, bytes, start, end)
+    this.#host.replyEnded(lengthBytes - 4)
+  }
+
+  flushIfLong(): void {
+    if (this.#out.position > gatheredBytesMax) this.#host.outputGrew(this)
+  }
+
+  /** The size of the replies since the last call, without events. */
+  takeReplyBytes(): number {
+    const lengthBytes = this.#replyBytes
+    this.#replyBytes = 0
+    return lengthBytes
+  }
+
+  /** Removes the unfinished reply from the output and returns it without its length, to be sent later by {@link sendFrame}. */
+  takeReply(): Uint8Array {
+    const out = this.#out
+    const frame = out.bytes.slice(this.#replyStart + 4, out.position)
+    out.position = this.#replyStart
+    return frame
+  }
+
+  sendFrame(frame: Uint8Array): void {
+    this.beginFrame().writeBytes(frame, 0, frame.length)
+    this.endReply()
+  }
+
+  reply(xid: number, zxid: Zxid, err: number): void {
+    this.beginReply(xid, zxid, err)
+    this.endReply()
+  }
+
+  /**
+   * Shows that the server is alive to a client whose pings wait behind delayed requests. Apache ZooKeeper's clients accept a reply to a ping
+   * at any time. Quorate's client would take that as proof that its last ping has arrived, so it gets an event without a type.
+   */
+  sendHeartbeat(): void {
+    if (this.capabilities === undefined) return this.reply(Xid.ping, -1, ErrorCode.Ok)
+    const event = { type: EventType.none, state: KeeperState.syncConnected, path: '/' }
+    watcherEvent.encode(this.beginReply(Xid.notification, -1, ErrorCode.Ok), event)
+    this.endReply()
+  }
+
+  /** Asks the client to continue its session on another server. A held connection gets the notice when it resumes. */
+  askToMove(notice: MoveNotice): void {
+    moveNotice.encode(this.beginReply(Xid.move, -1, ErrorCode.Ok), notice)
+    this.endReply()
+    this.flush()
+  }
+
+  /** Writes the buffered output to the link, unless the connection is held. */
+  flush(): void {
+    if (!this.#isDirty || this.flow.isHeld) return
+    this.#isDirty = false
+    const out = this.#out
+    if (this.flow.isClosed || out.position === 0) {
+      out.clear()
+      return
+    }
+    this.#lastFlushBytes = out.position
+    this.#flushedBytes += out.position
+    const isGone =
+      this.#host.leases?.write(this, out.bytes, out.position) ??
+      this.link.write(out.bytes, 0, out.position)
+    if (isGone) this.#host.buffers.give(out.bytes)
+    out.bytes = noBytes
+    out.clear()
+  }
+
+  /** Flushes and closes; nothing is read or written afterwards. */
+  protected closeLink(ending?: 'asked'): void {
+    if (this.flow.isClosed) return
+    this.flush()
+    // Unconfirmed output is sent only if its last reply tells the client that it cannot go on.
+    const isFinal = ending === 'asked' || this.flow.phase === 'refused'
+    this.lease.release(isFinal && !this.flow.isHeld ? this.link : undefined)
+    this.flow.close()
+    this.link.close(ending)
+  }
+}
+
+/** The log line for a connection that the server closes. */
+export function dropReport(
+  { logFields }: FrontConnection,
+  code: LogCode,
+  reason: string,
+): ReplicaReport<LogCode> {
+  return { level: 'warn', code, message: `${reason}. Closing the connection.`, fields: logFields }
+}

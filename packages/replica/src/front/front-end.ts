@@ -1,0 +1,268 @@
+/**
+ * Owns a server's client connections, and all that concerns a socket rather than a tree: admission, batched output, the bounds for slow
+ * clients, silence, session leases and statistics. Its backend executes the requests. That is a replica, or the gateway of a partitioned
+ * server, whose lanes are in turn connections of each group's front end.
+ *
+ * 1. A connection's requests are admitted in order, and one that has to wait stays in its input.
+ * 2. A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected.
+ */
+import { OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
+import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
+import { TransientMap } from '../collections/transient-map.ts'
+import { BatchReads } from '../keeper/batch-reads.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import type { AnsweredRequest } from '../sessions/service-observer.ts'
+import { invalidLength } from './frame-splitter.ts'
+import type { FrontConnection, FrontHost } from './front-connection.ts'
+import type { FrontStats } from './front-stats.ts'
+import { ReplyBuffers } from './reply-buffers.ts'
+import type { Frame } from './request-view.ts'
+import { type LeasePorts, SessionLeases } from './session-leases.ts'
+import { SilentConnections } from './silent-connections.ts'
+import { UnreadOutput } from './unread-output.ts'
+
+export type FrontOptions = Pick<
+  ReplicaOptions,
+  | 'tickTimeMs'
+  | 'juteMaxBuffer'
+  | 'queuedReplyBytesMax'
+  | 'queuedBytesMax'
+  | 'queuedBytesTotalMax'
+  | 'observer'
+>
+
+export interface Backend<Connection>
+  extends
+    Omit<AdmissionPorts, 'counters'>,
+    Pick<LeasePorts<Connection>, 'touch' | 'isInTerm' | 'confirmTouches' | 'drop'> {
+  /** May count a watch twice. */
+  watchCountOf(connection: Connection): number
+  watchedPathsOf(connection: Connection): Iterable<Frame>
+  /** The connection's waiting request may be offered again. */
+  resume(connection: Connection): void
+  /** The client has left more than `queuedReplyBytesMax` unread, so no more of its requests may be executed. */
+  backlogBegan(connection: Connection): void
+  backlogEnded(connection: Connection): void
+  /** The client reads its backlog. So it is alive, although its pings are not read before it has it all. */
+  backlogShrank(connection: Connection): void
+  /** A held connection has buffered more than `queuedReplyBytesMax`. */
+  holdOverflowed?(connection: Connection): void
+}
+
+export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
+  readonly admission: Admission
+  readonly leases: SessionLeases<Connection>
+  readonly buffers: ReplyBuffers = new ReplyBuffers()
+  readonly stats: FrontStats
+  readonly platform: Platform
+  readonly juteMaxBuffer: number
+  readonly #backend: Backend<Connection>
+  readonly #options: FrontOptions
+  readonly #slowRequestMs: number
+  readonly #connections = new TransientMap<number, Connection>()
+  readonly #unread: UnreadOutput<Connection>
+  readonly #silent: SilentConnections<Connection>
+  readonly #batches: BatchReads
+  /** The connections with output that has not been flushed. */
+  #dirty: Connection[] = []
+
+  constructor(backend: Backend<Connection>, options: FrontOptions, stats: FrontStats) {
+    this.#backend = backend
+    this.#options = options
+    this.stats = stats
+    this.platform = backend.platform
+    this.juteMaxBuffer = options.juteMaxBuffer
+    // A gateway meters the clients of lanes, and reports their slow requests.
+    this.#slowRequestMs = (backend.storedLimits && options.observer?.slowRequestMs) ?? Infinity
+    this.admission = new Admission({ ...backend, counters: stats.admissions })
+    this.leases = new SessionLeases({
+      ...backend,
+      queuedReplyBytesMax: options.queuedReplyBytesMax,
+      isInputPaused: (connection) => connection.isInputPaused,
+      drained: (connection) => this.drained(connection),
+    })
+    this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
+    this.#silent = new SilentConnections(options.tickTimeMs, this.nowMs)
+    this.#batches = new BatchReads(options)
+  }
+
+  get nowMs(): number {
+    return this.#backend.clock.nowMs
+  }
+
+  // Connections.
+
+  open(connection: Connection): void {
+    const { splitter } = connection
+    const description = {
+      connection,
+      watchCountMax: () => this.#backend.watchCountOf(connection),
+      watchedPaths: () => this.#backend.watchedPathsOf(connection),
+    }
+    connection.admitted = this.admission.open(description, () => this.#backend.resume(connection))
+    this.#connections.set(connection.admitted.ordinal, connection)
+    splitter.longFrameProblem = (bytes, start, end) =>
+      connection.isKeeperClient && !connection.isClosed
+        ? this.#batches.problemOf(splitter, { bytes, start, end })
+        : invalidLength(readInt32(bytes, start), this.juteMaxBuffer)
+  }
+
+  has(connection: Connection): boolean {
+    return this.#connections.get(connection.admitted.ordinal) === connection
+  }
+
+  [Symbol.iterator](): Iterator<Connection> {
+    return this.#connections.values()
+  }
+
+  forget(connection: Connection): void {
+    connection.flow.close()
+    this.#connections.delete(connection.admitted.ordinal, connection)
+    this.admission.close(connection.admitted)
+    this.#batches.forget(connection.splitter)
+    this.#unread.forget(connection)
+  }
+
+  /** Call it every half tick, before sessions are expired. */
+  ticked(): void {
+    for (const connection of this.#unread.takers())
+      if (connection.sessionId !== 0n && !connection.isClosed) {
+        this.#backend.backlogShrank(connection)
+        this.leases.heard(connection)
+      }
+    this.admission.ticked()
+  }
+
+  /** Call it every half tick, with the connections whose pings arrive here. */
+  dropSilent(connections: Iterable<Connection>): void {
+    const reason = 'The client sent nothing for longer than its session timeout'
+    for (const connection of this.#silent.find(connections, this.nowMs))
+      this.#backend.drop(connection, 'CLIENT_SILENT', reason)
+  }
+
+  // Requests.
+
+  /**
+   * Offers the connection's next frame, `bytes[start, end)`. After `waits`, the backend offers it again when it is resumed.
+   * @param log identifies the log to which a write goes
+   */
+  admit(connection: Connection, bytes: Uint8Array, start: number, end: number, log = 0): Verdict {
+    const { admitted } = connection
+    let verdict: Verdict = 'waits'
+    if (connection.flow.phase !== 'new')
+      verdict = this.admission.admit(admitted, bytes, start, end, log)
+    else if (this.admission.admitHandshake(admitted, { bytes, start, end })) verdict = 'admitted'
+    if (verdict === 'waits') return verdict
+    connection.receivedCount++
+    this.stats.receivedCount++
+    return verdict
+  }
+
+  /**
+   * The reply to a request or to the handshake has been written, with this zxid.
+   * @param frame the request, if it is still at hand
+   */
+  answered(
+    connection: Connection,
+    request: AnsweredRequest & { readonly xid: number },
+    zxid: Zxid,
+    frame?: Frame,
+  ): void {
+    const { nowMs } = this
+    const { type, xid } = request
+    const latencyMs = nowMs - request.receivedAtMs
+    this.stats.answered(type, latencyMs)
+    connection.latency.record(latencyMs)
+    connection.lastLatencyMs = latencyMs
+    connection.lastResponseAtMs = nowMs
+    connection.lastOperation = type
+    connection.lastZxid = zxid
+    if (xid >= 0) connection.lastCxid = xid
+    if (type === OpCode.createSession) return
+    this.admission.replied(connection.admitted, type, connection.takeReplyBytes(), frame)
+    if (latencyMs >= this.#slowRequestMs)
+      this.#options.observer!.requestSlow(connection, request, nowMs)
+  }
+
+  // Output.
+
+  get isFlushNeeded(): boolean {
+    return this.#dirty.length > 0
+  }
+
+  /** Whether the unread output of all clients together exceeds the limit for a single client. */
+  get isCongested(): boolean {
+    return this.#unread.exceeds(this.#options.queuedBytesMax)
+  }
+
+  outputAppeared(connection: Connection): void {
+    this.#dirty.push(connection)
+  }
+
+  replyEnded(lengthBytes: number): void {
+    this.stats.replied(lengthBytes)
+  }
+
+  eventSent(
+    lengthBytes: number,
+    { admitted }: Connection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    this.stats.eventCount++
+    this.stats.eventBytes += lengthBytes
+    this.admission.notified(admitted, bytes, start, end, lengthBytes)
+  }
+
+  outputGrew(connection: Connection): void {
+    this.flush(connection)
+    if (connection.bufferedBytes > this.#options.queuedReplyBytesMax)
+      this.#backend.holdOverflowed?.(connection)
+  }
+
+  /** It may drop any connection, including this one. */
+  flush(connection: Connection): void {
+    connection.flush()
+    if (this.#dirty.at(-1) === connection) this.#dirty.pop()
+    this.#bound(connection)
+  }
+
+  flushAll(): void {
+    const dirty = this.#dirty
+    if (dirty.length === 0) return
+    this.#dirty = []
+    for (const connection of dirty) this.flush(connection)
+  }
+
+  /** The client has read everything that was queued for it. */
+  drained(connection: Connection): void {
+    const { flow, lease } = connection
+    if (connection.isClosed || !flow.isBacklogged || lease.withheldBytes > 0) return
+    flow.endBacklog()
+    this.#unread.forget(connection)
+    this.#backend.backlogEnded(connection)
+  }
+
+  #bound(connection: Connection): void {
+    const { link, flow, lease } = connection
+    const queuedBytes = link.queuedBytes + lease.withheldBytes
+    const { queuedReplyBytesMax, queuedBytesMax, queuedBytesTotalMax } = this.#options
+    if (queuedBytes <= queuedReplyBytesMax) return flow.forgetLargeReplies()
+    if (flow.isClosed) return
+    this.#unread.grew(connection)
+    if (queuedBytes > queuedBytesMax + flow.largeReplyBytes)
+      this.#dropSlow(connection, `the limit is ${queuedBytesMax}`)
+    for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
+      this.#dropSlow(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
+    if (connection.isClosed || flow.isBacklogged) return
+    flow.beginBacklog()
+    this.#backend.backlogBegan(connection)
+  }
+
+  #dropSlow(connection: Connection, limit: string): void {
+    this.#unread.forget(connection)
+    const reason = `The client has not read ${connection.link.queuedBytes} bytes of output; ${limit}`
+    this.#backend.drop(connection, 'PEER_DOES_NOT_READ', reason)
+  }
+}
