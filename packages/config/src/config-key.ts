@@ -35,8 +35,8 @@ export interface ConfigKey {
   /** Whether the key applies only to ensemble members. A standalone server logs that it has no effect. */
   readonly isOfEnsembles: boolean
   /**
-   * What happens if a key without effect has a non-default value. `note` logs at info level, and `warn` logs a warning. `refuse` prevents
-   * the start, for keys where continuing would be less safe than what was configured.
+   * What happens if a key without effect has a non-default value. `note` logs at info level, and `warn` logs a warning. No key has
+   * `refuse`.
    */
   readonly whenInert: 'note' | 'warn' | 'refuse'
 }
@@ -46,28 +46,39 @@ export interface KeyRow {
   readonly name: string
   readonly kind: ValueKind
   readonly default?: string
-  /** `none` means that the key has no system property. Default: `zookeeper.` followed by the name. */
+  /** `none` means that the key has no system property. Default: the name, after `zookeeper.` unless it starts with `quorate.`. */
   readonly property?: string
   readonly doc: string
-  /** If set, the key has no effect, and this is the reason. */
+  /** If set, the key has no effect, and this is the reason. A value other than the default causes a warning. */
   readonly inert?: string
-  readonly whenInert?: ConfigKey['whenInert']
+  /** Like `inert`, for a key that Quorate has no need of. A value is only noted. */
+  readonly unneeded?: string
   readonly isOfEnsembles?: boolean
 }
 
-export function keysOf(area: ConfigArea, rows: readonly KeyRow[]): readonly ConfigKey[] {
-  return rows.map((row) => ({
-    name: row.name,
-    area,
-    kind: row.kind,
-    default: row.default,
-    property: row.property === 'none' ? undefined : (row.property ?? `zookeeper.${row.name}`),
-    doc: row.doc,
-    acts: row.inert === undefined,
-    reason: row.inert,
-    isOfEnsembles: row.isOfEnsembles ?? false,
-    whenInert: row.whenInert ?? 'warn',
-  }))
+/** @param shared the fields of the rows that do not set them */
+export function keysOf(
+  area: ConfigArea,
+  rows: readonly KeyRow[],
+  shared: Partial<KeyRow> = {},
+): readonly ConfigKey[] {
+  return rows.map((own) => {
+    const { name, ...row } = { ...shared, ...own }
+    const property = row.property ?? (name.startsWith('quorate.') ? name : `zookeeper.${name}`)
+    const reason = row.inert ?? row.unneeded
+    return {
+      name,
+      area,
+      kind: row.kind,
+      default: row.default,
+      property: property === 'none' ? undefined : property,
+      doc: row.doc,
+      acts: reason === undefined,
+      reason,
+      isOfEnsembles: row.isOfEnsembles ?? false,
+      whenInert: row.unneeded === undefined ? 'warn' : 'note',
+    }
+  })
 }
 
 const int32Max = 2_147_483_647

@@ -7,7 +7,7 @@ import type { ConfigKey } from './config-key.ts'
 import { joinKeys } from './keys/join-keys.ts'
 import { operationKeys } from './keys/operation-keys.ts'
 import { partitionKeys } from './keys/partition-keys.ts'
-import { peerSaslKeys, peerSecurityKeys } from './keys/peer-security-keys.ts'
+import { peerSecurityKeys } from './keys/peer-security-keys.ts'
 import { providerKeys } from './keys/provider-keys.ts'
 import { quorumKeys } from './keys/quorum-keys.ts'
 import { requestKeys } from './keys/request-keys.ts'
@@ -25,7 +25,6 @@ export const configKeys: readonly ConfigKey[] = [
   ...autopilotKeys,
   ...autoscaleKeys,
   ...partitionKeys,
-  ...peerSaslKeys,
   ...peerSecurityKeys,
   ...providerKeys,
   ...saslKeys,

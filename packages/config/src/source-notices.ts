@@ -1,9 +1,8 @@
 /** Reports what the sources of a configuration contribute, where they disagree, and which of their settings have no effect. */
-import { apacheValueOf, isApacheProperty } from './values/apache-reading.ts'
 import type { ConfigKey } from './config-key.ts'
-import { ConfigError, describeSource } from './config-problem.ts'
+import { describeSource } from './config-problem.ts'
 import { parseValue } from './config-value.ts'
-import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
+import { describeSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
 import { bareValue } from './values/value-decoration.ts'
 
@@ -57,10 +56,7 @@ export function noticeIfInferred(settings: Settings, name: string, effect: strin
   )
 }
 
-/**
- * Reports keys that have no effect, unless they are set to their default.
- * @throws ConfigError CONFIG_UNSUPPORTED if one of them must not be ignored
- */
+/** Reports keys that have no effect, unless they are set to their default. */
 export function noticeInertKeys(settings: Settings, isEnsemble: boolean): void {
   for (const key of settings.keys) {
     const isIdle = key.isOfEnsembles && !isEnsemble && !settings.isShared(key)
@@ -71,35 +67,16 @@ export function noticeInertKeys(settings: Settings, isEnsemble: boolean): void {
     // An operator who sets the engine or autopilot expects replication, so warn instead of logging at info level.
     const whenIdle = /^quorate\.(consensus|autopilot)$/.test(key.name) ? 'warn' : 'note'
     const whenInert = isIdle ? whenIdle : key.whenInert
+    const level = whenInert === 'note' ? 'info' : 'warn'
     for (const setting of settings.raw(key.name)) {
       if (isDefault(key, setting.value)) continue
-      const found = describeSetting(setting)
-      if (whenInert === 'refuse' && isEnforcedByApache(settings.history(key))) {
-        throw new ConfigError(
-          'CONFIG_UNSUPPORTED',
-          `${found} is not supported: ${reason}. Remove the setting only if the server may run without this protection.`,
-        )
-      }
-      const level = whenInert === 'note' ? 'info' : 'warn'
-      settings.notice({
-        level,
-        code: 'CONFIG_KEY_INERT',
-        message: `${found} has no effect: ${reason}.`,
-      })
+      const message = `${describeSetting(setting)} has no effect: ${reason}.`
+      settings.notice({ level, code: 'CONFIG_KEY_INERT', message })
     }
   }
 }
 
-/** Whether Apache ZooKeeper would apply this security setting as written. If not, starting without it loses no protection. */
-function isEnforcedByApache(history: readonly RawSetting[]): boolean {
-  const setting = history.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
-  if (setting === undefined) return false
-  const { key, value, channel } = setting
-  if (channel === 'flag' || !isApacheProperty(key)) return true
-  return !isDefault(key, String(apacheValueOf(key, value)))
-}
-
-export function isDefault(key: ConfigKey, value: string): boolean {
+function isDefault(key: ConfigKey, value: string): boolean {
   return key.default !== undefined && meansTheSame(key, bareValue(value).value, key.default)
 }
 

@@ -1,49 +1,43 @@
 /** Keys of autopilot, which chooses the voters of an ensemble. */
 import { type ConfigKey, integer, keysOf, milliseconds, onOff, text } from '../config-key.ts'
-import { ofEnsembles } from './quorum-keys.ts'
 
 export const autopilotKeys: readonly ConfigKey[] = keysOf(
   'quorum',
-  ofEnsembles([
+  [
     {
       name: 'quorate.autopilot',
       kind: onOff,
       default: 'false',
-      property: 'none',
       doc: 'Whether the leader promotes observers and replaces dead voters. Set it on every member.',
     },
     {
       name: 'quorate.autopilot.voters',
       kind: integer(1, 9),
       default: '3',
-      property: 'none',
       doc: 'The number of voters that autopilot keeps. Other members become observers.',
     },
     {
       name: 'quorate.autopilot.stableAfterMs',
       kind: milliseconds(0),
       default: '10000',
-      property: 'none',
       doc: 'How long an observer must stay caught up before autopilot promotes it.',
     },
     {
       name: 'quorate.autopilot.deadAfterMs',
       kind: milliseconds(1),
       default: '300000',
-      property: 'none',
       doc: 'How long a voter must be silent or behind before autopilot replaces it with an observer.',
     },
     {
       name: 'quorate.autopilot.removeAfterMs',
       kind: milliseconds(1),
-      property: 'none',
       doc: 'How long an observer must be silent before autopilot removes it. Default: twice `quorate.autopilot.deadAfterMs`.',
     },
     {
       name: 'quorate.zone',
       kind: text('1 to 63 letters, digits, dots, hyphens and underscores'),
-      property: 'none',
       doc: 'The failure domain of this server, such as a rack or an availability zone. Autopilot spreads the voters over the zones.',
     },
-  ]),
+  ],
+  { isOfEnsembles: true, property: 'none' },
 )

@@ -13,7 +13,6 @@ import {
 
 export const drainTimeoutMsDefault = 10_000
 
-const note = 'note' as const
 const pauses = 'Quorate always logs long pauses'
 
 export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
@@ -27,14 +26,12 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     name: 'quorate.logLevel',
     kind: choice('trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'),
     default: 'info',
-    property: 'quorate.logLevel',
     doc: 'Minimum level of log messages. `--log-level` also sets it.',
   },
   {
     name: 'quorate.drainTimeout',
     kind: milliseconds(0),
     default: String(drainTimeoutMsDefault),
-    property: 'quorate.drainTimeout',
     doc: 'Longest time that a drain or a stop signal may take to hand over leaderships and move clients. With 0, a stop signal stops the server at once.',
   },
   {
@@ -64,8 +61,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     default: 'true',
     property: 'none',
     doc: 'Whether JVM metrics are exported.',
-    inert: 'Quorate has no JVM, and always exports the metrics of its process',
-    whenInert: note,
+    unneeded: 'Quorate has no JVM, and always exports the metrics of its process',
   },
   {
     name: 'metricsProvider.*',
@@ -83,21 +79,18 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
   {
     name: 'quorate.audit.file',
     kind: text('a file'),
-    property: 'quorate.audit.file',
     doc: 'File of the audit log. Default: `zookeeper_audit.log` in `dataDir`.',
   },
   {
     name: 'quorate.audit.fileSizeInKb',
     kind: integer(0),
     default: '102400',
-    property: 'quorate.audit.fileSizeInKb',
     doc: 'Size at which the server rotates the audit log. With 0, rotation is left to another program.',
   },
   {
     name: 'quorate.audit.retainCount',
     kind: integer(1, 1_000),
     default: '10',
-    property: 'quorate.audit.retainCount',
     doc: 'Number of rotated audit logs to keep.',
   },
   {
@@ -110,8 +103,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     name: 'pathStats.*',
     kind: text('as documented for path statistics'),
     doc: 'Sampling of the most requested paths.',
-    inert: 'Quorate does not collect path statistics',
-    whenInert: note,
+    unneeded: 'Quorate does not collect path statistics',
   },
   {
     name: 'jvm.pause.monitor',
@@ -119,8 +111,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     default: 'false',
     property: 'none',
     doc: 'Whether process pauses are logged.',
-    inert: pauses,
-    whenInert: note,
+    unneeded: pauses,
   },
   {
     name: 'jvm.pause.info-threshold.ms',
@@ -128,8 +119,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     default: '1000',
     property: 'none',
     doc: 'Minimum pause that is logged at info level.',
-    inert: pauses,
-    whenInert: note,
+    unneeded: pauses,
   },
   {
     name: 'jvm.pause.warn-threshold.ms',
@@ -137,8 +127,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     default: '10000',
     property: 'none',
     doc: 'Minimum pause that is logged as a warning.',
-    inert: pauses,
-    whenInert: note,
+    unneeded: pauses,
   },
   {
     name: 'jvm.pause.sleep.time.ms',
@@ -146,7 +135,6 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     default: '500',
     property: 'none',
     doc: 'Interval between checks for pauses.',
-    inert: pauses,
-    whenInert: note,
+    unneeded: pauses,
   },
 ])

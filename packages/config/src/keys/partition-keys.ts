@@ -1,17 +1,8 @@
 /** Keys for partitioning the tree over several consensus groups. */
 import { groupCountMax, partitionDefaults } from '@quorate/partition/settings'
-import {
-  type ConfigKey,
-  integer,
-  type KeyRow,
-  keysOf,
-  list,
-  milliseconds,
-  onOff,
-  text,
-} from '../config-key.ts'
+import { type ConfigKey, integer, keysOf, list, milliseconds, onOff, text } from '../config-key.ts'
 
-const rows: readonly KeyRow[] = [
+export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
   {
     name: 'quorate.partitions',
     kind: list('comma-separated path patterns, such as /tenants/*'),
@@ -71,9 +62,4 @@ const rows: readonly KeyRow[] = [
     default: 'false',
     doc: 'Whether only a superuser may move a unit or set a quota in one, whatever the ACLs allow.',
   },
-]
-
-export const partitionKeys: readonly ConfigKey[] = keysOf(
-  'quorum',
-  rows.map((row) => ({ ...row, property: row.name })),
-)
+])

@@ -16,7 +16,6 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'quorate.adminPasswordFile',
     kind: text('a file'),
-    property: 'quorate.adminPasswordFile',
     doc: 'A file whose first line is the password of the [administrator](../operations/deploy.md#the-administrator) `admin`, who bypasses all ACLs. `superDigest` takes precedence. Default: `admin-password` in `dataDir` on a server that bootstraps or joins, unless another superuser is configured.',
   },
   {
@@ -39,13 +38,11 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'quorate.sessionSecretFile',
     kind: text('a file'),
-    property: 'quorate.sessionSecretFile',
     doc: 'A file with a secret of at least 16 bytes, the same on all members, from which [session passwords](../security/sessions.md) are derived. Servers that bootstrap or join need none.',
   },
   {
     name: 'quorate.sessionProtection',
     kind: choice('off', 'accept', 'issue', 'require'),
-    property: 'quorate.sessionProtection',
     doc: 'Whether the server accepts, also issues, or requires secret session passwords. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.',
   },
   {

@@ -6,7 +6,6 @@ import {
   decimal,
   inertReason,
   integer,
-  type KeyRow,
   keysOf,
   milliseconds,
   onOff,
@@ -14,10 +13,6 @@ import {
   port,
   text,
 } from '../config-key.ts'
-
-export function ofEnsembles(rows: readonly KeyRow[]): readonly KeyRow[] {
-  return rows.map((row) => ({ whenInert: 'note', ...row, isOfEnsembles: true }))
-}
 
 const loop = 'one event loop serves all connections'
 const attempts =
@@ -30,18 +25,16 @@ const unlimited = 'Quorate limits the bytes queued for each learner instead'
 
 export const quorumKeys: readonly ConfigKey[] = keysOf(
   'quorum',
-  ofEnsembles([
+  [
     {
       name: 'quorate.consensus',
       kind: choice(...consensusNames),
       default: 'zab',
-      property: 'quorate.consensus',
       doc: 'Consensus engine. All members must use the same one, and only `zab` can mix with Apache ZooKeeper servers. Use `quorate convert` to change the engine of an ensemble that has data.',
     },
     {
       name: 'quorate.clusterId',
       kind: text('16 hexadecimal digits'),
-      property: 'quorate.clusterId',
       doc: 'With `raft` or `paxos`, refuse to start on the data of any other ensemble. The first leader generates this consensus ID, and `mntr` shows it as `zk_quorate_cluster_id`.',
     },
     {
@@ -50,7 +43,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       default: 'true',
       property: 'zookeeper.observer.syncEnabled',
       doc: 'Whether observers write a transaction log.',
-      inert: 'observers always write a transaction log',
+      unneeded: 'observers always write a transaction log',
     },
     {
       name: 'observerMasterPort',
@@ -90,7 +83,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: optionalInteger('ms'),
       default: '-1',
       doc: 'Idle timeout of election connections.',
-      inert: 'idle election connections stay open',
+      unneeded: 'idle election connections stay open',
     },
     {
       name: 'electionPortBindRetry',
@@ -103,7 +96,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       doc: 'Whether connections between servers use TCP keep-alive.',
-      inert: 'connections between servers always use TCP keep-alive',
+      unneeded: 'connections between servers always use TCP keep-alive',
     },
     {
       name: 'leader.nodelay',
@@ -111,7 +104,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       default: 'true',
       property: 'leader.nodelay',
       doc: 'Whether the leader sets TCP_NODELAY.',
-      inert: undelayed,
+      unneeded: undelayed,
     },
     {
       name: 'follower.nodelay',
@@ -119,27 +112,24 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       default: 'true',
       property: 'follower.nodelay',
       doc: 'Whether learners set TCP_NODELAY.',
-      inert: undelayed,
+      unneeded: undelayed,
     },
     {
       name: 'quorate.silentLeaderLimit',
       kind: decimal(-1, 1_000),
       default: '-1',
-      property: 'quorate.silentLeaderLimit',
       doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`. With -1, servers exchange heartbeats instead: a learner leaves a silent leader, and a leader without a quorum steps down, after 900 ms. That limit is 1.5 ticks if `tickTime` is below 600 and 0.3 ticks if it is above 3000.',
     },
     {
       name: 'quorate.holdConnections',
       kind: onOff,
       default: 'true',
-      property: 'quorate.holdConnections',
       doc: 'Whether client connections [survive a leader change](../concepts/sessions.md#leader-changes). If not, every election closes them, as in Apache ZooKeeper.',
     },
     {
       name: 'quorate.leaderDiskLag',
       kind: milliseconds(0),
       default: '2000',
-      property: 'quorate.leaderDiskLag',
       doc: "How long the leader's log may lag behind a quorum of followers before the leader hands over to one of them. It also hands over if lags of at least a tenth of this time fill most of its time and add up to ten times this value. 0 disables the handover.",
     },
     {
@@ -153,63 +143,63 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: integer(1),
       default: '10',
       doc: 'Maximum number of learners that receive a snapshot at once.',
-      inert: unlimited,
+      unneeded: unlimited,
     },
     {
       name: 'leader.maxConcurrentDiffSyncs',
       kind: integer(1),
       default: '100',
       doc: 'Maximum number of learners that receive missing transactions at once.',
-      inert: unlimited,
+      unneeded: unlimited,
     },
     {
       name: 'leader.ackLoggingFrequency',
       kind: integer(1),
       default: '1000',
       doc: 'Number of acknowledgements between latency samples.',
-      inert: 'acknowledgement latencies are not logged',
+      unneeded: 'acknowledgement latencies are not logged',
     },
     {
       name: 'leader.closeSocketAsync',
       kind: onOff,
       default: 'false',
       doc: 'Whether the leader closes sockets on a separate thread.',
-      inert: loop,
+      unneeded: loop,
     },
     {
       name: 'learner.closeSocketAsync',
       kind: onOff,
       default: 'false',
       doc: 'Whether learners close sockets on a separate thread.',
-      inert: loop,
+      unneeded: loop,
     },
     {
       name: 'learner.asyncSending',
       kind: onOff,
       default: 'false',
       doc: 'Whether learners send on a separate thread.',
-      inert: loop,
+      unneeded: loop,
     },
     {
       name: 'leaderConnectDelayDuringRetryMs',
       kind: milliseconds(0),
       default: '100',
       doc: 'Delay between attempts to connect to the leader.',
-      inert: 'the delay starts at 5 ms and grows to at most 100 ms',
+      unneeded: 'the delay starts at 5 ms and grows to at most 100 ms',
     },
     {
       name: 'forward_learner_requests_to_commit_processor_disabled',
       kind: onOff,
       default: 'false',
       doc: 'Whether requests from learners bypass the commit processor.',
-      inert: stages,
+      unneeded: stages,
     },
     {
       name: 'follower.skipLearnerRequestToNextProcessor',
       kind: onOff,
       default: 'false',
       doc: "Whether requests from observers bypass the follower's next processor.",
-      inert: stages,
+      unneeded: stages,
     },
     {
       name: 'observer.reconnectDelayMs',
@@ -228,7 +218,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: integer(0),
       default: '33554432',
       doc: 'Bytes of transactions that a follower keeps for its observers.',
-      inert: mastersMemory,
+      unneeded: mastersMemory,
     },
     {
       name: 'multiAddress.enabled',
@@ -241,14 +231,14 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'true',
       doc: 'Whether addresses are probed before use.',
-      inert: attempts,
+      unneeded: attempts,
     },
     {
       name: 'multiAddress.reachabilityCheckTimeoutMs',
       kind: milliseconds(1),
       default: '1000',
       doc: 'Timeout for probing an address.',
-      inert: attempts,
+      unneeded: attempts,
     },
     {
       name: 'quorum.cnxn.threads.size',
@@ -256,21 +246,22 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       default: '20',
       property: 'none',
       doc: 'Number of threads that connect to peers.',
-      inert: inertReason.threads,
+      unneeded: inertReason.threads,
     },
     {
       name: 'messageTracker.BufferSize',
       kind: integer(0),
       default: '10',
       doc: 'Number of recent packets kept for each learner.',
-      inert: 'packets are not tracked',
+      unneeded: 'packets are not tracked',
     },
     {
       name: 'messageTracker.Enabled',
       kind: onOff,
       default: 'false',
       doc: 'Whether recent packets are kept for diagnosis.',
-      inert: 'packets are not tracked',
+      unneeded: 'packets are not tracked',
     },
-  ]),
+  ],
+  { isOfEnsembles: true },
 )

@@ -24,8 +24,7 @@ export const saslKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'jaasLoginRenew',
     kind: text('milliseconds'),
     doc: 'Interval between renewals of the JAAS login.',
-    inert: 'Kerberos tickets are obtained when a connection needs them',
-    whenInert: 'note',
+    unneeded: 'Kerberos tickets are obtained when a connection needs them',
   },
   {
     name: 'requireKerberosConfig',
@@ -98,8 +97,7 @@ export const saslKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'kerberos.*',
     kind: text('any value'),
     doc: 'Other Kerberos settings of Apache ZooKeeper.',
-    inert: 'Quorate obtains Kerberos tickets itself and does not run kinit',
-    whenInert: 'note',
+    unneeded: 'Quorate obtains Kerberos tickets itself and does not run kinit',
   },
   {
     name: 'sasl.serverconfig',
@@ -111,7 +109,6 @@ export const saslKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'sasl.*',
     kind: text('as documented for SASL'),
     doc: 'SASL settings of the Java client.',
-    inert: 'the key configures clients, not the server',
-    whenInert: 'note',
+    unneeded: 'the key configures clients, not the server',
   },
 ])

@@ -46,6 +46,7 @@ function revocationRows(prefix: string, who: string): KeyRow[] {
     {
       name: `quorate.${prefix}crlFile`,
       kind: text('a file'),
+      property: `zookeeper.quorate.${prefix}crlFile`,
       doc: `PEM or DER file with the revocation lists of all CAs that authenticate ${who}.`,
     },
     {
@@ -133,6 +134,7 @@ export const tlsKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'quorate.ssl.reloadIntervalMs',
     kind: milliseconds(10),
     default: '1000',
+    property: 'zookeeper.quorate.ssl.reloadIntervalMs',
     doc: 'How often the key stores, trust stores and revocation lists of clients and peers are checked for changes.',
   },
   {
@@ -146,7 +148,6 @@ export const tlsKeys: readonly ConfigKey[] = keysOf('security', [
     kind: onOff,
     default: 'true',
     doc: 'Whether Apache ZooKeeper uses only the trust manager of the JDK.',
-    inert: 'Quorate verifies certificates and host names in the same way in both modes',
-    whenInert: 'note',
+    unneeded: 'Quorate verifies certificates and host names in the same way in both modes',
   },
 ])
