@@ -36,6 +36,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     ...published,
   },
   floods: { script: 'floods/main.ts', summary: 'a quiet client beside a flood' },
+  large: { script: 'large/main.ts', summary: 'the loads of large installations' },
   busy: { script: 'busy/main.ts', summary: 'write load on an overloaded machine' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },

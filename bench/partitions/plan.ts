@@ -32,7 +32,7 @@ export function unitPaths(count: number): readonly string[] {
 
 /** Calls `use` with three new servers on which the units exist and the groups have settled. */
 export function withEnsemble(
-  plan: Plan,
+  plan: Pick<Plan, 'scratch'>,
   setup: Setup,
   use: (cluster: Cluster, operator: PartitionOperator) => Promise<void>,
 ): Promise<void> {

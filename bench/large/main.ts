@@ -1,0 +1,62 @@
+/** The loads of large installations, on Quorate and Apache ZooKeeper. */
+import { resolve } from 'node:path'
+import type { Medians } from '../runner/medians.ts'
+import { count, parseOptions, positive, someOf } from '../runner/options.ts'
+import { record, type Report } from '../runner/record.ts'
+import { withCluster } from '../servers/cluster.ts'
+import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
+import { renderLoads, renderTargets } from './large-report.ts'
+import { rates } from './rates.ts'
+import { scenarios } from './scenarios.ts'
+import { Trial } from './trial.ts'
+
+const names = [...Object.keys(rates), ...Object.keys(scenarios)]
+const options = parseOptions({
+  ...javaOptions,
+  only: someOf(
+    names,
+    names.filter((name) => name !== 'soak'),
+  ),
+  systems: someOf(['Quorate', 'ZooKeeper', 'Other'], ['Quorate', 'ZooKeeper']),
+  other: '',
+  settings: '',
+  scale: positive(1),
+  limitSeconds: count(90),
+  minutes: positive(30),
+})
+if (options.systems.includes('Other') && options.other === '')
+  throw new Error('--other must name the directory of the other build.')
+const plan = { ...options, settings: options.settings.split(',').filter((line) => line !== '') }
+
+function runScenario(name: string, systemName: string, report: Report): Promise<void> {
+  const { serverCount = 3, javaHeapMb = 1_000, nodeHeapMb, settings: own = [] } = scenarios[name]!
+  const settings = [...own, ...plan.settings]
+  const wrapper = () =>
+    nodeHeapMb === undefined ? [] : ['env', `NODE_OPTIONS=--max-old-space-size=${nodeHeapMb}`]
+  const build = systemName === 'Other' ? { checkout: resolve(plan.other) } : {}
+  const system =
+    systemName === 'ZooKeeper'
+      ? zooKeeper(plan, { settings, heapMb: javaHeapMb })
+      : quorate(systemName, { settings, wrapper, ...build })
+  return withCluster(plan, system, serverCount, async (cluster) => {
+    using trial = new Trial(cluster, { ...plan, name })
+    await trial.run(report)
+  })
+}
+
+const render = (medians: Medians): string =>
+  [medians.conditions, renderLoads(medians), renderTargets(medians)].join('\n\n')
+
+await record(options, { folder: 'large', render }, async (reporter) => {
+  for (const name of plan.only)
+    for (const system of plan.systems) {
+      const report = reporter(system)
+      try {
+        if (name in scenarios) await runScenario(name, system, report)
+        else if (system === 'Quorate') await rates[name]!(plan, report)
+      } catch (error) {
+        console.error(error)
+        report(name, { outcome: 'failed', detail: String(error).split('\n')[0]! })
+      }
+    }
+})
