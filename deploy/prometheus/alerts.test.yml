@@ -163,6 +163,48 @@ tests:
       - eval_time: 20m
         alertname: QuorateDiskFull
         exp_alerts: []
+  - name: QuorateMemoryLow fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_memory_pressure{job="quorate",instance="a"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateMemoryLow
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', severity: 'warning' }
+            exp_annotations:
+              summary: 'a is low on memory. Delete nodes, move clients or add memory.'
+  - name: QuorateMemoryLow stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_memory_pressure{job="quorate",instance="a"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateMemoryLow
+        exp_alerts: []
+  - name: QuorateMemoryFull fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_memory_pressure{job="quorate",instance="a"}'
+        values: 2x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateMemoryFull
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', severity: 'critical' }
+            exp_annotations:
+              summary: 'a refuses new load for lack of memory. Delete nodes, move clients or add memory.'
+  - name: QuorateMemoryFull stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_memory_pressure{job="quorate",instance="a"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateMemoryFull
+        exp_alerts: []
   - name: QuorateDigestMismatch fires
     interval: 1m
     input_series:

@@ -82,6 +82,19 @@ groups:
           severity: critical
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full. Free some space.'
+      - alert: QuorateMemoryLow
+        expr: quorate_memory_pressure == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} is low on memory. Delete nodes, move clients or add memory.'
+      - alert: QuorateMemoryFull
+        expr: quorate_memory_pressure == 2
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} refuses new load for lack of memory. Delete nodes, move clients or add memory.'
       - alert: QuorateDigestMismatch
         expr: digest_mismatches_count > 0
         labels:

@@ -162,7 +162,7 @@ const sentences: Readonly<Record<ZooKeeperErrorCode, string>> = {
   SessionExpired:
     'The session has expired, and its ephemeral nodes and watches are gone. Create a new ZooKeeper client, or use the onExpired option to renew sessions.',
   SessionMoved: 'The session has moved to another server.',
-  SystemError: 'The server failed while processing %.',
+  SystemError: 'The server failed while processing %. It may be short of memory: check its log.',
   ThrottledOp: 'The server is overloaded and did not run the call on %. Retry later.',
   Unimplemented: 'The server does not support this operation, or it is disabled.',
   UnknownSession: 'The server does not know this session.',

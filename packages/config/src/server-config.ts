@@ -71,6 +71,8 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly slowRequestMs?: number
   /** `quorate.longWatchPathBytes`. If absent, the key's default applies. */
   readonly longWatchPathBytesMax?: number
+  /** `quorate.memoryBytesMax`. Default: the container's limit, or the machine's memory. */
+  readonly memoryBytesMax?: number | undefined
   /** 0: no such limit. */
   readonly requestThrottleMaxRequests: number
   /** The longest that a request may wait before it is refused. 0: no limit. */
@@ -369,6 +371,7 @@ function requestsOf(settings: Settings) {
     juteMaxBuffer: settings.integer('jute.maxbuffer'),
     globalOutstandingLimit: settings.integer('globalOutstandingLimit'),
     slowRequestMs: settings.integer('quorate.slowRequestMs'),
+    memoryBytesMax: settings.optional('quorate.memoryBytesMax') as number | undefined,
     longWatchPathBytesMax: settings.integer('quorate.longWatchPathBytes'),
     outstandingBytesMax: settings.integer('quorate.globalOutstandingBytes'),
     requestThrottleMaxRequests: settings.integer('request_throttle_max_requests'),

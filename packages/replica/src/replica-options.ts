@@ -10,6 +10,7 @@ import type { ChangeLimits } from './change-streams/serving/change-source.ts'
 import type { GroupMode } from './group/group-mode.ts'
 import type { ServiceObserver } from './sessions/service-observer.ts'
 import type { SessionPasswords } from './sessions/session-passwords.ts'
+import type { MemoryPressure } from './memory/memory-pressure.ts'
 
 /** What a ConnectRequest asks for: a new session, or to resume one. */
 export type SessionAttempt = 'create' | 'reattach'
@@ -90,6 +91,8 @@ export interface ReplicaOptions {
   readonly queuedBytesTotalMax: number
   /** Bytes that watched paths may take beyond the first 1,024 of each. Default: 256 MiB. */
   readonly longWatchPathBytesMax?: number | undefined
+  /** Default: no load is refused for lack of memory. */
+  readonly memory?: MemoryPressure | undefined
   /** For tests: the sizes of pages of changes, and related limits. */
   readonly changeLimits?: Partial<ChangeLimits> | undefined
   /** Whether a member of an ensemble keeps its client connections through a leader change. Default true. */

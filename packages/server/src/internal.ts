@@ -18,3 +18,4 @@ export type { ConnectedSession, MemberQuestion } from './diagnosis/member-report
 export type { RolePeriod } from './diagnosis/role-history.ts'
 export type { NoAnswer } from './ensemble/peer-questions.ts'
 export { callInBackground, openReadable, type ReadableFile } from './disk/background-files.ts'
+export { memoryBudgetOf } from './memory/memory-budget.ts'

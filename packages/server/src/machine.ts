@@ -18,6 +18,7 @@ import type { DirectoryTree } from './storage/group-directories.ts'
 import type { Directories } from './storage/log-marker.ts'
 import { missingDataWarnings } from './storage/missing-data.ts'
 import type { OpenStores } from './storage/tree-stores.ts'
+import type { MemoryGauge } from './memory/process-memory.ts'
 
 export interface Machine {
   /**
@@ -33,6 +34,8 @@ export interface Machine {
   readonly openStores?: OpenStores
   /** Lists and removes the directories of data groups. Default: on the real disk. */
   readonly directoryTree?: DirectoryTree
+  /** Measures the memory that counts against the budget. Default: that of this process. */
+  readonly memory?: MemoryGauge
   /** For zoo.cfg and the files beside it. */
   readonly configurationDisk: ConfigurationDisk
   /** Free space on the disk that holds the directory; 0 if it has no free inodes. */

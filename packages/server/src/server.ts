@@ -32,6 +32,8 @@ import type { LogLine, LogSink } from './logging/server-log.ts'
 import { ServerReports } from './logging/server-reports.ts'
 import { type Machine, thisMachine } from './machine.ts'
 import { Maintenance } from './maintenance/maintenance.ts'
+import { withinBudget } from './memory/memory-budget.ts'
+import { MemoryMonitor } from './memory/memory-monitor.ts'
 import { DigestHistory, ObservedHistory } from './monitoring/digest-history.ts'
 import { ServerHealth } from './monitoring/server-health.ts'
 import { ServerProgress } from './monitoring/server-progress.ts'
@@ -97,6 +99,7 @@ export class Server implements RunningServer {
   readonly #meters = new ServerMeters(monotonicMs())
   readonly #digests = new DigestHistory()
   readonly #syncPolicy = new SyncPolicy(() => this.#clientPort.connectionCount)
+  readonly #memory: MemoryMonitor
   readonly #reports: ServerReports
   readonly #diagnosis: ServerDiagnosis
   /** Undefined on a standalone server. */
@@ -124,7 +127,7 @@ export class Server implements RunningServer {
    */
   static async start(options: ServerOptions): Promise<Server> {
     const { machine = thisMachine, isLocked = false } = options
-    const config = withAbsolutePaths(options.config)
+    const config = withinBudget(withAbsolutePaths(options.config), options.log)
     const lock = isLocked ? undefined : openDirectories(config, machine, options.log)
     limitConnections(config)
     let security = options.security
@@ -169,6 +172,7 @@ export class Server implements RunningServer {
     this.#ownsSecurity = options.security === undefined
     this.#unlimitedLog = options.log
     this.#log = log
+    this.#memory = new MemoryMonitor({ config, log, gauge: machine.memory })
     this.#reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
     this.#diagnosis = new ServerDiagnosis({
       config,
@@ -247,6 +251,7 @@ export class Server implements RunningServer {
   #newHealth(isDiskless: boolean): ServerHealth {
     return new ServerHealth({
       progress: this.#progress,
+      memory: this.#memory.pressure,
       driver: this.#driver,
       tickTimeMs: this.#config.tickTimeMs,
       isDiskless,
@@ -311,6 +316,7 @@ export class Server implements RunningServer {
         driver,
         partitions,
       }),
+      memory: this.#memory,
       metrics,
       partitions,
       shedding,
@@ -391,6 +397,7 @@ export class Server implements RunningServer {
       config: this.#config,
       settings: this.#config.partitions!,
       root,
+      memorySlots: this.#memory.pressure.slots,
       machine,
       log: this.#unlimitedLog,
       driver: () => this.#driver,
@@ -449,6 +456,7 @@ export class Server implements RunningServer {
       sessionPasswords: this.#security.sessionKeys?.passwords(),
       audit: this.#security.audit?.record,
       observer: this.#diagnosis,
+      memory: this.#memory.pressure,
       admitSession: (attempt) => this.#clientPort.admitSession(attempt),
       ensembleNameChecked: (outcome) => void this.#meters.ensembleAuthCounts[outcome]++,
     }
@@ -469,6 +477,7 @@ export class Server implements RunningServer {
     for (const agent of [this.operations.autopilot, this.operations.load, this.#backups])
       agent?.start()
     this.operations.loadHistory.start()
+    this.#memory.start()
     this.#ticker = new Ticker({
       intervalMs: tickerIntervalMs(this.#config),
       ticked: () => {
@@ -540,6 +549,7 @@ export class Server implements RunningServer {
 
   async #shutDown(): Promise<void> {
     this.#ticker?.stop()
+    this.#memory.stop()
     this.operations.loadHistory.stop()
     this.operations.maintenance.close()
     this.operations.load?.stop()

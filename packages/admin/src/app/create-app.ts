@@ -1,6 +1,7 @@
 /** The Fastify application behind the admin port. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextIteration } from 'node:timers/promises'
+import { memoryBudgetOf } from '@quorate/server/internal'
 import { fastify, type FastifyError, type FastifyReply } from 'fastify'
 import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod'
 import { checkRouteAccess } from '../access/access.ts'
@@ -12,6 +13,7 @@ import { HttpError, type HttpErrorCode, internalError } from '../http-error.ts'
 import { registerSnapshots } from '../snapshots/routes.ts'
 import { registerV1 } from '../v1/routes.ts'
 import { registerConsole } from './console-files.ts'
+import { UnreadReplies } from './unread-replies.ts'
 
 export interface LoadedApp {
   route(request: IncomingMessage, response: ServerResponse): void
@@ -58,6 +60,14 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
   app.removeContentTypeParser('text/plain')
   app.decorate('authenticator', new Authenticator(context))
   app.addHook('onRequest', async (request) => checkRouteAccess(request))
+  const unread = new UnreadReplies(memoryBudgetOf(context.config).httpBytes, context.log)
+  app.decorate('unreadReplies', unread)
+  app.addHook('onSend', (request, reply, payload, done) => {
+    // The socket keeps both the text and its encoded copy.
+    if (typeof payload === 'string')
+      reply.raw.once('close', unread.hold(request.raw.socket, 2 * payload.length))
+    done()
+  })
   app.setErrorHandler((error, _request, reply) => sendError(error, reply))
   app.setNotFoundHandler(({ method }, reply) => {
     const message = `There is no ${method} endpoint at this path. See /v1/openapi.json and ${context.admin.commandUrl}.`

@@ -33,6 +33,7 @@ export interface Reading {
   readonly httpsExpiresAtMs: number | undefined
   /** Undefined unless autoscaling is on. */
   readonly load: ReturnType<NonNullable<ServerOperations['load']>['status']> | undefined
+  readonly memory: ServerOperations['memory']
   readonly shedding: ServerOperations['shedding'] | undefined
   readonly admissions: ServerOperations['admission']['counters'] | undefined
   /** A number that `mntr` also prints, by its name there without `zk_`. */
@@ -56,6 +57,7 @@ export function takeReading(context: MetricsContext): Reading {
     eventLoopDelays: context.eventLoopDelays,
     httpsExpiresAtMs: context.httpsExpiresAtMs(),
     load: context.operations()?.load?.status(),
+    memory: context.operations()?.memory,
     shedding: context.operations()?.shedding,
     admissions: context.operations()?.admission.counters,
     figure: (name) => (figures.has(name) ? Number(figures.get(name)) : undefined),

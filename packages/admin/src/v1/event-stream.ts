@@ -3,16 +3,41 @@ import { once, setMaxListeners } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
 import type { z } from 'zod'
+import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
-import { translateError } from './tree/tree-error.ts'
+import { translateError, treeError } from './tree/tree-error.ts'
 
 /** Shorter than the idle timeout of the admin port and of common proxies. */
 const heartbeatMs = 15_000
+const pieceLength = 32_768
 
 /** Describes such a reply in the OpenAPI document. */
 export function eventResponse(schema: z.ZodType): object {
   const description = 'Server-sent events. The data of each event has this schema.'
   return { 200: { description, content: { 'text/event-stream': { schema } } } }
+}
+
+/** @throws HttpError BUSY if the server has no memory for another stream */
+export function checkStreamMemory(app: AdminApp, context: AdminContext): void {
+  const pressure = context.operations()?.memory?.pressure
+  if (pressure?.isFull !== true && !app.unreadReplies.isCrowded) return
+  pressure?.refused()
+  throw treeError(
+    'BUSY',
+    'This server has no memory for another stream. Retry later, or use another server.',
+  )
+}
+
+/** The text of an event. Escapes can make a `value` six times as long, so a long one is encoded piece by piece, as the reader takes it. */
+export function* eventPieces(event: { readonly value?: unknown }, id: string): Generator<string> {
+  const { value } = event
+  if (typeof value !== 'string' || value.length <= pieceLength)
+    return yield `id: ${id}\ndata: ${JSON.stringify(event)}\n\n`
+  yield `id: ${id}\ndata: ${JSON.stringify({ ...event, value: undefined }).slice(0, -1)},"value":"`
+  // The halves of a divided surrogate pair become two adjacent escapes, which is JSON's notation for that character.
+  for (let at = 0; at < value.length; at += pieceLength)
+    yield JSON.stringify(value.slice(at, at + pieceLength)).slice(1, -1)
+  yield '"}\n\n'
 }
 
 export class EventStream {
@@ -51,16 +76,25 @@ export class EventStream {
     this.#heartbeat = setInterval(beat, heartbeatMs)
   }
 
-  /** @returns false if the reader is behind; wait for {@link drained} then */
-  send(event: object, id?: string): boolean {
-    if (this.signal.aborted) return false
-    const data = `data: ${JSON.stringify(event)}\n\n`
-    return this.#response.write(id === undefined ? data : `id: ${id}\n${data}`)
+  /** Sends an event even if the reader is behind. */
+  send(event: object): void {
+    if (this.signal.aborted) return
+    const text = `data: ${JSON.stringify(event)}\n\n`
+    this.#response.write(text, this.#hold(text.length))
   }
 
-  /** @throws AbortError if the stream ends first */
-  async drained(): Promise<void> {
-    await once(this.#response, 'drain', { signal: this.signal })
+  /** @returns false if the reader is behind; wait for {@link drained} then */
+  write(piece: string): boolean {
+    return !this.signal.aborted && this.#response.write(piece)
+  }
+
+  /**
+   * @param heldBytes the memory that the caller keeps meanwhile
+   * @throws AbortError if the stream ends first
+   */
+  async drained(heldBytes: number): Promise<void> {
+    const release = this.#hold(heldBytes + this.#response.writableLength)
+    await once(this.#response, 'drain', { signal: this.signal }).finally(release)
   }
 
   /** Sends the last event, which has the code and the message of `cause`. */
@@ -71,6 +105,11 @@ export class EventStream {
     this.send({ type: 'end', code, message })
     this.#stop()
     this.#response.end()
+  }
+
+  #hold(bytes: number): () => void {
+    const { server, request } = this.#reply
+    return server.unreadReplies.hold(request.raw.socket, bytes)
   }
 
   #stop(): void {

@@ -120,19 +120,19 @@ describe('the change stream', () => {
     assert.equal(await ended, 'end UNAVAILABLE')
   })
 
-  it('buffers one event for a slow reader, which then misses nothing', async () => {
+  it('buffers a piece of one event for a slow reader, which then misses nothing', async () => {
     const path = await zk.create('/slow')
     const { stream, socket } = await stalledStream(api, path)
-    const value = 'x'.repeat(500_000)
+    const value = '\u0001😀'.repeat(100_000)
     const count = 8
     for (let i = 0; i < count; i++) await zk.set(path, value)
     await until(() => socket.writableNeedDrain)
-    assert.ok(socket.writableLength < 2 * value.length)
+    assert.ok(socket.writableLength < value.length)
     socket.uncork()
     for (let version = 1; version <= count;) {
       const event = (await stream.next()).value!
       if (event.type !== 'progress')
-        assert.equal(event.type === 'changed' && event.version, version++)
+        assert.equal(event.type === 'changed' && event.value === value && event.version, version++)
     }
     await stream.return(undefined)
     const page = await api.ok<v1.NodeHistory>('GET history', { path })
@@ -161,6 +161,19 @@ describe('the change stream', () => {
       assert.ok(versions.length < 12)
     }
     assert.equal(await user.failure('GET changes', { path, from }), '410 CURSOR_EXPIRED')
+  })
+
+  it('refuses new streams while slow readers hold too much memory', async () => {
+    const path = await zk.create('/crowded')
+    const readers = []
+    for (let i = 0; i < 24; i++) readers.push(await stalledStream(api, path))
+    await zk.set(path, 'x'.repeat(1_000_000))
+    for (const { socket } of readers) await until(() => socket.writableNeedDrain)
+    const probe = (): Promise<string> => api.failure('GET changes', { path, from: '' })
+    assert.equal(await probe(), '429 BUSY')
+    await Promise.all(readers.map(({ stream }) => stream.return(undefined)))
+    for (const { socket } of readers) socket.destroy()
+    await until(async () => (await probe()) === '400 CURSOR_INVALID')
   })
 
   it('ends with its session', async () => {

@@ -59,7 +59,11 @@ export function assess(survey: Survey, lagMax: number): Assessment {
   // A follower or observer serves only while it has a leader.
   if (!has('ok', 'lagging', 'not-ready'))
     return { health: has('not-serving', 'read-only') ? 'no-quorum' : 'unreachable', members, notes }
-  const doubts = [...ensembleDoubts(members, survey), ...groupDoubts(members)]
+  const doubts = [
+    ...ensembleDoubts(members, survey),
+    ...groupDoubts(members),
+    ...memoryDoubts(members),
+  ]
   const isAlone = survey.discoveryProblem !== undefined && members.length === 1
   const isHealthy = members.every(({ health }) => health === 'ok') && doubts.length === 0
   return {
@@ -108,6 +112,15 @@ function stallNotes(members: readonly AssessedMember[]): string[] {
   )
     notes.unshift('No write is being committed, because no quorum of disks acknowledges it.')
   return notes
+}
+
+function memoryDoubts(members: readonly AssessedMember[]): readonly string[] {
+  return members.flatMap(({ id, address, serving }) => {
+    if (serving?.memory === undefined) return []
+    const state =
+      serving.memory === 'full' ? 'refuses new load for lack of memory' : 'is low on memory'
+    return `Server ${id ?? (address && formatHostPort(address))} ${state}. Delete nodes, move clients to other servers, or add memory.`
+  })
 }
 
 function groupDoubts(members: readonly AssessedMember[]): readonly string[] {

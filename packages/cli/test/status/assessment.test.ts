@@ -62,3 +62,10 @@ it('degrades an ensemble for what the lines after the mode report', () => {
   const stopped = 'Not ready: WRITES_STOPPED\n'
   assert.match(report(stopped, stopped), /Degraded: 0 of 2.*\nAll writes fail/)
 })
+
+it('names a server that refuses load for lack of memory', () => {
+  const members = [{ id: 2, probe: parseSrvr(lines('leader', 'Memory: full\n')) }]
+  const { health, notes } = assess({ members, isListOnly: false }, 10)
+  assert.equal(health, 'degraded')
+  assert.match(notes[0], /^Server 2 refuses new load/)
+})

@@ -48,6 +48,12 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     doc: 'A request that takes at least this long is logged as `REQUEST_SLOW`, with the stage that was slow. 0 turns this off.',
   },
   {
+    name: 'quorate.memoryBytesMax',
+    kind: integer(67_108_864, 2 ** 50, 'bytes'),
+    property: 'quorate.memoryBytesMax',
+    doc: "The [memory budget](limits.md#memory-budget) of the server's process. By default, it is the container's memory limit, or else the machine's memory.",
+  },
+  {
     name: 'quorate.longWatchPathBytes',
     kind: integer(0, undefined, 'bytes'),
     default: '268435456',

@@ -17,6 +17,8 @@ export interface EngineOptions {
   readonly leaderDiskLagMs: number
   /** The number of committed transactions kept in memory for reconnecting learners, at least 500. */
   readonly commitLogCount: number
+  /** The most bytes that those transactions may take. Default: 32 MiB. */
+  readonly commitLogBytesMax?: number | undefined
   /**
    * How much of the log on disk may be sent instead of a snapshot, as a fraction of the snapshot's size; negative: none
    * (`snapshotSizeFactor`). Unless it is negative, a learner that lacks at most 400 times `commitLogCount` transactions gets the log.

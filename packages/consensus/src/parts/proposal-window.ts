@@ -13,7 +13,7 @@ import type { Proposal } from '../engine/terms.ts'
 import { ProposalMemory } from './proposal-memory.ts'
 
 /** The committed part is trimmed to this many bytes, even if it is below the limit on the number of transactions. */
-const committedBytesMax = 33_554_432
+const committedBytesDefault = 33_554_432
 const epochEndsMax = 8
 const prefetchCount = 16
 const cacheLineBytes = 64
@@ -22,6 +22,7 @@ const prefetched = new Uint8Array(1)
 
 export class ProposalWindow {
   readonly #committedCountMax: number
+  readonly #committedBytesMax: number
   readonly #log: { readonly durable: Zxid } | undefined
   /** The last zxids of the latest epochs before that of {@link floor}, newest first. */
   #epochEnds: Zxid[] = []
@@ -36,7 +37,12 @@ export class ProposalWindow {
   #memory = new ProposalMemory()
 
   /** @param committedCountMax how many delivered transactions to keep (`commitLogCount`) */
-  constructor(committedCountMax: number, log?: { readonly durable: Zxid }) {
+  constructor(
+    committedCountMax: number,
+    log?: { readonly durable: Zxid },
+    committedBytesMax: number = committedBytesDefault,
+  ) {
+    this.#committedBytesMax = committedBytesMax
     this.#log = log
     this.#committedCountMax = committedCountMax
   }
@@ -209,7 +215,7 @@ export class ProposalWindow {
     const durable = this.#log?.durable ?? this.#lastDelivered
     while (
       (this.#undelivered - this.#start > this.#committedCountMax && this.#floor < durable) ||
-      (this.#committedBytes > committedBytesMax && this.#undelivered - this.#start > 1)
+      (this.#committedBytes > this.#committedBytesMax && this.#undelivered - this.#start > 1)
     ) {
       const evicted = this.#proposals[this.#start++]!
       if (evicted.zxid !== this.#floor + 1)

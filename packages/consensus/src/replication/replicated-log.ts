@@ -25,7 +25,7 @@ export class ReplicatedLog {
     this.#store = ports.log
     this.#configurations = configurations
     this.syncs = new LogSync(ports.log)
-    this.window = new ProposalWindow(options.commitLogCount, this.syncs)
+    this.window = new ProposalWindow(options.commitLogCount, this.syncs, options.commitLogBytesMax)
     this.window.reset(ports.log.recent, ports.log.lastZxid)
   }
 

@@ -74,7 +74,11 @@ export class ZabEngine {
     this.#ports = ports
     const { history, memberships, clock, election: transport } = ports
     this.#logSync = new LogSync(history)
-    this.#window = new ProposalWindow(options.commitLogCount, this.#logSync)
+    this.#window = new ProposalWindow(
+      options.commitLogCount,
+      this.#logSync,
+      options.commitLogBytesMax,
+    )
     this.#window.reset(history.recent, history.lastZxid)
     this.#newerLeader = new NewerLeader(options, ports, () => this.#hasEpoch)
     this.#reports = new ReportLimiter(ports)

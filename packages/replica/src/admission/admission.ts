@@ -3,6 +3,7 @@
  * in their input until it is admitted. A request passes, in this order:
  *
  * - the administrator's limits, which delay or refuse it;
+ * - the memory budget, which refuses new load while it is used up;
  * - the bounds on requests in flight, the client's own and the server's;
  * - its fair share: of one log's window for a write, and of this event-loop iteration for any other request.
  *
@@ -13,6 +14,7 @@
 import {
   assertInvariant,
   connectRequest,
+  ErrorCode,
   JuteError,
   JuteReader,
   OpCode,
@@ -20,6 +22,7 @@ import {
   readInt32,
   txnType,
 } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
 import { isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
@@ -36,8 +39,10 @@ import {
   type TrafficReport,
 } from './traffic-report.ts'
 import { type WindowClock, WriteWindow } from './write-window.ts'
+import type { MemoryPressure } from '../memory/memory-pressure.ts'
+import { isExempt, isNewLoad } from '../memory/new-load.ts'
 
-/** `refused` is answered with QuotaExceeded. After `waits`, the host offers the same request again when the client is woken. */
+/** `refused` is answered with the client's `refusal`. After `waits`, the host offers the same request again when the client is woken. */
 export type Verdict = 'admitted' | 'waits' | 'refused'
 
 export interface AdmissionPorts extends EnforcerPorts {
@@ -48,6 +53,9 @@ export interface AdmissionPorts extends EnforcerPorts {
    * limit and meter its clients.
    */
   readonly storedLimits: (() => Uint8Array | undefined) | undefined
+  readonly memory?: MemoryPressure | undefined
+  /** Shows whether a write needs more memory. A gateway has none. */
+  readonly tree?: Tree
   /** Whether the requests in flight exceed the configured bounds. */
   isFull(): boolean
   /** Asks for a call of {@link Admission.turnEnded} after the available input has been handled. */
@@ -143,7 +151,11 @@ export class Admission implements AdmissionView {
       client.reservation = reservation
     }
     if (client.reservation !== undefined && this.#sleeps(client)) return 'waits'
-    const isRefused = client.reservation?.isRefused === true
+    const lacksMemory =
+      this.#ports.memory?.isFull === true &&
+      !isExempt(client.peer) &&
+      isNewLoad({ bytes, start, end }, this.#ports.tree)
+    const isRefused = lacksMemory || client.reservation?.isRefused === true
     if (isRefused) isLogged = false
     const { outstandingCount } = client.peer
     if (outstandingCount > 0) {
@@ -163,7 +175,10 @@ export class Admission implements AdmissionView {
       this.#light.add(client.ordinal, cost)
     }
     this.#meter?.requested(client, bytes, start, end, cost)
-    return isRefused ? 'refused' : 'admitted'
+    if (!isRefused) return 'admitted'
+    if (lacksMemory) this.#ports.memory.refused()
+    client.refusal = lacksMemory ? ErrorCode.SystemError : ErrorCode.QuotaExceeded
+    return 'refused'
   }
 
   /**

@@ -1,4 +1,5 @@
 /** What admission knows about one client connection. */
+import { ErrorCode } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import { isAuthenticated } from '@quorate/tree/internal'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'
@@ -37,6 +38,8 @@ export class AdmittedClient {
   hasWorked = false
   /** The size of the last reply to a read, as an estimate of the next. */
   replyBytes = 0
+  /** The error for its last refused request. */
+  refusal: ErrorCode = ErrorCode.QuotaExceeded
 
   // The limits.
 

@@ -16,6 +16,7 @@ import {
 import { agentIdentity, outcomesPerSession, type Tree } from '@quorate/tree'
 import { authenticateCertificate } from './authentication.ts'
 import type { ClientConnection } from './client-connection.ts'
+import { SessionReserve } from '../memory/session-reserve.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority } from '../roles/authority.ts'
 import { computedPasswords, type SessionPasswords } from '../sessions/session-passwords.ts'
@@ -62,6 +63,7 @@ export class ConnectHandler {
   readonly #options: ReplicaOptions
   readonly #passwords: SessionPasswords
   readonly #capabilities: number
+  readonly #reserve = new SessionReserve()
 
   constructor(tree: Tree, options: ReplicaOptions, offersChanges: boolean) {
     const keeper = tree.storage === undefined ? keeperCapabilities : Capability.keeperApi
@@ -117,13 +119,24 @@ export class ConnectHandler {
     }
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.#options
     const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs)
-    if (request.sessionId === 0n) return { type: 'create', timeoutMs }
+    if (request.sessionId === 0n) return this.#create(connection, timeoutMs)
     // Compatibility: Apache ZooKeeper closes the session's current connection before it checks the password, so anyone can disconnect a
     // healthy client. Quorate checks the password first.
     const isPasswordRight =
       request.passwd !== null && this.#passwords.accepts(request.sessionId, request.passwd)
     if (!isPasswordRight) return { type: 'refuse' }
     return { type: 'reattach', sessionId: request.sessionId, timeoutMs }
+  }
+
+  #create(connection: ClientConnection, timeoutMs: number): ConnectOutcome {
+    const { memory } = this.#options
+    if (memory?.isFull !== true) this.#reserve.clear()
+    else if (!this.#reserve.take(connection)) {
+      memory.refused()
+      const reason = 'The server has no memory for new sessions; the client must try another server'
+      return { type: 'close', reason }
+    }
+    return { type: 'create', timeoutMs }
   }
 
   /**

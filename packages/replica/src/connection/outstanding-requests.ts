@@ -16,8 +16,8 @@ export interface DeferredRequest {
   readonly receivedAtMs: number
   /** The estimated size of the reply. */
   readonly answerBytes: number
-  /** Whether a limit has refused it. Only its header is kept. */
-  readonly isOverLimit?: boolean
+  /** The error with which admission has refused it. Only its header is kept. */
+  readonly refusal?: number
   /** The result of an auth packet, which takes effect on arrival but is answered in order. */
   readonly authErr?: number
   /** The result of a SASL token, which takes effect on arrival but is answered in order. */

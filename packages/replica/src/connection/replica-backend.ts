@@ -33,6 +33,7 @@ export function backendOf(
   const { watches } = service.tree
   return {
     clock: service,
+    tree: service.tree,
     platform: options.platform,
     after,
     requestTurnEnd: () => service.requestTurnEnd(),

@@ -29,11 +29,12 @@ export type FrontOptions = Pick<
   | 'queuedBytesMax'
   | 'queuedBytesTotalMax'
   | 'observer'
+  | 'memory'
 >
 
 export interface Backend<Connection>
   extends
-    Omit<AdmissionPorts, 'counters'>,
+    Omit<AdmissionPorts, 'counters' | 'memory'>,
     Pick<LeasePorts<Connection>, 'touch' | 'isInTerm' | 'confirmTouches' | 'drop'> {
   /** May count a watch twice. */
   watchCountOf(connection: Connection): number
@@ -74,7 +75,11 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.juteMaxBuffer = options.juteMaxBuffer
     // A gateway meters the clients of lanes, and reports their slow requests.
     this.#slowRequestMs = (backend.storedLimits && options.observer?.slowRequestMs) ?? Infinity
-    this.admission = new Admission({ ...backend, counters: stats.admissions })
+    this.admission = new Admission({
+      ...backend,
+      counters: stats.admissions,
+      memory: options.memory,
+    })
     this.leases = new SessionLeases({
       ...backend,
       queuedReplyBytesMax: options.queuedReplyBytesMax,

@@ -122,12 +122,13 @@ export class RequestRouter {
     }
   }
 
-  /** Answers a request that a count or size limit has refused, in order. */
+  /** Answers a request that admission has refused, in order. */
   refuseOverLimit(connection: ClientConnection, bytes: Uint8Array, start: number): void {
     if (connection.flow.phase === 'refused') return
     const header = bytes.slice(start, start + 8)
-    if (connection.requests.hasInFlight) this.#defer(connection, header, { isOverLimit: true })
-    else this.#answerOverLimit(connection, header, connection.requestedAtMs)
+    const { refusal } = connection.admitted
+    if (connection.requests.hasInFlight) this.#defer(connection, header, { refusal })
+    else this.#answerOverLimit(connection, header, connection.requestedAtMs, refusal)
   }
 
   /** Whether the connection's parked request waits for its reply to be prepared, or for a recursive remove. */
@@ -181,8 +182,8 @@ export class RequestRouter {
       !flow.isClosed &&
       (!flow.isBacklogged || deferred[count]!.afterWrites < requests.submittedCount)
     ) {
-      const { bytes, receivedAtMs, authErr, saslReply, isOverLimit } = deferred[count++]!
-      if (isOverLimit === true) this.#answerOverLimit(connection, bytes, receivedAtMs)
+      const { bytes, receivedAtMs, authErr, saslReply, refusal } = deferred[count++]!
+      if (refusal !== undefined) this.#answerOverLimit(connection, bytes, receivedAtMs, refusal)
       else if (authErr !== undefined)
         answerAuth(this.#host, connection, readInt32(bytes, 0), authErr)
       else if (saslReply) answerSasl(this.#host, connection, readInt32(bytes, 0), saslReply)
@@ -379,9 +380,7 @@ export class RequestRouter {
   #defer(
     connection: ClientConnection,
     bytes: Uint8Array,
-    more: Partial<
-      Pick<DeferredRequest, 'authErr' | 'saslReply' | 'answerBytes' | 'isOverLimit'>
-    > = {},
+    more: Partial<Pick<DeferredRequest, 'authErr' | 'saslReply' | 'answerBytes' | 'refusal'>> = {},
   ): void {
     const { answerBytes = 0 } = more
     connection.requests.defer({
@@ -422,9 +421,14 @@ export class RequestRouter {
     this.#host.requestAnswered(connection, { type, xid, receivedAtMs }, { bytes, start, end })
   }
 
-  #answerOverLimit(connection: ClientConnection, header: Uint8Array, receivedAtMs: number): void {
+  #answerOverLimit(
+    connection: ClientConnection,
+    header: Uint8Array,
+    receivedAtMs: number,
+    err: number,
+  ): void {
     const [xid, type] = [readInt32(header, 0), readInt32(header, 4)]
-    connection.reply(xid, this.#host.lastZxid, ErrorCode.QuotaExceeded)
+    connection.reply(xid, this.#host.lastZxid, err)
     this.#host.requestAnswered(connection, { type, xid, receivedAtMs })
   }
 

@@ -1,14 +1,22 @@
 /**
- * Bounds the memory of watches on long paths. A path need not exist to be watched and can be as long as a request, so a few thousand
- * watches could otherwise take gigabytes. Watches on paths of ordinary length are never refused.
+ * Bounds the memory of watches.
+ *
+ * 1. Long paths have a limit of their own. A path need not exist to be watched and can be as long as a request, so a few thousand watches
+ *    could otherwise take gigabytes.
+ * 2. While the server's memory is full, the watches grow by a small reserve at most. Clients can therefore still renew the watches that
+ *    have fired, and restore theirs after a reconnect.
  */
 import type { LogCode } from '@quorate/consensus'
 import type { WatchKind, WatchTable } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
+import type { MemoryPressure } from '../memory/memory-pressure.ts'
+import { isExempt } from '../memory/new-load.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 const bytesMaxDefault = 256 * 1_048_576
+/** A generous estimate of a watch's memory. The table's real size changes in steps, and does not fall with each watch that fires. */
+const watchBytes = 512
 
 export interface WatchBudgetHost {
   watchRefused(): void
@@ -22,11 +30,15 @@ export class WatchBudget {
   readonly #host: WatchBudgetHost
   /** The connections for which a refused watch has been logged, so that each is logged only once. */
   readonly #reported = new WeakSet<ClientConnection>()
+  readonly #memory: MemoryPressure | undefined
+  /** The most that the watches may take during one period of full memory. */
+  #ceiling = { fullCount: -1, bytes: 0 }
 
   constructor(watches: WatchTable, options: ReplicaOptions, host: WatchBudgetHost) {
     this.#watches = watches
     this.#bytesMax = options.longWatchPathBytesMax ?? bytesMaxDefault
     this.#host = host
+    this.#memory = options.memory
   }
 
   /**
@@ -48,6 +60,14 @@ export class WatchBudget {
       this.#refuse(connection, end - start)
       return false
     }
+    if (
+      this.#memory?.isFull === true &&
+      !this.#fitsReserve(this.#memory) &&
+      !isExempt(connection)
+    ) {
+      this.#memory.refused()
+      return false
+    }
     if (kind === 'data') watches.addData(bytes, start, end, connection)
     else if (kind === 'child') watches.addChild(bytes, start, end, connection)
     else if (kind === 'persistent') watches.addPersistent(bytes, start, end, connection)
@@ -57,8 +77,16 @@ export class WatchBudget {
 
   /** Disconnects a client whose setWatches exceeds the limit. It would ignore an error reply and wait for events that never come. */
   disconnect(connection: ClientConnection): void {
-    const reason = 'The watches of a reconnecting client do not fit in quorate.longWatchPathBytes'
+    const limit = this.#memory?.isFull === true ? 'the memory budget' : 'quorate.longWatchPathBytes'
+    const reason = `The watches of a reconnecting client do not fit in ${limit}`
     this.#host.drop(connection, 'WATCH_LIMIT_REACHED', reason)
+  }
+
+  #fitsReserve({ fullCount, watchReserveBytes }: MemoryPressure): boolean {
+    const bytes = this.#watches.watchCount * watchBytes + this.#watches.longPathBytes
+    if (this.#ceiling.fullCount !== fullCount)
+      this.#ceiling = { fullCount, bytes: bytes + watchReserveBytes }
+    return bytes < this.#ceiling.bytes
   }
 
   #refuse(connection: ClientConnection, pathBytes: number): void {

@@ -30,6 +30,7 @@ import { PeerConnections, type PeerConnectionsOptions } from './peer-connections
 import { PeerQuestions, type PeerQuestionsOptions } from './peer-questions.ts'
 import { QuorumAlarm } from './quorum-alarm.ts'
 import { TermRecord } from './term-record.ts'
+import { memoryBudgetOf } from '../memory/memory-budget.ts'
 
 export interface EnsembleOptions {
   readonly config: EnsembleConfig
@@ -143,7 +144,9 @@ export class Ensemble {
   }
 
   /** The options that make the replica a member of the ensemble. */
-  replicaParts({ tickTimeMs, juteMaxBuffer }: ServerConfig, isDiskless: boolean): EnsembleParts {
+  replicaParts(config: ServerConfig, isDiskless: boolean): EnsembleParts {
+    const { tickTimeMs, juteMaxBuffer } = config
+    const { learnerQueueBytes, commitLogBytes } = memoryBudgetOf(config)
     const {
       consensus = 'zab',
       serverId,
@@ -158,7 +161,11 @@ export class Ensemble {
         serverId,
         tickTimeMs,
         // One value of the largest accepted size must fit in a learner's queue.
-        learnerQueueBytesMax: Math.max(zab.learnerQueueBytesMax, 4 * juteMaxBuffer),
+        learnerQueueBytesMax: Math.max(
+          Math.min(zab.learnerQueueBytesMax, learnerQueueBytes),
+          4 * juteMaxBuffer,
+        ),
+        commitLogBytesMax: commitLogBytes,
         electionHandshakeTimeoutMs,
         saysAllAddresses: isMultiAddressEnabled,
       },

@@ -111,6 +111,8 @@ export interface HealthView {
   readonly degradedGroupCount: number | undefined
   /** The servers that have fallen behind this one. */
   readonly laggingIds?: readonly number[]
+  /** Set near the memory budget. At `full`, the server refuses new load. */
+  readonly memory?: 'low' | 'full' | undefined
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */
   readonly isManaged: boolean
 }

@@ -29,6 +29,8 @@ export interface ServingMember {
   readonly notReady?: string
   /** The servers that have fallen behind this one. Absent if there are none. */
   readonly laggingIds?: readonly number[]
+  /** Set near the memory budget. At `full`, the server refuses new load. */
+  readonly memory?: 'low' | 'full' | undefined
   /** Only from a server with scheduled backups. It describes the whole ensemble. */
   readonly backups?: ProbedBackups
   /** The values of `mntr` by name, without `zk_`. Present if requested and if the whitelist allows the word. */
@@ -108,6 +110,7 @@ export function parseSrvr(text: string): MemberProbe {
   const unavailable = field(/^Unavailable groups: (\d{1,15})$/m)
   const degraded = field(/^Degraded groups: (\d{1,15})$/m)
   const tolerance = field(/^Failure tolerance: (-?\d{1,15})$/m)
+  const memory = field(/^Memory: (low|full)$/m) as ServingMember['memory']
   const lagging = field(/^Lagging servers: (\d{1,16}(?:,\d{1,16}){0,1023})$/m)
   return {
     state: 'serving',
@@ -121,6 +124,7 @@ export function parseSrvr(text: string): MemberProbe {
     ...(unavailable !== undefined && { unavailableGroupCount: Number(unavailable) }),
     ...(degraded !== undefined && { degradedGroupCount: Number(degraded) }),
     ...(tolerance !== undefined && { failureTolerance: Number(tolerance) }),
+    ...(memory !== undefined && { memory }),
     ...(lagging !== undefined && { laggingIds: lagging.split(',').map(Number) }),
     ...readiness,
     ...backupsIn(text),

@@ -53,6 +53,7 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
     'Degraded groups': health?.degradedGroupCount || undefined,
     'Unavailable groups': unavailableGroupCount || undefined,
     'Lagging servers': health?.laggingIds?.join(',') || undefined,
+    Memory: health?.memory,
     'Not ready': mode === 'read-only' ? undefined : health?.notReady,
   }
   return Object.entries(values)

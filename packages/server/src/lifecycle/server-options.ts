@@ -7,6 +7,7 @@ import type { TreeOptions } from '@quorate/tree'
 import type { ClientPortOptions } from '../network/client-port/client-port.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
+import { memoryBudgetOf } from '../memory/memory-budget.ts'
 
 /** The options of a standalone server. An ensemble member adds its own. */
 export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
@@ -19,6 +20,7 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     juteMaxBuffer: config.juteMaxBuffer,
     globalOutstandingLimit: config.globalOutstandingLimit,
     outstandingBytesMax: config.outstandingBytesMax,
+    queuedBytesTotalMax: memoryBudgetOf(config).outputBytes,
     requestThrottleMaxRequests: config.requestThrottleMaxRequests,
     throttledOpWaitMs: config.throttledOpWaitMs,
     superDigest: config.superDigest,

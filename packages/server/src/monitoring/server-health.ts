@@ -7,10 +7,12 @@ import { monotonicMs } from '../event-loop/timers.ts'
 import type { HealthView, NotReadyCode } from '../four-letter-words/inspected-server.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { ServerProgress } from './server-progress.ts'
+import type { SharedPressure } from '../memory/shared-pressure.ts'
 
 export interface HealthSources {
   readonly driver: ReplicaDriver
   readonly progress: ServerProgress
+  readonly memory: SharedPressure
   readonly tickTimeMs: number
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -72,6 +74,12 @@ export class ServerHealth implements HealthView {
   get failureTolerance(): number | undefined {
     const { groups } = this
     return groups && ensembleTolerance(groups)
+  }
+
+  /** It does not affect readiness: all members hold the same tree, and clients must reach one of them to delete nodes. */
+  get memory(): HealthView['memory'] {
+    const { level } = this.#sources.memory
+    return level === 'ok' ? undefined : level
   }
 
   get laggingIds(): readonly number[] {

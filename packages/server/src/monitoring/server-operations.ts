@@ -16,6 +16,7 @@ import type {
 } from '../network/client-port/in-process-socket.ts'
 import type { ServerInspection } from './server-inspection.ts'
 import type { ServerMetrics } from './server-metrics.ts'
+import type { MemoryMonitor } from '../memory/memory-monitor.ts'
 
 export interface ServerOperations {
   /** Call it for each liveness probe. From then on, a standalone server never waits for its disk on the event loop. */
@@ -32,6 +33,8 @@ export interface ServerOperations {
   openConnection(peer: InProcessPeer, listener: InProcessListener): InProcessConnection
   /** How many requests have waited or were refused. */
   readonly admission: Pick<AdmissionView, 'counters'>
+  /** The memory budget, and how much of it is used. */
+  readonly memory?: Readonly<Pick<MemoryMonitor, 'budgetBytes' | 'usedBytes' | 'pressure'>>
   /** Histograms, follower lag and certificate expiry. */
   readonly metrics: ServerMetrics
   readonly snapshots: RequestedSnapshots

@@ -19,6 +19,8 @@ export interface GroupSetup {
   /** The text of the membership with which to create the group's directory. Undefined if it exists. */
   readonly firstMembership: string | undefined
   readonly isAudited: boolean
+  /** See `SharedPressure.slots`. */
+  readonly memorySlots: Uint32Array
 }
 
 export type ToGroup =

@@ -1,4 +1,5 @@
 /** Runs one replica of a data group with the same driver and files as the root group's. Its owner provides all links. */
+import { isMainThread } from 'node:worker_threads'
 import type {
   Dialling,
   DialListener,
@@ -28,6 +29,7 @@ import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { ReplicaFiles } from '../storage/replica-files.ts'
 import { openMemberships, writeFirstMembership } from './group-memberships.ts'
 import type { GroupReport, GroupSetup } from './group-messages.ts'
+import { MemoryMonitor } from '../memory/memory-monitor.ts'
 
 export interface GroupOwner {
   readonly machine: Machine
@@ -42,6 +44,7 @@ export class GroupServer {
   readonly #meters = new ServerMeters(monotonicMs())
   readonly #digests = new DigestHistory()
   readonly #log: LogSink<LogCode>
+  readonly #memory: MemoryMonitor
   readonly #reports: ServerReports
   readonly #files: ReplicaFiles
   /** Undefined on a standalone server. */
@@ -82,6 +85,7 @@ export class GroupServer {
     )
     const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
     this.#log = log
+    this.#memory = new MemoryMonitor({ config, log, slots: setup.memorySlots })
     this.#reports = reports
     this.#files = new ReplicaFiles({
       config,
@@ -146,6 +150,7 @@ export class GroupServer {
       options: {
         ...replicaOptionsOf(config),
         ...(ensemble && { serverId: ensemble.engine.serverId }),
+        memory: this.#memory.pressure,
         audit: isAudited ? (events) => this.#owner.report({ type: 'audit', events }) : undefined,
       },
       storage: this.#files.storage,
@@ -174,6 +179,8 @@ export class GroupServer {
       this.#meters.recoveryMs = Math.round(performance.now() - startedAtMs)
       this.#reports.recovered(config.dataDir, { lastZxid: replica.lastZxid })
       this.#files.snapshots.purger.start(replica.changeJournal)
+      // The server's own monitor watches the main thread's heap.
+      if (!isMainThread) this.#memory.start()
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
         ticked: () => {
@@ -206,6 +213,7 @@ export class GroupServer {
     if (this.#isStopping) return
     this.#isStopping = true
     this.#ticker?.stop()
+    this.#memory.stop()
     this.#driver.enter(() => this.#group.closeChannels())
     await this.#driver.stop()
     this.#files.snapshots.stop()

@@ -16,6 +16,7 @@ const threadedCoreCountMin = 3
 
 export interface GroupThreadsOptions extends GroupHost {
   readonly config: ServerConfig
+  readonly memorySlots: Uint32Array
   readonly patterns: readonly string[]
   readonly ensemble: GroupSetup['ensemble']
 }
@@ -51,7 +52,7 @@ export class GroupThreads implements LocalReplicas {
   }
 
   start(start: ReplicaStart): LocalReplica {
-    const { config, patterns, ensemble, audit } = this.#options
+    const { config, patterns, ensemble, audit, memorySlots } = this.#options
     const { group, layoutId, firstMembership } = start
     const Group = this.#isThreaded ? GroupThread : MainThreadGroup
     const replica = new Group(this.#options, start, {
@@ -61,6 +62,7 @@ export class GroupThreads implements LocalReplicas {
       config: { ...withoutPorts(config), ...this.directories.of(group) },
       ensemble,
       firstMembership: firstMembership?.text,
+      memorySlots,
       isAudited: audit !== undefined,
     })
     const { loaded } = replica

@@ -29,6 +29,8 @@ export interface PartitionHostOptions extends Pick<
   'config' | 'machine' | 'log' | 'failed'
 > {
   readonly settings: PartitionConfig
+  /** See `SharedPressure.slots`. */
+  readonly memorySlots: Uint32Array
   readonly root: ServerReplicaParts
   /** The root group's driver is not accessed during construction. */
   readonly driver: () => ReplicaDriver

@@ -6,6 +6,7 @@ import { backupMetrics } from './backup-metrics.ts'
 import { groupMetrics } from './group-metrics.ts'
 import { historyMetrics } from './history-metrics.ts'
 import { loadMetrics } from './load-metrics.ts'
+import { memoryMetrics } from './memory-metrics.ts'
 import { partitionMetrics } from './partition-metrics.ts'
 import { processMetrics } from './process-metrics.ts'
 import { quorateMetrics } from './quorate-metrics.ts'
@@ -22,6 +23,7 @@ export const metricGroups: readonly MetricGroup[] = [
   loadMetrics,
   partitionMetrics,
   groupMetrics,
+  memoryMetrics,
   processMetrics,
   servingGauges,
   leaderGauges,

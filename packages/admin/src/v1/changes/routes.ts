@@ -4,7 +4,7 @@ import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import * as contract from '../contract/changes.ts'
-import { eventResponse, EventStream } from '../event-stream.ts'
+import { checkStreamMemory, eventResponse, EventStream } from '../event-stream.ts'
 import { limited } from '../limited.ts'
 import { hasCode, treeError } from '../tree/tree-error.ts'
 import type { UseKind } from '../users/session-pool.ts'
@@ -61,6 +61,7 @@ export function registerChanges(app: AdminApp, context: AdminContext, users: Use
     const query = { ...request.query, from: lastEventId || request.query.from }
     const events = new EventStream(reply)
     try {
+      checkStreamMemory(app, context)
       const follow = (zk: UserClient): Promise<void> => streamChanges(zk, query, events)
       await stream(() => use(request, follow, 'stream'), requireUser(request).address)
     } catch (error) {

@@ -16,7 +16,6 @@ const cachedLengthMin = 1000
 const staleLengthMin = 10_000
 const staleMs = 5000
 const unusedMs = 60_000
-const cachedBytesMax = 128 * 1_048_576
 /** The estimated heap size of a name, besides its characters. */
 const nameBytes = 32
 
@@ -37,7 +36,12 @@ export interface ChildList {
 
 export class ChildLists {
   readonly #listsByPath = new Map<string, CachedList>()
+  readonly #cachedBytesMax: number
   #loading: Promise<unknown> = Promise.resolve()
+
+  constructor(cachedBytesMax: number) {
+    this.#cachedBytesMax = cachedBytesMax
+  }
 
   async read(zk: UserClient, path: string, filter = ''): Promise<ChildList> {
     const current = await zk.exists(path)
@@ -97,7 +101,7 @@ export class ChildLists {
     this.forget(path)
     let total = [...this.#listsByPath.values()].reduce((sum, list) => sum + list.bytes, bytes)
     for (const [oldest, list] of this.#listsByPath) {
-      if (total <= cachedBytesMax) break
+      if (total <= this.#cachedBytesMax) break
       total -= list.bytes
       this.forget(oldest)
     }

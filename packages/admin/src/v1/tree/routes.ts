@@ -1,4 +1,5 @@
 /** The tree's part of the JSON API. Every request runs in the ZooKeeper session of its user. */
+import { memoryBudgetOf } from '@quorate/server/internal'
 import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { lockListSchema, locksQuerySchema } from '../contract/locks.ts'
@@ -11,7 +12,7 @@ import {
 import { searchQuerySchema, searchResultSchema } from '../contract/search.ts'
 import { treeUsageQuerySchema, treeUsageSchema } from '../contract/tree-usage.ts'
 import { watchBodySchema, watchEventSchema } from '../contract/watch.ts'
-import { eventResponse } from '../event-stream.ts'
+import { checkStreamMemory, eventResponse } from '../event-stream.ts'
 import { limited } from '../limited.ts'
 import type { UserClient } from '../users/user-client.ts'
 import type { Users } from '../users/users.ts'
@@ -64,7 +65,7 @@ const schemas = {
 }
 
 export function registerTree(app: AdminApp, context: AdminContext, users: Users): void {
-  const lists = new ChildLists()
+  const lists = new ChildLists(memoryBudgetOf(context.config).childListBytes)
   const scan = limited(scansMax, 'searches')
   const stream = limited(streamsMax, 'watch streams')
   app.addHook('onClose', async () => lists.clear())
@@ -97,6 +98,7 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   })
   const watch = { schema: schemas.watch, config: { changesNothing: true } }
   app.post('/v1/watch', watch, async (request, reply) => {
+    checkStreamMemory(app, context)
     const paths = new Set(request.body.paths)
     await users.use(request, (zk) => stream(() => streamStates(zk, paths, reply)))
     return reply

@@ -129,7 +129,7 @@ export class Dispatcher {
       if (verdict === 'waits' || (verdict === 'refused' && requests.inFlightCount > 0)) return
       if (verdict === 'refused') {
         this.#take(request)
-        this.#replyLocally(request, emptyReply(ErrorCode.QuotaExceeded))
+        this.#replyLocally(request, emptyReply(requests.refusal))
       } else if (request.limitedUnits !== undefined)
         this.#run(this.#authorizeQuota(request, request.limitedUnits))
       else if (request.kind === 'composite') this.#answer(request)

@@ -162,6 +162,11 @@ export class RequestQueue {
     return this.#isLastRefused && request.end === this.#admittedEnd ? 'refused' : 'admitted'
   }
 
+  /** The error for the request that {@link offer} has refused. */
+  get refusal(): number {
+    return this.#connection.admitted.refusal
+  }
+
   /** Takes the first waiting request, which the gateway answers itself. */
   take(request: Request): void {
     assertInvariant(request.start === this.#cursor + 4, 'requests are taken in order')

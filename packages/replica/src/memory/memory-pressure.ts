@@ -1,0 +1,11 @@
+/** What a replica knows of its server's memory budget. The driver measures the memory (ADR 0058). */
+export interface MemoryPressure {
+  /** Whether new load must be refused. */
+  readonly isFull: boolean
+  /** How often the memory has become full. */
+  readonly fullCount: number
+  /** How much a replica's watches may still grow while the memory is full. */
+  readonly watchReserveBytes: number
+  /** Counts a refusal. */
+  refused(): void
+}

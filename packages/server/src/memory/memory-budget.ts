@@ -1,0 +1,68 @@
+/** The memory budget of a server, and the shares of it that bound its queues and caches (ADR 0058). */
+import { totalmem } from 'node:os'
+import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '@quorate/config'
+import type { LogSink } from '../logging/server-log.ts'
+
+const mebibyte = 1_048_576
+
+/** The shares are upper bounds, not reservations. `MemoryMonitor` watches their sum. */
+export interface MemoryBudget {
+  readonly totalBytes: number
+  /** Output that the clients have not read. */
+  readonly outputBytes: number
+  /** HTTP replies and streams that their readers have not read. */
+  readonly httpBytes: number
+  /** The admin server's cache of child lists. */
+  readonly childListBytes: number
+  /** What may be queued for one learner. */
+  readonly learnerQueueBytes: number
+  /** For each replica: its committed proposals. */
+  readonly commitLogBytes: number
+  /** For each replica: the most that `quorate.storage.cacheMb` can be. */
+  readonly storageBytes: number
+  /** For each replica: see `MemoryPressure.watchReserveBytes`. */
+  readonly watchReserveBytes: number
+}
+
+let machineBytes: number | undefined
+
+export function memoryBudgetOf({
+  memoryBytesMax,
+  partitions,
+  juteMaxBuffer,
+}: Pick<ServerConfig, 'memoryBytesMax' | 'partitions' | 'juteMaxBuffer'>): MemoryBudget {
+  // Without a limit, the constrained memory is 0 or nearly 2^64.
+  machineBytes ??= Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity)
+  const totalBytes = memoryBytesMax ?? machineBytes
+  const groups = partitions?.groups ?? 0
+  const replicaCount = 1 + (groups === 'auto' ? partitions!.groupsMax : groups)
+  const share = (divisor: number, mebibytesMax = Infinity): number =>
+    Math.floor(Math.min(totalBytes / divisor, mebibytesMax * mebibyte))
+  // Full caches must leave the rest of the server enough memory to stay below the warning level.
+  const storageBytes = Math.max(share(4), 0.8 * totalBytes - 256 * mebibyte)
+  return {
+    totalBytes,
+    outputBytes: Math.max(share(4, 1_024), 4 * juteMaxBuffer),
+    httpBytes: share(4, 1_024),
+    childListBytes: share(16, 128),
+    learnerQueueBytes: share(2),
+    commitLogBytes: share(8 * replicaCount, 32),
+    storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
+    watchReserveBytes: share(32 * replicaCount),
+  }
+}
+
+/** Lowers the cache of a stored tree to its share. */
+export function withinBudget(config: ServerConfig, log: LogSink<LogCode>): ServerConfig {
+  const { storage } = config
+  const { totalBytes, storageBytes } = memoryBudgetOf(config)
+  if (storage?.mode !== 'rocksdb' || storage.cacheBytes <= storageBytes) return config
+  const message = `quorate.storage.cacheMb is lowered from ${inMebibytes(storage.cacheBytes)} to ${inMebibytes(storageBytes)} to fit the memory budget of ${inMebibytes(totalBytes)}. Lower the setting, or add memory.`
+  log.write({ level: 'warn', code: 'MEMORY_CACHE_LOWERED', message })
+  return { ...config, storage: { ...storage, cacheBytes: storageBytes } }
+}
+
+export function inMebibytes(bytes: number): string {
+  return `${Math.round(bytes / mebibyte)} MiB`
+}

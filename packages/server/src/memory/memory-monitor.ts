@@ -1,0 +1,138 @@
+/**
+ * Compares the process's memory with the budget, and this thread's heap with its limit (ADR 0058).
+ *
+ * 1. Garbage is not load: the level rises only after memory has been reclaimed, unless there is no time left for that.
+ * 2. The level falls at a lower share than it rises at, so it does not flap.
+ * 3. Far from its limits, the monitor takes one sample per second and reclaims nothing.
+ */
+import type { LogCode } from '@quorate/consensus'
+import type { LogSink } from '../logging/server-log.ts'
+import { inMebibytes, memoryBudgetOf } from './memory-budget.ts'
+import { type MemoryGauge, processMemory } from './process-memory.ts'
+import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
+
+const [lowShare, fullShare, urgentShare] = [0.8, 0.9, 0.95]
+const hysteresisShare = 0.05
+/** The next sample is taken before this rate of growth could fill the memory. */
+const growthBytesPerMs = 500_000
+const [sampleMsMin, sampleMsMax] = [20, 1_000]
+/** Unless the memory has grown by `reclaimGrowthShare`, a reclaim waits this many times as long as the last one took. */
+const reclaimPauseFactors = { low: 200, full: 10 }
+const reclaimGrowthShare = 0.05
+
+export interface MonitorParts {
+  readonly config: Parameters<typeof memoryBudgetOf>[0]
+  /** For a data group: those of the server's {@link SharedPressure}. The group's monitor watches only its heap. */
+  readonly slots?: Uint32Array
+  readonly log: LogSink<LogCode>
+  /** Default: the real process. */
+  readonly gauge?: MemoryGauge | undefined
+}
+
+export class MemoryMonitor {
+  readonly budgetBytes: number
+  readonly pressure: SharedPressure
+  /** What counted against the budget at the last sample. */
+  usedBytes = 0
+  readonly #log: LogSink<LogCode>
+  readonly #gauge: MemoryGauge
+  #level: MemoryLevel = 'ok'
+  #timer: NodeJS.Timeout | undefined
+  #isStopped = false
+  #isReclaiming = false
+  /** The sum of the sampling intervals, which is all the clock that the monitor needs. */
+  #elapsedMs = 0
+  #reclaimed = { share: 0, atMs: 0, durationMs: 0 }
+
+  constructor({ config, slots, log, gauge = processMemory }: MonitorParts) {
+    const budget = memoryBudgetOf(config)
+    this.budgetBytes = slots === undefined ? budget.totalBytes : Infinity
+    this.pressure = new SharedPressure(budget, slots)
+    this.#log = log
+    this.#gauge = gauge
+  }
+
+  start(): void {
+    const { share, freeBytes } = this.#sample(false)
+    if (this.#isReclaimDue(share)) void this.#reclaim()
+    const idleMs = Math.min(Math.max(freeBytes / growthBytesPerMs, sampleMsMin), sampleMsMax)
+    const delayMs = this.#isReclaiming ? sampleMsMin : Math.round(idleMs)
+    this.#elapsedMs += delayMs
+    this.#timer = setTimeout(() => this.start(), delayMs).unref()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    this.#setLevel('ok')
+  }
+
+  #isReclaimDue(share: number): boolean {
+    // Another thread may be short of memory because of this thread's garbage.
+    const { level } = this.pressure
+    if (this.#isReclaiming || (share < lowShare && level === 'ok')) return false
+    const last = this.#reclaimed
+    if (share >= last.share + reclaimGrowthShare) return true
+    const factor = reclaimPauseFactors[level === 'ok' || share >= fullShare ? 'full' : level]
+    return this.#elapsedMs - last.atMs >= factor * last.durationMs
+  }
+
+  async #reclaim(): Promise<void> {
+    const startMs = this.#elapsedMs
+    this.#isReclaiming = true
+    await this.#gauge.reclaim()
+    this.#isReclaiming = false
+    if (this.#isStopped) return
+    const { share } = this.#sample(true)
+    this.#reclaimed = { share, atMs: this.#elapsedMs, durationMs: this.#elapsedMs - startMs }
+  }
+
+  #sample(isReclaimed: boolean): { readonly share: number; readonly freeBytes: number } {
+    const { budgetBytes } = this
+    const { residentBytes, doubtfulBytes, heapBytes, heapBytesMax } = this.#gauge.read()
+    // Free memory that the allocator keeps must not make the server refuse load for ever.
+    const usedBytes = (this.usedBytes =
+      residentBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
+    const share = Math.max(usedBytes / budgetBytes, heapBytes / heapBytesMax)
+    const level = nextLevel(this.#level, share, isReclaimed)
+    if (level !== this.#level) {
+      const isHeap = share > usedBytes / budgetBytes
+      const usage = isHeap
+        ? `The JavaScript heap holds ${inMebibytes(heapBytes)} of a usable ${inMebibytes(heapBytesMax)}`
+        : `The server uses ${inMebibytes(usedBytes)} of its memory budget of ${inMebibytes(budgetBytes)}`
+      this.#report(level, usage, isHeap)
+      this.#setLevel(level)
+    }
+    const freeBytes = Math.min(
+      fullShare * budgetBytes - usedBytes,
+      fullShare * heapBytesMax - heapBytes,
+    )
+    return { share, freeBytes }
+  }
+
+  #setLevel(level: MemoryLevel): void {
+    this.pressure.threadChanged({ from: this.#level, to: level })
+    this.#level = level
+  }
+
+  #report(level: MemoryLevel, usage: string, isHeap: boolean): void {
+    const remedy = `Delete nodes, move clients to other servers, or raise ${isHeap ? '--max-old-space-size in NODE_OPTIONS' : 'the memory limit or quorate.memoryBytesMax'}.`
+    if (level === 'full') {
+      const message = `${usage}, so new sessions, watches, streams and data are refused. ${remedy}`
+      this.#log.write({ level: 'error', code: 'MEMORY_FULL', message })
+    } else if (this.#level === 'ok') {
+      const message = `${usage}. At ${100 * fullShare}%, new load is refused. ${remedy}`
+      this.#log.write({ level: 'warn', code: 'MEMORY_LOW', message })
+    } else {
+      const message = `${usage}, which leaves enough for new load.`
+      this.#log.write({ level: 'info', code: 'MEMORY_RECOVERED', message })
+    }
+  }
+}
+
+function nextLevel(level: MemoryLevel, share: number, isReclaimed: boolean): MemoryLevel {
+  if (share >= (isReclaimed ? fullShare : urgentShare)) return 'full'
+  if (level === 'full' && share >= fullShare - hysteresisShare) return 'full'
+  if (level === 'ok') return isReclaimed && share >= lowShare ? 'low' : 'ok'
+  return share >= lowShare - hysteresisShare ? 'low' : 'ok'
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict'
+import { it, type TestContext } from 'node:test'
+import { MemoryMonitor } from '../../src/memory/memory-monitor.ts'
+import { budgetBytes, FakeGauge } from './fake-gauge.ts'
+
+const config = { memoryBytesMax: budgetBytes, juteMaxBuffer: 1_024 }
+
+function monitored(t: TestContext) {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const [gauge, codes] = [new FakeGauge(), [] as string[]]
+  const monitor = new MemoryMonitor({
+    config,
+    gauge,
+    log: { write: (it) => void codes.push(it.code) },
+  })
+  monitor.start()
+  const levelAfter = async (change: Partial<FakeGauge>): Promise<string> => {
+    Object.assign(gauge, change)
+    for (let i = 0; i < 50; i++) await Promise.resolve(t.mock.timers.tick(20))
+    return monitor.pressure.level
+  }
+  return { gauge, codes, monitor, levelAfter }
+}
+
+for (const measure of ['live', 'heap'])
+  it(`warns, refuses and recovers without flapping as ${measure} memory changes`, async (t) => {
+    const { levelAfter, codes } = monitored(t)
+    const levels = []
+    for (const it of [79, 81, 89, 91, 86, 84, 76, 74])
+      levels.push(await levelAfter({ [measure]: it }))
+    assert.equal(levels.join(' '), 'ok low low full full low low ok')
+    assert.deepEqual(codes.slice(0, 3), ['MEMORY_LOW', 'MEMORY_FULL', 'MEMORY_RECOVERED'])
+  })
+
+it('reclaims only near the budget, and does not mistake free memory for load', async (t) => {
+  const { levelAfter, gauge, codes } = monitored(t)
+  await levelAfter({ garbage: 5 })
+  assert.equal(gauge.reclaimCount, 0)
+  await levelAfter({ garbage: 23 })
+  await levelAfter({ live: 20, doubtful: 79 })
+  assert.deepEqual(codes, [])
+  assert.equal(await levelAfter({ live: 92, doubtful: 0 }), 'full')
+  assert.equal(await levelAfter({ live: 10, garbage: 82 }), 'ok')
+})
+
+it("is full while a group's heap is full, until the group stops", (t) => {
+  const { pressure } = monitored(t).monitor
+  const gauge = Object.assign(new FakeGauge(), { heap: 99 })
+  const group = new MemoryMonitor({ config, gauge, slots: pressure.slots, log: { write() {} } })
+  group.start()
+  assert.equal(pressure.level, 'full')
+  group.stop()
+  assert.equal(pressure.level, 'ok')
+})
