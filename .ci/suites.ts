@@ -82,6 +82,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/safeguards', 105, 'light', cases('safeguards', 22_900)],
     ['cases/write-path', 20, 'alone', cases('write-path', 23_100)],
     ['cases/grey', 60, 'heavy', cases('grey', 23_300)],
+    ['cases/large', 60, 'alone', cases('large', 23_500)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

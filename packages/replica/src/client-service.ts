@@ -235,7 +235,7 @@ export class ClientService
     this.#forget(connection)
     // Resume throttled connections now: this connection's requests no longer count, and no later commit may come to do it.
     this.front.admission.release()
-    this.front.flushAll()
+    this.front.flushDue()
   }
 
   /** The client has read everything that was queued for it. */
@@ -246,7 +246,7 @@ export class ClientService
   backlogEnded(connection: ClientConnection): void {
     this.#changeRequests?.unblocked(connection)
     this.input.backlogEnded(connection)
-    this.front.flushAll()
+    this.front.flushDue()
   }
 
   /** A batch of committed transactions has been applied. Resumes the input that waited for them and flushes their replies. */
@@ -254,9 +254,9 @@ export class ClientService
     this.input.resume()
     this.front.admission.release()
     // Writers get their replies before any page is built.
-    this.front.flushAll()
+    this.front.flushDue()
     this.changes?.deliveriesEnded()
-    this.front.flushAll()
+    this.front.flushDue()
   }
 
   flush(): void {
@@ -265,9 +265,7 @@ export class ClientService
 
   turnEnded(): void {
     this.input.turnEnded()
-    // The replies to writes do not wait for the next slice of reads.
-    this.front.flushAll()
-    this.front.admission.turnEnded()
+    this.front.turnEnded()
     this.deliveriesEnded()
     this.authority.turnEnded()
   }

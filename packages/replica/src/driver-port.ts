@@ -20,6 +20,8 @@ export interface ClientLink {
    * buffer until they are sent; the caller must not touch it again.
    */
   write(bytes: Uint8Array, start: number, end: number): boolean
+  /** Sends bytes that never change, and that other links may be sending too. It must not copy them all at once. */
+  writeShared?(bytes: Uint8Array): void
   /** Bytes written that the peer has not read yet. When it has read them all, the driver calls `ServerReplica.drained`. */
   readonly queuedBytes: number
   /** Pause and resume the calls of `received`. Input that arrives in between waits in the socket. */
@@ -30,6 +32,8 @@ export interface ClientLink {
    * @param ending `asked` if the client has closed its session, so that no more input is expected
    */
   close(ending?: 'asked'): void
+  /** Discards the unsent output of a connection that is being closed. */
+  destroy?(): void
 }
 
 /** An event for the server's log. */

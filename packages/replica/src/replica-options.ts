@@ -87,7 +87,7 @@ export interface ReplicaOptions {
   readonly queuedReplyBytesMax: number
   /** Bytes a client may leave unread before it is disconnected. Replies to reads that exceed queuedReplyBytesMax do not count. */
   readonly queuedBytesMax: number
-  /** The limit for all unread output of the clients that are above queuedReplyBytesMax. */
+  /** The limit for the unread output and the buffered input of all clients together. */
   readonly queuedBytesTotalMax: number
   /** Bytes that watched paths may take beyond the first 1,024 of each. Default: 256 MiB. */
   readonly longWatchPathBytesMax?: number | undefined

@@ -98,6 +98,7 @@ export class Gateway {
   /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
   received(connection: GatewayConnection, bytes: Uint8Array, start: number, end: number): void {
     if (!connection.isClosed) connection.received(bytes, start, end)
+    this.#front.boundMemory(connection)
   }
 
   /** The client has read everything that was queued for it. */
@@ -149,8 +150,7 @@ export class Gateway {
     this.#isTurnEndDue = true
     this.#shared.environment.defer(() => {
       this.#isTurnEndDue = false
-      this.#front.flushAll()
-      this.#front.admission.turnEnded()
+      this.#front.turnEnded()
     })
   }
 

@@ -218,3 +218,28 @@ test('latency leaves out the wait for a rate, but not that for the group', () =>
   bed.lane(1).reply()
   assert.deepEqual([client.take(), client.connection.lastLatencyMs], [['Ok', 'Ok'], 100])
 })
+
+test('equal large replies share one buffer, and others do not', () => {
+  const bed = new GatewayBed()
+  const sent: Uint8Array[] = []
+  for (const byte of [1, 1, 2]) {
+    const writeShared = (bytes: Uint8Array) => sent.push(bytes)
+    Object.assign(bed.connect(), { write: () => true, writeShared }).read('/t/a')
+    bed.lane(1).reply(0, new Uint8Array(200_001).fill(byte, 100_000, 100_001))
+    assert.equal(sent.at(-1)![100_000], byte)
+  }
+  assert.equal(new Set(sent.map((it) => it.buffer)).size, 2)
+})
+
+test('a slow write in a unit is reported', (t) => {
+  const requestSlow = t.mock.fn()
+  const others = { sessionConnected() {}, sessionDisconnected() {}, sessionEnding() {} }
+  const bed = new GatewayBed({ observer: { slowRequestMs: 100, requestSlow, ...others } })
+  const client = bed.connect()
+  for (const delayMs of [50, 150]) {
+    client.sendFrame(write(1, 10))
+    bed.pass(delayMs)
+    bed.lane(1).reply()
+  }
+  assert.equal(requestSlow.mock.callCount(), 1)
+})

@@ -26,11 +26,11 @@ import type { Tree } from '@quorate/tree'
 import { isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
-import { readCost, replyCost, writeCost } from './costs.ts'
-import { FairQueue } from './fair-queue.ts'
+import { heavyCostMin, readCost, replyCost, writeCost } from './costs.ts'
 import { LightClients } from './light-clients.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
 import type { Frame } from '../front/request-view.ts'
+import { ReadSlices } from './read-slices.ts'
 import { TrafficMeter } from './traffic-meter.ts'
 import {
   type AdmissionCounters,
@@ -58,15 +58,15 @@ export interface AdmissionPorts extends EnforcerPorts {
   readonly tree?: Tree
   /** Whether the requests in flight exceed the configured bounds. */
   isFull(): boolean
+  /** Estimates the `replyCost` of the read in this frame. A gateway cannot, and leaves heavy reads to its groups. */
+  readonly costOf?: (bytes: Uint8Array, start: number, end: number) => number
   /** Asks for a call of {@link Admission.turnEnded} after the available input has been handled. */
   requestTurnEnd(): void
   after(delayMs: number, run: () => void): void
 }
 
-/** The work that clients beyond their share may cause in one event-loop iteration, in the units of `readCost`. */
-const sliceCost = 1_000
-/** A slice that is this old has seen the end of an iteration, even if none was requested. */
-const sliceMsMax = 5
+/** An estimate costs a second lookup, so only this many reads after a heavy one get one. */
+const estimatedCount = 1_000
 /** A client's unanswered reads may be expected to return this much. */
 const expectedReplyBytesMax = 2 * 1_048_576
 /** A client that a rate delays sends several requests each time it is woken. */
@@ -77,12 +77,14 @@ const heartbeatsPerTimeout = 6
 export class Admission implements AdmissionView {
   /** How often a client had to wait because the server had too many requests in flight. */
   fullCount = 0
+  /** The `replyCost` of all reads so far. */
+  spentCost = 0
   readonly #ports: AdmissionPorts
   /** Undefined if clients are not metered. */
   readonly #meter: TrafficMeter | undefined
   readonly #limits: LimitEnforcer | undefined
   readonly #light = new LightClients()
-  readonly #reads = new FairQueue()
+  readonly #reads: ReadSlices
   readonly #windowsByLog = new Map<number, WriteWindow>()
   /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate`. */
   readonly #crowded = new Set<AdmittedClient>()
@@ -90,13 +92,13 @@ export class Admission implements AdmissionView {
   /** Clients whose wait may be over. */
   readonly #due = new Set<AdmittedClient>()
   #openedCount = 0
-  #sliceCost = 0
-  #sliceAtMs = 0
+  #advancedAtMs = -Infinity
+  #estimatesLeft = 0
   #isWatchingStalls = false
-  readonly #hasSliceRoom = (): boolean => this.#sliceCost < sliceCost * this.#light.slack
 
   constructor(ports: AdmissionPorts) {
     this.#ports = ports
+    this.#reads = new ReadSlices(ports, this.#light)
     this.#meter = ports.storedLimits && new TrafficMeter(ports.clock, ports.platform)
     this.#limits = this.#meter && new LimitEnforcer(ports, this.#meter)
   }
@@ -108,10 +110,10 @@ export class Admission implements AdmissionView {
 
   close(client: AdmittedClient): void {
     if (client.isClosed) return
-    const { readShare, writeShare } = client
+    const { writeShare } = client
     client.isClosed = true
     if (client.wait === 'share') {
-      this.#reads.remove(readShare)
+      this.#reads.remove(client)
       writeShare.window?.queue.remove(writeShare)
     }
     this.#stopWaiting(client)
@@ -144,7 +146,8 @@ export class Admission implements AdmissionView {
     if (client.wait !== 'none') return 'waits'
     this.#advance()
     const type = readInt32(bytes, start + 4)
-    let isLogged = isWrite(type)
+    const operation = operationOf(type)
+    let isLogged = operation.isWrite
     if (client.reservation === undefined && (this.#limits?.limits.length ?? 0) > 0) {
       const reservation = this.#limits!.reserve(client, { bytes, start, end }, isLogged)
       if (typeof reservation === 'number') return this.#awaitReplies(client, 'limit', reservation)
@@ -163,14 +166,23 @@ export class Admission implements AdmissionView {
       if (!isLogged && outstandingCount * client.replyBytes > expectedReplyBytesMax)
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
+    const isEstimated =
+      this.#estimatesLeft > 0 || (outstandingCount > 0 && operation.use === 'list')
+    const expected = isEstimated && !isLogged && !isRefused ? this.#estimate(bytes, start, end) : 0
+    // Otherwise the reads of a herd would wait for their writes, and then all run at once.
+    if (expected > 0 && outstandingCount > 0 && this.#reads.hasHeavyWaiters)
+      return this.#awaitReplies(client, 'replies', 1)
     const cost = isLogged ? writeCost(end - start) : readCost(end - start)
-    if (!(isLogged ? this.#takeWrite(client, cost, log) : this.#takeRead(client, cost))) {
+    if (
+      !(isLogged ? this.#takeWrite(client, cost, log) : this.#reads.take(client, cost + expected))
+    ) {
       this.#ports.counters.queued++
       client.wait = 'share'
       return 'waits'
     }
     client.reservation = undefined
-    if (!operationOf(type).isUpkeep) {
+    client.prepaidCost = (outstandingCount > 0 ? client.prepaidCost : 0) + expected
+    if (!operation.isUpkeep) {
       client.hasWorked = true
       this.#light.add(client.ordinal, cost)
     }
@@ -187,16 +199,14 @@ export class Admission implements AdmissionView {
    */
   replied(client: AdmittedClient, type: number, lengthBytes: number, request?: Frame): void {
     if (client.isClosed) return
-    const { writeShare, readShare } = client
-    const cost = replyCost(lengthBytes)
+    const { writeShare } = client
+    const cost = replyCost(lengthBytes, client.visitCount)
+    client.visitCount = 0
     if (isWrite(type)) {
       writeShare.window?.answered(writeShare)
       this.#releaseSoon(writeShare.window)
     } else {
-      // The tag of a waiting client fixes its place in the queue.
-      if (client.wait !== 'share') readShare.tag += cost
-      this.#sliceCost += cost
-      if (cost > 0) this.#light.add(client.ordinal, cost)
+      if (cost > 0) this.#chargeReply(client, cost)
       if (type !== OpCode.ping) client.replyBytes = lengthBytes
       this.#releaseSoon(undefined)
     }
@@ -243,10 +253,8 @@ export class Admission implements AdmissionView {
   /** Begins the next slice of reads. */
   turnEnded(): void {
     this.#advance()
-    this.#beginSlice()
-    this.#reads.serve(this.#hasSliceRoom)
+    this.#reads.turnEnded()
     this.release()
-    if (!this.#reads.isEmpty) this.#ports.requestTurnEnd()
   }
 
   ticked(): void {
@@ -264,8 +272,11 @@ export class Admission implements AdmissionView {
 
   #advance(): void {
     const { nowMs } = this.#ports.clock
-    this.#meter?.advance(nowMs)
-    this.#light.advance(nowMs)
+    if (nowMs !== this.#advancedAtMs) {
+      this.#advancedAtMs = nowMs
+      this.#meter?.advance(nowMs)
+      this.#light.advance(nowMs)
+    }
     const stored = this.#ports.storedLimits?.()
     if (stored === undefined || !this.#limits!.load(stored)) return
     for (const client of this.#sleeping) {
@@ -275,22 +286,27 @@ export class Admission implements AdmissionView {
     }
   }
 
-  #takeRead(client: AdmittedClient, cost: number): boolean {
-    const isUsedUp = !this.#hasSliceRoom()
-    if (isUsedUp && this.#reads.isEmpty && this.#ports.clock.nowMs - this.#sliceAtMs >= sliceMsMax)
-      this.#beginSlice()
-    const isTaken = this.#reads.take(client.readShare, cost, this.#hasSliceRoom())
-    if (isTaken) this.#sliceCost += cost
-    else this.#ports.requestTurnEnd()
-    return isTaken
+  /** @returns 0 unless the read is heavy */
+  #estimate(bytes: Uint8Array, start: number, end: number): number {
+    const cost = this.#ports.costOf?.(bytes, start, end) ?? 0
+    const isHeavy = cost >= heavyCostMin
+    this.#estimatesLeft = isHeavy ? estimatedCount : Math.max(0, this.#estimatesLeft - 1)
+    return isHeavy ? cost : 0
   }
 
-  #beginSlice(): void {
-    this.#sliceCost = 0
-    this.#sliceAtMs = this.#ports.clock.nowMs
+  #chargeReply(client: AdmittedClient, cost: number): void {
+    const prepaid = Math.min(cost, client.prepaidCost)
+    const isHeavy = cost >= heavyCostMin && this.#ports.costOf !== undefined
+    if (isHeavy) this.#estimatesLeft = estimatedCount
+    client.prepaidCost -= prepaid
+    this.spentCost += cost
+    this.#reads.charge(client, cost - prepaid, isHeavy)
+    this.#light.add(client.ordinal, cost)
   }
 
   #takeWrite(client: AdmittedClient, cost: number, log: number): boolean {
+    // The write of a lane has passed the window of its gateway.
+    if (this.#meter === undefined) return true
     let window = this.#windowsByLog.get(log)
     if (window === undefined)
       this.#windowsByLog.set(log, (window = new WriteWindow(this.#ports.clock, this.#light)))

@@ -27,6 +27,7 @@ export class AdmittedClient {
   readonly host: ClientDescription
   readonly ordinal: number
   readonly readShare: Share
+  readonly heavyShare: Share
   readonly writeShare: WriteShare
   /** Lets the host offer the waiting request again. */
   readonly wake: () => void
@@ -40,6 +41,10 @@ export class AdmittedClient {
   replyBytes = 0
   /** The error for its last refused request. */
   refusal: ErrorCode = ErrorCode.QuotaExceeded
+  /** What its unanswered reads have been charged for their replies. */
+  prepaidCost = 0
+  /** The nodes that have been visited for its current reply. Its backend adds to it. */
+  visitCount = 0
 
   // The limits.
 
@@ -71,6 +76,7 @@ export class AdmittedClient {
     this.host = host
     this.ordinal = ordinal
     this.wake = wake
+    this.heavyShare = { tag: 0, wake }
     this.readShare = { tag: 0, wake }
     this.writeShare = {
       tag: 0,

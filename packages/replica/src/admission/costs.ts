@@ -13,8 +13,13 @@ export function writeCost(requestBytes: number): number {
   return 10 + (requestBytes >>> 7)
 }
 
-export function replyCost(replyBytes: number): number {
-  return replyBytes >>> 10
+/** @param visitCount the nodes that were visited to build the reply */
+export function replyCost(replyBytes: number, visitCount = 0): number {
+  return Math.floor(replyBytes / 1_024 + visitCount / 8)
 }
 
 export const eventCost = 1
+/** A read of this cost or more is heavy. */
+export const heavyCostMin = 64
+/** An event-loop iteration is full at this cost. The system calls of small requests take several times as long. */
+export const iterationCostMax = 10_000

@@ -2,7 +2,7 @@
  * Shares one resource among clients by cost, with start-time fair queuing (Goyal, Vin and Cheng, 1996). Each client has a tag that rises
  * with what it uses. While the resource is full, the waiting client with the lowest tag goes next.
  *
- * 1. A client that has used less than its share does not wait, even if the resource is full.
+ * 1. A client that has used less than its share does not wait, even if the resource is full, unless the caller forbids that.
  * 2. No client starves: the tag of a waiting client stays, while the tags of those that are served rise.
  * 3. Being idle earns no credit beyond `allowance`, and use without competition leaves no debt.
  */
@@ -35,11 +35,14 @@ export class FairQueue {
   }
 
   /** Charges the cost if the client may go ahead. Otherwise the client waits for its `wake`. */
-  take(share: Share, cost: number, hasRoom: boolean): boolean {
+  take(share: Share, cost: number, hasRoom: boolean, mayExceed = true): boolean {
     const start = (share.tag = Math.max(share.tag, this.#virtualTime))
     if (hasRoom && this.#waiting.length === 0)
       this.#virtualTime = Math.max(this.#virtualTime, start - allowance)
-    else if (!(hasRoom && share === this.#current) && start + cost > this.newcomerTag) {
+    else if (
+      !(hasRoom && share === this.#current) &&
+      (!mayExceed || start + cost > this.newcomerTag)
+    ) {
       this.#waiting.splice(this.#placeOf(start), 0, share)
       return false
     }

@@ -8,7 +8,7 @@
  */
 import { type Platform, slash } from '@quorate/protocol'
 import type { AdmittedClient, LimitCounts, Sample, Second } from './admitted-client.ts'
-import { eventCost } from './costs.ts'
+import { eventCost, replyCost } from './costs.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import { type Frame, accessesOf } from '../front/request-view.ts'
 import { reportTraffic } from './traffic-summary.ts'
@@ -17,6 +17,7 @@ import type { TrafficReport } from './traffic-report.ts'
 /** A report covers this time, and the current second. */
 const keptMs = 3_000
 export const largeBytes = 2_048
+const largeCost = replyCost(largeBytes)
 /** A sample lasts for about this fraction of the second's messages so far. */
 const samplesPerCount = 96
 /** Longer paths are recorded as an ancestor. */
@@ -71,10 +72,10 @@ export class TrafficMeter {
     sample.cost += cost
   }
 
-  /** @param request needed only for a large reply */
+  /** @param request needed only for a large or costly reply */
   replied(client: AdmittedClient, lengthBytes: number, cost: number, request?: Frame): void {
     let sample = client.smallSample ?? client.largeSample
-    if (lengthBytes >= largeBytes && request !== undefined) {
+    if (cost >= largeCost && request !== undefined) {
       sample = client.largeSample
       if (sample?.second !== this.#second || sample.left-- <= 0)
         sample = client.largeSample = this.#begin(client, 'large', accessesOf(request, 1)[0])
@@ -151,7 +152,11 @@ export class TrafficMeter {
     for (let depth = 1; at < end && at < start + pathBytesMax && depth <= depthMax; at++)
       if (bytes[at] === slash) [cut, depth] = [at, depth + 1]
     // The path of a sequential create may end in a slash.
-    return this.#platform.utf8Decode(bytes, start, at === end && cut < end - 1 ? end : cut)
+    return this.#platform.utf8Decode(
+      bytes,
+      start,
+      at === end && bytes[end - 1] !== slash ? end : cut,
+    )
   }
 }
 

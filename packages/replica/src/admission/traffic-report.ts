@@ -8,7 +8,7 @@ export interface Usage {
   bytes: number
   /** Watch events that were sent. */
   events: number
-  /** The server's time, as estimated from the number, kind and size of the messages. Fair scheduling shares this cost. */
+  /** The server's time, as estimated from the number, kind and size of the messages and the nodes that they visit. Fair scheduling shares this cost. */
   timeMs: number
 }
 

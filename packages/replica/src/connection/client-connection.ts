@@ -216,6 +216,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
     start: number,
     end: number,
   ): void {
+    // The last reply may have been large, and thousands of watchers may get this event.
+    this.output(0)
     const out = this.beginReply(Xid.notification, event.zxid, ErrorCode.Ok)
     out.writeInt(event.type)
     out.writeInt(KeeperState.syncConnected)

@@ -7,6 +7,7 @@
 import { shortFrame } from '../front/frame-splitter.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { operationIn } from '../front/request-view.ts'
+import { iterationCostMax } from '../admission/costs.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
@@ -93,7 +94,14 @@ export class ClientInput {
     if (this.#resumable.length === 0) return
     const resumable = this.#resumable
     this.#resumable = []
-    for (const connection of resumable) {
+    const { admission } = this.#front
+    const spentCostMax = admission.spentCost + iterationCostMax
+    for (const [at, connection] of resumable.entries()) {
+      // These requests were admitted in earlier iterations, or before their cost was known.
+      if (admission.spentCost > spentCostMax) {
+        this.#resumable = [...new Set([...resumable.slice(at), ...this.#resumable])]
+        return this.#host.requestTurnEnd()
+      }
       if (connection.isClosed) continue
       if (this.#isUnparkable(connection)) {
         const request = connection.flow.unpark()

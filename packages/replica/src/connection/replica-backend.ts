@@ -4,6 +4,7 @@ import type { StoredLimits } from '../admission/stored-limits.ts'
 import type { Backend } from '../front/front-end.ts'
 import type { ConnectionHold } from '../hold/connection-hold.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
+import { ReadEstimates } from '../requests/read-estimates.ts'
 import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import type { ClientConnection } from './client-connection.ts'
@@ -31,6 +32,7 @@ export function backendOf(
   after: (delayMs: number, run: () => void) => void,
 ): Backend<ClientConnection> {
   const { watches } = service.tree
+  const estimates = new ReadEstimates(service.tree)
   return {
     clock: service,
     tree: service.tree,
@@ -39,6 +41,7 @@ export function backendOf(
     requestTurnEnd: () => service.requestTurnEnd(),
     report: (report) => service.report(report),
     storedLimits: options.group === undefined ? () => service.storedLimits!.value : undefined,
+    costOf: (bytes, start, end) => estimates.costOf(bytes, start, end),
     isFull: fullnessOf(options, service),
     watchCountOf: (connection) => watches.watchCountOf(connection),
     *watchedPathsOf(connection) {

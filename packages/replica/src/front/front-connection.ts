@@ -31,6 +31,7 @@ import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
 import { SessionLease, type SessionLeases } from './session-leases.ts'
+import { type SharedBody, sharedBytesMin, UnreadBodies } from './shared-replies.ts'
 
 /** What a connection needs of its front end. */
 export interface FrontHost {
@@ -38,6 +39,8 @@ export interface FrontHost {
   readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly nowMs: number
+  /** Whether many connections have unflushed output. */
+  readonly isCrowded?: boolean
   readonly leases?: SessionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: FrontConnection): void
@@ -57,6 +60,8 @@ export interface FrontHost {
 const noBytes = new Uint8Array(0)
 /** Buffered replies are flushed above this size, so that a burst of large reads cannot grow one buffer to gigabytes. */
 const gatheredBytesMax = 1_048_576
+/** The same while many connections have output, as when a large transaction has thousands of watchers. */
+const crowdedBytesMax = 15_000
 
 export abstract class FrontConnection implements ConnectionView {
   abstract readonly session: { readonly timeoutMs: number } | undefined
@@ -93,6 +98,9 @@ export abstract class FrontConnection implements ConnectionView {
   lastZxid: Zxid = -1
   lastResponseAtMs = 0
   lastLatencyMs = 0
+  /** Whether its unflushed output has a reply, and whether it waits for a later iteration. They are for Quorate's own use. */
+  hasReply = false
+  isPostponed = false
   readonly #host: FrontHost
   readonly #out: JuteWriter
   #isDirty = false
@@ -100,6 +108,9 @@ export abstract class FrontConnection implements ConnectionView {
   #flushedBytes = 0
   #replyStart = 0
   #replyBytes = 0
+  /** The end of the current reply, if that is shared. */
+  #ending: { readonly body: SharedBody; readonly length: number } | undefined
+  #unreadBodies: UnreadBodies | undefined
 
   constructor(link: ClientLink, host: FrontHost) {
     this.link = link
@@ -126,6 +137,18 @@ export abstract class FrontConnection implements ConnectionView {
   /** All output that the client has read, or that the operating system has accepted for it. */
   get takenBytes(): number {
     return this.#flushedBytes - this.link.queuedBytes - this.lease.withheldBytes
+  }
+
+  /** What the connection holds of unread output and buffered input. A shared body is divided among its readers. */
+  get memoryBytes(): number {
+    const { link, lease, splitter } = this
+    const savedBytes = this.#unreadBodies?.savedBytes(this.takenBytes) ?? 0
+    return link.queuedBytes + lease.withheldBytes - savedBytes + splitter.keptLength
+  }
+
+  /** The size of the current reply so far, without its header. */
+  get bodyBytes(): number {
+    return this.#out.position - this.#replyStart - 20 + (this.#ending?.length ?? 0)
   }
 
   /** Output that has not been flushed. */
@@ -191,7 +214,17 @@ export abstract class FrontConnection implements ConnectionView {
     writeInt32(out.bytes, this.#replyStart + 16, err)
   }
 
+  /** Completes the current reply with this body, less some bytes at its end. {@link endReply} must follow. */
+  endWith(body: SharedBody, omittedBytes = 0): void {
+    const length = body.bytes.length - omittedBytes
+    const { isHeld, isClosed } = this.flow
+    if (length >= sharedBytesMin && this.link.writeShared && !isHeld && !isClosed)
+      this.#ending = { body, length }
+    else this.#out.writeBytes(body.bytes, 0, length)
+  }
+
   endReply(): void {
+    if (this.#ending !== undefined) return this.#sendShared(this.#ending.body, this.#ending.length)
     this.endFrame()
     this.countReply(this.#out.position - this.#replyStart)
     this.flushIfLong()
@@ -208,6 +241,8 @@ export abstract class FrontConnection implements ConnectionView {
   countReply(lengthBytes: number): void {
     this.sentCount++
     this.#replyBytes += lengthBytes
+    if (this.isPostponed && !this.hasReply) this.#host.outputAppeared(this)
+    this.hasReply = true
     this.#host.replyEnded(lengthBytes - 4)
   }
 
@@ -218,7 +253,9 @@ export abstract class FrontConnection implements ConnectionView {
   }
 
   flushIfLong(): void {
-    if (this.#out.position > gatheredBytesMax) this.#host.outputGrew(this)
+    const { position } = this.#out
+    if (position <= crowdedBytesMax) return
+    if (position > gatheredBytesMax || this.#host.isCrowded === true) this.#host.outputGrew(this)
   }
 
   /** The size of the replies since the last call, without events. */
@@ -267,7 +304,7 @@ export abstract class FrontConnection implements ConnectionView {
   /** Writes the buffered output to the link, unless the connection is held. */
   flush(): void {
     if (!this.#isDirty || this.flow.isHeld) return
-    this.#isDirty = false
+    this.#isDirty = this.hasReply = false
     const out = this.#out
     if (this.flow.isClosed || out.position === 0) {
       out.clear()
@@ -292,6 +329,23 @@ export abstract class FrontConnection implements ConnectionView {
     this.lease.release(isFinal && !this.flow.isHeld ? this.link : undefined)
     this.flow.close()
     this.link.close(ending)
+  }
+
+  /** The connection has ended, so its part of each shared body passes to the other readers. */
+  releaseBodies(): void {
+    this.#unreadBodies?.savedBytes(Infinity)
+  }
+
+  #sendShared(body: SharedBody, length: number): void {
+    const lengthBytes = 20 + this.bodyBytes
+    this.#ending = undefined
+    writeInt32(this.#out.bytes, this.#replyStart, lengthBytes - 4)
+    this.countReply(lengthBytes)
+    this.flush()
+    this.lease.writeShared(this.link, body.bytes.subarray(0, length))
+    this.#unreadBodies ??= new UnreadBodies()
+    this.#unreadBodies.add(body, this.#flushedBytes, (this.#flushedBytes += length))
+    this.#host.outputGrew(this)
   }
 }
 

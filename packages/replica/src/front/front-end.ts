@@ -5,9 +5,11 @@
  *
  * 1. A connection's requests are admitted in order, and one that has to wait stays in its input.
  * 2. A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected.
+ * 3. An event may wait for a later event-loop iteration, but not beyond the next reply of its connection.
  */
 import { OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
 import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
+import { Queue } from '../collections/queue.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import { BatchReads } from '../keeper/batch-reads.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -18,8 +20,14 @@ import type { FrontStats } from './front-stats.ts'
 import { ReplyBuffers } from './reply-buffers.ts'
 import type { Frame } from './request-view.ts'
 import { type LeasePorts, SessionLeases } from './session-leases.ts'
+import { SharedReplies } from './shared-replies.ts'
 import { SilentConnections } from './silent-connections.ts'
 import { UnreadOutput } from './unread-output.ts'
+
+/** A connection that holds less does not count against `queuedBytesTotalMax`. */
+const countedBytesMin = 2_048
+/** The connections whose events are written at a time. Each write is a system call of 10 to 20 µs. */
+const flushCountMax = 256
 
 export type FrontOptions = Pick<
   ReplicaOptions,
@@ -54,6 +62,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly admission: Admission
   readonly leases: SessionLeases<Connection>
   readonly buffers: ReplyBuffers = new ReplyBuffers()
+  readonly replies: SharedReplies
   readonly stats: FrontStats
   readonly platform: Platform
   readonly juteMaxBuffer: number
@@ -66,6 +75,8 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly #batches: BatchReads
   /** The connections with output that has not been flushed. */
   #dirty: Connection[] = []
+  /** Those whose events wait for a later iteration. */
+  readonly #postponed = new Queue<Connection>()
 
   constructor(backend: Backend<Connection>, options: FrontOptions, stats: FrontStats) {
     this.#backend = backend
@@ -87,6 +98,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
       drained: (connection) => this.drained(connection),
     })
     this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
+    this.replies = new SharedReplies(options.queuedBytesTotalMax / 32)
     this.#silent = new SilentConnections(options.tickTimeMs, this.nowMs)
     this.#batches = new BatchReads(options)
   }
@@ -122,6 +134,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
 
   forget(connection: Connection): void {
     connection.flow.close()
+    connection.releaseBodies()
     this.#connections.delete(connection.admitted.ordinal, connection)
     this.admission.close(connection.admitted)
     this.#batches.forget(connection.splitter)
@@ -131,11 +144,12 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   /** Call it every half tick, before sessions are expired. */
   ticked(): void {
     for (const connection of this.#unread.takers())
-      if (connection.sessionId !== 0n && !connection.isClosed) {
+      if (connection.flow.isBacklogged && connection.sessionId !== 0n && !connection.isClosed) {
         this.#backend.backlogShrank(connection)
         this.leases.heard(connection)
       }
     this.admission.ticked()
+    this.replies.ticked()
   }
 
   /** Call it every half tick, with the connections whose pings arrive here. */
@@ -200,6 +214,10 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     return this.#unread.exceeds(this.#options.queuedBytesMax)
   }
 
+  get isCrowded(): boolean {
+    return this.#dirty.length + this.#postponed.length > flushCountMax
+  }
+
   outputAppeared(connection: Connection): void {
     this.#dirty.push(connection)
   }
@@ -233,11 +251,31 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.#bound(connection)
   }
 
-  flushAll(): void {
+  /** Flushes all replies, and the events of some connections. */
+  flushDue(): void {
     const dirty = this.#dirty
     if (dirty.length === 0) return
     this.#dirty = []
-    for (const connection of dirty) this.flush(connection)
+    let leftCount = this.#postponed.length > 0 ? 0 : flushCountMax
+    for (const connection of dirty)
+      if (connection.hasReply || leftCount-- > 0) this.flush(connection)
+      else if (!connection.isPostponed) {
+        connection.isPostponed = true
+        this.#postponed.push(connection)
+      }
+    if (this.#postponed.length > 0) this.#backend.requestTurnEnd()
+  }
+
+  flushAll(): void {
+    this.flushDue()
+    this.#flushPostponed(Infinity)
+  }
+
+  /** Call it when the backend's `requestTurnEnd` is due. The replies to writes do not wait for the next slice of reads. */
+  turnEnded(): void {
+    this.flushDue()
+    this.#flushPostponed(flushCountMax)
+    this.admission.turnEnded()
   }
 
   /** The client has read everything that was queued for it. */
@@ -249,25 +287,49 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.#backend.backlogEnded(connection)
   }
 
+  /** The connection's input or unread output has grown. It may drop any connection, including this one. */
+  boundMemory(connection: Connection): void {
+    if (connection.flow.isClosed) return
+    const { queuedReplyBytesMax, queuedBytesTotalMax } = this.#options
+    const bytes = Math.max(connection.memoryBytes, connection.link.queuedBytes)
+    if (bytes <= Math.min(countedBytesMin, queuedReplyBytesMax)) return
+    this.#unread.grew(connection)
+    for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
+      this.#dropSlow(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
+  }
+
+  #flushPostponed(countMax: number): void {
+    for (let count = 0; this.#postponed.length > 0; count++) {
+      if (count === countMax) return this.#backend.requestTurnEnd()
+      const connection = this.#postponed.shift()!
+      connection.isPostponed = false
+      this.flush(connection)
+    }
+  }
+
   #bound(connection: Connection): void {
     const { link, flow, lease } = connection
     const queuedBytes = link.queuedBytes + lease.withheldBytes
-    const { queuedReplyBytesMax, queuedBytesMax, queuedBytesTotalMax } = this.#options
-    if (queuedBytes <= queuedReplyBytesMax) return flow.forgetLargeReplies()
-    if (flow.isClosed) return
-    this.#unread.grew(connection)
-    if (queuedBytes > queuedBytesMax + flow.largeReplyBytes)
+    const { queuedReplyBytesMax, queuedBytesMax } = this.#options
+    if (!flow.isClosed && queuedBytes > queuedBytesMax + flow.largeReplyBytes)
       this.#dropSlow(connection, `the limit is ${queuedBytesMax}`)
-    for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
-      this.#dropSlow(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
-    if (connection.isClosed || flow.isBacklogged) return
+    else this.boundMemory(connection)
+    if (queuedBytes <= queuedReplyBytesMax) return flow.forgetLargeReplies()
+    if (flow.isClosed || flow.isBacklogged) return
     flow.beginBacklog()
     this.#backend.backlogBegan(connection)
   }
 
   #dropSlow(connection: Connection, limit: string): void {
     this.#unread.forget(connection)
-    const reason = `The client has not read ${connection.link.queuedBytes} bytes of output; ${limit}`
+    const { link, splitter } = connection
+    const input =
+      splitter.keptLength > link.queuedBytes
+        ? `, and ${splitter.keptLength} bytes of its input are buffered`
+        : ''
+    const reason = `The client has not read ${link.queuedBytes} bytes of output${input}; ${limit}`
     this.#backend.drop(connection, 'PEER_DOES_NOT_READ', reason)
+    connection.releaseBodies()
+    link.destroy?.()
   }
 }

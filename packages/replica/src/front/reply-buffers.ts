@@ -8,11 +8,14 @@
 import type { BufferPool } from '@quorate/protocol'
 
 const classes = [
+  { bytes: 256, spareMax: 1_024 },
   { bytes: 2 * 1024, spareMax: 1_024 },
   { bytes: 16 * 1024, spareMax: 128 },
   { bytes: 128 * 1024, spareMax: 32 },
 ] as const
-const largestBytes = classes[2].bytes
+const largestBytes = classes[3].bytes
+/** The smallest buffers are cut from one allocation of this size. */
+const slabBytes = 8 * 1024
 
 export class ReplyBuffers implements BufferPool {
   readonly #spares: readonly Uint8Array[][] = classes.map(() => [])
@@ -26,7 +29,14 @@ export class ReplyBuffers implements BufferPool {
     if (length > largestBytes) return new Uint8Array(length)
     let at = 0
     while (length > classes[at]!.bytes) at++
-    return this.#spares[at]!.pop() ?? new Uint8Array(classes[at]!.bytes)
+    const spares = this.#spares[at]!
+    const { bytes } = classes[at]!
+    if (at === 0 && spares.length === 0) {
+      const slab = new ArrayBuffer(slabBytes)
+      for (let start = 0; start < slabBytes; start += bytes)
+        spares.push(new Uint8Array(slab, start, bytes))
+    }
+    return spares.pop() ?? new Uint8Array(bytes)
   }
 
   /** Returns a buffer to the pool. A buffer whose size is not one of the size classes is left to the garbage collector. */

@@ -55,9 +55,18 @@ export class SessionLease {
   withheldBytes = 0
   needsConfirmation = false
 
+  /** Sends a shared body, or withholds it with the output that it follows. */
+  writeShared(link: ClientLink, bytes: Uint8Array): void {
+    if (this.withheld === undefined) return link.writeShared!(bytes)
+    this.withheld.push(bytes)
+    this.withheldBytes += bytes.length
+  }
+
   /** Passes the withheld output to the link. Without a link, it is discarded. */
   release(link?: ClientLink): void {
-    for (const bytes of this.withheld ?? []) link?.write(bytes, 0, bytes.length)
+    for (const bytes of this.withheld ?? [])
+      if (link?.writeShared) link.writeShared(bytes)
+      else link?.write(bytes, 0, bytes.length)
     this.withheld = undefined
     this.withheldBytes = 0
   }

@@ -1,5 +1,5 @@
 /**
- * Bounds the output that all clients together leave unread. Each connection has its own limit, but an address may have many
+ * Bounds the output that all clients together leave unread, with their buffered input. Each connection has its own limit, but an address may have many
  * connections. Above the total limit, clients that have stopped reading are disconnected first, the one with the most output first.
  */
 
@@ -7,7 +7,8 @@
 export interface UnreadConnection {
   readonly takenBytes: number
   readonly link: { readonly queuedBytes: number }
-  readonly lease?: { readonly withheldBytes: number }
+  /** Default: `link.queuedBytes`. */
+  readonly memoryBytes?: number
   readonly flow: { readonly largeReplyCount: number }
   readonly requests?: { readonly deferredBytes: number }
 }
@@ -21,10 +22,16 @@ interface Backlog {
   isStalled: boolean
 }
 
+/** Above this many backlogs, they are measured again only after they have grown by a part of the limit. */
+const fewBacklogsMax = 64
+
 export class UnreadOutput<Connection extends UnreadConnection> {
   readonly #bytesMax: number
   readonly #backlogs = new Map<Connection, Backlog>()
   #bytes = 0
+  /** The growth since all backlogs were last measured, and their order at that time, with the worst last. */
+  #grownBytes = 0
+  #ranking: (readonly [Connection, Backlog])[] = []
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
@@ -44,14 +51,20 @@ export class UnreadOutput<Connection extends UnreadConnection> {
   /** Whether all clients together have left more than this unread. */
   exceeds(bytes: number): boolean {
     if (this.#bytes <= bytes) return false
-    for (const [connection, backlog] of this.#backlogs) this.#measure(connection, backlog)
+    if (this.#backlogs.size > fewBacklogsMax && this.#grownBytes < this.#bytesMax / fewBacklogsMax)
+      return true
+    this.#measureAll()
     return this.#bytes > bytes
   }
 
   /** The client to disconnect next; undefined if the total is within the limit. */
   victim(): Connection | undefined {
     if (!this.exceeds(this.#bytesMax)) return undefined
-    const [connection] = [...this.#backlogs].reduce((a, b) => (isWorse(b[1], a[1]) ? b : a))
+    while (this.#ranking.length > 0 && !this.#backlogs.has(this.#ranking.at(-1)![0]))
+      this.#ranking.pop()
+    if (this.#ranking.length === 0)
+      this.#ranking = [...this.#backlogs].toSorted(([, a], [, b]) => compare(b, a)).toReversed()
+    const [connection] = this.#ranking.at(-1)!
     // A single reply may exceed the limit while no other client has a backlog.
     const isOneReply = this.#backlogs.size === 1 && connection.flow.largeReplyCount === 1
     return isOneReply ? undefined : connection
@@ -65,6 +78,7 @@ export class UnreadOutput<Connection extends UnreadConnection> {
       backlog.takenBytes = takenBytes
       if (!backlog.isStalled) yield connection
     }
+    this.#measureAll()
   }
 
   forget(connection: Connection): void {
@@ -72,15 +86,26 @@ export class UnreadOutput<Connection extends UnreadConnection> {
     this.#backlogs.delete(connection)
   }
 
+  #measureAll(): void {
+    for (const [connection, backlog] of this.#backlogs) {
+      this.#measure(connection, backlog)
+      if (backlog.bytes === 0) this.#backlogs.delete(connection)
+    }
+    this.#grownBytes = 0
+    this.#ranking = []
+  }
+
   /** Includes the requests that wait until the client has read the earlier replies. */
   #measure(connection: Connection, backlog: Backlog): void {
-    const { link, lease, requests } = connection
-    const bytes = link.queuedBytes + (lease?.withheldBytes ?? 0) + (requests?.deferredBytes ?? 0)
+    const { link, memoryBytes = link.queuedBytes, requests } = connection
+    const bytes = memoryBytes + (requests?.deferredBytes ?? 0)
     this.#bytes += bytes - backlog.bytes
+    this.#grownBytes += Math.max(0, bytes - backlog.bytes)
     backlog.bytes = bytes
   }
 }
 
-function isWorse(a: Backlog, b: Backlog): boolean {
-  return a.isStalled === b.isStalled ? a.bytes > b.bytes : a.isStalled
+/** Positive if `a` is worse. */
+function compare(a: Backlog, b: Backlog): number {
+  return Number(a.isStalled) - Number(b.isStalled) || a.bytes - b.bytes
 }

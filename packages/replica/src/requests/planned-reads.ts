@@ -24,6 +24,8 @@ export interface ReadAccess {
   readonly isCongested: boolean
   /** The error with which the client's read of this node fails, or Ok. */
   readonly errorOf: (node: number) => number
+  /** Charges the client for nodes. */
+  readonly visited: (count: number) => void
   /** Undefined unless the server offers Keeper's operations. */
   readonly keeper: KeeperAccess | undefined
 }
@@ -127,6 +129,8 @@ export class PlannedReads {
     if (builtIn !== undefined) return { request, node: absent, err: ErrorCode.Ok, builtIn }
     const node = this.#tree.znodes.find(request.bytes, request.pathStart, request.pathEnd)
     const err = this.#access.errorOf(node)
+    const isListed = err === ErrorCode.Ok && request.isList && !request.isScan
+    this.#access.visited(1 + (isListed ? this.#tree.znodes.childCount(node) : 0))
     if (err !== ErrorCode.Ok || !request.isScan) return { request, node, err }
     const listed =
       request.type === OpCode.listRecursive
@@ -163,6 +167,7 @@ export class PlannedReads {
   #visitChildren(node: number): Iterable<number> {
     const count = this.#tree.znodes.childCount(node)
     this.#visitsLeft -= count
+    if (this.#visitsLeft >= 0) this.#access.visited(count)
     return count === 0 || this.#visitsLeft < 0 ? [] : this.#tree.znodes.children(node)
   }
 

@@ -9,7 +9,7 @@ import {
   getNodeTypeResponse,
   JuteError,
   type JuteReader,
-  type JuteWriter,
+  JuteWriter,
   nodeTypeNames,
   OpCode,
   Perms,
@@ -21,21 +21,26 @@ import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { isAnnounced, operationOf } from '../front/operations.ts'
-import { RequestView } from '../front/request-view.ts'
+import { type SharedBody, sharedBytesMin } from '../front/shared-replies.ts'
 import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
 import { WatchBudget, type WatchBudgetHost } from '../watches/watch-budget.ts'
-import { childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
+import { writeChildrenPage } from './children-page-reply.ts'
 import { PlannedReads } from './planned-reads.ts'
-import { type ReadRequest, requiredPath } from './read-request.ts'
+import { ReadEstimates } from './read-estimates.ts'
+import { requiredPath } from './read-request.ts'
 import { SubtreeSteps } from './subtree-steps.ts'
+
+/** A shorter list is encoded about as quickly as it is shared. */
+const sharedChildCountMin = 512
 
 export class ReadHandler {
   /** Plans recursive deletes, which read the tree with the client's permissions. */
   readonly subtrees: SubtreeSteps
   readonly keeper: KeeperApi
-  readonly #view = new RequestView()
+  readonly estimates: ReadEstimates
+  readonly #stat = new Uint8Array(statLength)
   readonly #tree: Tree
   readonly #options: ReplicaOptions
   readonly #budget: WatchBudget
@@ -50,6 +55,7 @@ export class ReadHandler {
     const budget = new WatchBudget(tree.watches, options, host)
     this.keeper = new KeeperApi({ options, tree, budget, host })
     this.#front = front
+    this.estimates = new ReadEstimates(tree)
     this.#budget = budget
     this.#tree = tree
     this.#options = options
@@ -75,39 +81,12 @@ export class ReadHandler {
     }
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const out = connection.beginReply(replyXid, this.#tree.lastZxid, ErrorCode.Ok)
-    const start = out.position
     const err = this.#body(connection, type, reader, out)
-    const bodyBytes = out.position - start
+    const { bodyBytes } = connection
     if (err !== ErrorCode.Ok) connection.failReply(err)
     else if (bodyBytes > this.#options.queuedReplyBytesMax) connection.flow.addLargeReply(bodyBytes)
     connection.endReply()
     return true
-  }
-
-  /**
-   * Estimates the size of a request's reply from the current tree, up to its first malformed field. Returns 0 for types whose size is not
-   * estimated.
-   * @param reader positioned after the header
-   */
-  expectedBytes(type: number, reader: JuteReader): number {
-    if (type === OpCode.getChildrenPage)
-      return Math.min(childrenPageBytesMax, this.expectedBytes(OpCode.getChildren, reader))
-    let sum = 0
-    for (const view = this.#view.openAt(type, reader); view.next() && view.read !== undefined;)
-      sum += this.#expectedBytesOf(view.read)
-    return sum
-  }
-
-  #expectedBytesOf(request: ReadRequest): number {
-    const { type, bytes, pathStart, pathEnd, isList, isScan, withData } = request
-    const { znodes } = this.#tree
-    const node = type === OpCode.exists ? absent : znodes.find(bytes, pathStart, pathEnd)
-    if (node === absent) return 0
-    if (!isList) return Math.max(0, znodes.dataLength(node))
-    if (!isScan) return Math.max(znodes.childCount(node) * childBytes, znodes.childListBytes(node))
-    const count =
-      type === OpCode.listRecursive ? znodes.descendantCount(node) : znodes.childCount(node)
-    return count * scannedNodeBytes + (withData ? znodes.subtreeBytes(node) : 0)
   }
 
   /** Writes the body of a reply and returns its error code, which is MarshallingError if the request cannot be decoded. */
@@ -179,8 +158,12 @@ export class ReadHandler {
     if (err !== ErrorCode.Ok) return err
     if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
       return ErrorCode.SystemError
-    this.#tree.znodes.writeData(node, out)
-    this.#writeStat(node, out)
+    if (this.#tree.znodes.dataLength(node) >= sharedBytesMin)
+      connection.endWith(this.#sharedBody(connection, node, 'data'))
+    else {
+      this.#tree.znodes.writeData(node, out)
+      this.#writeStat(node, out)
+    }
     return ErrorCode.Ok
   }
 
@@ -214,16 +197,45 @@ export class ReadHandler {
     if (err !== ErrorCode.Ok) return err
     if (isWatched && !this.#budget.add('child', reader.bytes, start, end, connection))
       return ErrorCode.SystemError
-    this.#tree.znodes.writeChildren(node, out)
-    if (hasStat) this.#writeStat(node, out)
+    const { znodes } = this.#tree
+    const count = znodes.childCount(node)
+    if (count >= sharedChildCountMin || znodes.childListBytes(node) >= sharedBytesMin)
+      connection.endWith(this.#sharedBody(connection, node, 'list'), hasStat ? 0 : statLength)
+    else {
+      connection.admitted.visitCount += count
+      znodes.writeChildren(node, out)
+      if (hasStat) this.#writeStat(node, out)
+    }
     return ErrorCode.Ok
+  }
+
+  /** The node's value or list of children, and then its Stat, which changes with either. */
+  #sharedBody(connection: ClientConnection, node: number, kind: 'data' | 'list'): SharedBody {
+    const { znodes } = this.#tree
+    const key = `${kind} ${node} ${znodes.pathText(node)}`
+    this.#tree.writeStat(node, this.#stat, 0)
+    const known = this.#front.replies.find(key, this.#stat)
+    if (known !== undefined) return known
+    const length = kind === 'data' ? 4 + znodes.dataLength(node) : znodes.childListBytesMin(node)
+    const out = new JuteWriter(length + statLength, this.#options.platform)
+    if (kind === 'data') znodes.writeData(node, out)
+    else {
+      connection.admitted.visitCount += znodes.childCount(node)
+      znodes.writeChildren(node, out)
+    }
+    out.writeBytes(this.#stat)
+    return this.#front.replies.add(key, out.position < out.bytes.length ? out.copy() : out.bytes)
   }
 
   #getChildrenPage(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
     const start = requiredPath(reader)
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read)
-    return err === ErrorCode.Ok ? writeChildrenPage(this.#tree, node, reader, out) : err
+    if (err !== ErrorCode.Ok) return err
+    // Only a store keeps the names sorted.
+    if (this.#tree.storage === undefined)
+      connection.admitted.visitCount += this.#tree.znodes.childCount(node)
+    return writeChildrenPage(this.#tree, node, reader, out)
   }
 
   #getAcl(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
@@ -263,6 +275,7 @@ export class ReadHandler {
     const isEverything = prefix.trim() === '' || prefix === '/'
     const paths: string[] = []
     for (const bytes of this.#tree.znodes.ephemeralPaths(connection.sessionId)) {
+      connection.admitted.visitCount++
       if (connection.lane?.isVisible(bytes, 0, bytes.length) === false) continue
       const path = this.#options.platform.utf8Decode(bytes, 0, bytes.length)
       if (isEverything || path.startsWith(prefix)) paths.push(path)
@@ -278,6 +291,7 @@ export class ReadHandler {
       tree: this.#tree,
       juteMaxBuffer: this.#options.juteMaxBuffer,
       isCongested: this.#front.isCongested,
+      visited: (count) => (connection.admitted.visitCount += count),
       errorOf: (node) => this.#readError(connection, node, Perms.read),
       keeper: this.keeper.accessOf(connection),
     })
@@ -342,11 +356,6 @@ export class ReadHandler {
     this.#tree.writeStat(node, out.bytes, at)
   }
 }
-
-/** The smallest estimate for a name in a list of children. */
-const childBytes = 32
-/** What a node that a scan visits counts for. It stands for the work too, because a filter may leave little output. */
-const scannedNodeBytes = 1_024
 
 function isWatcherType(type: number): type is WatcherType {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive

@@ -87,7 +87,7 @@ export class RequestRouter {
   route(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.phase === 'refused') return
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
-    if (isCold || operationIn(bytes, start, end).isLong || this.#isLargeRead(bytes, start, end))
+    if (isCold || operationIn(bytes, start, end).isLong)
       connection.flow.park(bytes.slice(start, end))
     else this.routeParked(connection, bytes, start, end)
   }
@@ -117,7 +117,7 @@ export class RequestRouter {
       this.#answer(connection, bytes, start, end, connection.requestedAtMs)
     } else {
       const reader = this.#reader.reset(bytes, start + 8, end)
-      const answerBytes = this.#reads.expectedBytes(type, reader)
+      const answerBytes = this.#reads.estimates.bytesOf(type, reader)
       this.#defer(connection, bytes.slice(start, end), { answerBytes })
     }
   }
@@ -190,19 +190,6 @@ export class RequestRouter {
       else this.#answer(connection, bytes, 0, bytes.length, receivedAtMs)
     }
     this.#forgetDeferred(connection, count)
-  }
-
-  /**
-   * A connection may run one large multiRead or Keeper listing per event-loop iteration. A refused one produces almost no output, so back pressure would not
-   * stop a burst of them.
-   */
-  #isLargeRead(bytes: Uint8Array, start: number, end: number): boolean {
-    const isWrapped = readInt32(bytes, start + 4) === OpCode.linearizableRead && end - start >= 12
-    const bodyStart = start + (isWrapped ? 12 : 8)
-    const type = readInt32(bytes, bodyStart - 4)
-    if (type !== OpCode.multiRead && !operationOf(type).isKeeper) return false
-    const reader = this.#reader.reset(bytes, bodyStart, end)
-    return this.#reads.expectedBytes(type, reader) > this.#options.queuedReplyBytesMax
   }
 
   #delaysHistory(
@@ -306,7 +293,7 @@ export class RequestRouter {
     const answerBytes =
       bytes.length < 12
         ? 0
-        : this.#reads.expectedBytes(
+        : this.#reads.estimates.bytesOf(
             readInt32(bytes, 8),
             this.#reader.reset(bytes, 12, bytes.length),
           )

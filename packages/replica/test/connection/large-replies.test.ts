@@ -101,14 +101,16 @@ test('while clients leave much output unread, a multiRead is limited to 4 MiB', 
 test('a burst of large multiReads is answered over several event-loop iterations', () => {
   const world = worldWithLargeNode()
   const client = world.connectedClient()
-  const reads = readsOf(OpCode.getData, '/l', 200)
+  for (let at = 0; at < 200; at++) create(client, `/l/${at}`.padEnd(1_000, 'x'))
+  const reads = readsOf(OpCode.getChildren, '/l', 200)
   const burst = joined(
     ...Array.from({ length: 5 }, () => client.frame(OpCode.multiRead, multiRequest, reads)),
   )
   world.replica.received(client.connection, burst, 0, burst.length)
-  assert.equal(client.takeReplies().length, 0)
-  for (let turn = 0; turn < 5; turn++) world.endTurn()
-  assert.deepEqual(client.takeErrors(), Array(5).fill(ErrorCode.SystemError))
+  for (let turn = 0; turn < 5; turn++) {
+    assert.deepEqual(client.takeErrors(), [ErrorCode.SystemError])
+    world.replica.turnEnded()
+  }
 })
 
 test('a write after large replies is logged as soon as the client has read them', () => {

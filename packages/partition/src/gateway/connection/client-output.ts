@@ -16,14 +16,16 @@ import {
   OpCode,
   type PushedChangePage,
   pushedChangePage,
+  readInt32,
   readLong,
   replyHeader,
+  replyHeaderLength,
   writeInt32,
   writeLong,
   Xid,
   type Zxid,
 } from '@quorate/protocol'
-import type { FrontConnection } from '@quorate/replica/internal'
+import { type FrontConnection, operationOf, sharedBytesMin } from '@quorate/replica/internal'
 import type { Checkpoint } from '../../model/records.ts'
 import { eventPathAt, zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
@@ -141,9 +143,13 @@ export class ClientOutput {
     // 0 and -1 stand for no zxid, as in the reply to an auth packet.
     if (readLong(bytes, start + zxidAt) > 0)
       writeLong(bytes, start + zxidAt, this.nextHeaderZxid(isUpToDate))
-    this.#write(bytes, start, end)
     this.#answeredCount++
+    const bodyStart = start + replyHeaderLength
+    if (end > bodyStart && operationOf(request.operation).use === 'list')
+      this.#connection.admitted.visitCount += readInt32(bytes, bodyStart)
+    if (end - bodyStart >= sharedBytesMin) return this.#writeShared(bytes, start, end)
     this.#connection.countReply(4 + end - start)
+    this.#write(bytes, start, end)
   }
 
   event(bytes: Uint8Array, start: number, end: number): void {
@@ -177,13 +183,10 @@ export class ClientOutput {
 
   /** Adds one frame, which is given without its length. */
   #write(bytes: Uint8Array, start: number, end: number): void {
-    const connection = this.#connection
-    if (connection.flow.isClosed || this.#session.isClosed) return
-    if (end - start > this.#shared.options.queuedReplyBytesMax)
-      connection.flow.addLargeReply(end - start)
+    if (!this.#accepts(end - start)) return
     if (bytes !== this.#run) {
       this.copyRun()
-      connection.output().writeSpan(bytes, start, end)
+      this.#connection.output(4 + end - start).writeSpan(bytes, start, end)
       return this.#flushSoon()
     }
     if (start - 4 !== this.#uncopiedEnd) {
@@ -191,6 +194,24 @@ export class ClientOutput {
       this.#uncopiedStart = start - 4
     }
     this.#uncopiedEnd = end
+  }
+
+  #writeShared(bytes: Uint8Array, start: number, end: number): void {
+    if (!this.#accepts(end - start)) return
+    const bodyStart = start + replyHeaderLength
+    this.copyRun()
+    this.#connection.beginFrame().writeBytes(bytes, start, bodyStart)
+    this.#connection.endWith(this.#shared.front.replies.like(bytes.subarray(bodyStart, end)))
+    this.isFlushing = true
+    this.#connection.endReply()
+    this.#flushSoon()
+  }
+
+  /** Whether a frame may still be written. A large one is counted as such. */
+  #accepts(lengthBytes: number): boolean {
+    const { flow } = this.#connection
+    if (lengthBytes > this.#shared.options.queuedReplyBytesMax) flow.addLargeReply(lengthBytes)
+    return !flow.isClosed && !this.#session.isClosed
   }
 
   #flushSoon(): void {

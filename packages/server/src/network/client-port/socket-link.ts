@@ -195,6 +195,10 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     return this.#socket.write(bytes, start, end)
   }
 
+  writeShared(bytes: Uint8Array): void {
+    this.#socket.write(bytes, 0, bytes.length, true)
+  }
+
   pause(): void {
     this.isReading = false
     this.#socket.pause()

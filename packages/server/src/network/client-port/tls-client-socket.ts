@@ -93,8 +93,8 @@ export class TlsClientSocket implements ClientSocket, Handshake {
     this.#socket.setKeepAlive(true)
   }
 
-  write(bytes: Uint8Array, start: number, end: number): boolean {
-    return this.#stream!.write(bytes, start, end)
+  write(bytes: Uint8Array, start: number, end: number, isShared = false): boolean {
+    return this.#stream!.write(bytes, start, end, isShared)
   }
 
   writeText(text: string, sent: () => void): void {

@@ -54,10 +54,10 @@ export class BareSocket implements ClientSocket {
     this.#asStream()?.keepAlive()
   }
 
-  write(bytes: Uint8Array, start: number, end: number): boolean {
+  write(bytes: Uint8Array, start: number, end: number, isShared = false): boolean {
     const isBare = this.#handle !== undefined
     const rest = isBare ? writeAtOnce(this.descriptor, bytes, start, end) : start
-    return rest === end || (this.#asStream()?.write(bytes, rest, end) ?? true)
+    return rest === end || (this.#asStream()?.write(bytes, rest, end, isShared) ?? true)
   }
 
   writeText(text: string, sent: () => void): void {

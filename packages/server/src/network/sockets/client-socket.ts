@@ -28,8 +28,11 @@ export interface ClientSocket {
   start(listener: SocketListener): void
   /** Enables TCP keepalive. */
   keepAlive(): void
-  /** @returns whether the caller may reuse `bytes` */
-  write(bytes: Uint8Array, start: number, end: number): boolean
+  /**
+   * @param isShared whether the bytes never change, so that they need not be copied
+   * @returns whether the caller may reuse `bytes`
+   */
+  write(bytes: Uint8Array, start: number, end: number, isShared?: boolean): boolean
   /** Calls `sent` when the kernel has accepted all of the text, or the write has failed. */
   writeText(text: string, sent: () => void): void
   /** Keeps a paused socket writable after the peer has ended its output. Absent if pausing already does that. */

@@ -46,9 +46,21 @@ export class StreamSocket implements ClientSocket {
     this.#socket.setKeepAlive(true)
   }
 
-  write(bytes: Uint8Array, start: number, end: number): boolean {
+  write(bytes: Uint8Array, start: number, end: number, isShared = false): boolean {
     const socket = this.#socket
     if (!socket.writable) return true
+    if (
+      isShared &&
+      end - start > copiedBytesMax &&
+      (this.#isEncrypted || socket.writableNeedDrain)
+    ) {
+      // Encryption makes a copy, so it gets one piece at a time.
+      const pieceBytes = this.#isEncrypted ? copiedBytesMax : end
+      for (let at = start; at < end; at += pieceBytes)
+        this.#waiting.appendShared(bytes.subarray(at, Math.min(end, at + pieceBytes)))
+      this.#sendWaiting()
+      return false
+    }
     if (socket.writableNeedDrain) {
       this.#waiting.append(bytes, start, end)
       return true
@@ -79,7 +91,7 @@ export class StreamSocket implements ClientSocket {
   }
 
   end(): void {
-    if (this.#socket.writable) this.#sendWaiting()
+    if (this.#socket.writable) for (const block of this.#waiting.take()) this.#socket.write(block)
     this.#socket.destroySoon()
   }
 
@@ -88,6 +100,8 @@ export class StreamSocket implements ClientSocket {
   }
 
   #sendWaiting(): void {
-    for (const block of this.#waiting.take()) this.#socket.write(block)
+    const socket = this.#socket
+    while (this.#waiting.length > 0 && socket.writable && !socket.writableNeedDrain)
+      socket.write(this.#waiting.shift())
   }
 }

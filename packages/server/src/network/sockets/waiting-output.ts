@@ -6,7 +6,7 @@ const blockBytes = 16_384
 
 export class WaitingOutput {
   length = 0
-  #blocks: Buffer[] = []
+  readonly #blocks: Uint8Array[] = []
   /** Bytes that are free at the end of the last block. */
   #freeBytes = 0
 
@@ -25,14 +25,30 @@ export class WaitingOutput {
     this.#freeBytes = block.length - rest
   }
 
+  /** Keeps the bytes themselves, which must never change. */
+  appendShared(bytes: Uint8Array): void {
+    this.#seal()
+    this.#blocks.push(bytes)
+    this.length += bytes.length
+  }
+
+  /** Removes and returns the first block. There must be one. */
+  shift(): Uint8Array {
+    if (this.#blocks.length === 1) this.#seal()
+    const block = this.#blocks.shift()!
+    this.length -= block.length
+    return block
+  }
+
   /** Removes and returns all waiting output, in order. */
-  take(): readonly Buffer[] {
-    const blocks = this.#blocks
-    const last = blocks.pop()
-    if (last !== undefined) blocks.push(last.subarray(0, last.length - this.#freeBytes))
-    this.#blocks = []
-    this.#freeBytes = 0
+  take(): readonly Uint8Array[] {
+    this.#seal()
     this.length = 0
-    return blocks
+    return this.#blocks.splice(0)
+  }
+
+  #seal(): void {
+    if (this.#freeBytes > 0) this.#blocks.push(this.#blocks.pop()!.subarray(0, -this.#freeBytes))
+    this.#freeBytes = 0
   }
 }

@@ -1,5 +1,6 @@
 /** TLS on the client ports of a whole server. */
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -285,4 +286,19 @@ describe('the ensemble scheme', { timeout: 60_000 }, () => {
     assert.equal(await createFor(client, '/x', 'x509', 'CN=bob'), ErrorCode.InvalidACL)
     await assert.rejects(addAuth(client, 'ensemble', 'red'), /closed the connection/)
   })
+})
+
+it('sends shared values whole and in order between small replies, with and without TLS', async (t) => {
+  const { port, secure } = await start(t, plainPort + securePort)
+  const data = randomBytes(700_001)
+  for (const [at, client] of [await open(port), await open(secure, alice)].entries()) {
+    await client.create(`/${at}`, data)
+    for (let count = 0; count < 20; count++)
+      for (const path of [`/${at}`, '/none'])
+        client.send(OpCode.getData, pathWatchRequest, { path, watch: false })
+    for (let count = 0; count < 20; count++) {
+      assert.ok(data.equals(decode(getDataResponse, (await client.reply()).body).data!))
+      assert.equal((await client.reply()).err, ErrorCode.NoNode)
+    }
+  }
 })

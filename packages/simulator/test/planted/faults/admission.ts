@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const admission = 'replica/src/admission/admission.ts'
+const slices = 'replica/src/admission/read-slices.ts'
 
 const faults: readonly PlantedFault[] = [
   {
@@ -9,10 +10,10 @@ const faults: readonly PlantedFault[] = [
     explanation:
       'A client that has exceeded its share of an event-loop iteration never gets its turn.',
     edits: [
-      { file: admission, original: 'this.#reads.serve(this.#hasSliceRoom)', planted: '' },
+      { file: slices, original: 'this.#light.serve(this.#hasLightRoom)', planted: '' },
       {
-        file: admission,
-        original: 'if (!this.#reads.isEmpty) this.#ports.requestTurnEnd()',
+        file: slices,
+        original: '!this.#light.isEmpty || ',
         planted: '',
       },
     ],
