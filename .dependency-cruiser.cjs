@@ -47,6 +47,7 @@ const allow = {
     'partition',
   ],
   console: ['admin'],
+  'data-tools': ['protocol', 'tree', 'log', 'server', 'cluster', 'partition'],
   cli: [
     'protocol',
     'tree',
@@ -57,6 +58,7 @@ const allow = {
     'recipes',
     'cluster',
     'partition',
+    'data-tools',
     'simulator',
     'testkit',
   ],

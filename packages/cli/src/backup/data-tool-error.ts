@@ -1,7 +1,8 @@
+import { CodedError } from '@quorate/data-tools/reporting'
 import type { AdminErrorCode } from '@quorate/partition'
 import type { MaintenanceErrorCode } from '@quorate/server'
 
-/** Why `quorate backup`, `restore`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed. */
+/** Why `quorate backup`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed. */
 export type DataToolErrorCode =
   /** The output file exists. It is never overwritten: choose another name. */
   | 'OUTPUT_EXISTS'
@@ -15,16 +16,6 @@ export type DataToolErrorCode =
   | 'ADMIN_PORT_UNKNOWN'
   /** The admin server refused the snapshot. The message has its status and reason. */
   | 'SNAPSHOT_DENIED'
-  /** A zoo.cfg, a myid file or a data directory does not fit the restore. Nothing was changed. */
-  | 'RESTORE_SERVER_UNUSABLE'
-  /** A server is running. Stop the whole ensemble first. */
-  | 'RESTORE_SERVER_RUNS'
-  /** A data directory is not empty. Use `--replace` to move its files aside. */
-  | 'RESTORE_DATA_EXISTS'
-  /** `--epoch` is required, or is not above the epochs that the files show. */
-  | 'RESTORE_EPOCH_NEEDED'
-  /** A file could not be written. Fix the error and run the same command again. */
-  | 'RESTORE_WRITE_FAILED'
   /** A node is missing, or it or its ACL cannot be read with the given credentials. */
   | 'EXPORT_UNREADABLE'
   /** The subtree has more nodes than an export file may hold. Export it in parts, or take a backup. */
@@ -54,18 +45,10 @@ export type DataToolErrorCode =
   | AdminErrorCode
   | MaintenanceErrorCode
 
-export class DataToolError extends Error {
+export class DataToolError extends CodedError<DataToolErrorCode> {
   override readonly name = 'DataToolError'
-  readonly code: DataToolErrorCode
 
   constructor(code: DataToolErrorCode, message: string, cause?: unknown) {
-    super(message, { cause })
-    this.code = code
+    super(code, message, { cause })
   }
-}
-
-/** An error's message without its final full stop, for use within a sentence. */
-export function reasonOf(error: unknown): string {
-  const { message, code } = error as NodeJS.ErrnoException
-  return (message || (code ?? 'unknown error')).trim().replace(/\.$/, '')
 }

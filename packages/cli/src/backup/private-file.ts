@@ -11,10 +11,11 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { toolDisk } from '@quorate/data-tools/files'
+import { reasonOf } from '@quorate/data-tools/reporting'
 import { rethrow } from '@quorate/log'
 import { stopSignals } from '../terminal/signals.ts'
-import { toolDisk } from '../offline/tool-disk.ts'
-import { DataToolError, reasonOf } from './data-tool-error.ts'
+import { DataToolError } from './data-tool-error.ts'
 
 export class PrivateFile {
   /** The temporary name. */

@@ -1,4 +1,5 @@
 /** Downloads a snapshot from an admin server. */
+import { reasonOf } from '@quorate/data-tools/reporting'
 import type { Zxid } from '@quorate/protocol'
 import { startProgress } from '../terminal/progress.ts'
 import {
@@ -12,7 +13,7 @@ import {
   readAnswer,
   send,
 } from '../connection/admin-request.ts'
-import { DataToolError, reasonOf } from './data-tool-error.ts'
+import { DataToolError } from './data-tool-error.ts'
 import type { PrivateFile } from './private-file.ts'
 
 const adviceByStatus: Readonly<Record<number, string>> = {

@@ -1,4 +1,4 @@
-import { CodedError } from '../terminal/coded-error.ts'
+import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why `quorate certificates` or `quorate ensemble --tls` cannot write certificates. */
 export type CertificateErrorCode =

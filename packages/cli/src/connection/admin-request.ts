@@ -1,9 +1,10 @@
 /** Sends a request to an admin server. Redirects are not followed, because the request carries a password. */
-import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { TLSSocket } from 'node:tls'
 import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
-import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import { reasonOf } from '@quorate/data-tools/reporting'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
 export interface AdminRequest {

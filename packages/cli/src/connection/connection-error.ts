@@ -1,4 +1,4 @@
-import { CodedError } from '../terminal/coded-error.ts'
+import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why a command cannot use its login or TLS options. */
 export type ConnectionOptionErrorCode =

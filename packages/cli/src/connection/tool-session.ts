@@ -1,9 +1,10 @@
 /** The client session of a command. */
 import { type Acl, parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { reasonOf } from '@quorate/data-tools/reporting'
 import { durationOr } from '../arguments/duration.ts'
 import type { Given, TextOption, Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { aclOf, type AclValues } from './acl-option.ts'
 import {

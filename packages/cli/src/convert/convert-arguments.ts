@@ -1,33 +1,15 @@
 /** The arguments of `quorate convert`. */
 import { resolve } from 'node:path'
-import type { ConsensusName } from '@quorate/server'
+import { absoluteName, type ConversionRequest, type StorageRequest } from '@quorate/data-tools'
 import { consensusOption } from '../arguments/consensus-option.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { shellWord } from '../arguments/values.ts'
-import { absoluteName } from '../offline/data-directory.ts'
 
-export type ConvertArguments =
-  | { readonly action: 'abort'; readonly paths: readonly string[] }
-  | ({ readonly action: 'convert' | 'dry-run'; readonly paths: readonly string[] } & Request)
+export type ConvertArguments = { readonly paths: readonly string[] } & (
+  | { readonly action: 'abort' }
+  | ({ readonly action: 'engine'; readonly isDryRun: boolean } & ConversionRequest)
   | ({ readonly action: 'storage' } & StorageRequest)
-
-/** A change of the storage mode. */
-export interface StorageRequest {
-  readonly storage: 'memory' | 'rocksdb'
-  readonly paths: readonly string[]
-  readonly isDryRun: boolean
-}
-
-/** What a conversion is asked to do. */
-export interface Request {
-  readonly to: ConsensusName
-  /** The ids of the members that do not take part, in ascending order. */
-  readonly without: readonly number[]
-  /** The absolute path of the directory that is shared with other machines. */
-  readonly exchange: string | undefined
-  /** The command line that resumes the conversion, from any working directory. */
-  readonly command: string
-}
+)
 
 export const convertSyntax: Syntax<ConvertArguments> = defineSyntax({
   name: 'convert',
@@ -100,7 +82,7 @@ Both conversions include all groups of a partitioned server.`,
     requireConfirmation(values.yes || isDryRun)
     const without = serverIdsOf(values.without)
     const exchange = values.exchange === undefined ? undefined : resolve(values.exchange)
-    const command = [
+    const words = [
       'quorate',
       'convert',
       '--to',
@@ -110,8 +92,8 @@ Both conversions include all groups of a partitioned server.`,
       ...(without.length === 0 ? [] : ['--without', without.join(',')]),
       ...paths,
     ]
-    const action = values['dry-run'] ? 'dry-run' : 'convert'
-    return { action, paths, to, without, exchange, command: command.map(shellWord).join(' ') }
+    const command = words.map(shellWord).join(' ')
+    return { action: 'engine', isDryRun, paths, to, without, exchange, command }
   },
 })
 

@@ -1,14 +1,25 @@
 /** What `quorate convert` prints: the plan, and then what has happened and what to do next. */
+import {
+  type Conversion,
+  type ConversionRequest,
+  type GroupDecision,
+  holds,
+  isMember,
+  replacedFolderName,
+  replicasOf,
+  rosterOf,
+  rosterText,
+  type ServerReport,
+  serversText,
+  storedClusterId,
+} from '@quorate/data-tools'
 import { formatZxid } from '@quorate/protocol'
 import { parseMembership } from '@quorate/server'
-import type { Conversion } from './conversion.ts'
-import type { GroupDecision, ServerReport } from './conversion-files.ts'
-import { holds, rosterText, serversText } from './conversion-plan.ts'
-import type { Request } from './convert-arguments.ts'
-import { replicasOf } from './group-plan.ts'
-import { isMember, replacedFolderName, rosterOf, storedClusterId } from './local-server.ts'
 
-export function planLines({ plan, servers }: Conversion, { to }: Request): readonly string[] {
+export function planLines(
+  { plan, servers }: Conversion,
+  { to }: ConversionRequest,
+): readonly string[] {
   const { reports, decision } = plan
   const [best] = reports
   if (best === undefined)
@@ -18,7 +29,7 @@ export function planLines({ plan, servers }: Conversion, { to }: Request): reado
   for (const { serverId, historyEpoch, lastZxid } of reports) {
     const isReplaced = decision !== undefined && lastZxid !== decision.lastZxid
     const fate = isReplaced
-      ? `; gets the chosen history, and keeps its own in version-2/${replacedFolderName(decision)}`
+      ? `; gets the chosen history, and keeps its own in version-2/${replacedFolderName(decision.epoch)}`
       : ''
     lines.push(
       `  ${hostsText([serverId], servers)}: epoch ${historyEpoch}, last zxid 0x${formatZxid(lastZxid)}${fate}`,
@@ -47,7 +58,7 @@ function groupLines(chosen: GroupDecision, reports: readonly ServerReport[]): re
   ]
   for (const { serverId } of reports.toSorted((a, b) => a.serverId - b.serverId)) {
     const replica = replicas.find((each) => each.serverId === serverId)
-    const kept = `, and keeps its own in groups/${group}/version-2/${replacedFolderName(chosen)}`
+    const kept = `, and keeps its own in groups/${group}/version-2/${replacedFolderName(chosen.epoch)}`
     if (isMember(serverId, chosen) && !holds(replica, chosen))
       lines.push(`  server ${serverId} gets that history${replica === undefined ? '' : kept}`)
     else if (!isMember(serverId, chosen) && replica !== undefined)
@@ -58,7 +69,7 @@ function groupLines(chosen: GroupDecision, reports: readonly ServerReport[]): re
 
 export function dryRunLines(
   { plan, servers }: Conversion,
-  { command }: Request,
+  { command }: ConversionRequest,
 ): readonly string[] {
   return [
     ...(plan.missing.length === 0
@@ -68,7 +79,10 @@ export function dryRunLines(
   ]
 }
 
-export function outcomeLines({ plan, servers }: Conversion, request: Request): readonly string[] {
+export function outcomeLines(
+  { plan, servers }: Conversion,
+  request: ConversionRequest,
+): readonly string[] {
   const { to, exchange } = request
   const local = serversText(servers.map(({ id }) => id))
   if (plan.missing.length > 0)
@@ -95,6 +109,11 @@ export function outcomeLines({ plan, servers }: Conversion, request: Request): r
           )}: run this command there again, with ${exchange} as it is now.`,
         ]),
   ]
+}
+
+export function abortLine(ids: readonly number[]): string {
+  if (ids.length === 0) return 'No conversion is in progress on these servers.'
+  return `Aborted: ${serversText(ids)} can start with the old engine. Abort on the other machines too, and delete every copy of the exchange directory.`
 }
 
 /** Names servers with their hosts, which a local server knows. */

@@ -1,4 +1,4 @@
-import { CodedError } from '../terminal/coded-error.ts'
+import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why `quorate ensemble` cannot start. */
 export type EnsembleErrorCode =

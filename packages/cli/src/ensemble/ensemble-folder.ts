@@ -17,8 +17,10 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { toolDisk } from '@quorate/data-tools/files'
 import { listSnapshots, rethrow, versionDirectory } from '@quorate/log'
 import {
+  blockingConfigurationDisk,
   checkPartitioning,
   checkStorage,
   ConfigError,
@@ -26,13 +28,11 @@ import {
   FileMembershipStore,
   makeDurableDirectory,
   type MembershipFiles,
-  blockingConfigurationDisk,
   readConfigFile,
   readDataEngine,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
-import { toolDisk } from '../offline/tool-disk.ts'
 import { EnsembleError } from './ensemble-error.ts'
 import {
   checkedPlan,

@@ -1,4 +1,5 @@
 /** `quorate export`: writes a subtree as JSON. */
+import { counted } from '@quorate/data-tools/reporting'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import {
@@ -9,7 +10,6 @@ import {
   sessionOptions,
   withSession,
 } from '../connection/tool-session.ts'
-import { counted } from '../terminal/counted.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'

@@ -1,7 +1,8 @@
 /** Reads an export file twice: once to validate all of it, and once for its nodes. It may be gzipped, and UTF-8 or, with a byte order mark, UTF-16. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { type Progress, reasonOf } from '@quorate/data-tools/reporting'
 import { nativeDecompressor } from '@quorate/server'
-import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import {
   checkedPath,
   type ExportedNode,
@@ -11,7 +12,7 @@ import {
   nodeCountMax,
   nodeFromJson,
 } from '../export/export-format.ts'
-import { type Progress, startProgress } from '../terminal/progress.ts'
+import { startProgress } from '../terminal/progress.ts'
 import { type JsonPiece, JsonSplitter } from './json-splitter.ts'
 
 export interface Outline {

@@ -1,10 +1,10 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
+import { counted, reasonOf } from '@quorate/data-tools/reporting'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { type Client, isSystemPath, withSession } from '../connection/tool-session.ts'
-import { counted } from '../terminal/counted.ts'
 import type { Messages } from '../terminal/messages.ts'
-import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import { withInputFile } from '../backup/piped-input.ts'
 import type { ExportedNode } from '../export/export-format.ts'
 import { ExportFile, type Outline, parentOf } from './export-file.ts'

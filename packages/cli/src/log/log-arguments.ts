@@ -1,8 +1,8 @@
 /** The arguments of `quorate log`. */
+import { namesDirectory } from '@quorate/data-tools/files'
 import { pathProblem, type Zxid } from '@quorate/protocol'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
-import { namesDirectory } from '../offline/data-directory.ts'
 import type { LogFilter } from './log-filter.ts'
 
 export interface LogArguments {

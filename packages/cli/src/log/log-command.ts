@@ -1,11 +1,11 @@
 /** `quorate log`: lists, verifies and truncates transaction log files. */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
+import { filesNamed } from '@quorate/data-tools/files'
 import { partitionGuardName, printableJson, printableText } from '@quorate/log'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { inspectFiles } from '../terminal/inspect-files.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
-import { filesNamed } from '../offline/data-files.ts'
-import { inspectFiles } from '../offline/tool-disk.ts'
 import { copyLines, copyLog, copyToJson } from './log-copying.ts'
 import { type LogArguments, logSyntax } from './log-arguments.ts'
 import { listLog, listLogAsJson, verifyLog } from './log-listing.ts'

@@ -6,10 +6,10 @@
  */
 import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { toolDisk } from '@quorate/data-tools/files'
 import { chopLog, type LogCopy, recoverLog, rethrow } from '@quorate/log'
 import { formatZxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { toolDisk } from '../offline/tool-disk.ts'
 import type { LogArguments } from './log-arguments.ts'
 
 /** @throws Error when the destination exists or the copy fails; no partial copy is left */

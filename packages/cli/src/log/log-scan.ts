@@ -1,8 +1,8 @@
 /** Reads one log file and passes its transactions to a visitor. Checksums are always verified. */
+import { toolDisk } from '@quorate/data-tools/files'
 import { LogError, LogFileReader, type LogHeader, type LogTail } from '@quorate/log'
 import { JuteError, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { toolDisk } from '../offline/tool-disk.ts'
 
 export interface LogVisitor {
   header?(header: LogHeader): void

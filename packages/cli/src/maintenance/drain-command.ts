@@ -1,6 +1,7 @@
 /** `quorate drain`: prepares a server for a stop, or returns it to service. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Drain } from '@quorate/admin/contract'
+import { counted } from '@quorate/data-tools/reporting'
 import { formatHostPort } from '@quorate/protocol'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
@@ -12,7 +13,6 @@ import {
   adminTargetOf,
   requestsTo,
 } from '../connection/admin-target.ts'
-import { counted } from '../terminal/counted.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { askForMaintenance } from './maintenance-request.ts'

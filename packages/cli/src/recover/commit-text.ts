@@ -1,19 +1,18 @@
 /** Describes what `quorate recover --commit` did, and the remaining manual steps. */
 import { join } from 'node:path'
+import { backupFolder, recordFolder, type RecoveryPlan, type Survivor } from '@quorate/data-tools'
 import { formatZxid } from '@quorate/protocol'
 import { dynamicFilePath } from '@quorate/server'
-import { membershipFileName, labelsIn } from '@quorate/server/internal'
-import { recordFolder } from './commit-record.ts'
+import { labelsIn, membershipFileName } from '@quorate/server/internal'
 import { fencingLines } from './fencing-text.ts'
-import type { RecoveryPlan } from './recovery-plan.ts'
-import type { Survivor } from './survivor.ts'
+import { membershipToJson } from './plan-json.ts'
 
 export function commitLines(plan: RecoveryPlan): readonly string[] {
   const { survivors, start, epoch, newMembership } = plan
   return [
     `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${labelsIn(newMembership, ...newMembership.quorums.voterIds)}.`,
     'The original versions of the changed files are in:',
-    ...survivors.map(({ dataDir }) => `  ${join(recordFolder(dataDir, epoch), 'before')}`),
+    ...survivors.map(({ dataDir }) => `  ${backupFolder(dataDir, epoch)}`),
     ...startLines(plan),
     '',
     ...fencingLines(plan),
@@ -64,12 +63,8 @@ export function commitToJson(plan: RecoveryPlan): Readonly<Record<string, unknow
     startFrom: start.serverId,
     lastZxid: `0x${formatZxid(start.history.lastZxid)}`,
     newEpoch: epoch,
-    newMembership: {
-      version: `0x${formatZxid(newMembership.version)}`,
-      voters: newMembership.quorums.voterIds,
-      text: newMembership.text,
-    },
-    backups: survivors.map(({ dataDir }) => join(recordFolder(dataDir, epoch), 'before')),
+    newMembership: membershipToJson(newMembership),
+    backups: survivors.map(({ dataDir }) => backupFolder(dataDir, epoch)),
     configurationsByHand: survivors
       .filter(({ configuration }) => configuration === undefined)
       .map(({ serverId }) => serverId),

@@ -6,9 +6,8 @@
  * the old membership whose servers never reach a survivor or do not adopt memberships. With Raft and Paxos, the survivors have a new
  * consensus ID, so they refuse a returning server instead.
  */
+import { hasJoined, isReconfigEnabled, type RecoveryPlan } from '@quorate/data-tools'
 import { labelsIn } from '@quorate/server/internal'
-import { hasJoined, isReconfigEnabled } from './plan-report.ts'
-import type { RecoveryPlan } from './recovery-plan.ts'
 
 export function fencingLines(
   plan: RecoveryPlan,

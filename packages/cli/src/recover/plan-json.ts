@@ -1,10 +1,13 @@
 /** The plan as one JSON object, with zxids as hexadecimal strings. */
+import {
+  epochGap,
+  isReconfigEnabled,
+  type PlanReport,
+  type Survivor,
+  type UniqueTransactions,
+} from '@quorate/data-tools'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Membership } from '@quorate/server'
-import type { UniqueTransactions } from './unique-transactions.ts'
-import { isReconfigEnabled, type PlanReport } from './plan-report.ts'
-import { epochGap } from './recovery-plan.ts'
-import type { Survivor } from './survivor.ts'
 
 export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> {
   return {
@@ -48,7 +51,7 @@ function survivorToJson(survivor: Survivor): Readonly<Record<string, unknown>> {
   }
 }
 
-function membershipToJson({ version, text, quorums }: Membership) {
+export function membershipToJson({ version, text, quorums }: Membership): object {
   return { version: hex(version), voters: quorums.voterIds, text }
 }
 
@@ -61,6 +64,6 @@ function uniqueToJson({ firstZxid, lastZxid, listed, ...rest }: UniqueTransactio
   }
 }
 
-function hex(zxid: Zxid): string {
+export function hex(zxid: Zxid): string {
   return `0x${formatZxid(zxid)}`
 }

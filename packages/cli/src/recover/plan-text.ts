@@ -1,14 +1,20 @@
 /** The plan as text: what survived, what may be lost, what a commit would do, and how to handle the lost servers. */
+import {
+  epochGap,
+  formatTime,
+  hasJoined,
+  hasSameHistory,
+  type PlanReport,
+  type Survivor,
+  survivorArguments,
+  type UniqueTransactions,
+} from '@quorate/data-tools'
 import { printableJson } from '@quorate/log'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { formatZxid } from '@quorate/protocol'
 import type { Member, Membership } from '@quorate/server'
 import { labelsIn, serverLabel, shownAddressOf } from '@quorate/server/internal'
 import { fencingLines } from './fencing-text.ts'
-import type { UniqueTransactions } from './unique-transactions.ts'
-import { hasSameHistory } from './new-membership.ts'
-import { hasJoined, type PlanReport, survivorArguments } from './plan-report.ts'
-import { epochGap } from './recovery-plan.ts'
-import type { Survivor } from './survivor.ts'
+import { hex } from './plan-json.ts'
 
 export function planLines(plan: PlanReport): readonly string[] {
   const lines = findingLines(plan, 'The ensemble')
@@ -111,7 +117,7 @@ function lossLines(plan: PlanReport): readonly string[] {
     ...lost.filter(({ isVoter }) => isVoter).map(({ id }) => id),
     ...emptied.map(({ serverId }) => serverId),
   ].toSorted((a, b) => a - b)
-  const since = lastTimeMs === undefined ? '' : `, written at ${isoTime(lastTimeMs)}`
+  const since = lastTimeMs === undefined ? '' : `, written at ${formatTime(lastTimeMs)}`
   return [
     ...(isRepeated ? ['An earlier commit did not finish. This one replaces it.', ''] : []),
     `The quorum is lost. ${common}`,
@@ -144,7 +150,7 @@ function uniqueText(
       : ['  Earlier transactions exist only in its snapshot and cannot be listed.']),
     ...listed.map(
       ({ zxid, timeMs, type, paths }) =>
-        `  ${hex(zxid)}  ${isoTime(timeMs)}  ${type}  ${paths.map((path) => printableJson(path)).join(' ')}`,
+        `  ${hex(zxid)}  ${formatTime(timeMs)}  ${type}  ${paths.map((path) => printableJson(path)).join(' ')}`,
     ),
     ...(count > listed.length ? [`  … and ${count - listed.length} more (--list N shows N)`] : []),
   ]
@@ -172,13 +178,5 @@ export function effectLines(plan: PlanReport): readonly string[] {
 }
 
 function timeText(timeMs: number | undefined): string {
-  return timeMs === undefined ? '' : ` (${isoTime(timeMs)})`
-}
-
-function isoTime(timeMs: number): string {
-  return new Date(timeMs).toISOString()
-}
-
-function hex(zxid: Zxid): string {
-  return `0x${formatZxid(zxid)}`
+  return timeMs === undefined ? '' : ` (${formatTime(timeMs)})`
 }

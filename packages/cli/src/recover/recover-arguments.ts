@@ -1,22 +1,9 @@
 /** The arguments of `quorate recover`. */
+import type { RecoveryRequest, SurvivorName } from '@quorate/data-tools'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
-/** A survivor as it was named on the command line: `ZOO.CFG`, `ZOO.CFG:DATADIR[:LOGDIR]` or `DATADIR[:LOGDIR]`. */
-export interface SurvivorName {
-  readonly text: string
-  /** Undefined for a bare data directory. */
-  readonly configFile: string | undefined
-  /** If undefined, zoo.cfg gives the directory. */
-  readonly dataDir: string | undefined
-  readonly dataLogDir: string | undefined
-}
-
-export interface RecoverArguments {
-  readonly action: 'plan' | 'commit'
-  readonly survivors: readonly SurvivorName[]
+export interface RecoverArguments extends RecoveryRequest {
   readonly wantsJson: boolean
-  /** Whether a commit may leave a unit empty or incomplete. */
-  readonly acceptsLostUnits: boolean
   /** How many transactions of a survivor, and units of a group, are listed. */
   readonly listedMax: number
 }

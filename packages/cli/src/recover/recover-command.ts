@@ -1,18 +1,18 @@
 /** `quorate recover`: plans and performs the recovery of an ensemble that has lost a majority of its voters. */
+import { recoverServers, type Recovery, reportOf } from '@quorate/data-tools'
 import { printableJson } from '@quorate/log'
 import { type Command, defineCommand, type Failure } from '../arguments/command.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
-import { checkLost } from './lost-servers.ts'
-import { commitRecovery, lockSurvivors } from './commit.ts'
 import { commitLines, commitToJson } from './commit-text.ts'
-import { isPartitionedEnsemble } from './partitioned/group-replicas.ts'
-import { recoverPartitioned } from './partitioned/recover-partitioned.ts'
+import {
+  partitionedCommitLines,
+  partitionedCommitToJson,
+  partitionedPlanLines,
+  partitionedPlanToJson,
+} from './partitioned-report.ts'
 import { planToJson } from './plan-json.ts'
-import { reportOf } from './plan-report.ts'
 import { planLines } from './plan-text.ts'
 import { type RecoverArguments, recoverSyntax } from './recover-arguments.ts'
-import { checkHistories, planRecovery, type RecoveryPlan } from './recovery-plan.ts'
-import { checkStopped, locateSurvivor, surveySurvivor } from './survivor.ts'
 
 const ExitCode = { done: 0, failed: 1, arguments: 2, survivor: 3, notNeeded: 4 } as const
 
@@ -23,38 +23,24 @@ export const run: Command = defineCommand(
 )
 
 async function recover(options: RecoverArguments, output: TextOutput): Promise<number> {
-  const located = options.survivors.map(locateSurvivor)
-  located.forEach(checkStopped)
-  const locks = options.action === 'plan' ? undefined : lockSurvivors(located)
-  try {
-    // Read the survivors again, because a server may have run before the locks were taken.
-    const survivors = options.survivors.map(locateSurvivor).map(surveySurvivor)
-    if (isPartitionedEnsemble(survivors))
-      return (await recoverPartitioned(survivors, options, output))
-        ? ExitCode.done
-        : ExitCode.notNeeded
-    const plan = planRecovery(survivors)
-    if (options.action === 'plan' || plan.hasQuorum) return show(plan, options, output)
-    checkHistories(plan)
-    await checkLost(plan.lost)
-    await commitRecovery(plan)
-    if (options.wantsJson) output.line(printableJson(commitToJson(plan)))
-    else for (const line of commitLines(plan)) output.line(line)
-    return ExitCode.done
-  } finally {
-    locks?.release()
-  }
+  const recovery = await recoverServers(options)
+  if (options.wantsJson) output.line(printableJson(jsonOf(recovery, options.listedMax)))
+  else for (const line of linesOf(recovery, options.listedMax)) output.line(line)
+  return recovery.outcome === 'needless' ? ExitCode.notNeeded : ExitCode.done
 }
 
-function show(
-  plan: RecoveryPlan,
-  { listedMax, wantsJson }: RecoverArguments,
-  output: TextOutput,
-): number {
-  const report = reportOf(plan, listedMax)
-  if (wantsJson) output.line(printableJson(planToJson(report)))
-  else for (const line of planLines(report)) output.line(line)
-  return plan.hasQuorum ? ExitCode.notNeeded : ExitCode.done
+function linesOf({ plan, outcome }: Recovery, listedMax: number): readonly string[] {
+  const isDone = outcome === 'committed'
+  if ('groups' in plan)
+    return isDone ? partitionedCommitLines(plan) : partitionedPlanLines(plan, listedMax)
+  return isDone ? commitLines(plan) : planLines(reportOf(plan, listedMax))
+}
+
+function jsonOf({ plan, outcome }: Recovery, listedMax: number): object {
+  const isDone = outcome === 'committed'
+  if ('groups' in plan)
+    return isDone ? partitionedCommitToJson(plan) : partitionedPlanToJson(plan, listedMax)
+  return isDone ? commitToJson(plan) : planToJson(reportOf(plan, listedMax))
 }
 
 function exitCodeOf({ code }: Failure): number {

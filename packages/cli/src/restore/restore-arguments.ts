@@ -1,28 +1,13 @@
 /** The arguments of `quorate restore`. */
 import { existsSync } from 'node:fs'
-import type { Zxid } from '@quorate/protocol'
+import type { RestoreRequest } from '@quorate/data-tools'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { whole } from '../arguments/values.ts'
 import { checkInputName } from '../backup/piped-input.ts'
 import { readZxid } from '../log/log-arguments.ts'
 
-export interface RestoreArguments {
-  readonly backup: string
-  /** Each is `DATADIR[:LOGDIR]`, `ZOO.CFG`, `ID=ZOO.CFG` or the directory of a `quorate ensemble`. */
-  readonly servers: readonly string[]
-  readonly output: string | undefined
-  readonly logs: readonly string[]
-  readonly toZxid: Zxid | undefined
-  readonly toTimeMs: number | undefined
-  readonly epoch: number | undefined
-  /** Where the tree is prepared. Default: as the servers store it. */
-  readonly storage: 'memory' | 'rocksdb' | undefined
-  readonly replaces: boolean
-  readonly isDryRun: boolean
-}
-
-export const restoreSyntax: Syntax<RestoreArguments> = defineSyntax({
+export const restoreSyntax: Syntax<RestoreRequest> = defineSyntax({
   name: 'restore',
   usage: [
     'BACKUP DATADIR[:LOGDIR]... [options]',
@@ -79,7 +64,7 @@ own logs, and restore the latest state unless you name an earlier point.`,
   },
   examples: ['backup.snap /var/lib/quorate', 'backup.snap zoo.cfg --replace'],
   exitCodes: { 0: 'the listed servers are restored', 1: 'a failure' },
-  parse(values, operands): RestoreArguments {
+  parse(values, operands): RestoreRequest {
     const [backup, ...servers] = operands
     const { output, logs, epoch, 'to-zxid': zxid, 'to-time': time } = values
     if (backup === undefined || servers.length === 0)

@@ -1,7 +1,7 @@
 /** The value that `quorate set` or `create` writes: an argument, or standard input. */
 import { fstatSync } from 'node:fs'
+import { reasonOf } from '@quorate/data-tools/reporting'
 import type { TextOption } from '../arguments/syntax.ts'
-import { reasonOf } from '../backup/data-tool-error.ts'
 import { dataBytes } from '../shell/data-text.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { ScriptError } from './script-error.ts'

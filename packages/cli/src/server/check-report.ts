@@ -1,11 +1,12 @@
 /** The output of `quorate server --check`. Producing it opens no port, takes no lock and writes no file. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { toolDisk } from '@quorate/data-tools/files'
 import { type Disk, printableText } from '@quorate/log'
 import {
   checkDirectoryEngine,
-  checkSecurity,
   checkPartitioning,
+  checkSecurity,
   checkStorage,
   type EffectiveSetting,
   ExitCode,
@@ -15,7 +16,6 @@ import {
   ServerError,
 } from '@quorate/server'
 import { restoredZxidOf } from '@quorate/server/internal'
-import { toolDisk } from '../offline/tool-disk.ts'
 import { explainFileError } from '../terminal/file-error.ts'
 
 interface Finding {

@@ -1,10 +1,9 @@
 /** `quorate snapshot`: prints, verifies and summarises snapshot files. */
+import { filesNamed, SupersededCheckpoint } from '@quorate/data-tools/files'
 import { printableText } from '@quorate/log'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { inspectFiles } from '../terminal/inspect-files.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
-import { filesNamed } from '../offline/data-files.ts'
-import { inspectFiles } from '../offline/tool-disk.ts'
-import { SupersededCheckpoint } from './checkpoint-source.ts'
 import { type SnapshotArguments, snapshotSyntax } from './snapshot-arguments.ts'
 import { listSnapshot, listSnapshotAsJson, summariseSnapshot } from './snapshot-listing.ts'
 import { verificationText, verificationToJson, verifySnapshot } from './snapshot-verification.ts'

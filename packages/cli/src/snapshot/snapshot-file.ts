@@ -1,11 +1,14 @@
 /** Reads a snapshot file with any name, so that a renamed backup can be inspected too. */
 import { basename } from 'node:path'
+import {
+  backupPorts,
+  readSnapshotOrCheckpoint,
+  showLoad,
+  toolDisk,
+} from '@quorate/data-tools/files'
 import { loadAtOnce, snapshotCopyAt, type SnapshotSections } from '@quorate/log'
-import { nativeDecompressor, nativePlatform } from '@quorate/server'
 import type { TreeLoader } from '@quorate/tree'
 import { startProgress } from '../terminal/progress.ts'
-import { toolDisk } from '../offline/tool-disk.ts'
-import { readSnapshotOrCheckpoint } from './checkpoint-source.ts'
 
 /**
  * Streams the file into the loader, with a progress line on a terminal.
@@ -19,14 +22,11 @@ export function readSnapshotFile(
 ): SnapshotSections {
   const name = basename(path)
   const snapshot = snapshotCopyAt(toolDisk, path)
-  const ports = { disk: toolDisk, platform: nativePlatform, decompressor: nativeDecompressor }
-  const load = readSnapshotOrCheckpoint({ ...ports, snapshot, loader })
+  const load = readSnapshotOrCheckpoint({ ...backupPorts, snapshot, loader })
   if (options.printsMeanwhile === true && process.stdout.isTTY) return loadAtOnce(load)
   const progress = startProgress(`Reading ${name}`)
   try {
-    return loadAtOnce(load, ({ doneBytes, totalBytes }) =>
-      progress.update({ done: doneBytes, total: totalBytes, unit: 'bytes' }),
-    )
+    return loadAtOnce(load, (now) => showLoad(progress, now))
   } finally {
     progress.end()
   }

@@ -1,5 +1,6 @@
 /** Shows a progress line while asynchronous work runs. A timer reads the state, so the work itself pays nothing. */
-import { type Progress, type ProgressState, startProgress } from './progress.ts'
+import type { Progress, ProgressState } from '@quorate/data-tools/reporting'
+import { startProgress } from './progress.ts'
 
 const pollMs = 200
 

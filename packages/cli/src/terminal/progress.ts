@@ -3,23 +3,7 @@
  * blocks the event loop. Nothing is written unless standard error is a terminal.
  */
 import { stripVTControlCharacters } from 'node:util'
-
-export interface ProgressState {
-  readonly done: number
-  /** With a total, the line also shows a percentage. */
-  readonly total?: number | undefined
-  /** What is counted, in the plural. `bytes` are shown in KiB, MiB or GiB. */
-  readonly unit?: string | undefined
-}
-
-export interface Progress {
-  /** Cheap enough to call for every item: the line is redrawn at most ten times a second. */
-  update(state: ProgressState): void
-  /** Erases the line so that other output can be printed. A later `update` draws it again. */
-  clear(): void
-  /** Erases the line and ignores further updates. */
-  end(): void
-}
+import type { Progress, ProgressState } from '@quorate/data-tools/reporting'
 
 export interface ProgressTerminal {
   readonly isTTY?: boolean | undefined

@@ -1,4 +1,5 @@
 /** The requests of `quorate top`, `du` and `limits`. */
+import { CodedError } from '@quorate/data-tools/reporting'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import {
   addressAdvice,
@@ -7,7 +8,6 @@ import {
   errorIn,
   loginAdvice,
 } from '../connection/admin-request.ts'
-import { CodedError } from '../terminal/coded-error.ts'
 
 const answerLengthMax = 32 * 1_048_576
 

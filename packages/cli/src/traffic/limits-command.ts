@@ -6,6 +6,7 @@ import type {
   LimitSubject,
   StoredLimit,
 } from '@quorate/admin/contract'
+import { counted } from '@quorate/data-tools/reporting'
 import { printableJson } from '@quorate/log'
 import { type Command, defineCommand, defineGroup } from '../arguments/command.ts'
 import { defineSyntax, type Values } from '../arguments/syntax.ts'
@@ -14,7 +15,6 @@ import type { AdminRequest } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
 import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
-import { counted } from '../terminal/counted.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { rateText, readSize, sizeText } from './amounts.ts'

@@ -12,11 +12,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
+import { toolDisk } from '@quorate/data-tools/files'
 import { rethrow, writePartitionMarker } from '@quorate/log'
 import { blockingConfigurationDisk, resolveConfig } from '@quorate/server'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { type EnsemblePlan, zooCfg } from '../../src/ensemble/ensemble-plan.ts'
-import { toolDisk } from '../../src/offline/tool-disk.ts'
 import { planOf } from './sample-plan.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 

@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
+import { toolDisk } from '@quorate/data-tools/files'
 import {
   rethrow,
   SnapshotWriter,
@@ -24,8 +25,7 @@ import { checkPartitioning, nativePlatform, readConfigFile, resolveConfig } from
 import { Tree } from '@quorate/tree'
 import { MovingUnit, unit } from '../../../partition/test/rules/moving-unit.ts'
 import { run as convert } from '../../src/convert/convert-command.ts'
-import { toolDisk } from '../../src/offline/tool-disk.ts'
-import { surveyHistory } from '../../src/recover/history-survey.ts'
+import { surveyHistory } from '../../../data-tools/src/history/history-survey.ts'
 import { run } from '../../src/recover/recover-command.ts'
 import { DiskEnsemble, participants } from '../disk-ensemble.ts'
 import { scratchFolder } from '../scratch-folder.ts'

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { makeZxid } from '@quorate/protocol'
 import { planLines } from '../../src/recover/plan-text.ts'
-import { planRecovery } from '../../src/recover/recovery-plan.ts'
-import type { Survivor } from '../../src/recover/survivor.ts'
-import { membershipWith, survivor } from './sample-survivor.ts'
+import { planRecovery } from '../../../data-tools/src/recover/recovery-plan.ts'
+import type { Survivor } from '../../../data-tools/src/recover/survivor.ts'
+import { membershipWith, survivor } from '../../../data-tools/test/recover/sample-survivor.ts'
 
 const text = (...survivors: Survivor[]): string =>
   planLines({ ...planRecovery(survivors), lone: [] }).join('\n')

@@ -1,7 +1,7 @@
 /** Looks into the directory of scheduled backups. */
+import { toolDisk } from '@quorate/data-tools/files'
 import { findBackups, type StoredBackup } from '@quorate/log/internal'
 import { until } from '../../../../harness/wait.ts'
-import { toolDisk } from '../../src/offline/tool-disk.ts'
 
 export function backupsIn(directory: string): readonly StoredBackup[] {
   return findBackups(toolDisk, directory).backups

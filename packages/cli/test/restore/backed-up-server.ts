@@ -14,7 +14,7 @@ import { DirectoryError, DirectoryProcess } from '../../../server/src/backup/dir
 import { LineLog } from '../../../server/test/line-log.ts'
 import { placed } from '../../../server/test/partitions/placed-units.ts'
 import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
-import { loadBackup } from '../../src/backup/load-backup.ts'
+import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
 import { run } from '../../src/restore/restore-command.ts'
 import { runTool } from '../tool-run.ts'
 import { backupsIn } from './archive.ts'

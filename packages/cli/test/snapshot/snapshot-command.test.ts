@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { toolDisk } from '@quorate/data-tools/files'
 import { SnapshotWriter, writeSnapshot } from '@quorate/log'
 import {
   adler32,
@@ -17,7 +18,6 @@ import {
 import { nativePlatform } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import { run } from '../../src/snapshot/snapshot-command.ts'
-import { toolDisk } from '../../src/offline/tool-disk.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, fixturePath, jsonLines, runTool } from '../tool-run.ts'
 

@@ -1,6 +1,7 @@
 /** The `deleteall` command. */
 import { type DeleteProgress, ZooKeeperError } from '@quorate/client'
-import { type Progress, startProgress } from '../../terminal/progress.ts'
+import type { Progress } from '@quorate/data-tools/reporting'
+import { startProgress } from '../../terminal/progress.ts'
 import type { Client, Command } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { errorText } from '../error-text.ts'

@@ -1,0 +1,121 @@
+/**
+ * Changes the files of one replica of a stopped server: its only one, or one group of a partitioned server. Each change is durable when
+ * it returns, and can be repeated after a crash. The disk must be a blocking one.
+ */
+import { basename, dirname } from 'node:path'
+import { type Disk, rethrow, versionDirectory, writeFileAtomically } from '@quorate/log'
+import {
+  type ConsensusName,
+  formatHardState,
+  type HardState,
+  hardStateFileName,
+  logMarkerPath,
+  logMarkerText,
+  memberHardState,
+  readSmallFile,
+  storeDirectoryOf,
+  writeEngineMarker,
+} from '@quorate/server'
+import type { Directories } from '@quorate/server/internal'
+import { foldersOf } from '../history/history-files.ts'
+
+/** The folder in `version-2` that keeps the files which a commit into this epoch has replaced. */
+export function replacedFolderName(epoch: number): string {
+  return `replaced-${epoch}`
+}
+
+export class ReplicaFiles {
+  readonly places: Directories
+  /** Its `version-2` in dataDir. The names of files are relative to it. */
+  readonly directory: string
+  readonly #disk: Disk
+
+  constructor(disk: Disk, places: Directories) {
+    this.places = places
+    this.directory = versionDirectory(places.dataDir)
+    this.#disk = disk
+  }
+
+  has(name: string): boolean {
+    return this.#disk.list(this.directory).includes(name)
+  }
+
+  read(name: string): string | undefined {
+    return readSmallFile(this.#disk, this.directory, name)
+  }
+
+  write(name: string, text: string): void {
+    writeText(this.#disk, `${this.directory}/${name}`, text)
+  }
+
+  remove(name: string): void {
+    if (this.has(name)) this.#disk.remove(`${this.directory}/${name}`)
+    this.syncNames()
+  }
+
+  /** A killed run may have renamed or removed files without making that durable. */
+  syncNames(): void {
+    this.#disk.syncNames(this.directory, rethrow)
+  }
+
+  /** Moves the snapshots, the logs and the store into a subdirectory of their `version-2`, which is on the same file system. */
+  moveHistoryAside(epoch: number): void {
+    for (const { directory, files } of foldersOf(this.#disk, this.places)) {
+      const names = files.map(({ name }) => name)
+      this.moveAside(epoch, directory, names, directory)
+    }
+    // The store is last, because a server ignores one that no snapshot file marks.
+    const store = storeDirectoryOf(this.places.dataDir)
+    const hasStore = this.#disk.list(store).some((name) => name.startsWith('tree.'))
+    this.moveAside(epoch, this.places.dataDir, hasStore ? [basename(store)] : [])
+  }
+
+  /** @param keeper the `version-2` that keeps the files */
+  moveAside(
+    epoch: number,
+    from: string,
+    names: readonly string[],
+    keeper: string = this.directory,
+  ): void {
+    const aside = `${keeper}/${replacedFolderName(epoch)}`
+    if (names.length > 0) this.#disk.makeDirectory(aside)
+    for (const name of names) this.#disk.rename(`${from}/${name}`, `${aside}/${name}`)
+    // An interrupted run may have moved the files without making that durable.
+    if (this.#disk.list(aside).length > 0) this.#disk.syncNames(aside, rethrow)
+    this.#disk.syncNames(from, rethrow)
+  }
+
+  /** Without this, the first start with another history would warn that the old log is missing. */
+  resetLogMarker(): void {
+    const { dataDir, dataLogDir } = this.places
+    writeText(this.#disk, logMarkerPath(dataDir), logMarkerText(dataLogDir, null, dataDir))
+  }
+
+  /** Writes all of the engine's state except `currentEpoch`. Without a consensus ID, the first leader creates one. */
+  writeEngineState(engine: ConsensusName, epoch: number, clusterId?: string): void {
+    if (engine === 'zab') this.write('acceptedEpoch', String(epoch))
+    else this.remove('acceptedEpoch')
+    if (engine === 'zab' || clusterId === undefined) this.remove(hardStateFileName)
+    else this.writeHardState(memberHardState({ engine, clusterId, epoch }))
+  }
+
+  writeHardState(state: HardState): void {
+    this.write(hardStateFileName, formatHardState(state))
+  }
+
+  /** Also replaces the marker with which a conversion or a restore blocks the server. */
+  writeCurrentEpoch(engine: ConsensusName, epoch: number): void {
+    if (engine === 'zab') this.write('currentEpoch', String(epoch))
+    else writeEngineMarker(this.#disk, this.places.dataDir, engine, rethrow)
+  }
+}
+
+/** Replaces a file atomically, and creates its directory if necessary. */
+export function writeText(disk: Disk, path: string, text: string): void {
+  disk.makeDirectory(dirname(path))
+  writeFileAtomically(disk, path, Buffer.from(text), rethrow)
+}
+
+export function writeJson(disk: Disk, path: string, value: object): void {
+  writeText(disk, path, `${JSON.stringify(value, undefined, 2)}\n`)
+}

@@ -1,0 +1,243 @@
+/**
+ * The two stored formats of a conversion. Both are JSON, and are replaced atomically. They have `"format": 1`, or 2 if they describe
+ * partitioned data.
+ *
+ *     <dataDir>/version-2/conversion.json   a ConversionRecord: how far the conversion of this server has come
+ *     <exchange>/server-<id>.json           a ServerReport: what the other machines must know about a server
+ */
+import { basename, dirname } from 'node:path'
+import { type Disk, versionDirectory } from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import {
+  type ConsensusName,
+  consensusNames,
+  conversionFileName,
+  membershipInNode,
+  readSmallFile,
+} from '@quorate/server'
+import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
+
+/** Server ids in ascending order. */
+export interface Roster {
+  readonly voters: readonly number[]
+  readonly observers: readonly number[]
+}
+
+/** The history of one replica. */
+export interface HistoryReport {
+  /** The consensus engine that wrote it. Null if there is no data. */
+  readonly from: ConsensusName | null
+  readonly clusterId: string | null
+  /** Histories are ranked by this epoch, then by `lastZxid`. */
+  readonly historyEpoch: number
+  /** The highest epoch that the replica has stored anywhere. */
+  readonly highestEpoch: number
+  readonly lastZxid: Zxid
+  /** The timestamp of that transaction; null if only a snapshot has it. */
+  readonly lastTimeMs: number | null
+  /** False for an empty or rejoining replica, which may have lost writes that it acknowledged. */
+  readonly isIntact: boolean
+}
+
+/** A server's state when the conversion blocked it from starting. The report never changes afterwards. */
+export interface ServerReport extends Roster, HistoryReport {
+  readonly format: 1 | 2
+  readonly serverId: number
+  /** Random, so that each conversion gives another consensus ID. */
+  readonly token: string
+  readonly to: ConsensusName
+  readonly without: readonly number[]
+  /** Present if the server's data is partitioned. The other fields then describe the root group. */
+  readonly partitions?: PartitionReport | undefined
+}
+
+export interface PartitionReport {
+  readonly patterns: readonly string[]
+  /** As in the root group's history; null until its first leader has partitioned the tree. */
+  readonly layoutId: number | null
+  /** The data groups that have had a leader, according to that history. */
+  readonly foundedGroups: readonly number[]
+  readonly replicas: readonly ReplicaReport[]
+}
+
+/** A server's replica of a data group. */
+export interface ReplicaReport extends HistoryReport {
+  readonly group: number
+  readonly layoutId: number
+  /** The text of the last membership in its history, committed or not. */
+  readonly membership: string
+}
+
+/** The history that all replicas of one group get. */
+export interface HistoryDecision {
+  readonly sourceId: number
+  readonly lastZxid: Zxid
+  readonly epoch: number
+  readonly clusterId: string
+}
+
+/** The outcome of a conversion. It depends only on the reports, so every machine computes the same one. */
+export interface Decision extends HistoryDecision {
+  readonly partitions?: PartitionDecision | undefined
+}
+
+export interface PartitionDecision {
+  readonly patterns: readonly string[]
+  readonly layoutId: number
+  /** Without the groups that have never had a leader or a transaction. Their founders start them again. */
+  readonly groups: readonly GroupDecision[]
+}
+
+export interface GroupDecision extends HistoryDecision {
+  readonly group: number
+  /** The text of the membership. Only its members keep or get a replica. */
+  readonly membership: string
+}
+
+/**
+ * - `frozen`: the server cannot start, and its data is unchanged.
+ * - `decided`: the conversion can no longer be aborted.
+ * - `cleared`: a history that differs from the chosen one has been moved aside.
+ * - `installed`: the server has the chosen history and the new engine's state.
+ */
+export const phases = ['frozen', 'decided', 'cleared', 'installed'] as const
+
+export interface ConversionRecord {
+  readonly format: 1 | 2
+  readonly phase: (typeof phases)[number]
+  /** The command that resumes the conversion. The server prints it when it refuses to start. */
+  readonly command: string
+  readonly report: ServerReport
+  /** The content of `currentEpoch` before the conversion overwrote it with `converting`; null if there was no such file. */
+  readonly currentEpochBefore: string | null
+  /** Null while the phase is `frozen`. */
+  readonly decision: Decision | null
+}
+
+export function recordPath(dataDir: string): string {
+  return `${versionDirectory(dataDir)}/${conversionFileName}`
+}
+
+/** @throws ConvertError CONVERT_SERVER_UNUSABLE */
+export function readRecord(disk: Disk, dataDir: string): ConversionRecord | undefined {
+  return readJson(disk, recordPath(dataDir), isRecord, 'CONVERT_SERVER_UNUSABLE')
+}
+
+/** @throws ConvertError CONVERT_EXCHANGE_UNUSABLE */
+export function readReport(disk: Disk, path: string): ServerReport | undefined {
+  return readJson(disk, path, isReport, 'CONVERT_EXCHANGE_UNUSABLE')
+}
+
+function readJson<T>(
+  disk: Disk,
+  path: string,
+  isValid: (value: unknown) => value is T,
+  code: ConvertErrorCode,
+): T | undefined {
+  const text = readSmallFile(disk, dirname(path), basename(path))
+  if (text === undefined) return undefined
+  const value = parsed(text)
+  if (isValid(value)) return value
+  throw new ConvertError(
+    code,
+    `${path} is damaged, or was written by a newer version of Quorate. Restore the file, or use that version.`,
+  )
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+type Check = (value: unknown) => boolean
+
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
+const isIdList = listOf(isCount)
+const isText: Check = (value) => typeof value === 'string'
+const isId: Check = (value) => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value)
+const isFormat: Check = (value) => value === 1 || value === 2
+const isMembership: Check = (value) =>
+  typeof value === 'string' && membershipInNode(value) !== undefined
+const isEngine: Check = (value) => consensusNames.some((name) => name === value)
+
+function orNull(check: Check): Check {
+  return (value) => value === null || check(value)
+}
+
+function hasShape<T>(value: unknown, shape: Readonly<Record<keyof T, Check>>): value is T {
+  if (typeof value !== 'object' || value === null) return false
+  const fields = value as Readonly<Record<string, unknown>>
+  return Object.entries<Check>(shape).every(([name, check]) => check(fields[name]))
+}
+
+function listOf(check: Check): Check {
+  return (value) => Array.isArray(value) && value.every(check)
+}
+
+const historyShape: Readonly<Record<keyof HistoryReport, Check>> = {
+  from: orNull(isEngine),
+  clusterId: orNull(isId),
+  historyEpoch: isCount,
+  highestEpoch: isCount,
+  lastZxid: isCount,
+  lastTimeMs: orNull(Number.isFinite),
+  isIntact: (flag) => typeof flag === 'boolean',
+}
+
+function isReport(value: unknown): value is ServerReport {
+  return hasShape<ServerReport>(value, {
+    ...historyShape,
+    format: isFormat,
+    serverId: isCount,
+    token: isId,
+    to: isEngine,
+    voters: isIdList,
+    observers: isIdList,
+    without: isIdList,
+    partitions: (partitions) => partitions === undefined || isPartitionReport(partitions),
+  })
+}
+
+function isPartitionReport(value: unknown): boolean {
+  const shape = { ...historyShape, group: isCount, layoutId: isCount, membership: isMembership }
+  return hasShape<PartitionReport>(value, {
+    patterns: listOf(isText),
+    layoutId: orNull(isCount),
+    foundedGroups: isIdList,
+    replicas: listOf((replica) => hasShape<ReplicaReport>(replica, shape)),
+  })
+}
+
+const decisionShape = { sourceId: isCount, lastZxid: isCount, epoch: isCount, clusterId: isId }
+
+function isDecision(value: unknown): value is Decision {
+  return hasShape<Decision>(value, {
+    ...decisionShape,
+    partitions: (partitions) => partitions === undefined || isPartitionDecision(partitions),
+  })
+}
+
+function isPartitionDecision(value: unknown): boolean {
+  const shape = { ...decisionShape, group: isCount, membership: isMembership }
+  return hasShape<PartitionDecision>(value, {
+    patterns: listOf(isText),
+    layoutId: isCount,
+    groups: listOf((group) => hasShape<GroupDecision>(group, shape)),
+  })
+}
+
+function isRecord(value: unknown): value is ConversionRecord {
+  return (
+    hasShape<ConversionRecord>(value, {
+      format: isFormat,
+      phase: (phase) => phases.some((each) => each === phase),
+      command: isText,
+      report: isReport,
+      currentEpochBefore: orNull(isText),
+      decision: orNull(isDecision),
+    }) && (value.phase === 'frozen') === (value.decision === null)
+  )
+}

@@ -1,0 +1,61 @@
+/** Finds, besides the membership, the layout and the data groups in a root group's history. No tree is built. */
+import type { GroupRecord, Layout } from '@quorate/partition'
+import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
+import { nativePlatform } from '@quorate/server'
+import { MembershipTrace } from '../history/membership-trace.ts'
+
+/** Each entry of the control table is a child of this node. Its name is the key, with `%2F` for a slash. */
+const tablePrefix = Buffer.from('/zookeeper/partitions/')
+
+export class LayoutTrace extends MembershipTrace {
+  readonly #jsonByKey = new Map<string, string>()
+
+  /** Null until the first leader has partitioned the tree. */
+  get layoutId(): number | null {
+    const json = this.#jsonByKey.get('layout')
+    return json === undefined ? null : ((JSON.parse(json) as Layout).id ?? 0)
+  }
+
+  /** The data groups that have had a leader, and may therefore hold units. */
+  get foundedGroups(): readonly number[] {
+    return [...this.#jsonByKey]
+      .filter(([key]) => key !== 'layout')
+      .map(([, json]) => JSON.parse(json) as GroupRecord)
+      .filter(({ founders }) => founders.length === 0)
+      .map(({ id }) => id)
+      .toSorted((a, b) => a - b)
+  }
+
+  override forget(): void {
+    super.forget()
+    this.#jsonByKey.clear()
+  }
+
+  override addNode(
+    bytes: Uint8Array,
+    pathStart: number,
+    pathEnd: number,
+    dataStart: number,
+    dataEnd: number,
+  ): void {
+    super.addNode(bytes, pathStart, pathEnd, dataStart, dataEnd)
+    const nameStart = pathStart + tablePrefix.length
+    if (nameStart >= pathEnd || dataStart < 0) return
+    if (tablePrefix.compare(bytes, pathStart, nameStart) !== 0) return
+    const key = nativePlatform.utf8Decode(bytes, nameStart, pathEnd).replace('%2F', '/')
+    this.#set(key, nativePlatform.utf8Decode(bytes, dataStart, dataEnd))
+  }
+
+  override transaction(bytes: Uint8Array): void {
+    super.transaction(bytes)
+    if (txnType(bytes) !== OpCode.partition) return
+    const { body } = decode(txnCodec, bytes)
+    if (body.type === OpCode.partition)
+      for (const { key, json } of body.changes) this.#set(key, json)
+  }
+
+  #set(key: string, json: string | null): void {
+    if (json === null) this.#jsonByKey.delete(key)
+    else if (key === 'layout' || key.startsWith('group/')) this.#jsonByKey.set(key, json)
+  }
+}

@@ -1,0 +1,52 @@
+/** What a conversion must know about one replica of a stopped server. Nothing is written. */
+import type { Disk } from '@quorate/log'
+import { counterOf, epochOf } from '@quorate/protocol'
+import { type Membership, membershipInNode, readStoredEngine } from '@quorate/server'
+import type { Directories } from '@quorate/server/internal'
+import { epochsOf, surveyTransactions } from '../history/history-survey.ts'
+import type { MembershipTrace } from '../history/membership-trace.ts'
+import type { Memberships } from '../servers/stored-config.ts'
+import type { HistoryReport } from './conversion-files.ts'
+
+export interface ReplicaSurvey {
+  readonly report: HistoryReport
+  /** The last reconfiguration in the history, if it is newer than the committed configuration. */
+  readonly logged: Membership | undefined
+  /** Findings about the files that the operator should see. */
+  readonly notices: readonly string[]
+}
+
+/** Whether a reconfiguration has proposed the membership, and `committed` does not include it yet. */
+export function isPending({ version }: Membership, committed: Membership): boolean {
+  return version > committed.version && counterOf(version) !== 0
+}
+
+/** Reads the whole history. @throws Error if a server would not start from it */
+export function surveyReplica(
+  disk: Disk,
+  places: Directories,
+  { committed, lastSeen }: Memberships,
+  trace?: MembershipTrace,
+): ReplicaSurvey {
+  const history = surveyTransactions(disk, places, trace)
+  if (history.problem !== undefined) throw new Error(history.problem)
+  const { lastZxid } = history
+  const found = readStoredEngine(disk, places)
+  const { engine, hardState } = found
+  const epochs = epochsOf(disk, places, found, lastZxid)
+  const logged = membershipInNode(history.membershipText)
+  return {
+    report: {
+      from: engine ?? null,
+      clusterId: hardState?.standing === 'member' ? hardState.clusterId : null,
+      // A server that was catching up has transactions of a later epoch than it has stored, and all committed ones before them.
+      historyEpoch: Math.max(epochs.currentEpoch, epochOf(lastZxid)),
+      highestEpoch: Math.max(epochs.acceptedEpoch, epochOf(lastSeen.version)),
+      lastZxid,
+      lastTimeMs: history.lastTimeMs ?? null,
+      isIntact: engine !== undefined && hardState?.standing !== 'joining',
+    },
+    logged: logged && isPending(logged, committed) ? logged : undefined,
+    notices: lastZxid === 0 ? [] : history.notices,
+  }
+}

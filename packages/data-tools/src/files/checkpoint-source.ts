@@ -1,0 +1,86 @@
+/** In a directory of the `rocksdb` mode, each `snapshot.ZXID` file only marks a checkpoint. The tools read that checkpoint instead. */
+import { existsSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import {
+  type BackupSource,
+  type Disk,
+  markerFormat,
+  readSnapshotInSlices,
+  type ReadSnapshotOptions,
+  type SlicedLoad,
+  type SnapshotFile,
+  type SnapshotSections,
+  storedDataFormat,
+} from '@quorate/log'
+import { formatZxid } from '@quorate/protocol'
+import {
+  nativeDecompressor,
+  nativePlatform,
+  RocksDirectory,
+  storeDirectoryOf,
+} from '@quorate/server'
+import { type KeyValueView, readStoredTree, readTreeRecord } from '@quorate/tree'
+import { toolDisk } from './tool-disk.ts'
+
+/** A scan needs no large cache. */
+const budgetBytes = 32 * 1_048_576
+
+/** The checkpoints that a server keeps. */
+const keptCheckpointCount = 2
+
+/** The marker has outlived its checkpoint, which the server has replaced with newer ones. That is not damage. */
+export class SupersededCheckpoint extends Error {}
+
+/** Opens the checkpoint that a file marks, and changes nothing. Undefined if the file is not a marker. */
+export function openMarkedCheckpoint(disk: Disk, marker: SnapshotFile): KeyValueView | undefined {
+  const format = markerFormat(disk, marker)
+  if (format === undefined) return undefined
+  if (format > storedDataFormat)
+    throw new Error(
+      `it has data format ${format}, but this release reads only formats up to ${storedDataFormat}. Use the newer release of Quorate that wrote it`,
+    )
+  // The RocksDB store is beside `version-2`, except in a history that was moved aside, where it is beside the snapshot files.
+  const folder = dirname(resolve(marker.path))
+  const dataDir = existsSync(storeDirectoryOf(folder)) ? folder : dirname(folder)
+  const directory = new RocksDirectory({ dataDir, budgetBytes, isReadOnly: true })
+  const checkpoints = directory.listCheckpoints()
+  if (checkpoints.length >= keptCheckpointCount && checkpoints.every((zxid) => zxid > marker.zxid))
+    throw new SupersededCheckpoint(
+      'it holds no data and only marks a RocksDB checkpoint, which newer ones have replaced. Use one of the two newest snapshot files',
+    )
+  if (!checkpoints.includes(marker.zxid))
+    throw new Error(
+      `it holds no data and only marks a RocksDB checkpoint, which is not in ${storeDirectoryOf(dataDir)}. To get a snapshot that stands alone, use "quorate backup"`,
+    )
+  return directory.openCheckpoint(marker.zxid)
+}
+
+/** Like `readSnapshotInSlices`, but a marker stands for its checkpoint. The progress of a checkpoint is estimated from its nodes. */
+export function* readSnapshotOrCheckpoint(
+  options: ReadSnapshotOptions,
+): SlicedLoad<SnapshotSections> {
+  const { disk, snapshot, loader } = options
+  const view = openMarkedCheckpoint(disk, snapshot)
+  if (view === undefined) return yield* readSnapshotInSlices(options)
+  try {
+    const { zxid, exactZxid, digest, contentBytes } = readTreeRecord(view)
+    if (zxid !== snapshot.zxid) throw new Error(`its checkpoint is at zxid 0x${formatZxid(zxid)}`)
+    for (const { doneNodes, totalNodes } of readStoredTree(view, loader)) {
+      const doneBytes = Math.floor((contentBytes * doneNodes) / totalNodes)
+      yield { file: snapshot.path, doneBytes, totalBytes: contentBytes }
+    }
+    // A checkpoint that was made from a fuzzy snapshot is consistent only at a later zxid, whose digest it does not know.
+    if (exactZxid > zxid)
+      return { digest: undefined, lastZxid: exactZxid === Infinity ? zxid : exactZxid }
+    return { digest: zxid === 0 ? undefined : { zxid, halves: digest }, lastZxid: zxid }
+  } finally {
+    view.close()
+  }
+}
+
+export const backupPorts: Omit<BackupSource, 'path'> = {
+  disk: toolDisk,
+  platform: nativePlatform,
+  decompressor: nativeDecompressor,
+  read: readSnapshotOrCheckpoint,
+}

@@ -1,0 +1,5 @@
+/** Reads the files of a server. Commands that only inspect files import this module, so that they do not load the tools. */
+export * from './checkpoint-source.ts'
+export * from './data-directory.ts'
+export * from './data-files.ts'
+export * from './tool-disk.ts'

@@ -1,0 +1,56 @@
+/** The disk for the offline file tools. They serve no clients, so their fsyncs may block. */
+import type { DiskFile, LoadProgress, WriteOptions } from '@quorate/log'
+import { NodeDisk } from '@quorate/server'
+import type { Progress } from '../reporting.ts'
+
+/** Set during {@link withDiskProgress}. */
+let countBytes: ((count: number) => void) | undefined
+
+class ToolDisk extends NodeDisk {
+  override openForRead(path: string): DiskFile {
+    return counting(super.openForRead(path))
+  }
+
+  override openForWrite(path: string, options: WriteOptions): DiskFile {
+    return counting(super.openForWrite(path, options))
+  }
+}
+
+function counting(file: DiskFile): DiskFile {
+  return {
+    size: () => file.size(),
+    read(target, start, end, position) {
+      const count = file.read(target, start, end, position)
+      countBytes?.(count)
+      return count
+    },
+    write(source, start, end, position, done) {
+      countBytes?.(end - start)
+      file.write(source, start, end, position, done)
+    },
+    sync: (done) => file.sync(done),
+    truncate: (size) => file.truncate(size),
+    close: () => file.close(),
+  }
+}
+
+export const toolDisk: NodeDisk = new ToolDisk({ chooseSyncMode: () => 'blocking' })
+
+/** Shows how much {@link toolDisk} has read and written. The work must print nothing, and may block the event loop. */
+export async function withDiskProgress<T>(
+  progress: Progress,
+  work: () => T | Promise<T>,
+): Promise<T> {
+  let bytes = 0
+  countBytes = (count) => progress.update({ done: (bytes += count), unit: 'bytes' })
+  try {
+    return await work()
+  } finally {
+    countBytes = undefined
+    progress.end()
+  }
+}
+
+export function showLoad(progress: Progress, { doneBytes, totalBytes }: LoadProgress): void {
+  progress.update({ done: doneBytes, total: totalBytes, unit: 'bytes' })
+}

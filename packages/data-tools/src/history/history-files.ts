@@ -1,0 +1,138 @@
+/** Verifies, copies and fsyncs the snapshots and logs of a stopped server. The disk must be a blocking one. */
+import {
+  type DataFile,
+  type Disk,
+  type DiskFile,
+  finishReceivedState,
+  groupDirectory,
+  listLogs,
+  listSnapshots,
+  removeFiles,
+  rethrow,
+  type SnapshotFile,
+  SnapshotWriter,
+  versionDirectory,
+  writeSnapshot,
+} from '@quorate/log'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import { nativePlatform } from '@quorate/server'
+import type { Directories } from '@quorate/server/internal'
+import { StoredImage } from '@quorate/tree'
+import { openMarkedCheckpoint } from '../files/checkpoint-source.ts'
+import { surveyTransactions } from './history-survey.ts'
+
+const chunkBytes = 1_048_576
+
+interface Folder {
+  readonly directory: string
+  readonly files: readonly DataFile[]
+}
+
+/** The files that a server needs to start with a history. */
+export interface HistoryFiles {
+  readonly lastZxid: Zxid
+  readonly snapshots: readonly SnapshotFile[]
+  readonly logs: readonly DataFile[]
+}
+
+/** The directories of one of a server's groups. Group 0 is the root group, or the only one. */
+export function placesOfGroup(server: Directories, group: number): Directories {
+  const of = (directory: string): string =>
+    group === 0 ? directory : groupDirectory(directory, group)
+  return { dataDir: of(server.dataDir), dataLogDir: of(server.dataLogDir) }
+}
+
+export function foldersOf(
+  disk: Disk,
+  { dataDir, dataLogDir }: Directories,
+): readonly [Folder, Folder] {
+  const data = versionDirectory(dataDir)
+  const log = versionDirectory(dataLogDir)
+  return [
+    { directory: data, files: listSnapshots(disk, data) },
+    { directory: log, files: listLogs(disk, log) },
+  ]
+}
+
+/** Makes the history durable as it is seen now: a killed server may have left its last records in the page cache. */
+export function settleHistory(disk: Disk, places: Directories): void {
+  const dataDirectory = versionDirectory(places.dataDir)
+  const logDirectory = versionDirectory(places.dataLogDir)
+  for (const directory of [dataDirectory, logDirectory]) {
+    disk.makeDirectory(directory)
+    disk.syncNames(directory, rethrow)
+  }
+  finishReceivedState(disk, { dataDirectory, logDirectory }, rethrow)
+  for (const { path } of foldersOf(disk, places).flatMap(({ files }) => files))
+    withFile(disk.openForWrite(path, { truncate: false }), (file) => file.sync(rethrow))
+}
+
+/** Reads the whole history. Returns its files, or a description of the problem if it does not end at `lastZxid`. */
+export function verifiedHistory(
+  disk: Disk,
+  places: Directories,
+  lastZxid: Zxid,
+): HistoryFiles | string {
+  const survey = surveyTransactions(disk, places)
+  if (survey.problem !== undefined) return survey.problem
+  if (survey.lastZxid !== lastZxid)
+    return `the history in ${places.dataDir} ends at zxid 0x${formatZxid(survey.lastZxid)} instead of 0x${formatZxid(lastZxid)}`
+  const base = survey.snapshotZxid ?? 0
+  const snapshots = listSnapshots(disk, versionDirectory(places.dataDir))
+  const [, logs] = foldersOf(disk, places)
+  const firstNeeded = logs.files.findLastIndex(({ zxid }) => zxid <= base)
+  return {
+    lastZxid,
+    snapshots: snapshots.filter(({ zxid }) => zxid === base),
+    logs: logs.files.slice(Math.max(0, firstNeeded)),
+  }
+}
+
+/**
+ * Replaces whatever history `target` has, and verifies the copy. It is not atomic, but it can be repeated. A checkpoint is copied as
+ * a snapshot, which a server in either storage mode can start from.
+ */
+export function copyHistory(disk: Disk, source: HistoryFiles, target: Directories): void {
+  const [snapshots, logs] = foldersOf(disk, target)
+  for (const { directory, files } of [snapshots, logs]) {
+    disk.makeDirectory(directory)
+    removeFiles(disk, directory, files, rethrow)
+  }
+  for (const snapshot of source.snapshots) copySnapshot(disk, snapshot, snapshots.directory)
+  for (const { name, path } of source.logs)
+    copyFile(disk, { from: path, to: `${logs.directory}/${name}` })
+  for (const { directory } of [snapshots, logs]) disk.syncNames(directory, rethrow)
+  const copy = verifiedHistory(disk, target, source.lastZxid)
+  if (typeof copy === 'string') throw new Error(`the copy is not usable: ${copy}`)
+}
+
+function copySnapshot(disk: Disk, snapshot: SnapshotFile, directory: string): void {
+  const checkpoint = openMarkedCheckpoint(disk, snapshot)
+  if (checkpoint === undefined)
+    return copyFile(disk, { from: snapshot.path, to: `${directory}/${snapshot.name}` })
+  const image = new StoredImage(checkpoint)
+  // A fuzzy tree has no valid digest. Omit the last zxid too, because Apache ZooKeeper would read that section as the digest.
+  const isExact = image.exactZxid <= image.zxid
+  const options = { platform: nativePlatform, writesDigest: isExact, writesLastZxid: isExact }
+  writeSnapshot(new SnapshotWriter(disk, directory, image, options), rethrow)
+}
+
+function copyFile(disk: Disk, { from, to }: { readonly from: string; readonly to: string }): void {
+  withFile(disk.openForRead(from), (source) =>
+    withFile(disk.openForWrite(to, { truncate: true }), (target) => {
+      const size = source.size()
+      const chunk = new Uint8Array(Math.min(size, chunkBytes))
+      for (let position = 0; position < size; position += chunk.length)
+        target.write(chunk, 0, source.read(chunk, 0, chunk.length, position), position, rethrow)
+      target.sync(rethrow)
+    }),
+  )
+}
+
+function withFile(file: DiskFile, work: (file: DiskFile) => void): void {
+  try {
+    work(file)
+  } finally {
+    file.close()
+  }
+}

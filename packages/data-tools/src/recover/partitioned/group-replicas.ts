@@ -1,0 +1,101 @@
+/** Reads the groups of stopped partitioned servers. Nothing is written. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { isPartitioned, readPartitionMarker, versionDirectory } from '@quorate/log'
+import { type GroupId, groupServerLine, UnitPatterns } from '@quorate/partition'
+import { GroupOutline } from '@quorate/partition/internal'
+import { type Member, type Membership, nativePlatform, parseMembership } from '@quorate/server'
+import { GroupDirectories, membershipFileName } from '@quorate/server/internal'
+import { toolDisk } from '../../files/tool-disk.ts'
+import { surveyTransactions } from '../../history/history-survey.ts'
+import { readMembership } from '../../servers/stored-config.ts'
+import { RecoverError } from '../recover-error.ts'
+import { damaged } from '../recovery-plan.ts'
+import { surveySurvivor, type Survivor, translating } from '../survivor.ts'
+
+export function isPartitionedEnsemble(servers: readonly Survivor[]): boolean {
+  return servers.some(({ dataDir }) => isPartitioned(toolDisk, dataDir))
+}
+
+/** @throws RecoverError RECOVER_PARTITIONED if a server has unpartitioned data */
+export function patternsOf(servers: readonly Survivor[]): UnitPatterns {
+  const markers = servers.map(({ name, dataDir }) =>
+    translating(name, () => readPartitionMarker(toolDisk, dataDir)),
+  )
+  const other = servers.find(({ history }, i) => markers[i] === undefined && history.lastZxid > 0)
+  if (other === undefined) return new UnitPatterns(markers.find(Boolean)!.patterns)
+  throw new RecoverError(
+    'RECOVER_PARTITIONED',
+    `${other.name.text} has unpartitioned data, but other survivors are partitioned. Omit it, so that it counts as lost.`,
+  )
+}
+
+/** The state of a replica's history. It reads the whole history again. */
+export function outlineOf(replica: Survivor, patterns: UnitPatterns): GroupOutline {
+  const outline = new GroupOutline(patterns, nativePlatform)
+  const { problem } = surveyTransactions(toolDisk, replica, outline)
+  if (problem === undefined) return outline
+  throw damaged({ ...replica, history: { ...replica.history, problem } })
+}
+
+/**
+ * The server's replicas of the data groups for which `isWanted` holds.
+ * @param layoutId that of the root group's best history
+ * @throws RecoverError
+ */
+export function replicasOf(
+  server: Survivor,
+  layoutId: number | undefined,
+  isWanted: (group: GroupId) => boolean,
+): readonly Survivor[] {
+  const directories = new GroupDirectories(toolDisk, server)
+  const stored = translating(server.name, () => directories.stored())
+  return stored.filter(isWanted).map((group) => {
+    const name = { ...server.name, text: `group ${group} of ${server.name.text}` }
+    if (layoutIdOf(directories, group) !== layoutId)
+      throw new RecoverError(
+        'RECOVER_CONTRADICTION',
+        `The root group does not know the partitioning to which ${name.text} belongs. If that server was left out of a restore, omit it. If the root group's data is the older one, restore a backup.`,
+      )
+    return translating(name, () =>
+      surveyReplica({ ...server, ...directories.of(group), name, group }),
+    )
+  })
+}
+
+/** The line of a replica that its group has removed, or not added yet. */
+export function outsiderLine({ serverId }: Survivor): Member {
+  return { ...soleVoter(serverId).memberById.get(serverId)!, isVoter: false }
+}
+
+/** Null if the file is damaged. */
+function layoutIdOf(directories: GroupDirectories, group: GroupId): number | null {
+  try {
+    return directories.layoutIdOf(group)
+  } catch {
+    return null
+  }
+}
+
+function surveyReplica(located: Survivor): Survivor {
+  const { serverId, dataDir, dataLogDir } = located
+  const path = join(dataDir, membershipFileName)
+  const files = {
+    serverId,
+    configFile: path,
+    isSingleFile: true,
+    areKept: true,
+    isMultiAddressEnabled: false,
+    // The file's contents replace it.
+    found: soleVoter(serverId),
+  }
+  const replica = surveySurvivor({ ...located, configuration: { path, ...readMembership(files) } })
+  const log = versionDirectory(dataLogDir)
+  if (replica.history.snapshotZxid === undefined || existsSync(log)) return replica
+  // It would count towards a quorum without the writes that it has acknowledged.
+  return { ...replica, history: { ...replica.history, problem: `${log} does not exist` } }
+}
+
+function soleVoter(serverId: number): Membership {
+  return parseMembership(`server.${serverId}=${groupServerLine(serverId, 'voter')}`)
+}

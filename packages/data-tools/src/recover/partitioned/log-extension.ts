@@ -1,0 +1,96 @@
+/** Appends the repairs to the log of a stopped replica, after the transactions that it lacks of its group's best history. */
+import { rmSync } from 'node:fs'
+import {
+  type Done,
+  listLogs,
+  LogError,
+  rethrow,
+  settleTail,
+  TxnLog,
+  versionDirectory,
+} from '@quorate/log'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { nativePlatform } from '@quorate/server'
+import { toolDisk } from '../../files/tool-disk.ts'
+import { logAfter } from '../../history/history-survey.ts'
+import type { Survivor } from '../survivor.ts'
+
+export interface LoggedTransaction {
+  readonly zxid: Zxid
+  readonly bytes: Uint8Array
+}
+
+const bufferedBytesMax = 4 * 1_048_576
+
+/** Whether the replica's history is the beginning of the best one, and the best replica's log has the rest. */
+export function canCatchUp(replica: Survivor, best: Survivor): boolean {
+  let reached = replica.history.lastZxid
+  try {
+    for (const { zxid } of missingTransactions(replica, best)) reached = zxid
+  } catch (error) {
+    if (!(error instanceof LogError)) throw error
+  }
+  return reached === best.history.lastZxid
+}
+
+/** Adds one log file. It appears under its name only when it is complete and durable. */
+export function extendLog(
+  replica: Survivor,
+  best: Survivor,
+  repairs: readonly LoggedTransaction[],
+): void {
+  const staging = `${replica.dataLogDir}/recover-log`
+  const directory = versionDirectory(replica.dataLogDir)
+  rmSync(staging, { recursive: true, force: true })
+  toolDisk.makeDirectory(staging)
+  const log = new TxnLog(toolDisk, staging, { platform: nativePlatform, preallocateBytes: 0 })
+  let syncedBytes = 0
+  for (const transactions of [missingTransactions(replica, best), repairs])
+    for (const { zxid, bytes } of transactions) {
+      log.append(zxid, bytes)
+      if (log.bytesSinceRoll - syncedBytes < bufferedBytesMax) continue
+      syncedBytes = log.bytesSinceRoll
+      step((done) => log.sync(done))
+    }
+  step((done) => log.close(done))
+  settle(replica)
+  const { name, path } = listLogs(toolDisk, staging)[0]!
+  toolDisk.rename(path, `${directory}/${name}`)
+  step((done) => toolDisk.syncNames(directory, done))
+  rmSync(staging, { recursive: true })
+}
+
+/** Truncates a torn record, as the replica's next start would. Only the last log file may end in one. */
+function settle({ dataLogDir, history }: Survivor): void {
+  const logDirectory = versionDirectory(dataLogDir)
+  toolDisk.makeDirectory(logDirectory)
+  const reader = logAfter(toolDisk, logDirectory, history.lastZxid)
+  try {
+    if (reader.next()) throw new Error(`${logDirectory} has changed since the plan was made`)
+  } finally {
+    reader.close()
+  }
+  for (const tail of reader.tails) step((done) => settleTail(toolDisk, logDirectory, tail, done))
+}
+
+/** Yields nothing unless the best replica's log has the replica's last transaction. Each one is valid until the next is read. */
+function* missingTransactions(replica: Survivor, best: Survivor): Iterable<LoggedTransaction> {
+  const [from, to] = [replica.history.lastZxid, best.history.lastZxid]
+  if (from === 0 || from >= to) return
+  const reader = logAfter(toolDisk, versionDirectory(best.dataLogDir), from - 1)
+  try {
+    if (!reader.next() || reader.zxid !== from) return
+    while (reader.zxid < to && reader.next())
+      yield { zxid: reader.zxid, bytes: reader.bytes.subarray(reader.start, reader.end) }
+  } finally {
+    reader.close()
+  }
+}
+
+/** The disk blocks, so the work has ended when it returns. */
+function step(work: (done: Done) => void): void {
+  const outcomes: (Error | undefined)[] = []
+  work((error) => outcomes.push(error))
+  assertInvariant(outcomes.length === 1, 'a step on a blocking disk ends before it returns')
+  rethrow(outcomes[0])
+}

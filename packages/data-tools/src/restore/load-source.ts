@@ -1,0 +1,214 @@
+/** Loads the state to restore: the backup, advanced by the logs if there are any. */
+import { existsSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import {
+  BackupError,
+  type BackupSource,
+  BackupState,
+  replayLogsInSteps,
+  runSettling,
+  type ScratchTree,
+  snapshotName,
+  versionDirectory,
+} from '@quorate/log'
+import {
+  backupFolderPattern,
+  findBackups,
+  type GroupZxids,
+  type StoredBackup,
+} from '@quorate/log/internal'
+import { PointInTime, type ReplayedGroup } from '@quorate/partition/internal'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import { backupPorts } from '../files/checkpoint-source.ts'
+import { dataDirectoryOf } from '../files/data-directory.ts'
+import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
+import { counted, formatTime, type Messages, type Progress, type Reporter } from '../reporting.ts'
+import { checkClocks, latestTimeOf } from './clock-steps.ts'
+import type { RestoreRequest } from './restoration.ts'
+import {
+  checkOrigin,
+  chooseBackup,
+  describeRanges,
+  explainGap,
+  highestZxidOf,
+} from './scheduled-backups.ts'
+
+const replayLabel = 'Replaying the logs'
+/** The root, `/zookeeper`, and its `config` and `quota`. */
+const systemNodeCount = 4
+
+export interface Source {
+  readonly state: BackupState
+  /** The highest zxid in the backup and the logs. */
+  readonly sourceZxid: Zxid
+}
+
+/** A snapshot file or a data directory, and the logs to replay on it. */
+interface Input extends Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'> {
+  /** For archived logs: how far each group's log must reach. */
+  readonly completeZxids?: GroupZxids
+  /** Whether a manifest says that the snapshot has a cut section. */
+  readonly isPartitioned?: boolean
+}
+
+export interface Loading extends Reporter {
+  /** Undefined loads the tree into memory. */
+  readonly scratch: ScratchTree | undefined
+}
+
+/** @throws BackupError, or the error of the scratch store */
+export async function loadSource(options: RestoreRequest, loading: Loading): Promise<Source> {
+  const { backup, logs } = options
+  if (!existsSync(`${backup}/.`)) return await load(options, loading)
+  const { backups, problems } = findBackups(backupPorts.disk, resolve(backup))
+  for (const problem of problems) loading.warn(problem)
+  if (backups.length > 0) return await loadScheduled(backups, options, loading)
+  if (logs.length > 0) return await load(options, loading)
+  if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
+    throw new BackupError(
+      'BACKUP_DAMAGED',
+      `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory. If each member has its own backup directory, the backups may be on another one.`,
+    )
+  const { dataLogDir } = dataDirectoryOf(backup, 'read')
+  return await load({ ...options, logs: [dataLogDir] }, loading)
+}
+
+async function loadScheduled(
+  backups: readonly StoredBackup[],
+  options: RestoreRequest,
+  loading: Loading,
+): Promise<Source> {
+  if (options.logs.length > 0)
+    throw new BackupError(
+      'BACKUP_AMBIGUOUS',
+      'Scheduled backups have their own logs. Omit --logs, or name one snapshot file in place of the directory.',
+    )
+  const chosen = chooseBackup(backups, options)
+  const { path, manifest } = chosen
+  const { isPartitioned, zxid, ends } = manifest
+  loading.say(`The backups can restore ${describeRanges(backups)}. Using ${path}.`)
+  const { toZxid, toTimeMs } = options
+  if (toTimeMs !== undefined) checkClocks(chosen, backups, toTimeMs, loading)
+  const input = {
+    backup: join(path, snapshotName(zxid)),
+    logs: isPartitioned || ends[0]! > zxid ? [path] : [],
+    toZxid,
+    toTimeMs: toTimeMs ?? (isPartitioned ? latestTimeOf(chosen, loading) : undefined),
+    completeZxids: ends,
+    isPartitioned,
+  }
+  // A snapshot that is truncated between two of its sections still has valid checksums.
+  const bytes = statSync(input.backup, { throwIfNoEntry: false })?.size ?? manifest.bytes
+  if (bytes < manifest.bytes)
+    throw incomplete(input.backup, `has only ${bytes} of its ${manifest.bytes} bytes`)
+  try {
+    const { state, sourceZxid } = await load(input, loading)
+    const doubt = checkOrigin(chosen, backups, state.tree.znodes.count <= systemNodeCount)
+    if (doubt !== undefined) loading.warn(doubt)
+    const { newestChangeMs } = state.summary
+    if (newestChangeMs > (toTimeMs ?? Infinity))
+      loading.warn(
+        `A clock was wrong: the snapshot is dated before the requested time, but has a change of ${formatTime(newestChangeMs)}. That change is restored too.`,
+      )
+    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)) }
+  } catch (error) {
+    throw explainGap(error, chosen, backups)
+  }
+}
+
+function incomplete(snapshot: string, problem: string): BackupError {
+  return new BackupError(
+    'BACKUP_DAMAGED',
+    `${snapshot} ${problem}. Copy the file again, or name the folder of an earlier backup.`,
+  )
+}
+
+async function load(options: Input, loading: Loading): Promise<Source> {
+  const { backup, logs } = options
+  const isDirectory = existsSync(`${backup}/.`)
+  const point = logs.length === 0 ? undefined : pointInTime(options, isDirectory)
+  const path = isDirectory ? point!.newestSnapshot() : backup
+  const { scratch, startProgress } = loading
+  const progress = startProgress('Verifying the snapshot')
+  const state = await loadBackup(path, scratch, point?.read, progress)
+  const { lastZxid, znodes } = state.tree
+  const name = isDirectory ? `Snapshot ${path}` : 'Backup'
+  loading.say(`${name}: zxid 0x${formatZxid(lastZxid)}, ${counted(znodes.count, 'node')}.`)
+  if (point === undefined) return { state, sourceZxid: lastZxid }
+  const replay = await withDiskProgress(startProgress(replayLabel), () =>
+    runSettling(point.replay(state), scratch),
+  )
+  if (replay === undefined && options.isPartitioned === true)
+    throw incomplete(path, "lacks the section that records where each group's log continues")
+  if (replay === undefined)
+    return { state, sourceZxid: await replayOneLog(state, options, loading) }
+  for (const group of replay.groups) reportGroup(group, loading)
+  return { state, sourceZxid: replay.highestZxid }
+}
+
+export function loadBackup(
+  path: string,
+  scratch: ScratchTree | undefined,
+  read: BackupSource['read'] = backupPorts.read,
+  progress?: Progress,
+): Promise<BackupState> {
+  const steps = BackupState.load({ ...backupPorts, path, read }, scratch)
+  const loaded = runSettling(steps, scratch, (now) => progress && showLoad(progress, now))
+  return loaded.finally(() => progress?.end())
+}
+
+function pointInTime(options: Input, isDirectory: boolean): PointInTime {
+  const { backup, logs, toZxid, toTimeMs, completeZxids } = options
+  const folder = dirname(resolve(backup))
+  // The snapshots of the data groups are beside that of the root group.
+  const snapshots = isDirectory ? [backup] : basename(folder) === 'version-2' ? [folder] : []
+  const directories = [...logs, ...snapshots].map((directory) => resolve(directory))
+  return new PointInTime({
+    ...backupPorts,
+    directories,
+    toZxid,
+    toTimeMs,
+    completeZxids,
+    formatTime,
+  })
+}
+
+/** @returns the highest zxid in the backup and the logs */
+async function replayOneLog(
+  state: BackupState,
+  { logs: [logs = '', other], toZxid, toTimeMs, completeZxids }: Input,
+  { say, scratch, startProgress }: Loading,
+): Promise<Zxid> {
+  if (other !== undefined)
+    throw new BackupError(
+      'BACKUP_LOG_GAP',
+      'The backup records no groups of a partitioned ensemble, so it takes the logs of only one server. Pass --logs once.',
+    )
+  const directory = existsSync(versionDirectory(logs)) ? versionDirectory(logs) : logs
+  const limits = { toZxid, toTimeMs, completeZxid: completeZxids?.[0] }
+  const steps = replayLogsInSteps(state, { ...backupPorts, directory, ...limits })
+  const { count, lastTimeMs, highestZxid } = await withDiskProgress(
+    startProgress(replayLabel),
+    () => runSettling(steps, scratch),
+  )
+  const time = lastTimeMs === undefined ? '' : ` of ${formatTime(lastTimeMs)}`
+  say(
+    `Replayed ${counted(count, 'transaction')}, up to zxid 0x${formatZxid(state.tree.lastZxid)}${time}.`,
+  )
+  return highestZxid
+}
+
+function reportGroup(replayed: ReplayedGroup, { say, warn }: Messages): void {
+  const { group, folder, count, lastTimeMs, stoppedBy } = replayed
+  const name = group === 0 ? 'Root group' : `Group ${group}`
+  const time = lastTimeMs === undefined ? '' : `, up to ${formatTime(lastTimeMs)}`
+  say(`${name}: replayed ${counted(count, 'transaction')} from ${folder}${time}.`)
+  if (replayed.hasClockGoneBack)
+    warn(
+      `${name} may stop early, because a clock was set back: its log has later transactions that are dated before the requested time. Check with "quorate log". To include them, use a later backup, or omit --to-time.`,
+    )
+  if (stoppedBy !== undefined)
+    warn(
+      `${name} stops before the requested time. By another group's clock, a move of ${JSON.stringify(stoppedBy)} had not got that far. To include the move, pass a later time.`,
+    )
+}

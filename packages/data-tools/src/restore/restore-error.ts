@@ -1,0 +1,18 @@
+import { CodedError } from '../reporting.ts'
+
+/** Why `quorate restore` failed. */
+export type RestoreErrorCode =
+  /** A zoo.cfg, a myid file or a data directory does not fit the restore. Nothing was changed. */
+  | 'RESTORE_SERVER_UNUSABLE'
+  /** A server is running. Stop the whole ensemble first. */
+  | 'RESTORE_SERVER_RUNS'
+  /** A data directory is not empty. Use `--replace` to move its files aside. */
+  | 'RESTORE_DATA_EXISTS'
+  /** `--epoch` is required, or is not above the epochs that the files show. */
+  | 'RESTORE_EPOCH_NEEDED'
+  /** A file could not be written. Fix the error and run the same command again. */
+  | 'RESTORE_WRITE_FAILED'
+
+export class RestoreError extends CodedError<RestoreErrorCode> {
+  override readonly name = 'RestoreError'
+}

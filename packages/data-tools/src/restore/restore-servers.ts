@@ -1,0 +1,161 @@
+/** Builds the data directories of a standalone server or an ensemble from a backup. */
+import { BackupError, type BackupState, runSettling } from '@quorate/log'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { removeScratchStores, ScratchStore } from '@quorate/server'
+import { defaultBudgetBytes } from '@quorate/server/internal'
+import { replacedFolderName } from '../commit/replica-files.ts'
+import { toolDisk, withDiskProgress } from '../files/tool-disk.ts'
+import { CodedError, counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'
+import {
+  type FoundServers,
+  type ServerList,
+  ServerRuns,
+  type ServerSearch,
+  withStoppedServers,
+} from '../servers/stopped-servers.ts'
+import { loadSource } from './load-source.ts'
+import {
+  checkReplaceable,
+  chooseEpoch,
+  restore,
+  type RestoreRequest,
+  resume,
+  unfinishedZxid,
+  unlistedIds,
+} from './restoration.ts'
+import { RestoreError } from './restore-error.ts'
+import { configuredTargets, outputTargets, type RestoreTarget } from './restore-targets.ts'
+import { RestoredServer } from './restored-server.ts'
+
+type Servers = readonly RestoredServer[]
+
+export interface RestorePorts extends Reporter {
+  readonly namedServers: (names: readonly string[]) => ServerList
+  /** Provides the backup under a path that can be read more than once. */
+  readonly withInputFile: <T>(name: string, work: (path: string) => Promise<T>) => Promise<T>
+}
+
+/** @throws RestoreError, BackupError, or the coded error of a port */
+export async function restoreServers(options: RestoreRequest, ports: RestorePorts): Promise<void> {
+  const { servers: names, output } = options
+  const search: ServerSearch<RestoreTarget> =
+    output === undefined
+      ? { open: () => ports.namedServers(names), read: configuredTargets, refuse }
+      : { read: () => outputTargets(names[0]!, output), refuse }
+  try {
+    await withStoppedServers(search, (found) => work(found, options, ports))
+  } catch (cause) {
+    if (cause instanceof CodedError || cause instanceof BackupError) throw cause
+    const message = `The restore did not finish: ${reasonOf(cause)}. Fix the error and run the same command again.`
+    throw new RestoreError('RESTORE_WRITE_FAILED', message, { cause })
+  }
+}
+
+function refuse(cause: NodeJS.ErrnoException): RestoreError {
+  const code = cause instanceof ServerRuns ? 'RESTORE_SERVER_RUNS' : 'RESTORE_SERVER_UNUSABLE'
+  const hint =
+    cause.code === 'MYID_MISSING'
+      ? '. Or name the server as ID=ZOO.CFG, and the restore writes the file'
+      : ''
+  return new RestoreError(code, `${reasonOf(cause)}${hint}.`, { cause })
+}
+
+async function work(
+  found: FoundServers<RestoreTarget>,
+  options: RestoreRequest,
+  ports: RestorePorts,
+): Promise<void> {
+  const servers = found.servers.map((target) => new RestoredServer(toolDisk, target))
+  const lock = (): void => found.servers.forEach((target) => found.lock(target, { creates: true }))
+  const zxid = unfinishedZxid(servers)
+  if (zxid === undefined) {
+    checkReplaceable(servers, options.replaces)
+    const scratch = scratchStoreFor(servers, options)
+    return await begin(servers, lock, scratch, options, ports).finally(() => scratch?.remove())
+  }
+  ports.warn(
+    `The restore to zxid 0x${formatZxid(zxid)} was interrupted. It continues with the state that it prepared, and does not read ${options.backup}.`,
+  )
+  if (options.isDryRun) return ports.say('Dry run: nothing was changed.')
+  lock()
+  for (const { target } of servers) removeScratchStores(target.dataDir)
+  resume(servers, zxid, options.replaces)
+  reportDone(servers, zxid, ports)
+}
+
+/** Undefined if the tree is prepared in memory. */
+function scratchStoreFor(servers: Servers, { storage }: RestoreRequest): ScratchStore | undefined {
+  const stored = servers.find(({ target }) => target.storeBudgetBytes !== undefined)
+  if (storage === 'memory' || (stored ?? storage) === undefined) return undefined
+  const { dataDir, storeBudgetBytes = defaultBudgetBytes } = (stored ?? servers[0]!).target
+  return new ScratchStore(dataDir, storeBudgetBytes)
+}
+
+async function begin(
+  servers: Servers,
+  lock: () => void,
+  scratch: ScratchStore | undefined,
+  options: RestoreRequest,
+  ports: RestorePorts,
+): Promise<void> {
+  const { say, startProgress, withInputFile } = ports
+  const { state, sourceZxid } = await withInputFile(options.backup, (backup) =>
+    loadSource({ ...options, backup }, { ...ports, scratch: scratch?.tree }),
+  )
+  const { tree } = state
+  state.checkConsistent()
+  checkTtlNodes(servers, state, ports)
+  if (!options.isDryRun) lock()
+  // A server may have run while the backup was loading.
+  checkReplaceable(servers, options.replaces)
+  const ended = `Ends ${counted(tree.timeoutMsBySession.size, 'session')} and deletes ${counted(tree.ephemeralCount, 'ephemeral node')}.`
+  const epoch = chooseEpoch(servers, sourceZxid, options.epoch)
+  await runSettling(state.enterEpochInSteps(epoch), scratch?.tree)
+  say(ended)
+  for (const { target, hasData } of servers) {
+    const { member, dataDir, isUnbound } = target
+    const alone = isUnbound === true ? 'Data directory' : 'Standalone server'
+    const name = member === undefined ? alone : `Server ${member.id} (${member.engine})`
+    say(
+      `${name}: ${dataDir}${hasData ? `; its old files go to version-2/${replacedFolderName(epoch)}` : ''}`,
+    )
+  }
+  if (options.isDryRun)
+    return say(
+      `Dry run: nothing was changed. The restored state would have zxid 0x${formatZxid(tree.lastZxid)}.`,
+    )
+  for (const { target } of servers) removeScratchStores(target.dataDir, scratch)
+  await withDiskProgress(startProgress('Writing and verifying'), () => restore(servers, state))
+  reportDone(servers, tree.lastZxid, ports)
+}
+
+function checkTtlNodes(servers: Servers, { tree }: BackupState, { warn }: Messages): void {
+  const plain = servers.find(({ target }) => !target.hasExtendedTypes)
+  const count = tree.znodes.cleanableCount('ttl')
+  if (plain === undefined || count === 0) return
+  const { configFile } = plain.target
+  const found = `The backup has ${counted(count, 'TTL node')}`
+  if (configFile === undefined)
+    return warn(
+      `${found}. Start every server with --set extendedTypesEnabled=true, or they are deleted.`,
+    )
+  throw new RestoreError(
+    'RESTORE_SERVER_UNUSABLE',
+    `${found}, which the server would delete. Set extendedTypesEnabled=true in ${configFile}.`,
+  )
+}
+
+function reportDone(servers: Servers, zxid: Zxid, { say }: Messages): void {
+  say(
+    `Restored ${counted(servers.length, 'server')} at zxid 0x${formatZxid(zxid)} (epoch ${epochOf(zxid)}).`,
+  )
+  if (servers[0]!.target.isUnbound === true)
+    say(
+      'Start this server with its usual command. For an ensemble, that must include --bootstrap, and the other servers join it with empty data directories.',
+    )
+  const others = unlistedIds(servers)
+  if (others.length > 0)
+    say(
+      `Before you start any server, restore the other members (${others.join(', ')}) with the same input and --epoch ${epochOf(zxid)}. Each must report this zxid.`,
+    )
+}

@@ -1,0 +1,194 @@
+/** The files of one stopped server during a restore. Nothing is deleted without a copy. The disk must be a blocking one. */
+import { createHash } from 'node:crypto'
+import { basename } from 'node:path'
+import {
+  type BackupState,
+  type Disk,
+  groupsDirectory,
+  listLogs,
+  listSnapshots,
+  partitionGuardName,
+  partitionMarkerName,
+  pendingReceivedState,
+  readSnapshot,
+  rethrow,
+  snapshotCopyAt,
+  snapshotName,
+  SnapshotWriter,
+  versionDirectory,
+  writeSnapshot,
+} from '@quorate/log'
+import { backupRecordName } from '@quorate/log/internal'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import {
+  conversionFileName,
+  hardStateFileName,
+  nativePlatform,
+  readRestoreMarker,
+  writeRestoreMarker,
+} from '@quorate/server'
+import {
+  identityFileName,
+  membershipFileName,
+  restoredFileName,
+  restoredFileText,
+} from '@quorate/server/internal'
+import type { Change } from '../commit/commit.ts'
+import { replacedFolderName, ReplicaFiles, writeText } from '../commit/replica-files.ts'
+import { MembershipTrace } from '../history/membership-trace.ts'
+import type { RestoreTarget } from './restore-targets.ts'
+
+const stateFileNames = [
+  backupRecordName,
+  'currentEpoch',
+  'acceptedEpoch',
+  hardStateFileName,
+  conversionFileName,
+  restoredFileName,
+]
+/** The identity is last, because without it a `myid` file suggests an ensemble with server lines. */
+const identityFileNames = [
+  'myid',
+  `${membershipFileName}.dynamic.next`,
+  membershipFileName,
+  identityFileName,
+]
+
+export class RestoredServer {
+  readonly target: RestoreTarget
+  readonly #disk: Disk
+  readonly #files: ReplicaFiles
+
+  constructor(disk: Disk, target: RestoreTarget) {
+    this.target = target
+    this.#disk = disk
+    this.#files = new ReplicaFiles(disk, target)
+  }
+
+  /** The zxid of the unfinished restore that blocks this server from starting, if any. */
+  get heldZxid(): Zxid | undefined {
+    return readRestoreMarker(this.#disk, this.target.dataDir)
+  }
+
+  get hasData(): boolean {
+    const names = [...stateFileNames, partitionMarkerName]
+    return this.#zxidsInNames().length > 0 || names.some((name) => this.#files.has(name))
+  }
+
+  /** The highest epoch that the old files show. They may be damaged, so whatever is readable counts. */
+  get highestEpoch(): number {
+    const stored = stateFileNames.map((name) => {
+      const text = this.#files.read(name) ?? ''
+      return Number(/^(?:epoch=)?(\d{1,7})\s*$/m.exec(text)?.[1] ?? 0)
+    })
+    return this.#zxidsInNames().reduce(
+      (max, zxid) => Math.max(max, epochOf(zxid)),
+      Math.max(...stored),
+    )
+  }
+
+  isStaged(zxid: Zxid): boolean {
+    return this.#files.has(stagedName(zxid))
+  }
+
+  isInstalled(zxid: Zxid): boolean {
+    return this.#files.has(snapshotName(zxid))
+  }
+
+  /** @param state undefined if an interrupted restore has staged it */
+  changeTo(zxid: Zxid, state?: BackupState): Change {
+    return {
+      stage: () => state && this.#stage(state),
+      block: () => this.#block(zxid),
+      install: () => this.#install(zxid),
+      release: () => this.#release(zxid),
+    }
+  }
+
+  #stage(state: BackupState): void {
+    const [disk, { directory }] = [this.#disk, this.#files]
+    const { dataDir, dataLogDir, member } = this.target
+    disk.makeDirectory(directory)
+    disk.makeDirectory(versionDirectory(dataLogDir))
+    for (const name of disk.list(directory))
+      if (/^restore\.[0-9a-f]+(\.tmp)?$/.test(name)) disk.remove(`${directory}/${name}`)
+    const options = { platform: nativePlatform, fileName: stagedName(state.tree.lastZxid) }
+    const writer = new SnapshotWriter(disk, directory, state.openImage(), options)
+    writeSnapshot(writer, rethrow)
+    const snapshot = snapshotCopyAt(disk, writer.path)
+    readSnapshot({ disk, platform: nativePlatform, snapshot, loader: new MembershipTrace() })
+    if (member !== undefined && !disk.list(dataDir).includes('myid'))
+      writeText(disk, `${dataDir}/myid`, `${member.id}\n`)
+  }
+
+  #block(zxid: Zxid): void {
+    const files = this.#files
+    if (this.heldZxid !== undefined) return files.syncNames()
+    for (const name of stateFileNames.filter((each) => files.has(each)))
+      files.write(`${replacedFolderName(epochOf(zxid))}/${name}`, files.read(name)!)
+    writeRestoreMarker(this.#disk, this.target.dataDir, zxid, rethrow)
+  }
+
+  #install(zxid: Zxid): void {
+    const [files, epoch] = [this.#files, epochOf(zxid)]
+    const { directory } = files
+    if (this.isStaged(zxid)) {
+      for (let file; (file = pendingReceivedState(this.#disk, directory)) !== undefined;)
+        files.moveAside(epoch, directory, [file.name])
+      files.moveHistoryAside(epoch)
+      this.#movePartitionsAside(epoch)
+      this.#disk.rename(`${directory}/${stagedName(zxid)}`, `${directory}/${snapshotName(zxid)}`)
+    }
+    for (const name of stateFileNames) if (name !== 'currentEpoch') files.remove(name)
+    files.resetLogMarker()
+    const { isUnbound, member } = this.target
+    if (isUnbound === true) this.#unbind(zxid)
+    if (member !== undefined)
+      files.writeEngineState(member.engine, epoch, member.clusterId ?? clusterIdOf(zxid))
+  }
+
+  #release(zxid: Zxid): void {
+    const { member } = this.target
+    if (member === undefined) this.#files.remove('currentEpoch')
+    else this.#files.writeCurrentEpoch(member.engine, epochOf(zxid))
+  }
+
+  /** Moves aside what is left of an earlier membership, and marks the data as that of a new ensemble. */
+  #unbind(zxid: Zxid): void {
+    const { dataDir } = this.target
+    for (const name of identityFileNames)
+      if (this.#disk.list(dataDir).includes(name))
+        this.#files.moveAside(epochOf(zxid), dataDir, [name])
+    this.#files.write(restoredFileName, restoredFileText(zxid))
+  }
+
+  /** The restored state is unpartitioned. A server with `quorate.partitions` partitions it again, into new groups. */
+  #movePartitionsAside(epoch: number): void {
+    for (const parent of new Set([this.target.dataDir, this.target.dataLogDir])) {
+      const [directory, groups] = [versionDirectory(parent), groupsDirectory(parent)]
+      const hasGroups = this.#disk.list(groups).length > 0
+      this.#files.moveAside(epoch, parent, hasGroups ? [basename(groups)] : [], directory)
+      const names = this.#disk.list(directory)
+      const markers = [partitionMarkerName, partitionGuardName].filter((it) => names.includes(it))
+      this.#files.moveAside(epoch, directory, markers, directory)
+    }
+  }
+
+  #zxidsInNames(): readonly Zxid[] {
+    const received = pendingReceivedState(this.#disk, this.#files.directory)
+    return [
+      ...listSnapshots(this.#disk, this.#files.directory),
+      ...listLogs(this.#disk, versionDirectory(this.target.dataLogDir)),
+      ...(received === undefined ? [] : [received]),
+    ].map(({ zxid }) => zxid)
+  }
+}
+
+function stagedName(zxid: Zxid): string {
+  return `restore.${formatZxid(zxid)}`
+}
+
+/** Derives the consensus ID from the zxid, so that separately restored machines agree. The new ID keeps out servers with the old data. */
+function clusterIdOf(zxid: Zxid): string {
+  return createHash('sha256').update(`restore ${zxid}`).digest('hex').slice(0, 16)
+}

@@ -1,0 +1,181 @@
+/** Chooses the backup to restore from the directory of scheduled backups. Each refusal names what can be restored. */
+import { dirname } from 'node:path'
+import { BackupError, restoreEpochMargin } from '@quorate/log'
+import { archivedLogDirectory, compareZxids, type StoredBackup } from '@quorate/log/internal'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { formatTime } from '../reporting.ts'
+import { archivedTxns, groupsOf } from './archived-log.ts'
+import type { RestoreRequest } from './restoration.ts'
+
+type Limit = Pick<RestoreRequest, 'toZxid' | 'toTimeMs'>
+/** In the order of `findBackups`, and not empty. */
+type Backups = readonly StoredBackup[]
+
+/** @throws BackupError BACKUP_AMBIGUOUS, BACKUP_POINT_UNREACHABLE */
+export function chooseBackup(backups: Backups, { toZxid, toTimeMs }: Limit): StoredBackup {
+  const histories = historiesOf(backups)
+  checkSuccession(histories, toTimeMs !== undefined)
+  if (toZxid !== undefined) return chooseByZxid(backups, toZxid)
+  if (toTimeMs === undefined) return histories.at(-1)!.toSorted(byProgress).at(-1)!
+  // A backup during which the clock jumped ahead also claims the times that were skipped. The nearest start is the true one.
+  const covering = backups
+    .toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs)
+    .filter(({ manifest }) => manifest.fromMs <= toTimeMs && toTimeMs <= manifest.untilMs)
+  // Consecutive backups overlap briefly, and only one of them may be intact.
+  const isIntact = (backup: StoredBackup): boolean =>
+    covering.length === 1 || toTimeMs < (firstGapOf(backup)?.timeMs ?? Infinity)
+  const chosen = covering.findLast(isIntact) ?? covering.at(-1)
+  if (chosen !== undefined) return chosen
+  throw new BackupError(
+    'BACKUP_POINT_UNREACHABLE',
+    `The backups do not cover ${formatTime(toTimeMs)}. They can restore ${describeRanges(backups)}. Pass such a time, or omit --to-time for the latest state. If each member has its own backup directory, copy them all into one.`,
+  )
+}
+
+function historiesOf(backups: Backups): readonly Backups[] {
+  return [...Map.groupBy(backups, ({ manifest }) => manifest.history).values()]
+}
+
+/**
+ * A time, or the epochs that a wipe has left, can select the history of an ensemble that has lost its data.
+ * @param isEmpty whether the restored tree has only the system nodes
+ * @returns a warning, unless the history is the first or comes from a restore
+ * @throws BackupError BACKUP_AMBIGUOUS
+ */
+export function checkOrigin(
+  chosen: StoredBackup,
+  all: Backups,
+  isEmpty: boolean,
+): string | undefined {
+  const histories = historiesOf(all)
+  const at = histories.findIndex((each) => each.includes(chosen))
+  const folder = dirname(chosen.path)
+  if (isEmpty && histories.length > 1)
+    throw ambiguous(
+      `The tree in ${folder} is empty, and the directory has other backups`,
+      histories,
+    )
+  if (at === 0 || isRestored(histories[at]!, histories[at - 1]!)) return undefined
+  return `${folder} does not continue the history before it, and may be of an ensemble that has lost its data. The histories are: ${describeHistories(histories)}.`
+}
+
+/** Zxids decide, because the backups may come from members whose clocks differ. */
+function byProgress(a: StoredBackup, b: StoredBackup): number {
+  return compareZxids(a.manifest.ends, b.manifest.ends)
+}
+
+/** The latest time that the backup can restore. */
+export function endOf({ manifest }: StoredBackup): number {
+  return Math.max(manifest.fromMs, manifest.untilMs)
+}
+
+/** Clients may have seen any of these zxids, so the restored ones must be higher. */
+export function highestZxidOf(backups: Backups): Zxid {
+  const zxids = backups.flatMap(({ manifest }) => [manifest.zxid, ...Object.values(manifest.ends)])
+  return zxids.reduce((a, b) => Math.max(a, b))
+}
+
+/** Turns the error of a replay into one that names what the archive can still restore, if files are missing or damaged. */
+export function explainGap(error: unknown, backup: StoredBackup, all: Backups): unknown {
+  if (!(error instanceof BackupError) || error.code !== 'BACKUP_LOG_GAP') return error
+  const { path, manifest } = backup
+  const gap = firstGapOf(backup)
+  if (gap === undefined) return error
+  // A replay ends only at a transaction that is later than the requested time.
+  const intact = { path, manifest: { ...manifest, untilMs: gap.timeMs - 1 } }
+  const ranges = describeRanges(all.map((each) => (each === backup ? intact : each)))
+  return new BackupError(
+    'BACKUP_LOG_GAP',
+    `The logs in ${gap.directory} are missing or damaged after zxid 0x${formatZxid(gap.zxid)}. The backups can restore ${ranges}. Pass such a time with --to-time, or name the snapshot file in ${path} to restore it without logs.`,
+    { cause: error },
+  )
+}
+
+/**
+ * Histories that overlap in time belong to different ensembles. So may a later one that does not continue in a later epoch, as a restored
+ * one does: it may be an empty ensemble that has replaced the lost one.
+ */
+function checkSuccession(histories: readonly Backups[], isByTime: boolean): void {
+  const follows = (later: Backups, earlier: Backups): boolean =>
+    earlier.at(-1)!.manifest.untilMs < later[0]!.manifest.fromMs &&
+    (isByTime || isRestored(later, earlier))
+  if (histories.slice(1).every((later, at) => follows(later, histories[at]!))) return
+  throw ambiguous(
+    'The directory holds the backups of more than one ensemble, or of one whose data was wiped, rolled back or copied',
+    histories,
+  )
+}
+
+function isRestored(later: Backups, earlier: Backups): boolean {
+  return epochIn(later[0]!) - epochIn(earlier.at(-1)!) >= restoreEpochMargin / 2
+}
+
+function ambiguous(problem: string, histories: readonly Backups[]): BackupError {
+  const message = `${problem}. Name one of these instead: ${describeHistories(histories)}.`
+  return new BackupError('BACKUP_AMBIGUOUS', message)
+}
+
+function describeHistories(histories: readonly Backups[]): string {
+  const texts = histories.map((each) => {
+    const { path, manifest } = each.at(-1)!
+    return `${dirname(path)} (${describeRanges(each)}, last snapshot ${manifest.bytes} bytes)`
+  })
+  return texts.join('; ')
+}
+
+function epochIn({ manifest }: StoredBackup): number {
+  return epochOf(manifest.starts[0]!)
+}
+
+function chooseByZxid(backups: Backups, zxid: Zxid): StoredBackup {
+  const plain = backups.filter(({ manifest }) => !manifest.isPartitioned)
+  const chosen = plain.findLast(
+    ({ manifest }) => manifest.zxid <= zxid && zxid <= manifest.ends[0]!,
+  )
+  if (chosen !== undefined) return chosen
+  const ranges = merged(plain.map(({ manifest }) => [manifest.zxid, manifest.ends[0]!]))
+  const covered = ranges.map(([from, to]) => `0x${formatZxid(from)} to 0x${formatZxid(to)}`)
+  throw new BackupError(
+    'BACKUP_POINT_UNREACHABLE',
+    plain.length === 0
+      ? `Each group of a partitioned ensemble has its own zxids, so pass --to-time. The backups can restore ${describeRanges(backups)}.`
+      : `The backups do not cover zxid 0x${formatZxid(zxid)}. They can restore ${covered.join(', and ')}.`,
+  )
+}
+
+export function describeRanges(backups: Backups): string {
+  const ranges = merged(backups.map(({ manifest }) => [manifest.fromMs, manifest.untilMs]))
+  const texts = ranges.map(([from, to]) => `${formatTime(from)} to ${formatTime(to)}`)
+  return texts.join(', and ') || 'no point in time'
+}
+
+function merged(ranges: readonly (readonly [number, number])[]): readonly [number, number][] {
+  const result: [number, number][] = []
+  for (const [from, to] of ranges.toSorted(([a], [b]) => a - b)) {
+    const last = result.at(-1)
+    if (last !== undefined && from <= last[1]) last[1] = Math.max(last[1], to)
+    else if (from <= to) result.push([from, to])
+  }
+  return result
+}
+
+/** The last transaction that can be read from a group's log, if it is before the end that the manifest records. */
+interface Gap {
+  readonly directory: string
+  readonly zxid: Zxid
+  readonly timeMs: number
+}
+
+function firstGapOf(backup: StoredBackup): Gap | undefined {
+  return groupsOf(backup)
+    .flatMap((group) => gapIn(backup, group) ?? [])
+    .toSorted((a, b) => a.timeMs - b.timeMs)[0]
+}
+
+function gapIn(backup: StoredBackup, group: number): Gap | undefined {
+  const { starts, ends } = backup.manifest
+  let last = { zxid: starts[group] ?? 0, timeMs: 0 }
+  for (const txn of archivedTxns(backup, group)) last = txn
+  const directory = archivedLogDirectory(backup.path, group)
+  return last.zxid < ends[group]! ? { directory, ...last } : undefined
+}
