@@ -3,6 +3,7 @@ import { totalmem } from 'node:os'
 import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from '@quorate/config'
 import type { LogSink } from '../logging/server-log.ts'
+import { heapBytesMax } from './process-memory.ts'
 
 const mebibyte = 1_048_576
 
@@ -44,12 +45,12 @@ export function memoryBudgetOf({
   return {
     totalBytes,
     outputBytes: Math.max(share(4, 1_024), 4 * juteMaxBuffer),
-    httpBytes: share(4, 1_024),
-    childListBytes: share(16, 128),
+    httpBytes: Math.min(share(4, 1_024), heapBytesMax / 2),
+    childListBytes: Math.min(share(16, 128), heapBytesMax / 8),
     learnerQueueBytes: share(2),
     commitLogBytes: share(8 * replicaCount, 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
-    watchReserveBytes: share(32 * replicaCount),
+    watchReserveBytes: Math.min(totalBytes, heapBytesMax) / 32 / replicaCount,
   }
 }
 

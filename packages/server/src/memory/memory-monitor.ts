@@ -18,7 +18,7 @@ const growthBytesPerMs = 500_000
 const [sampleMsMin, sampleMsMax] = [20, 1_000]
 /** Unless the memory has grown by `reclaimGrowthShare`, a reclaim waits this many times as long as the last one took. */
 const reclaimPauseFactors = { low: 200, full: 10 }
-const reclaimGrowthShare = 0.05
+const reclaimGrowthShare = 0.025
 
 export interface MonitorParts {
   readonly config: Parameters<typeof memoryBudgetOf>[0]

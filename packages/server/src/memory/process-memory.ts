@@ -35,8 +35,11 @@ const collectionMsMax = 10_000
 const sweepMs = 50
 const hasSaverMode = Number.parseFloat(process.versions.v8) >= 13.6
 
+/** The size at which this thread's heap becomes unusable. */
+export const heapBytesMax: number =
+  usableHeapShare * Math.min(getHeapStatistics().heap_size_limit, oldSpaceBytesMax())
+
 class ProcessMemory implements MemoryGauge {
-  readonly #oldSpaceBytesMax = oldSpaceBytesMax()
   #residentBytes = 0
   /** Undefined until it is first needed, and null if it is unavailable. */
   #trim: Trim | null | undefined
@@ -51,7 +54,7 @@ class ProcessMemory implements MemoryGauge {
       residentBytes,
       doubtfulBytes: isExact ? 0 : unexplainedBytes,
       heapBytes: heap.used_heap_size,
-      heapBytesMax: usableHeapShare * Math.min(heap.heap_size_limit, this.#oldSpaceBytesMax),
+      heapBytesMax,
     }
   }
 

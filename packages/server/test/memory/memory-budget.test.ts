@@ -9,6 +9,7 @@ import { until } from '../../../../harness/wait.ts'
 import { replicaOptionsOf } from '../../src/lifecycle/server-options.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { memoryBudgetOf, withinBudget } from '../../src/memory/memory-budget.ts'
+import { heapBytesMax } from '../../src/memory/process-memory.ts'
 import { standaloneConfig, startStandalone } from '../server-fixture.ts'
 import { budgetBytes, FakeGauge } from './fake-gauge.ts'
 
@@ -24,6 +25,11 @@ it('follows the machine unless it is set, and then lowers the bounds that do not
     return [cacheBytes / 2 ** 20, replicaOptionsOf(config).queuedBytesTotalMax / 2 ** 20]
   })
   assert.deepEqual(mebibytes, [64, 64, 256, 1_024])
+})
+
+it('keeps the reserve of watches within the heap, however large the budget is', () => {
+  const { watchReserveBytes } = memoryBudgetOf({ memoryBytesMax: 2 ** 45, juteMaxBuffer: 1_024 })
+  assert.ok(watchReserveBytes < heapBytesMax / 20)
 })
 
 const refusal = { code: 'SystemError' }
