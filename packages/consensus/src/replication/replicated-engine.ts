@@ -2,7 +2,7 @@
  * One server of a Raft or Paxos ensemble. It moves between activities: searching for a leader, campaigning, leading, following, and
  * (in Paxos) sending its log to a proposer.
  *
- * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is durable and applied.
+ * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is durable.
  * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
  */
 import { assertInvariant } from '@quorate/protocol'
@@ -162,9 +162,7 @@ export class ReplicatedEngine implements Engine {
 
   applyLog(): void {
     const { log } = this.#server
-    const activity = this.#activity
-    const isConnecting = activity instanceof Follower && activity.state === 'looking'
-    if (activity instanceof LeaderSearch || isConnecting) log.applyUpTo(log.lastZxid)
+    if (this.#activity?.state === 'looking') log.applyUpTo(log.lastZxid)
   }
 
   offerMembership(membership: Membership): void {

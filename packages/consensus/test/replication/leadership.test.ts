@@ -31,6 +31,23 @@ for (const engine of engines) {
     assert.equal(leader.term, term)
   })
 
+  test(`${engine}: a candidate applies its whole log for read-only clients`, () => {
+    const ensemble = new Ensemble(engine).serve()
+    const { leader, followers, world } = ensemble
+    const { epoch } = leader.term!
+    for (const { id } of followers) world.hold(id, leader.id)
+    const zxid = leader.submit('write')
+    world.run(50)
+    leader.crash()
+    const findCandidate = () => followers.find(({ member }) => member!.status().epoch > epoch)
+    world.runUntil(() => findCandidate() !== undefined)
+    const { member, history } = findCandidate()!
+    assert.notEqual(history.applied.at(-1)?.zxid, zxid)
+    member!.applyLog!()
+    assert.equal(history.applied.at(-1)?.zxid, zxid)
+    ensemble.serve(followers).write(followers)
+  })
+
   test(`${engine}: a leader whose disk lags hands over`, () => {
     const ensemble = new Ensemble(engine, { leaderDiskLagMs: 300 }).serve()
     const { leader, followers, world } = ensemble
