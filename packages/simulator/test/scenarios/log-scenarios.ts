@@ -3,6 +3,7 @@ import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
 import { disconnect } from '../../src/faults/withhold.ts'
 import { epochOf } from '../../src/history/txn-history.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
+import { usPerMs } from '../../src/world.ts'
 import {
   block,
   join,
@@ -53,7 +54,7 @@ export const logScenarios = {
 
   /**
    * The first leader logs several entries that no other server gets. The second puts fewer entries into the same slots and is lost. The
-   * next election compares the two logs.
+   * first campaigns again, and compares the two logs.
    */
   *'overlapping-slots'(targets, first) {
     const others = yield* strand(targets, first)
@@ -62,7 +63,13 @@ export const logScenarios = {
     const third = others.find((server) => server !== second)!
     separate(targets, second, third)
     yield () => third.role === undefined && !first.isLeading
+    const allowDials = refuseDials(targets, third, first)
     join(targets, first, third)
+    // Only a Paxos proposer gets the better log meanwhile. Other engines need the third server to campaign.
+    const { scheduler } = targets.world
+    const untilUs = scheduler.nowUs + 1_000 * usPerMs
+    yield () => epochOf(first.loggedZxid) >= third.epoch || scheduler.nowUs > untilUs
+    allowDials()
     yield () => first.role !== undefined && first.epoch === third.epoch
     for (const server of [first, third]) join(targets, second, server)
   },
@@ -97,6 +104,18 @@ export function playLogScenario(name: LogScenario, options: PlayOptions): Played
     { durationMs: 4_000, livenessBoundMs: 4_000, createMember, ...options },
     logScenarios[name],
   )
+}
+
+/** Keeps one server from asking another for its vote, until the returned function is called. */
+function refuseDials(
+  { network }: FaultTargets,
+  from: EnsembleServer,
+  to: EnsembleServer,
+): () => void {
+  const back = network.link(to.host.name, from.host.name)
+  const heal = network.cut([network.link(back.to, back.from), back], 'refuse')
+  back.refuseChance = 0
+  return heal
 }
 
 /** Partitions a leader from its followers, and waits until it has logged several entries alone. Returns the followers. */

@@ -105,7 +105,7 @@ export const engineFaults: readonly PlantedFault[] = [
             new DataView(bytes.buffer).setBigInt64(12, BigInt(log.lastZxid + 1))
             log.append(log.lastZxid + 1, bytes, 0, bytes.length)
           }
-          life.run((done) => log.settle(done), () => this.#adopted())
+          life.run((done) => log.syncs.flush(done), () => this.#adopted())
         },`,
       },
     ],
