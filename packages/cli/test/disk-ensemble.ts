@@ -2,7 +2,6 @@
 import { EventEmitter, on, once } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { type LogLine, resolveConfig, type RunningServer, startServer } from '@quorate/server'
@@ -103,22 +102,12 @@ export class DiskEnsemble {
     return message as string
   }
 
-  /** Starts a server, and waits until it has a role or has had time for an election after failing to reach the absent server. */
-  async startAndAwaitElection({
-    id,
-    absentId,
-  }: {
-    readonly id: number
-    readonly absentId: number
-  }): Promise<void> {
+  /** Starts a server, and waits until it has a role or reports that it finds no quorum. */
+  async startAndAwaitElection(id: number): Promise<void> {
     const entries = on(this.#logs, String(id))
     await this.start(id)
-    for await (const [entry] of entries) {
-      const { code, message } = entry as { readonly code: string; readonly message: string }
-      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`))
-        return await delay(500)
-      if (code === 'TERM_STARTED') return
-    }
+    for await (const [entry] of entries)
+      if (['TERM_STARTED', 'NO_QUORUM'].includes((entry as LogLine).code)) return
   }
 
   async stop(...ids: readonly number[]): Promise<void> {

@@ -175,7 +175,7 @@ describe('quorate recover', () => {
     const committed = epochs()
     for (const id of [1, 2]) {
       await ensemble.start(id)
-      await ensemble.startAndAwaitElection({ id: 5, absentId: 3 })
+      await ensemble.startAndAwaitElection(5)
       assert.deepEqual([await ensemble.mode(id), await ensemble.mode(5)], [undefined, undefined])
       assert.deepEqual(epochs(), committed)
       await ensemble.stopAll()
@@ -184,7 +184,7 @@ describe('quorate recover', () => {
     await ensemble.start(1, 2)
     await ensemble.through(2, create('/d'))
     const established = epochs()
-    await ensemble.startAndAwaitElection({ id: 5, absentId: 3 })
+    await ensemble.startAndAwaitElection(5)
     await ensemble.through(2, create('/e'))
     assert.deepEqual(await modes(), ['leader', 'follower', undefined])
     assert.deepEqual(epochs(), established)

@@ -2,8 +2,8 @@
  * The sessions that this server must keep alive, in buckets by expiry time.
  *
  * 1. A session is in exactly one bucket until it is closing, and in none afterwards.
- * 2. A bucket's time is a multiple of the tick and is never earlier than the last touch plus the timeout. A session therefore expires
- *    at most one tick after its timeout.
+ * 2. A bucket's time is a multiple of the tick and is never earlier than the last touch plus the timeout and `graceMs`. A session
+ *    therefore expires at most one tick after both have passed.
  * 3. The exception is the bucket of the sessions that an administrator has asked to end. It is always due, and no touch leaves it.
  *
  * Times are in milliseconds on a monotonic clock.
