@@ -42,9 +42,12 @@ export class FakeLane implements Lane {
   resetCount = 0
   isPaused = false
   isOpen = true
+  isDetour = false
+  readonly #groups: FakeGroups
   #run: Uint8Array[] | undefined
 
-  constructor(group: GroupId, client: LaneClient, listener: LaneListener) {
+  constructor(groups: FakeGroups, group: GroupId, client: LaneClient, listener: LaneListener) {
+    this.#groups = groups
     this.group = group
     this.session = client.session
     this.listener = listener
@@ -112,6 +115,14 @@ export class FakeLane implements Lane {
     this.adoptions.push({ handover, done })
   }
 
+  reach(done: (position: number) => void): void {
+    this.#groups.barrier(this.group, () => done(this.#groups.position(this.group)))
+  }
+
+  mirror(_change: unknown, done: () => void): void {
+    this.#groups.barrier(this.group, () => done())
+  }
+
   pause(): void {
     this.isPaused = true
   }
@@ -177,7 +188,7 @@ export class FakeGroups implements Groups {
   }
 
   openLane(group: GroupId, client: LaneClient, listener: LaneListener): Lane {
-    this.lanes.push(new FakeLane(group, client, listener))
+    this.lanes.push(new FakeLane(this, group, client, listener))
     return this.lanes.at(-1)!
   }
 }

@@ -7,6 +7,7 @@ import {
   EventType,
   int,
   OpCode,
+  readInt32,
   replyHeader,
   requestHeader,
   setDataRequest,
@@ -187,6 +188,20 @@ test('a request that waits for longer than the session timeout closes the connec
   assert.ok(!client.isClosed)
   bed.pass(1_000)
   assert.deepEqual(bed.codes, ['GROUP_UNAVAILABLE'])
+})
+
+test('a client gets heartbeats while its write waits for a frozen unit, and none afterwards', () => {
+  const bed = new GatewayBed()
+  const client = bed.connect()
+  client.set('/t/a')
+  for (let waitedMs = 0; waitedMs < timeoutMs / 2; waitedMs += 100) {
+    bed.lane(1).reply(LaneError.retry)
+    bed.pass(100)
+  }
+  bed.lane(1).reply()
+  bed.pass(timeoutMs / 3)
+  const xids = client.frames.map((frame) => readInt32(frame, 0))
+  assert.deepEqual(xids, [Xid.ping, Xid.ping, Xid.ping, 1])
 })
 
 test('silent connections are closed, with or without a session', () => {

@@ -58,6 +58,9 @@ export class Dispatcher {
   #refused: { readonly request: Request; readonly err: number } | undefined
   /** The failed attempts since the last reply. */
   #failureCount = 0
+  /** Whether a request has been refused since the last reply. */
+  #isRetrying = false
+  #sendsHeartbeats = false
 
   constructor(
     watches: WatchRouter,
@@ -265,6 +268,7 @@ export class Dispatcher {
 
   #reply(request: Request, bytes: Uint8Array, start: number, end: number): void {
     this.#failureCount = 0
+    this.#isRetrying = false
     this.#output.reply(request, bytes, start, end, this.#order.isIdle)
     this.#requests.answered(request, this.#output.nextHeaderZxid(false))
   }
@@ -281,6 +285,20 @@ export class Dispatcher {
     if (lane.isOpen) lane.port.reset()
     this.#rewind()
     this.#run(this.#recover(refused.request, refused.err))
+    this.#isRetrying = true
+    if (!this.#sendsHeartbeats) this.#session.tasks.run(this.#sendHeartbeats())
+  }
+
+  /** A move takes seconds on slow disks, and the client's pings wait behind the refused request. */
+  *#sendHeartbeats(): Task {
+    const session = this.#session
+    this.#sendsHeartbeats = true
+    for (;;) {
+      yield* session.tasks.sleep(Math.ceil(session.timeoutMs / 6))
+      if (!this.#isRetrying) break
+      if (session.isServed) session.connection.sendHeartbeat()
+    }
+    this.#sendsHeartbeats = false
   }
 
   #rewind(): void {
