@@ -275,6 +275,7 @@ export class ClientService
     this.authority.ticked()
     this.#unanswered?.trim()
     this.changes?.ticked()
+    this.tree.reclaimer.run(this)
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
     if (this.#options.group?.isRoot !== false) this.front.dropSilent(this.front)
     this.requestTurnEndIfNeeded()

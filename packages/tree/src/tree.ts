@@ -28,6 +28,7 @@ import type { OwnerKind } from './store/node-owner.ts'
 import { formatDigest } from './store/node-digest.ts'
 import { absent, IntField, LongField } from './store/node-store.ts'
 import { NodeReader } from './store/node-reader.ts'
+import { Reclaimer, type Reclamation } from './store/reclaimer.ts'
 import { configPath } from './prepare/reserved-paths.ts'
 import { Preparer } from './prepare/preparer.ts'
 import { QuotaKeeper } from './quota/quota-keeper.ts'
@@ -92,6 +93,8 @@ export class Tree extends DeprecatedTreeMembers {
   readonly outcomes: OutcomeTable = new OutcomeTable()
   /** The result of the last applied transaction. */
   readonly result: TxnResult
+  /** Frees the memory of deleted nodes and removed watches, which invalidates node handles. It is unsupported, and may change in any release. */
+  readonly reclaimer: Reclaimer
   readonly #state: TreeState
   readonly #quotas: QuotaKeeper
   readonly #applier: TxnApplier
@@ -107,6 +110,7 @@ export class Tree extends DeprecatedTreeMembers {
     this.storage = options.storage && new TreeStorage(options.storage, options, this.outcomes)
     this.#state = this.storage?.state ?? new TreeState(platform, options.extendedTypesEnabled)
     this.znodes = new NodeReader(this.#state)
+    this.reclaimer = new Reclaimer(() => this.#reclaim(), platform)
     this.#quotas = new QuotaKeeper(this.#state, platform, ({ path, limits, use }) =>
       options.softQuotaExceeded?.({
         path: platform.utf8Decode(path, 0, path.length),
@@ -333,6 +337,12 @@ export class Tree extends DeprecatedTreeMembers {
 
   writeAcl(node: number, writer: JuteWriter): void {
     this.#state.acls.writeVector(writer, this.#state.nodes.int(node, IntField.aclId))
+  }
+
+  *#reclaim(): Reclamation {
+    yield* this.watches.reclaim()
+    // The cache of a stored tree keeps its memory, within its own budget.
+    if (this.storage === undefined) yield* this.#state.reclaim()
   }
 
   /** Adds /zookeeper/config, which snapshots from before ZooKeeper 3.5 lack. Reconfiguration needs it, here and on followers. */

@@ -16,6 +16,8 @@ export interface Platform {
   copy(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void
   utf8Decode(bytes: Uint8Array, start: number, end: number): string
   utf8Encode(text: string): Uint8Array
+  /** Returns the memory of an array to the operating system without waiting for the garbage collector. Its contents are lost. */
+  discard?(array: ArrayBufferView): void
 }
 
 /** Shorter copies are faster byte by byte, because a native copy needs a subarray view. */

@@ -93,6 +93,10 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     if (this.#cursor === node) this.#cursor = this.#state.nodes.next(node, rootNode)
   }
 
+  renumbered(from: number, to: number): void {
+    if (this.#cursor === from) this.#cursor = to
+  }
+
   #endWalk(): void {
     if (!this.#isWalking) return
     this.#isWalking = false

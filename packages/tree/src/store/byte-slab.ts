@@ -6,12 +6,15 @@
  * 2. A chunk is divided into 64 KiB pages. A page holds blocks of one size class, or is part of a run of pages that holds one large
  *    block. When its last block is freed, a page becomes available to any class.
  * 3. The free blocks of a page form a list through their first two bytes.
+ * 4. The pages of a retiring chunk are in no list, so the chunk gets no new blocks.
  *
  * The first chunks are short, each twice as long as the previous one, because a process with many trees has mostly small ones. The
  * remaining page numbers of a short chunk stay unused. A block larger than a chunk gets its own chunk, which is dropped when it is freed.
  */
 import { assertInvariant } from '@quorate/protocol'
 import { TreeError } from '../tree-error.ts'
+import type { Reclamation } from './reclaimer.ts'
+import { extend } from './record-numbers.ts'
 
 const unitShift = 4
 const unitsPerPageShift = 12
@@ -34,6 +37,9 @@ const noUnit = 0xffff
 /** Special values in `PageTable.sizeClass`, besides the size class numbers. */
 const freePage = 0xff
 const largePage = 0xfe
+const chunkBytes = pagesPerChunk * pageBytes
+/** Less unused memory is not worth a compaction. */
+const spareBytesMin = 3 * chunkBytes
 
 export class ByteSlab {
   /** Dropped chunks are undefined; their numbers are used again. */
@@ -47,6 +53,8 @@ export class ByteSlab {
   /** For each run length, no chunk before this one has such a run of free pages. */
   readonly #firstChunkWithRun = new Int32Array(pagesPerChunk + 1)
   #usedBytes = 0
+  /** The chunks that {@link compact} is emptying. */
+  readonly #retiring = new Set<number>()
   readonly #chunksMax: number
 
   constructor(chunksMax: number = addressableChunks) {
@@ -106,6 +114,87 @@ export class ByteSlab {
     this.#giveBlock(ref, page, sizeClass)
   }
 
+  /**
+   * Drops the chunks that are mostly unused, if at least a quarter of the slab is.
+   * @param evacuation calls {@link move} for every block that {@link mustMove}
+   */
+  *compact(evacuation: Reclamation): Reclamation {
+    const chunks = this.#sparseChunks()
+    for (const chunk of chunks) this.#retire(chunk)
+    for (const chunk of chunks) if (this.#usedBytesOf(chunk) === 0) yield this.#drop(chunk)
+    if (this.#retiring.size > 0) yield* evacuation
+    for (const chunk of this.#retiring) yield this.#drop(chunk)
+  }
+
+  mustMove(ref: number): boolean {
+    return this.#retiring.size > 0 && this.#retiring.has(ref >>> unitsPerChunkShift)
+  }
+
+  /** Returns the block's new ref. */
+  move(from: number, length: number): number {
+    const to = this.allocate(length)
+    const at = this.offsetOf(from)
+    this.chunkOf(to).set(this.chunkOf(from).subarray(at, at + length), this.offsetOf(to))
+    this.free(from, length)
+    return to
+  }
+
+  #sparseChunks(): number[] {
+    const { reservedBytes } = this
+    if (reservedBytes - this.#usedBytes < Math.max(spareBytesMin, reservedBytes / 4)) return []
+    // Moved blocks may need new chunks before their old ones are dropped, so one pass moves only a part of a large slab.
+    const openCount = this.#chunksMax - this.#chunks.filter((it) => it !== undefined).length
+    let movableBytes = Math.min(4 * chunkBytes + reservedBytes / 16, (openCount >>> 3) * chunkBytes)
+    let spareBytes = 0
+    const sparse: number[] = []
+    // Chunk 0 stays, because it has the ref 0.
+    for (let chunk = this.#chunks.length - 1; chunk > 0; chunk--) {
+      if (this.#chunks[chunk]?.length !== chunkBytes) continue
+      const usedBytes = this.#usedBytesOf(chunk)
+      if (usedBytes > Math.min(chunkBytes / 2, movableBytes)) continue
+      movableBytes -= usedBytes
+      spareBytes += chunkBytes - usedBytes
+      sparse.push(chunk)
+    }
+    return spareBytes < spareBytesMin ? [] : sparse
+  }
+
+  #usedBytesOf(chunk: number): number {
+    let bytes = 0
+    for (let page = chunk * pagesPerChunk; page < (chunk + 1) * pagesPerChunk; page++) {
+      const sizeClass = this.#pages.sizeClass[page]!
+      if (sizeClass === largePage) bytes += pageBytes
+      else if (sizeClass !== freePage)
+        bytes += this.#pages.usedBlocks[page]! * (classUnits[sizeClass]! << unitShift)
+    }
+    return bytes
+  }
+
+  #retire(chunk: number): void {
+    for (let page = chunk * pagesPerChunk; page < (chunk + 1) * pagesPerChunk; page++) {
+      const sizeClass = this.#pages.sizeClass[page]!
+      if (sizeClass === freePage) this.#removeFreePage(page)
+      else if (sizeClass !== largePage && !this.#isFull(page, sizeClass))
+        this.#unlink(page, sizeClass)
+    }
+    this.#retiring.add(chunk)
+  }
+
+  #drop(chunk: number): Uint8Array {
+    assertInvariant(this.#usedBytesOf(chunk) === 0, 'a chunk that is dropped has no blocks', chunk)
+    const bytes = this.#chunks[chunk]!
+    this.#chunks[chunk] = undefined
+    this.#words[chunk] = undefined
+    this.#pages.sizeClass.fill(largePage, chunk * pagesPerChunk, (chunk + 1) * pagesPerChunk)
+    this.#retiring.delete(chunk)
+    return bytes
+  }
+
+  #isFull(page: number, sizeClass: number): boolean {
+    const { freeUnit, untouchedUnit } = this.#pages
+    return freeUnit[page] === noUnit && untouchedUnit[page]! + classUnits[sizeClass]! > unitsPerPage
+  }
+
   #takeBlock(page: number, sizeClass: number): number {
     const pages = this.#pages
     const units = classUnits[sizeClass]!
@@ -119,17 +208,13 @@ export class ByteSlab {
       pages.freeUnit[page] = chunk[at]! | (chunk[at + 1]! << 8)
     }
     pages.usedBlocks[page]!++
-    const isFull =
-      pages.freeUnit[page] === noUnit && pages.untouchedUnit[page]! + units > unitsPerPage
-    if (isFull) this.#unlink(page, sizeClass)
+    if (this.#isFull(page, sizeClass)) this.#unlink(page, sizeClass)
     return page * unitsPerPage + unit
   }
 
   #giveBlock(ref: number, page: number, sizeClass: number): void {
     const pages = this.#pages
-    const units = classUnits[sizeClass]!
-    const wasFull =
-      pages.freeUnit[page] === noUnit && pages.untouchedUnit[page]! + units > unitsPerPage
+    const wasFull = this.#isFull(page, sizeClass)
     const chunk = this.chunkOf(ref)
     const at = this.offsetOf(ref)
     const next = pages.freeUnit[page]!
@@ -137,6 +222,7 @@ export class ByteSlab {
     chunk[at + 1] = next >>> 8
     pages.freeUnit[page] = ref & (unitsPerPage - 1)
     pages.usedBlocks[page]!--
+    if (this.mustMove(ref)) return
     if (pages.usedBlocks[page] === 0) {
       if (!wasFull) this.#unlink(page, sizeClass)
       this.#putFreePage(page)
@@ -177,7 +263,9 @@ export class ByteSlab {
       this.#words[first >>> 6] = undefined
       return
     }
-    for (let page = first; page < first + pageCount; page++) this.#putFreePage(page)
+    if (this.#retiring.has(first >>> 6))
+      this.#pages.sizeClass.fill(freePage, first, first + pageCount)
+    else for (let page = first; page < first + pageCount; page++) this.#putFreePage(page)
   }
 
   /** The first run of free pages inside one chunk. It never includes page 0, because ref 0 means no block. */
@@ -185,6 +273,7 @@ export class ByteSlab {
     const { sizeClass } = this.#pages
     for (let chunk = this.#firstChunkWithRun[pageCount]!; chunk < this.#chunks.length; chunk++) {
       this.#firstChunkWithRun[pageCount] = chunk
+      if (this.#retiring.has(chunk)) continue
       let run = 0
       for (let page = chunk * pagesPerChunk; page < (chunk + 1) * pagesPerChunk; page++) {
         run = page > 0 && sizeClass[page] === freePage ? run + 1 : 0
@@ -283,11 +372,6 @@ class PageTable {
     if (next !== noPage) this.previous[next] = previous
     if (previous !== noPage) this.next[previous] = next
   }
-}
-
-function extend<T extends Uint8Array | Uint16Array | Int32Array>(larger: T, smaller: T): T {
-  larger.set(smaller)
-  return larger
 }
 
 function sizeClasses(): number[] {

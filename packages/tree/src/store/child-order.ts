@@ -69,9 +69,9 @@ export class ChildOrder {
   #liveEntries(index: number): number[] {
     const { start, entries } = this.#ranges[index]!
     const end = this.#ranges[index + 1]?.start
-    // The parent field of a free record refers to another free record, never to a node.
     return entries.filter(
       (child) =>
+        this.#nodes.has(child) &&
         this.#nodes.int(child, IntField.parent) === this.#parent &&
         this.#compareName(child, start) >= 0 &&
         (end === undefined || this.#compareName(child, end) < 0),

@@ -4,7 +4,7 @@
  *
  * 1. The root is node 0, with the path "/". Every other node has a parent.
  * 2. Siblings are linked in creation order; a new node is the last child.
- * 3. A node keeps its number while it exists. The number is reused afterwards.
+ * 3. A node's number and blocks move only in {@link NodeStore.reclaim}. The number of a removed node is reused.
  */
 import {
   assertInvariant,
@@ -18,6 +18,8 @@ import { ByteSlab } from './byte-slab.ts'
 import { setLong } from './node-digest.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
+import { type Reclamation, sliceRecords } from './reclaimer.ts'
+import { extend, pageMask, pageShift, RecordNumbers } from './record-numbers.ts'
 
 /** Fields of 32 bits. */
 export const IntField = {
@@ -63,10 +65,6 @@ export const LongField = {
 
 const intCount = 21
 const longCount = 6
-const pageShift = 12
-const pageNodes = 1 << pageShift
-const pageMask = pageNodes - 1
-const nodeCountMin = 128
 
 /** No node. */
 export const absent = -1
@@ -78,11 +76,16 @@ export class NodeStore {
   readonly #platform: Platform
   readonly #ints: Int32Array[] = []
   readonly #longs: Float64Array[] = []
-  #nextUnused = 0
-  /** The number of nodes that the arrays can hold. */
-  #capacity = 0
-  /** Freed nodes, linked through their parent field. */
-  #firstFree = absent
+  readonly #numbers = new RecordNumbers({
+    grow: (page, count) => {
+      this.#ints[page] = extend(new Int32Array(count * intCount), this.#ints[page])
+      this.#longs[page] = extend(new Float64Array(count * longCount), this.#longs[page])
+    },
+    drop: (page) => [
+      ...this.#ints.splice(page, 1, new Int32Array(0)),
+      ...this.#longs.splice(page, 1, new Float64Array(0)),
+    ],
+  })
   #contentBytes = 0
   /** The first node that {@link indexDeferred} has yet to index, or absent if nodes are indexed when they are added. */
   #firstDeferred = absent
@@ -104,6 +107,11 @@ export class NodeStore {
   /** Bytes of all paths and data. */
   get contentBytes(): number {
     return this.#contentBytes
+  }
+
+  /** Whether a number that a node once had is in use now. Otherwise its fields must not be read. */
+  has(node: number): boolean {
+    return this.#numbers.has(node)
   }
 
   int(node: number, field: number): number {
@@ -147,8 +155,11 @@ export class NodeStore {
 
   /** Until {@link indexDeferred} ends the deferral, added nodes cannot be found or removed, and are not counted. */
   deferIndexing(): void {
-    assertInvariant(this.#firstFree === absent, 'deferred nodes have consecutive numbers')
-    this.#firstDeferred = this.#nextUnused
+    assertInvariant(
+      this.#numbers.count === this.#numbers.end,
+      'deferred nodes have consecutive numbers',
+    )
+    this.#firstDeferred = this.#numbers.end
   }
 
   /**
@@ -158,7 +169,7 @@ export class NodeStore {
    */
   indexDeferred(): number {
     const first = this.#firstDeferred
-    const end = first === absent ? first : this.#nextUnused
+    const end = first === absent ? first : this.#numbers.end
     this.#firstDeferred = absent
     let prefetched = this.#prefetched
     for (let node = first; node < end; node++)
@@ -298,6 +309,31 @@ export class NodeStore {
     setLong(view, at + 60, longs[l + LongField.pzxid]!)
   }
 
+  /**
+   * Frees the memory that removed nodes and data have left.
+   * @param move calls {@link renumber} if the node may move, and returns how many records have changed
+   */
+  *reclaim(move: (node: number) => number): Reclamation {
+    yield* this.#numbers.compact(move)
+    yield* this.slab.compact(this.#evacuate())
+    yield* this.#index.shrink()
+  }
+
+  /** Gives a node other than the root the lowest free number. It visits the node's children. */
+  renumber(from: number): number {
+    const to = this.#numbers.take()
+    for (let field = 0; field < intCount; field++) this.setInt(to, field, this.int(from, field))
+    for (let field = 0; field < longCount; field++) this.setLong(to, field, this.long(from, field))
+    this.link(to, this.int(from, IntField.parent), from)
+    this.unlink(from)
+    const first = this.int(to, IntField.firstChild)
+    for (let child = first; child !== absent; child = this.int(child, IntField.nextSibling))
+      this.setInt(child, IntField.parent, to)
+    this.#index.replace(this.int(to, IntField.hash), from, to)
+    this.#numbers.free(from)
+    return to
+  }
+
   /** Makes a record that can be found by its path but is not yet part of the tree. */
   protected allocate(hash: number, bytes: Uint8Array, start: number, end: number): number {
     const node = this.#takeNumber()
@@ -318,8 +354,7 @@ export class NodeStore {
     const pathLength = this.int(node, IntField.pathLength)
     this.slab.free(this.int(node, IntField.pathRef), pathLength)
     this.#contentBytes -= pathLength
-    this.setInt(node, IntField.parent, this.#firstFree)
-    this.#firstFree = node
+    this.#numbers.free(node)
   }
 
   /** Links a record as the last child of `parent`, and counts it. */
@@ -404,32 +439,37 @@ export class NodeStore {
   }
 
   #takeNumber(): number {
-    const node = this.#firstFree
-    if (node !== absent) {
-      this.#firstFree = this.int(node, IntField.parent)
+    const { end } = this.#numbers
+    const node = this.#numbers.take()
+    if (node < end) {
       const ints = (node & pageMask) * intCount
       const longs = (node & pageMask) * longCount
       this.#ints[node >>> pageShift]!.fill(0, ints, ints + intCount)
       this.#longs[node >>> pageShift]!.fill(0, longs, longs + longCount)
-      return node
     }
-    if (this.#nextUnused === this.#capacity) this.#grow()
-    return this.#nextUnused++
+    return node
   }
 
-  /** Adds a page. The first page instead doubles until it is full-size, because a process with many trees has mostly small ones. */
-  #grow(): void {
-    const isFirst = this.#capacity < pageNodes
-    const nodes = isFirst ? Math.max(nodeCountMin, 2 * this.#capacity) : pageNodes
-    const ints = new Int32Array(nodes * intCount)
-    const longs = new Float64Array(nodes * longCount)
-    if (isFirst && this.#capacity > 0) {
-      ints.set(this.#ints.pop()!)
-      longs.set(this.#longs.pop()!)
+  *#evacuate(): Reclamation {
+    let work = 0
+    for (let node = 0; node < this.#numbers.end; node++) {
+      work += 1 / 16
+      if (this.has(node)) {
+        work += this.#moveBlock(node, IntField.pathRef, this.int(node, IntField.pathLength))
+        work += this.#moveBlock(node, IntField.dataRef, this.int(node, IntField.dataLength))
+      }
+      if (work < sliceRecords) continue
+      work = 0
+      yield
     }
-    this.#ints.push(ints)
-    this.#longs.push(longs)
-    this.#capacity = isFirst ? nodes : this.#capacity + nodes
+  }
+
+  /** Returns the cost, in which a KiB counts as much as a record. */
+  #moveBlock(node: number, refField: number, length: number): number {
+    const ref = this.int(node, refField)
+    if (!this.slab.mustMove(ref)) return 0
+    this.setInt(node, refField, this.slab.move(ref, length))
+    return 1 + (length >>> 10)
   }
 
   #growSubtrees(node: number, bytes: number): void {

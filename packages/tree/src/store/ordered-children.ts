@@ -20,6 +20,13 @@ export class OrderedNodeStore extends NodeStore {
     super.remove(node)
   }
 
+  override renumber(from: number): number {
+    const to = super.renumber(from)
+    this.ordersByParent.delete(from)
+    this.ordersByParent.get(this.int(to, IntField.parent))?.add(to)
+    return to
+  }
+
   /** Drops the parent's sorted index once it is mostly stale. That includes losing the last child, so no index outlives its parent. */
   #childLeaves(parent: number): void {
     const entryCount = this.ordersByParent.get(parent)?.entryCount ?? 0

@@ -9,12 +9,15 @@
  * With the hash in the slot, probing and splitting read no node records. In a large tree, each such read misses the CPU's caches.
  */
 import { assertInvariant } from '@quorate/protocol'
+import type { Reclamation } from './reclaimer.ts'
 
 const firstSegmentSlots = 1_024
 /** A segment doubles up to this size, and then splits. Large segments are few, so their objects stay in the CPU's caches. */
 const segmentSlotsDefault = 16_384
 /** The directory does not double beyond this depth. A full segment then grows instead of splitting. */
 const depthMax = 20
+/** A slot has 8 bytes, and a segment that grows is between 3/8 and 3/4 full. */
+const meanEntryBytes = 16
 
 /** The nodes behind an index: it stores only their numbers and hashes. */
 export interface IndexedNodes {
@@ -35,31 +38,65 @@ class Segment {
   }
 }
 
-export class PathIndex {
-  readonly #nodes: IndexedNodes
+/** The table itself. A node is any 32-bit number but −1, and the caller tells nodes with the same hash apart. */
+export class HashIndex {
   readonly #segmentSlots: number
   #directory: Segment[] = [new Segment(0, firstSegmentSlots)]
   #depth = 0
   #size = 0
 
-  constructor(nodes: IndexedNodes, segmentSlots: number = segmentSlotsDefault) {
+  constructor(segmentSlots: number = segmentSlotsDefault) {
     this.#segmentSlots = segmentSlots
-    this.#nodes = nodes
   }
 
   get size(): number {
     return this.#size
   }
 
-  /** The node with the path `bytes[start, end)`, or −1. */
-  find(hash: number, bytes: Uint8Array, start: number, end: number): number {
+  get usedBytes(): number {
+    return this.#size * meanEntryBytes
+  }
+
+  /** The node with this hash that follows `rank` others, or −1. */
+  withHash(hash: number, rank: number): number {
     const { slots } = this.#segment(hash)
     const mask = slots.length - 1
     for (let at = homeOf(hash, mask); ; at = (at + 2) & mask) {
-      const node = slots[at]! - 1
-      if (node === -1) return -1
-      if (slots[at + 1] === (hash | 0) && this.#nodes.hasPath(node, bytes, start, end)) return node
+      const node = (slots[at]! - 1) | 0
+      if (node === -1 || (slots[at + 1] === (hash | 0) && rank-- === 0)) return node
     }
+  }
+
+  /**
+   * The nodes, in groups of one hash. The table may change between groups: a hash that stays in it appears exactly once.
+   * @param rankOf orders the nodes of a table that has one segment
+   */
+  *groups(rankOf?: (node: number) => number): IterableIterator<readonly number[]> {
+    for (const { slots, depth } of this.#segments()) {
+      const used: number[] = []
+      for (let at = 0; at < slots.length; at += 2) if (slots[at] !== 0) used.push(at)
+      if (depth === 0 && rankOf) used.sort((a, b) => rankOf(slots[a]! - 1) - rankOf(slots[b]! - 1))
+      for (const hash of new Set(used.map((at) => slots[at + 1]!))) {
+        const nodes: number[] = []
+        for (let node; (node = this.withHash(hash, nodes.length)) !== -1;) nodes.push(node)
+        yield nodes
+      }
+    }
+  }
+
+  /** Replaces the segments that are less than an eighth full with smaller ones. */
+  *shrink(): Reclamation {
+    if (this.#depth === 0) return
+    for (const segment of this.#segments()) {
+      let { slotCount } = segment
+      while (slotCount > firstSegmentSlots && 8 * segment.count < slotCount) slotCount /= 2
+      if (slotCount < segment.slotCount) yield resize(segment, slotCount)
+    }
+  }
+
+  replace(hash: number, from: number, to: number): void {
+    this.remove(hash, from)
+    this.add(hash, to)
   }
 
   /** Reads the slot of a hash into the CPU's cache. The caller must keep the result, or the compiler drops the read. */
@@ -73,7 +110,7 @@ export class PathIndex {
     while (segment.count >= segment.slotCount * 0.75) {
       if (segment.slotCount >= this.#segmentSlots && segment.depth < depthMax)
         this.#split(hash, segment)
-      else this.#enlarge(segment)
+      else resize(segment, 2 * segment.slotCount)
       segment = this.#segment(hash)
     }
     insert(segment, hash, node)
@@ -103,6 +140,15 @@ export class PathIndex {
     this.#size--
   }
 
+  /** Segments never merge, so the end of one remains the start of another when the table changes. */
+  *#segments(): IterableIterator<Segment> {
+    for (let hash = 0; hash < 2 ** 32;) {
+      const segment = this.#segment(hash | 0)
+      hash += 2 ** (32 - segment.depth)
+      yield segment
+    }
+  }
+
   #segment(hash: number): Segment {
     // A shift by 32 is a shift by 0 in JavaScript, and the directory of depth 0 has one segment.
     return this.#directory[this.#depth === 0 ? 0 : hash >>> (32 - this.#depth)]!
@@ -125,14 +171,33 @@ export class PathIndex {
     const first = (hash >>> (32 - this.#depth)) & ~(span - 1)
     for (let i = 0; i < span; i++) this.#directory[first + i] = halves[i < span / 2 ? 0 : 1]
   }
+}
 
-  #enlarge(full: Segment): void {
-    const larger = new Segment(full.depth, 2 * full.slotCount)
-    const { slots } = full
-    for (let at = 0; at < slots.length; at += 2)
-      if (slots[at] !== 0) insert(larger, slots[at + 1]!, slots[at]! - 1)
-    full.slots = larger.slots
+export class PathIndex extends HashIndex {
+  readonly #nodes: IndexedNodes
+
+  constructor(nodes: IndexedNodes, segmentSlots?: number) {
+    super(segmentSlots)
+    this.#nodes = nodes
   }
+
+  /** The node with the path `bytes[start, end)`, or −1. */
+  find(hash: number, bytes: Uint8Array, start: number, end: number): number {
+    for (let rank = 0; ; rank++) {
+      const node = this.withHash(hash, rank)
+      if (node === -1 || this.#nodes.hasPath(node, bytes, start, end)) return node
+    }
+  }
+}
+
+/** Returns the previous slots. */
+function resize(segment: Segment, slotCount: number): Int32Array {
+  const resized = new Segment(segment.depth, slotCount)
+  const { slots } = segment
+  for (let at = 0; at < slots.length; at += 2)
+    if (slots[at] !== 0) insert(resized, slots[at + 1]!, slots[at]! - 1)
+  segment.slots = resized.slots
+  return slots
 }
 
 /** The array index at which the search for a hash starts. */

@@ -11,6 +11,7 @@ import type { ChildLists } from './child-lists.ts'
 import { OrderedChildLists, OrderedNodeStore } from './ordered-children.ts'
 import type { NodeParts } from './node-reader.ts'
 import { MemoryOwnerIndex, type OwnerIndex } from './owner-index.ts'
+import { type Reclamation, sliceRecords } from './reclaimer.ts'
 import { ControlTable } from '../partition/control-table.ts'
 import { PendingNode } from '../prepare/pending-node.ts'
 import { SessionEnds } from '../sessions/session-ends.ts'
@@ -20,6 +21,7 @@ export interface ChangeListener {
   writeAhead(node: number): void
   /** Called before a node without children is deleted. */
   stepPast(node: number): void
+  renumbered(from: number, to: number): void
 }
 
 /** Follows the nodes that transactions change. */
@@ -214,6 +216,20 @@ export class TreeState {
 
   acl(node: number): readonly Acl[] {
     return this.acls.get(this.nodes.int(node, IntField.aclId))
+  }
+
+  /** Frees the memory of deleted nodes in a tree that is held in memory. */
+  reclaim(): Reclamation {
+    return this.nodes.reclaim((from) => {
+      const childCount = this.nodes.int(from, IntField.childCount)
+      // An ephemeral would lose its place in its session's order of creation.
+      if (childCount > 4 * sliceRecords || this.ownerKind(from) === 'session') return 0
+      this.#unregister(from)
+      const to = this.nodes.renumber(from)
+      this.#register(to, false)
+      this.walk?.renumbered(from, to)
+      return 1 + childCount
+    })
   }
 
   #contentCrc(node: number, bytes: Uint8Array, start: number, end: number): number {

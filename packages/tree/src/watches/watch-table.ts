@@ -15,6 +15,7 @@
  * 5. The watchers of one path are notified in registration order, after those of its ancestors, from the root down.
  */
 import { EventType, WatcherType, type Zxid } from '@quorate/protocol'
+import type { Reclamation } from '../store/reclaimer.ts'
 import { PathWatches, WatchMode } from './path-watches.ts'
 
 /** A client connection, as the watch table sees it. */
@@ -87,10 +88,16 @@ export class WatchTable {
     return isInData || isInChildren
   }
 
-  /** Called when the connection closes. The cost is proportional to its own watches. */
+  /** Called when the connection closes. The watches end at once, and {@link reclaim} or later additions free their memory. */
   removeAllOf(watcher: Watcher): void {
     this.#data.removeAllOf(watcher)
     this.#children.removeAllOf(watcher)
+  }
+
+  /** Frees unused memory in slices. One pass may be in progress at a time, and must be completed. */
+  *reclaim(): Reclamation {
+    yield* this.#data.reclaim()
+    yield* this.#children.reclaim()
   }
 
   /** Reports that the node was created. Like all triggers, it returns the number of watchers notified. */
@@ -136,8 +143,7 @@ export class WatchTable {
 
   /** The memory that the watches and their paths occupy. Takes constant time. */
   get memoryBytes(): number {
-    const pathCount = this.#data.pathCount + this.#children.pathCount
-    return 100 * this.watchCount + 500 * pathCount + this.longPathBytes
+    return this.#data.memoryBytes + this.#children.memoryBytes
   }
 
   /** The bytes of watched paths beyond the first 1,024 of each. A path counts once in each table that has it. */
@@ -169,10 +175,16 @@ export class WatchTable {
       if ((modes & WatchMode.standard) !== 0) yield [path, 'child']
   }
 
+  /** Frees a slice of the data watches that {@link removeAllOf} has ended. Returns whether more remain. */
+  sweep(): boolean {
+    return this.#data.sweep()
+  }
+
+  /** Takes constant time once {@link sweep} has returned false, and otherwise completes the sweep. */
   dataWatchCounts(): DataWatchCounts {
     return {
       connectionCount: this.#data.watcherCount,
-      pathCount: this.#data.pathCount,
+      pathCount: this.#data.countPaths(),
       watchCount: this.#data.watchCount,
     }
   }
@@ -185,10 +197,23 @@ export class WatchTable {
   }
 
   /** `wchc`: every connection with data watches. */
-  dataPathsByWatcher(): IterableIterator<
+  *dataPathsByWatcher(): IterableIterator<
     readonly [watcher: Watcher, paths: readonly Uint8Array[]]
   > {
-    return this.#data.pathsByWatcher()
+    for (const watcher of this.dataWatchers()) yield [watcher, [...this.dataPathsOf(watcher)]]
+  }
+
+  dataWatchers(): readonly Watcher[] {
+    return this.#data.watchers()
+  }
+
+  dataCountOf(watcher: Watcher): number {
+    return this.#data.watchCountOf(watcher)
+  }
+
+  /** The table may change during the iteration. */
+  *dataPathsOf(watcher: Watcher): IterableIterator<Uint8Array> {
+    for (const [path] of this.#data.watchesOf(watcher)) yield path
   }
 
   #notify(

@@ -69,9 +69,9 @@ export const watchFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/watches/path-watches.ts',
-        original: 'if (ancestor !== undefined) fired = addRecursive(ancestor, fired)',
+        original: 'if (ancestor !== absent) fired = this.#addRecursive(ancestor, fired)',
         planted:
-          'if (ancestor !== undefined && bytes.indexOf(slash, ancestorEnd + 1) === -1) fired = addRecursive(ancestor, fired)',
+          'if (ancestor !== absent && bytes.indexOf(slash, ancestorEnd + 1) === -1) fired = this.#addRecursive(ancestor, fired)',
       },
     ],
   },
