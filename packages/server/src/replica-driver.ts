@@ -24,6 +24,7 @@ import { isStoreFailure } from './lifecycle/server-error.ts'
 import type { LogSink } from './logging/server-log.ts'
 import type { ClientPortHandler } from './network/client-port/client-port.ts'
 import type { SocketLink } from './network/client-port/socket-link.ts'
+import type { WordAnswer } from './four-letter-words/answer.ts'
 
 export interface ReplicaDriverOptions {
   readonly replica: (driver: ServerDriver) => ServerReplicaParts
@@ -198,9 +199,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
     return connection.sessionId !== 0n
   }
 
-  answer(
-    ...request: Parameters<ClientPortHandler<ClientConnection>['answer']>
-  ): string | Promise<string> {
+  answer(...request: Parameters<ClientPortHandler<ClientConnection>['answer']>): WordAnswer {
     try {
       return this.#options.answerWord?.(...request) ?? ''
     } catch (error) {

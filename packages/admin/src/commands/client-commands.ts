@@ -1,4 +1,5 @@
 /** The admin commands about connections, sessions and watches. */
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { SessionId } from '@quorate/protocol'
 import {
   type InspectedServer,
@@ -79,15 +80,21 @@ export async function dump(server: InspectedServer): Promise<CommandFields> {
 }
 
 export function watches(server: InspectedServer): CommandFields {
-  return { session_id_to_watched_paths: new Entries(bySession(server.watches().pathsBySessionId)) }
+  const view = server.watches()
+  const paths = view.lazyPathsBySessionId ?? view.pathsBySessionId
+  return { session_id_to_watched_paths: new Entries(bySession(paths)) }
 }
 
-export function watchesByPath(server: InspectedServer): CommandFields {
-  return { path_to_session_ids: new Entries(server.watches().sessionIdsByPath) }
+export async function watchesByPath(server: InspectedServer): Promise<CommandFields> {
+  const view = server.watches()
+  while (view.sweep?.() === true) await nextIteration()
+  return { path_to_session_ids: new Entries(view.sessionIdsByPath) }
 }
 
-export function watchSummary(server: InspectedServer): CommandFields {
-  const { connectionCount, pathCount, watchCount } = server.watches()
+export async function watchSummary(server: InspectedServer): Promise<CommandFields> {
+  const view = server.watches()
+  while (view.sweep?.() === true) await nextIteration()
+  const { connectionCount, pathCount, watchCount } = view
   return { num_connections: connectionCount, num_paths: pathCount, num_total_watches: watchCount }
 }
 

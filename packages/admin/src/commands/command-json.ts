@@ -28,7 +28,7 @@ export type CommandValue =
   | undefined
   | NumberText
   | Entries
-  | readonly CommandValue[]
+  | Iterable<CommandValue>
   | CommandFields
 
 export interface CommandFields {
@@ -42,56 +42,46 @@ export function commandJson(
   value: CommandValue,
   lengthMax: number = commandJsonLengthMax,
 ): string | undefined {
-  const writer = new Writer(lengthMax)
-  writer.write(value, '')
-  return writer.isFull ? undefined : writer.text
+  let text = ''
+  for (const piece of jsonPieces(value)) {
+    text += piece
+    if (text.length > lengthMax) return undefined
+  }
+  return text
 }
 
 export function javaLong(value: bigint): string {
   return String(BigInt.asIntN(64, value))
 }
 
-class Writer {
-  text = ''
-  readonly #lengthMax: number
+/** The text in short pieces, which are produced as they are taken. */
+export function jsonPieces(value: CommandValue, indent = ''): Iterable<string> {
+  if (typeof value === 'bigint') return [javaLong(value)]
+  if (typeof value !== 'object' || value === null) return [JSON.stringify(value ?? null)]
+  if (value instanceof NumberText) return [value.text]
+  if (value instanceof Entries) return objectPieces(value.entries, indent)
+  if (Symbol.iterator in value) return arrayPieces(value, indent)
+  return objectPieces(Object.entries(value), indent)
+}
 
-  constructor(lengthMax: number) {
-    this.#lengthMax = lengthMax
+function* arrayPieces(items: Iterable<CommandValue>, indent: string): Iterable<string> {
+  let isEmpty = true
+  for (const item of items) {
+    yield isEmpty ? '[ ' : ', '
+    isEmpty = false
+    yield* jsonPieces(item, indent)
   }
+  yield isEmpty ? '[ ]' : ' ]'
+}
 
-  get isFull(): boolean {
-    return this.text.length > this.#lengthMax
+function* objectPieces(entries: Entries['entries'], indent: string): Iterable<string> {
+  const inner = `${indent}  `
+  let isEmpty = true
+  for (const [name, value] of entries) {
+    if (value === undefined) continue
+    yield `${isEmpty ? '{' : ','}\n${inner}${JSON.stringify(name)} : `
+    isEmpty = false
+    yield* jsonPieces(value, inner)
   }
-
-  write(value: CommandValue, indent: string): void {
-    if (typeof value === 'bigint') this.text += javaLong(value)
-    else if (typeof value !== 'object' || value === null) this.text += JSON.stringify(value ?? null)
-    else if (value instanceof NumberText) this.text += value.text
-    else if (value instanceof Entries) this.#writeObject(value.entries, indent)
-    else if (Array.isArray(value)) this.#writeArray(value, indent)
-    else this.#writeObject(Object.entries(value), indent)
-  }
-
-  #writeArray(items: readonly CommandValue[], indent: string): void {
-    this.text += '['
-    for (const [index, item] of items.entries()) {
-      if (this.isFull) return
-      this.text += index === 0 ? ' ' : ', '
-      this.write(item, indent)
-    }
-    this.text += ' ]'
-  }
-
-  #writeObject(entries: Entries['entries'], indent: string): void {
-    const inner = `${indent}  `
-    let isEmpty = true
-    for (const [name, value] of entries) {
-      if (this.isFull) return
-      if (value === undefined) continue
-      this.text += `${isEmpty ? '{' : ','}\n${inner}${JSON.stringify(name)} : `
-      isEmpty = false
-      this.write(value, inner)
-    }
-    this.text += isEmpty ? '{ }' : `\n${indent}}`
-  }
+  yield isEmpty ? '{ }' : `\n${indent}}`
 }

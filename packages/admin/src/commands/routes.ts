@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireUser, requireWordAccess, requireWritable } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
-import { notServingError, sendCommand } from './command-reply.ts'
+import { notServingError, sendCommand, sendResult } from './command-reply.ts'
 import { type Command, commands } from './command-table.ts'
 
 type CommandRequest = FastifyRequest<{ Params: { '*'?: string } }>
@@ -59,9 +59,7 @@ async function answer(
     if (command.changesState) requireWritable(request)
     if (command.restrictedLike !== undefined) requireWordAccess(request, command.restrictedLike)
     const query = new URLSearchParams(/\?.*/.exec(request.url)?.[0])
-    const fields = command.run(server, { context, query })
-    // Lists of watches are produced while they are written, so nothing may run in between.
-    return sendCommand(reply, command.names[0], fields instanceof Promise ? await fields : fields)
+    return await sendResult(reply, command.names[0], await command.run(server, { context, query }))
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
     const { headers, message, code, status } = error

@@ -11,6 +11,8 @@ import {
   FrontEnd,
   FrontStats,
 } from '@quorate/replica/internal'
+import { WatchTable } from '@quorate/tree'
+import { Reclaimer } from '@quorate/tree/internal'
 import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
 import { ChangeFeeds } from './changes/change-feeds.ts'
@@ -28,6 +30,7 @@ export class Gateway {
   readonly #host: ConnectionHost
   readonly #front: FrontEnd<GatewayConnection>
   readonly #connectionsBySession = new Map<SessionId, GatewayConnection>()
+  readonly #reclaimer: Reclaimer
   readonly #stopListening: () => void
   #isReviewDue = false
   #isTurnEndDue = false
@@ -43,9 +46,14 @@ export class Gateway {
         ...changeLimitDefaults,
         ...parts.options.changeLimits,
       }),
+      watchTable: new WatchTable(),
       inFlight: { count: 0, bytes: 0 },
       held: { bytes: 0 },
     }
+    this.#reclaimer = new Reclaimer(
+      () => this.#shared.watchTable.reclaim(),
+      parts.environment.platform,
+    )
     this.#host = {
       requestTurnEnd: this.#requestTurnEnd,
       established: (connection) => this.#connectionsBySession.set(connection.sessionId, connection),
@@ -68,7 +76,8 @@ export class Gateway {
   }
 
   get watches(): GatewayWatches {
-    return new GatewayWatches(this.#front)
+    const { watchTable: table, environment } = this.#shared
+    return new GatewayWatches(this.#front, { table, platform: environment.platform })
   }
 
   /** Undefined unless the session is connected to this server. */
@@ -117,6 +126,7 @@ export class Gateway {
     for (const connection of this.#front) connection.ticked(nowMs)
     this.#front.dropSilent(this.#connectionsBySession.values())
     this.#boundWatchPaths()
+    this.#reclaimer.run(this.#shared.environment.clock)
     this.#review()
   }
 

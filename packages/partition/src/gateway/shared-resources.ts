@@ -1,5 +1,6 @@
 /** What all connections of a gateway use: its dependencies, its front end and its totals. It has no state of any one connection. */
 import type { FrontConnection, FrontEnd } from '@quorate/replica/internal'
+import type { WatchTable } from '@quorate/tree'
 import type { ChangeFeeds } from './changes/change-feeds.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 
@@ -7,6 +8,8 @@ export interface SharedResources extends GatewayParts {
   readonly counters: GatewayCounters
   readonly front: FrontEnd<FrontConnection>
   readonly changeFeeds: ChangeFeeds
+  /** The watches of all lanes. Only `LaneWatches` changes it. */
+  readonly watchTable: WatchTable
   /** The requests in flight of all connections. Only `RequestQueue` changes it. */
   readonly inFlight: { count: number; bytes: number }
   /** The held replies and events of all connections. Only `ReleaseOrder` changes it. */

@@ -1,8 +1,9 @@
-/** One pass over the containers or TTL nodes of a tree. A tree in memory is a single page; a stored tree loads each page ahead. */
+/** One pass over the containers or TTL nodes of a tree, in pages. A stored tree loads each page ahead. */
 import { absent, type CleanableKind, type Tree } from '@quorate/tree'
 import type { ColdReads, Load } from './cold-reads.ts'
 
 const pathsPerPage = 256
+const nodesPerMemoryPage = 4_096
 
 export class CleanableScan {
   readonly #tree: Tree
@@ -12,6 +13,7 @@ export class CleanableScan {
   #kinds: readonly CleanableKind[]
   #cursor: Uint8Array | undefined
   #paths: readonly Uint8Array[] | undefined
+  #nodes: Iterator<number> | undefined
   #load: Load | undefined
 
   /** @param loaded is called when {@link isWaiting} ends */
@@ -40,11 +42,7 @@ export class CleanableScan {
    */
   advance(visit: (node: number) => void): void {
     const { znodes } = this.#tree
-    if (this.#cold === undefined) {
-      for (const kind of this.#kinds) for (const node of znodes.cleanableNodes(kind)) visit(node)
-      this.#kinds = []
-      return
-    }
+    if (this.#cold === undefined) return this.#advanceInMemory(visit)
     if (this.#paths === undefined && this.#kinds.length > 0) this.#loadPage(this.#cold)
     if (this.isWaiting) return
     for (const path of this.#paths ?? []) {
@@ -57,6 +55,27 @@ export class CleanableScan {
   release(): void {
     this.#load?.release()
     this.#load = undefined
+  }
+
+  #advanceInMemory(visit: (node: number) => void): void {
+    this.#nodes ??= this.#nodesInMemory()
+    for (let i = 0; i < nodesPerMemoryPage && !this.isComplete; i++) {
+      const next = this.#nodes.next()
+      if (next.done === true) this.#kinds = []
+      else visit(next.value)
+    }
+  }
+
+  /** The iteration follows changes to the tree, so the count keeps new nodes from prolonging it. */
+  *#nodesInMemory(): Iterator<number> {
+    const { znodes } = this.#tree
+    for (const kind of this.#kinds) {
+      let left = znodes.cleanableCount(kind)
+      for (const node of znodes.cleanableNodes(kind)) {
+        if (left-- === 0) break
+        yield node
+      }
+    }
   }
 
   #loadPage(cold: ColdReads): void {

@@ -79,7 +79,17 @@ export class ReplicaStats {
   watchesView(watches: WatchTable, platform: Platform): WatchesView {
     const text = (path: Uint8Array): string => platform.utf8Decode(path, 0, path.length)
     return {
-      ...watches.dataWatchCounts(),
+      get connectionCount() {
+        return watches.dataWatchCounts().connectionCount
+      },
+      get pathCount() {
+        return watches.dataWatchCounts().pathCount
+      },
+      get watchCount() {
+        return watches.dataWatchCounts().watchCount
+      },
+      sweep: () => watches.sweep(),
+      lazyPathsBySessionId: lazyPathsBySessionId(watches, text),
       pathsBySessionId: pathsBySessionId(watches, text),
       sessionIdsByPath: sessionIdsByPath(watches, text),
     }
@@ -92,6 +102,16 @@ function* pathsBySessionId(
 ): WatchesView['pathsBySessionId'] {
   for (const [watcher, paths] of watches.dataPathsByWatcher())
     yield [sessionIdOf(watcher), paths.map(text)]
+}
+
+function* lazyPathsBySessionId(
+  watches: WatchTable,
+  text: (path: Uint8Array) => string,
+): NonNullable<WatchesView['lazyPathsBySessionId']> {
+  function* pathsOf(watcher: Watcher): Iterable<string> {
+    for (const path of watches.dataPathsOf(watcher)) yield text(path)
+  }
+  for (const watcher of watches.dataWatchers()) yield [sessionIdOf(watcher), pathsOf(watcher)]
 }
 
 function* sessionIdsByPath(

@@ -6,7 +6,7 @@
  *
  * 1. Passes are one check interval apart, the first one interval after the start. A pass waits until the previous one has finished.
  * 2. Deletions are limited to `containerMaxPerMinute`, also across passes. After a delay, at most one tick's worth is made up.
- * 3. In a stored tree a pass reads one page at a time, and finishes that page's deletions before it reads the next.
+ * 3. A pass reads one page at a time, and finishes that page's deletions before it reads the next.
  */
 import { absent, ttlOf, type Tree } from '@quorate/tree'
 import type { CleanableScan } from '../cold/cleanable-scan.ts'

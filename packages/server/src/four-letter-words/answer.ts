@@ -1,10 +1,12 @@
-/** Answers a four-letter word. Each answer is one complete string, after which the connection is closed. */
+/** Answers a four-letter word. The connection is closed after the answer. */
 import type { FourLetterWord, KeeperWord } from '@quorate/config/internal'
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
-import { dump, wchc, wchp, wchs } from './list-words.ts'
+import { dump, type TextParts, watchReport } from './list-words.ts'
 import type { DirectorySizes, EphemeralListing, InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
+
+export type WordAnswer = string | Promise<string> | TextParts
 
 export type Whitelist = ReadonlySet<string> | 'all'
 
@@ -24,7 +26,7 @@ export function answerWord(
   server: InspectedServer,
   whitelist: Whitelist,
   autopilot?: AutopilotSource,
-): string | Promise<string> {
+): WordAnswer {
   if (whitelist !== 'all' && !whitelist.has(word)) return notWhitelisted(word)
   switch (word) {
     case 'ruok':
@@ -51,6 +53,10 @@ export function answerWord(
       return server.isServing ? hash(server) : notServing
     case 'auto':
       return `${server.isServing ? JSON.stringify(autopilotReport(autopilot)) : notServing}\n`
+    case 'wchs':
+    case 'wchc':
+    case 'wchp':
+      return server.isServing ? watchReport(word, server.watches()) : `${notServing}\n`
     case 'dump': {
       const answer = (listing?: EphemeralListing): string =>
         server.isServing ? dump(server, listing) : `${notServing}\n`
@@ -83,6 +89,9 @@ type PlainWord = Exclude<
   | 'dump'
   | 'conf'
   | 'dirs'
+  | 'wchs'
+  | 'wchc'
+  | 'wchp'
 >
 
 /** The words that need a serving server and nothing else. */
@@ -95,9 +104,6 @@ const answers: Readonly<Record<PlainWord, (server: InspectedServer) => string>> 
     return 'Server stats reset.\n'
   },
   stat,
-  wchc,
-  wchp,
-  wchs,
 }
 
 /** Compatibility: a server that does not serve because its disk is stalled says so in a second line. */

@@ -1,31 +1,40 @@
 /** The words that list watches and sessions: wchs, wchc, wchp and dump. As in Apache ZooKeeper, only data and exists watches count. */
-import type { SessionIdsByExpiry, SessionsView } from '@quorate/replica'
+import type { SessionIdsByExpiry, SessionsView, WatchesView } from '@quorate/replica'
 import type { EphemeralListing, InspectedServer, ListedConnection } from './inspected-server.ts'
 import { javaSocketAddress } from './connection-words.ts'
 import { javaDate } from './java-text.ts'
 
-export function wchs(server: InspectedServer): string {
-  const { connectionCount, pathCount, watchCount } = server.watches()
-  return `${connectionCount} connections watching ${pathCount} paths\nTotal watches:${watchCount}\n`
+/** Text in parts that each take little time to produce. The return value is the last part. */
+export type TextParts = Generator<string, string, void>
+
+const partLength = 65_536
+
+export function* watchReport(word: 'wchs' | 'wchc' | 'wchp', watches: WatchesView): TextParts {
+  while (watches.sweep?.() === true) yield ''
+  if (word === 'wchs') {
+    const { connectionCount, pathCount, watchCount } = watches
+    return `${connectionCount} connections watching ${pathCount} paths\nTotal watches:${watchCount}\n`
+  }
+  let part = ''
+  for (const line of bounded(word === 'wchc' ? pathsBySession(watches) : sessionsByPath(watches))) {
+    part += line
+    if (part.length < partLength) continue
+    yield part
+    part = ''
+    while (watches.sweep?.() === true) yield ''
+  }
+  return `${part}\n`
 }
 
-export function wchc(server: InspectedServer): string {
-  return `${listText(pathsBySession(server))}\n`
-}
-
-function* pathsBySession(server: InspectedServer): IterableIterator<string> {
-  for (const [sessionId, paths] of server.watches().pathsBySessionId) {
+function* pathsBySession(watches: WatchesView): IterableIterator<string> {
+  for (const [sessionId, paths] of watches.lazyPathsBySessionId ?? watches.pathsBySessionId) {
     yield `0x${sessionId.toString(16)}\n`
     for (const path of paths) yield `\t${path}\n`
   }
 }
 
-export function wchp(server: InspectedServer): string {
-  return `${listText(sessionsByPath(server))}\n`
-}
-
-function* sessionsByPath(server: InspectedServer): IterableIterator<string> {
-  for (const [path, sessionIds] of server.watches().sessionIdsByPath) {
+function* sessionsByPath(watches: WatchesView): IterableIterator<string> {
+  for (const [path, sessionIds] of watches.sessionIdsByPath) {
     yield `${path}\n`
     for (const sessionId of sessionIds) yield `\t0x${sessionId.toString(16)}\n`
   }
@@ -43,7 +52,7 @@ export function dump(server: InspectedServer, listing?: EphemeralListing): strin
   const omissions = listing?.omissions.map((reason) => `(the list may be incomplete: ${reason})\n`)
   return (
     `SessionTracker dump:\n${trackedSessions(sessions, wallOffsetMs)}` +
-    `ephemeral nodes dump:\n${listText(ephemerals(pathsBySessionId))}${omissions?.join('') ?? ''}` +
+    `ephemeral nodes dump:\n${[...bounded(ephemerals(pathsBySessionId))].join('')}${omissions?.join('') ?? ''}` +
     `Connections dump:\nConnections ${sets(connectionSets(server, sessions), wallOffsetMs)}`
   )
 }
@@ -124,17 +133,17 @@ function expiryOf({ view }: ListedConnection): number {
 const lengthMax = 64 * 1_048_576
 
 /**
- * Joins the lines of an answer that could be arbitrarily long.
+ * Limits the lines of an answer that could be arbitrarily long.
  *
  * Compatibility: four-letter words truncate lists of watches and ephemeral nodes at 64 MiB, with a line that says so. ZooKeeper has no
  * limit.
  */
-function listText(lines: Iterable<string>): string {
-  let text = ''
+function* bounded(lines: Iterable<string>): IterableIterator<string> {
+  let length = 0
   for (const line of lines) {
-    if (text.length + line.length > lengthMax)
-      return `${text}(the list is too long, and ends here)\n`
-    text += line
+    length += line.length
+    if (length > lengthMax) break
+    yield line
   }
-  return text
+  if (length > lengthMax) yield '(the list is too long, and ends here)\n'
 }

@@ -23,6 +23,7 @@ import type { Directories } from '../storage/log-marker.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { listEphemerals } from './ephemeral-listing.ts'
 import { GroupThreads, type GroupThreadsOptions } from './group-threads.ts'
+import type { WordAnswer } from '../four-letter-words/answer.ts'
 
 export interface PartitionHostOptions extends Pick<
   GroupThreadsOptions,
@@ -190,11 +191,7 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
     return connection.sessionId !== 0n
   }
 
-  answer(
-    word: FourLetterWord,
-    argument: Uint8Array,
-    remoteAddress: string,
-  ): string | Promise<string> {
+  answer(word: FourLetterWord, argument: Uint8Array, remoteAddress: string): WordAnswer {
     return this.#driver().answer(word, argument, remoteAddress)
   }
 

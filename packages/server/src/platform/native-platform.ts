@@ -10,6 +10,7 @@ import { adler32, crc32, type Platform, utf8Decode, utf8Encode } from '@quorate/
 import { seedPathHash } from '@quorate/tree'
 import { vectorAdler32 } from './vector-adler32.ts'
 import { vectorCrc32, vectorCrcBytesMin } from './vector-crc32.ts'
+import { discardPages } from './discard-pages.ts'
 
 seedPathHash(randomInt(2 ** 32))
 
@@ -39,6 +40,7 @@ function zlibCrc32(seed: number, bytes: Uint8Array, start: number, end: number):
 }
 
 export const nativePlatform: Platform = {
+  discard: discardPages,
   crc32(seed, bytes, start, end) {
     if (end - start < crcNativeFrom) return crc32(seed, bytes, start, end)
     if (end - start < vectorCrcBytesMin) return zlibCrc32(seed, bytes, start, end)

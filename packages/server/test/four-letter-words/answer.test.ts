@@ -121,7 +121,14 @@ function answer(
   of: InspectedServer = server(),
   whitelist: Whitelist = 'all',
 ): string {
-  return answerWord(word, new Uint8Array(0), of, whitelist) as string
+  const parts = answerWord(word, new Uint8Array(0), of, whitelist)
+  assert.ok(!(parts instanceof Promise))
+  if (typeof parts === 'string') return parts
+  for (let text = ''; ;) {
+    const { done, value } = parts.next()
+    text += value
+    if (done === true) return text
+  }
 }
 
 const statistics =

@@ -1,5 +1,5 @@
 /**
- * A map keyed by path bytes, for the tree's auxiliary tables: watches, quotas and encoded ACLs.
+ * A map keyed by path bytes, for the tree's auxiliary tables: quotas and encoded ACLs.
  *
  * Keys are looked up in place, in a request or a transaction, so `get` creates no string or copy. The caller passes the hash
  * ({@link pathHash}), because it often has it from an earlier step or from visiting the ancestors.
@@ -32,11 +32,9 @@ export class HashedPathMap<V> {
     return this.#find(hash, bytes, start, end)?.value
   }
 
-  /** Whether a key with this hash has a value that passes the test. It compares no bytes, so it is cheap for each ancestor of a long path. */
-  mayHave(hash: number, test: (value: V) => boolean = () => true): boolean {
-    let entry = this.#chainsByHash.get(hash)
-    while (entry !== undefined && !test(entry.value)) entry = entry.next
-    return entry !== undefined
+  /** Whether a key has this hash. It compares no bytes, so it is cheap for each ancestor of a long path. */
+  mayHave(hash: number): boolean {
+    return this.#chainsByHash.has(hash)
   }
 
   /** Adds or replaces the value. Returns the map's copy of the key, which the caller may keep but must not change. */

@@ -23,7 +23,7 @@ export interface OwnerIndex {
   isTtl(node: number): boolean
   ephemeralOwners(): Iterable<SessionId>
   ephemeralCountOf(session: SessionId): number
-  /** In the order of creation. */
+  /** In the order in which they were created, loaded or renumbered. */
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
   cleanableCount(kind: CleanableKind): number

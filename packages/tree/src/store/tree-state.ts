@@ -11,10 +11,13 @@ import type { ChildLists } from './child-lists.ts'
 import { OrderedChildLists, OrderedNodeStore } from './ordered-children.ts'
 import type { NodeParts } from './node-reader.ts'
 import { MemoryOwnerIndex, type OwnerIndex } from './owner-index.ts'
-import { type Reclamation, sliceRecords } from './reclaimer.ts'
+import type { Reclamation } from './reclaimer.ts'
 import { ControlTable } from '../partition/control-table.ts'
 import { PendingNode } from '../prepare/pending-node.ts'
 import { SessionEnds } from '../sessions/session-ends.ts'
+
+/** A node with more children keeps its number, because they all refer to it. */
+const movedChildrenMax = 32_768
 
 /** Notified before a node changes. */
 export interface ChangeListener {
@@ -202,7 +205,7 @@ export class TreeState {
     return this.digester.digest(digested.contentCrc, digested)
   }
 
-  /** The ephemerals of a session, in the order of their creation. */
+  /** The ephemerals of a session, in no particular order. */
   ephemeralsOf(session: SessionId): Iterable<number> {
     return this.owners.ephemeralsOf(session)
   }
@@ -222,11 +225,16 @@ export class TreeState {
   reclaim(): Reclamation {
     return this.nodes.reclaim((from) => {
       const childCount = this.nodes.int(from, IntField.childCount)
-      // An ephemeral would lose its place in its session's order of creation.
-      if (childCount > 4 * sliceRecords || this.ownerKind(from) === 'session') return 0
-      this.#unregister(from)
+      if (childCount > movedChildrenMax) return 0
+      const kind = this.ownerKind(from)
       const to = this.nodes.renumber(from)
-      this.#register(to, false)
+      if (kind === 'session') {
+        this.owners.addEphemeral(to, this.ownerSession(to))
+        this.owners.removeEphemeral(from, this.ownerSession(to))
+      } else if (kind !== 'none') {
+        this.owners.addCleanable(to, kind)
+        this.owners.removeCleanable(from, kind)
+      }
       this.walk?.renumbered(from, to)
       return 1 + childCount
     })

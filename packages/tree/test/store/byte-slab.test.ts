@@ -131,3 +131,37 @@ test('a slab without free addresses refuses a block, and keeps those it has', ()
   blocks.push(take(slab, chunk / 2, 3))
   assert.ok(blocks.every((block) => isIntact(slab, block)))
 })
+
+test('compaction drops sparse chunks and keeps every block, while blocks come and go', () => {
+  const lengths = fc.array(fc.integer({ min: 2_000, max: 2 * page }), { minLength: 3 })
+  fc.assert(
+    fc.property(lengths, fc.integer({ min: 20, max: 200 }), (sizes, stride) => {
+      const slab = new ByteSlab()
+      const blocks = new Set<Block>()
+      const add = (i: number): unknown => blocks.add(take(slab, sizes[i % sizes.length], i % 200))
+      const unwanted: [ref: number, length: number][] = []
+      for (let i = 0; slab.usedBytes < 8 * chunk; i++) {
+        const length = sizes[i % sizes.length]
+        if (i % stride === 0) add(i)
+        else unwanted.push([slab.allocate(length), length])
+      }
+      for (const block of unwanted) slab.free(...block)
+      function* evacuate(): Generator<undefined> {
+        for (const [i, block] of [...blocks].entries()) {
+          if (!slab.mustMove(block.ref)) continue
+          blocks.delete(block)
+          if (i % 3 === 0) slab.free(block.ref, block.length)
+          else blocks.add({ ...block, ref: slab.move(block.ref, block.length) })
+          yield
+          add(i)
+        }
+      }
+      for (const array of slab.compact(evacuate()))
+        if (array) new Uint8Array(array.buffer).fill(255)
+      assert.ok(slab.reservedBytes < 3 * chunk, `${slab.reservedBytes} bytes are reserved`)
+      while (slab.usedBytes < 4 * chunk) take(slab, sizes[0], 255)
+      for (const block of blocks) assert.ok(isIntact(slab, block))
+    }),
+    { numRuns: 2 },
+  )
+})

@@ -90,7 +90,7 @@ export class ClientSession {
     this.connection = connection
     this.shared = shared
     this.tasks = tasks
-    this.lanes = new Lanes(shared, tasks, events, () => ({
+    this.lanes = new Lanes(connection, shared, tasks, events, () => ({
       remoteAddress: link.remoteAddress,
       remotePort: link.remotePort,
       certificateName: link.certificateName,

@@ -342,10 +342,11 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
         reason,
         `Group ${group} became unavailable while the client had watches or an unanswered write there`,
       )
+    const watches = lane.watches.byUnit()
     this.#removeLane(lane)
     if (this.#requests.lane === lane) this.#dispatcher.resend()
     if (group === rootGroup) session.awaitRootGroup(session.shared.environment.clock.nowMs)
-    this.#watches.recover(lane, position, reason)
+    this.#watches.recover(lane, watches, position, reason)
   }
 
   /** It is not logged, because the client only tries again. */

@@ -21,7 +21,7 @@ import type {
 import { copyOf, zxidAt } from '../routing/frames.ts'
 import type { Moment } from '../routing/request.ts'
 import type { SharedResources } from '../shared-resources.ts'
-import { LaneWatches } from '../watches/lane-watches.ts'
+import { LaneWatches, type LaneWatchParts } from '../watches/lane-watches.ts'
 import type { Task, Tasks } from './tasks.ts'
 
 /** Receives the output of a connection's lanes. No method is called from within a call to a lane. */
@@ -45,18 +45,25 @@ export class Lanes {
   readonly #tasks: Tasks
   readonly #events: LaneEvents
   readonly #describeClient: () => LaneClient
+  readonly #watchParts: LaneWatchParts
   #all: readonly GroupLane[] = []
   #standby: GroupLane | undefined
   #moment: Moment = 0
   #isPaused = false
 
   constructor(
+    connection: LaneWatchParts['connection'],
     shared: SharedResources,
     tasks: Tasks,
     events: LaneEvents,
     describeClient: () => LaneClient,
   ) {
     this.#shared = shared
+    this.#watchParts = {
+      connection,
+      table: shared.watchTable,
+      platform: shared.environment.platform,
+    }
     this.#tasks = tasks
     this.#events = events
     this.#describeClient = describeClient
@@ -84,6 +91,7 @@ export class Lanes {
 
   remove(lane: GroupLane): void {
     lane.close()
+    lane.watches.close()
     this.#all = this.#all.filter((each) => each !== lane)
   }
 
@@ -103,9 +111,10 @@ export class Lanes {
   takeOver(old: GroupLane, position: StatZxid): readonly Uint8Array[] {
     const next = this.#standby!
     this.#standby = undefined
+    const events = next.succeed(old, position)
     this.remove(old)
     this.#add(next).identify(this.#describeClient().session)
-    return next.succeed(old, position)
+    return events
   }
 
   /** Stops or resumes the replies of all groups. */
@@ -143,8 +152,12 @@ export class Lanes {
   }
 
   #newLane(group: GroupId): GroupLane {
-    return new GroupLane(group, this.#tasks, this.#events, (listener) =>
-      this.#shared.groups.openLane(group, this.#describeClient(), listener),
+    return new GroupLane(
+      group,
+      new LaneWatches(this.#watchParts),
+      this.#tasks,
+      this.#events,
+      (listener) => this.#shared.groups.openLane(group, this.#describeClient(), listener),
     )
   }
 
@@ -158,7 +171,7 @@ export class Lanes {
 export class GroupLane implements LaneListener {
   readonly group: GroupId
   readonly port: Lane
-  watches: LaneWatches = new LaneWatches()
+  watches: LaneWatches
   /** Whether `watches` has entries that the group is still adopting. */
   isAdopting = false
   readonly #tasks: Tasks
@@ -175,11 +188,13 @@ export class GroupLane implements LaneListener {
 
   constructor(
     group: GroupId,
+    watches: LaneWatches,
     tasks: Tasks,
     events: LaneEvents,
     open: (listener: LaneListener) => Lane,
   ) {
     this.group = group
+    this.watches = watches
     this.#tasks = tasks
     this.#events = events
     this.port = open(this)
@@ -257,7 +272,9 @@ export class GroupLane implements LaneListener {
     const { events } = this.#standby!
     this.#standby = undefined
     this.#deliveredUpTo = position
+    const none = this.watches
     this.watches = old.watches
+    old.watches = none
     return events.filter((event) => readLong(event, zxidAt) > position)
   }
 

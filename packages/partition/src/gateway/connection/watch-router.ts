@@ -21,7 +21,12 @@ import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { HandedWatch, Handover } from '../../ports/groups.ts'
 import { askOwner, tryAsk } from '../fan-out/group-requests.ts'
 import { emptyReply, errorOf, requestFrame } from '../routing/frames.ts'
-import { recursiveAboveUnits, type Watch, watchBit } from '../watches/lane-watches.ts'
+import {
+  recursiveAboveUnits,
+  type Watch,
+  watchBit,
+  type WatchesByUnit,
+} from '../watches/lane-watches.ts'
 import { type RestoredWatches, restoreWatches } from '../watches/watch-restoration.ts'
 import type { ClientSession } from './client-session.ts'
 import type { GroupLane } from './lanes.ts'
@@ -61,9 +66,9 @@ export class WatchRouter {
   }
 
   /** @param position up to which the client has been passed the events of the lane, which has been lost */
-  recover(lost: GroupLane, position: StatZxid, reason: string): void {
+  recover(lost: GroupLane, byUnit: WatchesByUnit, position: StatZxid, reason: string): void {
     this.#lossReason = reason
-    for (const [unit, watches] of lost.watches.byUnit())
+    for (const [unit, watches] of byUnit)
       this.beginHandover(lost, {
         unit,
         to: lost.group,

@@ -5,24 +5,23 @@
 import type { SessionId } from '@quorate/protocol'
 import type { WatchesView } from '@quorate/replica'
 import { type GroupId, rootGroup } from '../../model/records.ts'
-import type { LaneWatches } from './lane-watches.ts'
+import type { LaneWatches, LaneWatchParts, UnitWatcher } from './lane-watches.ts'
 
 export interface WatchingConnection {
   readonly sessionId: SessionId
   readonly lanes: readonly { readonly group: GroupId; readonly watches: LaneWatches }[]
 }
 
-/** Only so many watches are examined for the number of distinct paths. Each further one counts as a path of its own. */
-const examinedCountMax = 250_000
-/** The index by path ends when its text would have this many characters, because no answer can be longer. */
-const indexLengthMax = 64 * 1_048_576
-const sessionIdLengthMin = 16
+type SharedTable = Pick<LaneWatchParts, 'table' | 'platform'>
 
 export class GatewayWatches implements WatchesView {
   readonly #connections: Iterable<WatchingConnection>
+  readonly #shared: SharedTable | undefined
 
-  constructor(connections: Iterable<WatchingConnection>) {
+  /** @param connections all of the gateway's if `shared` is given, and otherwise a single one */
+  constructor(connections: Iterable<WatchingConnection>, shared?: SharedTable) {
     this.#connections = connections
+    this.#shared = shared
   }
 
   get connectionCount(): number {
@@ -42,33 +41,26 @@ export class GatewayWatches implements WatchesView {
   }
 
   get pathCount(): number {
-    const paths = new Set<string>()
-    let examinedCount = 0
-    for (const connection of this.#connections)
-      for (const path of dataPathsOf(connection)) {
-        if (examinedCount === examinedCountMax) return paths.size + this.watchCount - examinedCount
-        examinedCount++
-        paths.add(path)
-      }
-    return paths.size
+    return this.#shared?.table.dataWatchCounts().pathCount ?? this.watchCount
   }
 
   get pathsBySessionId(): WatchesView['pathsBySessionId'] {
-    return pathsBySessionId(this.#connections)
+    return this.#bySessionId((connection) => [...dataPathsOf(connection)])
+  }
+
+  get lazyPathsBySessionId(): NonNullable<WatchesView['lazyPathsBySessionId']> {
+    return this.#bySessionId(dataPathsOf)
   }
 
   get sessionIdsByPath(): WatchesView['sessionIdsByPath'] {
-    const idsByPath = new Map<string, SessionId[]>()
-    let length = 0
-    for (const connection of this.#connections)
-      for (const path of dataPathsOf(connection)) {
-        if (length > indexLengthMax) return idsByPath
-        const ids = idsByPath.get(path)
-        if (ids === undefined) idsByPath.set(path, [connection.sessionId])
-        else ids.push(connection.sessionId)
-        length += sessionIdLengthMin + (ids === undefined ? path.length : 0)
-      }
-    return idsByPath
+    if (this.#shared !== undefined) return sessionIdsByPath(this.#shared)
+    return [...this.pathsBySessionId].flatMap(([id, paths]) =>
+      paths.map((path) => [path, [id]] as const),
+    )
+  }
+
+  sweep(): boolean {
+    return this.#shared?.table.sweep() === true
   }
 
   /** The watches of every kind. */
@@ -78,6 +70,13 @@ export class GatewayWatches implements WatchesView {
         yield* watches.entries({ isInUnitsOnly: group !== rootGroup })
   }
 
+  *#bySessionId<Paths>(
+    pathsOf: (connection: WatchingConnection) => Paths,
+  ): Iterable<readonly [SessionId, Paths]> {
+    for (const connection of Array.from(this.#connections))
+      if (dataCountOf(connection) > 0) yield [connection.sessionId, pathsOf(connection)]
+  }
+
   #sum(countOf: (connection: WatchingConnection) => number): number {
     let sum = 0
     for (const connection of this.#connections) sum += countOf(connection)
@@ -85,11 +84,11 @@ export class GatewayWatches implements WatchesView {
   }
 }
 
-function* pathsBySessionId(
-  connections: Iterable<WatchingConnection>,
-): WatchesView['pathsBySessionId'] {
-  for (const connection of connections)
-    if (dataCountOf(connection) > 0) yield [connection.sessionId, [...dataPathsOf(connection)]]
+function* sessionIdsByPath({ table, platform }: SharedTable): WatchesView['sessionIdsByPath'] {
+  for (const [path, watchers] of table.dataWatchersByPath()) {
+    const connections = new Set(watchers.map((watcher) => (watcher as UnitWatcher).connection))
+    yield [platform.utf8Decode(path, 0, path.length), Array.from(connections, (it) => it.sessionId)]
+  }
 }
 
 function dataCountOf({ lanes }: WatchingConnection): number {

@@ -2,8 +2,15 @@
  * The watches that a connection has in one group. The table follows the replies and events that the client is sent, so it contains
  * every watch that the client relies on. It may contain more: a watch that fires on a node that the client may not read leaves no event.
  */
-import { ErrorCode, EventType, OpCode, WatcherType } from '@quorate/protocol'
-import type { WatchKind } from '@quorate/tree'
+import {
+  ErrorCode,
+  EventType,
+  OpCode,
+  type Platform,
+  type SessionId,
+  WatcherType,
+} from '@quorate/protocol'
+import type { Watcher, WatchKind, WatchTable } from '@quorate/tree'
 import type { HandedWatch } from '../../ports/groups.ts'
 
 /** A set of kinds of watches, as bits. */
@@ -16,11 +23,12 @@ export const watchBit: Readonly<Record<WatchKind, WatchKinds>> = {
   recursive: 8,
 }
 
-/** The kinds in a replica's table of data watches, and in its table of child watches. */
-const dataKinds = watchBit.data | watchBit.persistent | watchBit.recursive
-const childKinds = watchBit.child | watchBit.persistent
-
-const allKinds = Object.keys(watchBit) as WatchKind[]
+const typesByBit = [
+  { bit: watchBit.data, type: WatcherType.data },
+  { bit: watchBit.child, type: WatcherType.children },
+  { bit: watchBit.persistent, type: WatcherType.persistent },
+  { bit: watchBit.recursive, type: WatcherType.persistentRecursive },
+]
 
 export function kindsFiredBy(eventType: number): WatchKinds {
   if (eventType === EventType.nodeChildrenChanged) return watchBit.child
@@ -60,11 +68,40 @@ function excessLength(path: string): number {
   return Math.max(0, path.length - 1_024)
 }
 
+export type WatchesByUnit = ReadonlyMap<string, readonly HandedWatch[]>
+
+export interface LaneWatchParts {
+  /** All lanes of a gateway share it, so each path is stored once. Its watchers are {@link UnitWatcher}s, and nothing triggers it. */
+  readonly table: WatchTable
+  readonly platform: Platform
+  readonly connection: { readonly sessionId: SessionId }
+}
+
+/** Stands for one lane's watches in one unit. */
+export class UnitWatcher implements Watcher {
+  readonly connection: LaneWatchParts['connection']
+  longPathLength = 0
+  dataCount = 0
+  childCount = 0
+
+  constructor(connection: LaneWatchParts['connection']) {
+    this.connection = connection
+  }
+
+  notify(): void {}
+}
+
 export class LaneWatches {
-  readonly #pathsByUnit = new Map<string | undefined, Map<string, WatchKinds>>()
+  readonly #parts: LaneWatchParts
+  readonly #watchersByUnit = new Map<string | undefined, UnitWatcher>()
+  #isClosed = false
   #longPathLength = 0
   #dataCount = 0
   #childCount = 0
+
+  constructor(parts: LaneWatchParts) {
+    this.#parts = parts
+  }
 
   /** The paths with a data, persistent or recursive watch. */
   get dataCount(): number {
@@ -76,8 +113,9 @@ export class LaneWatches {
     return this.#childCount
   }
 
+  /** The part of {@link dataCount} that is outside the units. */
   get outsideUnitsCount(): number {
-    return this.#pathsByUnit.get(undefined)?.size ?? 0
+    return this.#watchersByUnit.get(undefined)?.dataCount ?? 0
   }
 
   /** The characters of the paths beyond the first 1,024 of each. */
@@ -86,23 +124,26 @@ export class LaneWatches {
   }
 
   get isEmpty(): boolean {
-    return this.#pathsByUnit.size === 0
+    return this.#watchersByUnit.size === 0
   }
 
   /** @param unit undefined for the paths outside the units */
   hasUnit(unit: string | undefined): boolean {
-    return this.#pathsByUnit.has(unit)
+    return this.#watchersByUnit.has(unit)
   }
 
   /** The watches inside units. */
-  *byUnit(): Iterable<readonly [unit: string, watches: HandedWatch[]]> {
-    for (const [unit, kindsByPath] of this.#pathsByUnit) {
+  byUnit(): WatchesByUnit {
+    const byUnit = new Map<string, HandedWatch[]>()
+    for (const [unit, watcher] of this.#watchersByUnit) {
       if (unit === undefined) continue
-      const watches = [...kindsByPath].flatMap(([path, kinds]) =>
-        allKinds.filter((kind) => (watchBit[kind] & kinds) !== 0).map((kind) => ({ path, kind })),
+      const watches = this.#parts.table.watchesOf(watcher)
+      byUnit.set(
+        unit,
+        Array.from(watches, ([path, kind]) => ({ path: this.#text(path), kind })),
       )
-      yield [unit, watches]
     }
+    return byUnit
   }
 
   *entries({
@@ -110,42 +151,55 @@ export class LaneWatches {
   }: {
     readonly isInUnitsOnly: boolean
   }): Iterable<readonly [path: string, kind: WatchKind]> {
-    for (const [unit, kindsByPath] of this.#pathsByUnit) {
+    for (const [unit, watcher] of this.#watchersByUnit) {
       if (isInUnitsOnly && unit === undefined) continue
-      for (const [path, kinds] of kindsByPath)
-        for (const kind of allKinds) if ((watchBit[kind] & kinds) !== 0) yield [path, kind]
+      for (const [path, kind] of this.#parts.table.watchesOf(watcher))
+        yield [this.#text(path), kind]
     }
   }
 
   *dataPaths({ isInUnitsOnly }: { readonly isInUnitsOnly: boolean }): Iterable<string> {
-    for (const [unit, kindsByPath] of this.#pathsByUnit) {
+    for (const [unit, watcher] of this.#watchersByUnit) {
       if (isInUnitsOnly && unit === undefined) continue
-      for (const [path, kinds] of kindsByPath) if ((kinds & dataKinds) !== 0) yield path
+      for (const path of this.#parts.table.dataPathsOf(watcher)) yield this.#text(path)
     }
   }
 
   has({ unit, path, kinds }: Watch): boolean {
-    return ((this.#pathsByUnit.get(unit)?.get(path) ?? 0) & kinds) !== 0
+    const watcher = this.#watchersByUnit.get(unit)
+    if (watcher === undefined) return false
+    const { table, platform } = this.#parts
+    const bytes = platform.utf8Encode(path)
+    return typesByBit.some(
+      ({ bit, type }) => (kinds & bit) !== 0 && table.has(bytes, 0, bytes.length, watcher, type),
+    )
   }
 
   add({ unit, path, kinds }: Watch): void {
-    let kindsByPath = this.#pathsByUnit.get(unit)
-    if (kindsByPath === undefined) this.#pathsByUnit.set(unit, (kindsByPath = new Map()))
-    const before = kindsByPath.get(path)
-    kindsByPath.set(path, (before ?? 0) | kinds)
-    if (before === undefined) this.#longPathLength += excessLength(path)
-    this.#recount(before ?? 0, (before ?? 0) | kinds)
+    if (this.#isClosed) return
+    const { table, platform, connection } = this.#parts
+    let watcher = this.#watchersByUnit.get(unit)
+    if (watcher === undefined)
+      this.#watchersByUnit.set(unit, (watcher = new UnitWatcher(connection)))
+    const bytes = platform.utf8Encode(path)
+    const before = this.#countedExcess(watcher, path, bytes)
+    if ((kinds & watchBit.data) !== 0) table.addData(bytes, 0, bytes.length, watcher)
+    if ((kinds & watchBit.child) !== 0) table.addChild(bytes, 0, bytes.length, watcher)
+    if ((kinds & watchBit.persistent) !== 0) table.addPersistent(bytes, 0, bytes.length, watcher)
+    if ((kinds & watchBit.recursive) !== 0)
+      table.addPersistentRecursive(bytes, 0, bytes.length, watcher)
+    this.#recount(unit, watcher, this.#countedExcess(watcher, path, bytes) - before)
   }
 
   remove({ unit, path, kinds }: Watch): void {
-    const kindsByPath = this.#pathsByUnit.get(unit)
-    if (kindsByPath === undefined) return
-    const before = kindsByPath.get(path) ?? 0
-    const left = before & ~kinds
-    this.#recount(before, left)
-    if (left !== 0) kindsByPath.set(path, left)
-    else if (kindsByPath.delete(path)) this.#longPathLength -= excessLength(path)
-    if (kindsByPath.size === 0) this.#pathsByUnit.delete(unit)
+    const watcher = this.#watchersByUnit.get(unit)
+    if (watcher === undefined) return
+    const { table, platform } = this.#parts
+    const bytes = platform.utf8Encode(path)
+    const before = this.#countedExcess(watcher, path, bytes)
+    for (const { bit, type } of typesByBit)
+      if ((kinds & bit) !== 0) table.remove(bytes, 0, bytes.length, watcher, type)
+    this.#recount(unit, watcher, this.#countedExcess(watcher, path, bytes) - before)
   }
 
   /** The client is sent this reply to a request that sets, checks or removes the watch. */
@@ -157,16 +211,40 @@ export class LaneWatches {
       this.add(watch)
   }
 
-  removeUnit(unit: string): void {
-    for (const [path, kinds] of this.#pathsByUnit.get(unit) ?? []) {
-      this.#longPathLength -= excessLength(path)
-      this.#recount(kinds, 0)
-    }
-    this.#pathsByUnit.delete(unit)
+  removeUnit(unit: string | undefined): void {
+    const watcher = this.#watchersByUnit.get(unit)
+    if (watcher === undefined) return
+    this.#parts.table.removeAllOf(watcher)
+    this.#recount(unit, watcher, -watcher.longPathLength)
   }
 
-  #recount(before: WatchKinds, after: WatchKinds): void {
-    this.#dataCount += Math.sign(after & dataKinds) - Math.sign(before & dataKinds)
-    this.#childCount += Math.sign(after & childKinds) - Math.sign(before & childKinds)
+  /** Removes all watches from the shared table, and ignores later additions. */
+  close(): void {
+    this.#isClosed = true
+    for (const unit of this.#watchersByUnit.keys()) this.removeUnit(unit)
+  }
+
+  #text(path: Uint8Array): string {
+    return this.#parts.platform.utf8Decode(path, 0, path.length)
+  }
+
+  /** The path's share of {@link longPathLength}. */
+  #countedExcess(watcher: UnitWatcher, path: string, bytes: Uint8Array): number {
+    const excess = excessLength(path)
+    if (excess === 0) return 0
+    return this.#parts.table.has(bytes, 0, bytes.length, watcher, WatcherType.any) ? excess : 0
+  }
+
+  #recount(unit: string | undefined, watcher: UnitWatcher, addedLength: number): void {
+    const { table } = this.#parts
+    const dataCount = table.dataCountOf(watcher)
+    const childCount = table.watchCountOf(watcher) - dataCount
+    this.#dataCount += dataCount - watcher.dataCount
+    this.#childCount += childCount - watcher.childCount
+    this.#longPathLength += addedLength
+    watcher.dataCount = dataCount
+    watcher.childCount = childCount
+    watcher.longPathLength += addedLength
+    if (dataCount + childCount === 0) this.#watchersByUnit.delete(unit)
   }
 }

@@ -31,6 +31,7 @@ import {
 } from './in-process-socket.ts'
 import { type AcceptJoin, type LinkOwner, SocketLink } from './socket-link.ts'
 import type { WrongProtocol } from './first-bytes.ts'
+import type { WordAnswer } from '../../four-letter-words/answer.ts'
 
 export type { BoundAddress }
 
@@ -80,11 +81,7 @@ export interface ClientPortHandler<C> {
   drained(connection: C): void
   disconnected(connection: C): void
   hasSession(connection: C): boolean
-  answer(
-    word: FourLetterWord,
-    argument: Uint8Array,
-    remoteAddress: string,
-  ): string | Promise<string>
+  answer(word: FourLetterWord, argument: Uint8Array, remoteAddress: string): WordAnswer
   report(level: 'info' | 'warn', code: LogCode, message: string): void
 }
 
@@ -294,9 +291,9 @@ export class ClientPort<C> implements LinkOwner<C> {
     }
   }
 
-  #isOverdue({ connection, acceptedAtMs }: SocketLink<C>, nowMs: number): boolean {
+  #isOverdue({ connection, waitingSinceMs }: SocketLink<C>, nowMs: number): boolean {
     if (connection !== undefined && this.#handler.hasSession(connection)) return false
-    return nowMs - acceptedAtMs >= this.#options.sessionlessTimeoutMs
+    return nowMs - waitingSinceMs >= this.#options.sessionlessTimeoutMs
   }
 
   /** Stops accepting connections. Existing connections stay open. */
@@ -333,11 +330,7 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.drained(connection)
   }
 
-  answer(
-    word: FourLetterWord,
-    argument: Uint8Array,
-    remoteAddress: string,
-  ): string | Promise<string> {
+  answer(word: FourLetterWord, argument: Uint8Array, remoteAddress: string): WordAnswer {
     return this.#handler.answer(word, argument, remoteAddress)
   }
 

@@ -5,6 +5,8 @@ import type { ClientLink } from '@quorate/replica'
 import { argumentLength } from '../../four-letter-words/word.ts'
 import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
 import { detectProtocol, unwantedJoin, type WrongProtocol } from './first-bytes.ts'
+import type { WordAnswer } from '../../four-letter-words/answer.ts'
+import type { TextParts } from '../../four-letter-words/list-words.ts'
 
 /** The receiver of a connection that uses the join protocol. It owns the bytes that it is given. */
 export interface JoinConnection {
@@ -29,11 +31,7 @@ export interface LinkOwner<C> {
   connected(link: SocketLink<C>): C | undefined
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
   isWhitelisted(word: FourLetterWord): boolean
-  answer(
-    word: FourLetterWord,
-    argument: Uint8Array,
-    remoteAddress: string,
-  ): string | Promise<string>
+  answer(word: FourLetterWord, argument: Uint8Array, remoteAddress: string): WordAnswer
   reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void
   drained(connection: C): void
   closing(link: SocketLink<C>): void
@@ -49,6 +47,8 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   readonly remotePort: number
   /** When the socket was accepted, on the monotonic clock. */
   readonly acceptedAtMs: number = performance.now()
+  /** The sessionless timeout counts from here: the accept, or the last part of a long answer. */
+  waitingSinceMs: number = this.acceptedAtMs
   /** The link's sequence number on its port, starting at 1. */
   readonly ordinal: number
   /** When {@link close} was called, on the monotonic clock. */
@@ -182,7 +182,18 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     if (typeof answer === 'string') return this.#sendAnswer(answer)
     // Netcat ends its output after the word, and then waits for the answer.
     this.#socket.allowHalfOpen?.()
-    void answer.then((text) => this.isClosing || this.#sendAnswer(text))
+    if (answer instanceof Promise)
+      void answer.then((text) => this.isClosing || this.#sendAnswer(text))
+    else this.#sendParts(answer)
+  }
+
+  /** Sends at most one part per event-loop iteration, and only as fast as the client reads. */
+  #sendParts(parts: TextParts): void {
+    if (this.isClosing) return void parts.return('')
+    this.waitingSinceMs = performance.now()
+    const { done, value } = parts.next()
+    if (done === true) this.#sendAnswer(value)
+    else this.#socket.writeText(value, () => setImmediate(() => this.#sendParts(parts)))
   }
 
   #sendAnswer(text: string): void {

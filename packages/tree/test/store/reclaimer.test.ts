@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { JuteWriter, OpCode, openAcl, purePlatform, utf8Encode } from '@quorate/protocol'
+import { Tree } from '../../src/tree.ts'
+import { assertSameTree, findNode, Leader } from '../tree-fixture.ts'
+import { people, sessions } from '../tree-steps.ts'
+
+test('a tree frees the memory of deleted nodes while it changes and a snapshot is open', () => {
+  let freedBytes = 0
+  const platform = {
+    ...purePlatform,
+    discard: ({ buffer }: ArrayBufferView) =>
+      void (freedBytes += new Uint8Array(buffer).fill(0xee).length),
+  }
+  const trees = [0, 1].map(() => new Tree({ platform, extendedTypesEnabled: true }))
+  const [tree, twin] = trees
+  for (const each of trees) each.createSystemNodes()
+  const leaders = trees.map((each) => new Leader(each))
+  const context = () => ({
+    session: sessions[0],
+    zxid: twin.lastZxid + 1,
+    timeMs: 1,
+    identities: people[0],
+  })
+  const write = (type: number, path: string, flags = 0): void => {
+    const op = { type, path, flags, acl: openAcl, data: utf8Encode(path.padEnd(500)) }
+    for (const leader of leaders) {
+      assert.equal(leader.prepare(op, context()).err, 0)
+      leader.apply()
+    }
+  }
+  for (const leader of leaders) {
+    leader.prepareCreateSession(4_000, context())
+    leader.apply()
+  }
+  // Only one of the trees ever has these nodes, which scatter the others.
+  const { nodes } = tree
+  const value = new Uint8Array(500)
+  const fillers = Array.from({ length: 48_000 }, (_, i) => {
+    if (i % 80 === 0) write(OpCode.createContainer, `/${i / 80}`, 4)
+    if (i % 800 === 0) write(OpCode.create, `/${i / 80}/ephemeral`, 1)
+    const path = utf8Encode(`/zookeeper/${i}`)
+    const node = nodes.add(1, path, 0, path.length)
+    nodes.setData(node, value, 0, value.length)
+    return node
+  })
+  for (const node of fillers) nodes.remove(node)
+  tree.znodes.childNames(0, undefined, 1)
+  const snapshots = trees.map((each) => ({ image: each.openImage(), writer: new JuteWriter() }))
+  for (const { image, writer } of snapshots) image.writeNext(writer, 200_000)
+
+  const timers: (() => void)[] = []
+  tree.reclaimer.run({ after: (_, run) => timers.push(run) })
+  for (const [i, run] of timers.entries()) {
+    write(OpCode.setData, `/${599 - i}`)
+    write(OpCode.create, `/new${i}`)
+    run()
+  }
+
+  assert.ok(
+    freedBytes > 20e6 && timers.length > 20,
+    `${freedBytes} bytes in ${timers.length} slices`,
+  )
+  assert.ok(findNode(tree, '/590/ephemeral') < 4_096)
+  for (const { image, writer } of snapshots) image.writeNext(writer, Infinity)
+  assert.deepEqual(snapshots[0].writer.written(), snapshots[1].writer.written())
+  assert.deepEqual(
+    tree.znodes.childNames(0, undefined, 999),
+    twin.znodes.childNames(0, undefined, 999),
+  )
+  assertSameTree(tree, twin)
+})
