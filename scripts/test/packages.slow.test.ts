@@ -63,10 +63,9 @@ test('the root package has the version, the supported Node and the dependencies 
   const root = JSON.parse(readText('package.json')) as Manifest
   const needed = tarballs.flatMap(({ manifest }) => foreignOf(manifest))
   assert.deepEqual(foreignOf(root).toSorted(), [...new Set(needed)].toSorted())
-  const { manifest: server } = tarballs.find(({ room }) => room === 'server')!
-  for (const name of foreignOf(server))
-    assert.equal(root.dependencies![name], server.dependencies![name], name)
   for (const { room, manifest } of tarballs) {
+    for (const name of foreignOf(manifest))
+      assert.equal(root.dependencies![name], manifest.dependencies![name], name)
     assert.equal(manifest.version, root.version, room)
     assert.equal(manifest.engines?.node, root.engines?.node, room)
   }
@@ -85,7 +84,7 @@ test('the libraries of the root package import no other Quorate package', () => 
 })
 
 test('the client and the recipes need no package but ours', () => {
-  const others = ['admin', 'cli', 'server']
+  const others = ['admin', 'cli', 'security', 'server']
   for (const { room, manifest } of tarballs.filter((each) => !others.includes(each.room)))
     assert.deepEqual(foreignOf(manifest), [], room)
 })

@@ -36,9 +36,9 @@ export function backupOf(settings: Settings): { readonly backup?: BackupConfig }
   }
   const intervalMs = settings.integer('quorate.backup.interval')
   if (intervalMs < intervalMsMin)
-    throw new ConfigError(
-      'CONFIG_VALUE_INVALID',
-      `${describeSetting(interval!)} is not valid. Expected at least 1s, for example 6h. To take no backups, remove the quorate.backup keys.`,
+    throw settings.invalid(
+      'quorate.backup.interval',
+      'at least 1s, for example 6h. To take no backups, remove the quorate.backup keys.',
     )
   const retainCount = settings.integer('quorate.backup.retainCount')
   if (interval !== undefined) checkInterval(settings, interval, intervalMs)

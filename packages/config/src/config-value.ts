@@ -119,3 +119,10 @@ function exampleOf(key: ConfigKey): string | undefined {
       return undefined
   }
 }
+
+export function commaList(text: string): string[] {
+  return text
+    .split(',')
+    .map((word) => word.trim())
+    .filter((word) => word !== '')
+}

@@ -25,7 +25,10 @@ const zabTuningKeys = [
 export function consensusOf(settings: Settings, found: FoundMembership): ConsensusConfig {
   const consensus = settings.text('quorate.consensus') as ConsensusName
   if (consensus !== 'zab' && found.isEnsemble) {
-    refuseUnsupported(settings, found, consensus)
+    requirePlainQuorum(settings, found, {
+      by: `the ${consensus} engine`,
+      alternative: 'use quorate.consensus=zab',
+    })
     for (const name of zabTuningKeys) warnInert(settings, name, `${consensus} does not use it`)
     return { consensus, clusterId: clusterIdOf(settings) }
   }
@@ -33,15 +36,16 @@ export function consensusOf(settings: Settings, found: FoundMembership): Consens
   return { consensus, clusterId: undefined }
 }
 
-function refuseUnsupported(
+/** @throws ConfigError CONFIG_UNSUPPORTED for hierarchical quorums and observer masters */
+export function requirePlainQuorum(
   settings: Settings,
   { membership, origin }: FoundMembership,
-  consensus: ConsensusName,
+  { by, alternative }: { readonly by: string; readonly alternative: string },
 ): void {
   const refusal = (found: string, feature: string, remedy: string): ConfigError =>
     new ConfigError(
       'CONFIG_UNSUPPORTED',
-      `${found}: the ${consensus} engine does not support ${feature}. ${remedy}, or use quorate.consensus=zab.`,
+      `${found}: ${by} does not support ${feature}. ${remedy}, or ${alternative}.`,
     )
   if (/^(group|weight)\./m.test(membership.text))
     throw refusal(origin, 'hierarchical quorums', 'Remove the group.* and weight.* lines')
@@ -51,12 +55,10 @@ function refuseUnsupported(
 }
 
 function clusterIdOf(settings: Settings): string | undefined {
-  const [setting] = settings.raw('quorate.clusterId')
-  if (setting === undefined) return undefined
-  const clusterId = settings.bare(setting).toLowerCase()
-  if (isClusterId(clusterId)) return clusterId
-  throw new ConfigError(
-    'CONFIG_VALUE_INVALID',
-    `${describeSetting(setting)} is not valid. Expected the 16 hexadecimal digits that mntr shows as zk_quorate_cluster_id.`,
+  const clusterId = settings.optionalBare('quorate.clusterId')?.toLowerCase()
+  if (clusterId === undefined || isClusterId(clusterId)) return clusterId
+  throw settings.invalid(
+    'quorate.clusterId',
+    'the 16 hexadecimal digits that mntr shows as zk_quorate_cluster_id.',
   )
 }

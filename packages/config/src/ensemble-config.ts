@@ -13,7 +13,7 @@ import { type PeerTlsConfig, peerTlsOf } from './security/peer-tls-config.ts'
 import { type PeerSaslConfig, peerSaslConfigOf } from './security/peer-sasl-config.ts'
 import { describeSetting } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
-import type { ReadFile } from './sources/config-text.ts'
+import type { ConfigReading } from './sources/config-text.ts'
 
 export interface EnsembleConfig {
   /** From the file `myid` in the data directory. 0 for a server that has yet to join. */
@@ -50,14 +50,9 @@ export interface EnsembleConfig {
   readonly membershipFiles: MembershipFiles
 }
 
-export interface EnsembleSources {
+export interface EnsembleSources extends ConfigReading {
   readonly found: FoundMembership
   readonly dataDir: string
-  /** The path of zoo.cfg, if there is one. */
-  readonly configFile: string | undefined
-  /** The file's name for messages. */
-  readonly fileName: string
-  readonly readFile: ReadFile
 }
 
 const { tickTimeMs: _, isDiskless: __, ...protocolDefaults } = zabDefaults

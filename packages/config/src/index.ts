@@ -1,6 +1,5 @@
 /** The public interface of the configuration reader. */
 export type { AdminConfig } from './admin/admin-config.ts'
-export { usesHttp } from './server-config.ts'
 export type { MetricsPortConfig } from './admin/metrics-config.ts'
 export type { ConfigArea, ConfigKey, ValueKind } from './config-key.ts'
 export { configKeys } from './config-keys.ts'
@@ -16,6 +15,7 @@ export {
   type ResolvedConfig,
   resolveConfig,
   type ServerConfig,
+  usesHttp,
 } from './server-config.ts'
 export { type CfgEntry, parseZooCfg } from './zoo-cfg.ts'
 export type { EffectiveSetting } from './settings.ts'

@@ -1,30 +1,11 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
-export {
-  type FourLetterWord,
-  fourLetterWords,
-  isKeeperWord,
-  type KeeperControlWord,
-  type KeeperWord,
-  keeperWords,
-} from './admin/words.ts'
+export * from './admin/words.ts'
 export type { BackupConfig } from './backup-config.ts'
 export { printable } from './config-problem.ts'
 export { hasDatabase } from './directories.ts'
 export { drainTimeoutMsDefault } from './keys/operation-keys.ts'
-export {
-  dynamicFilePath,
-  formatDynamicFile,
-  formatNextFile,
-  type MembershipText,
-  nextFilePath,
-  parseDynamicFile,
-  parseNextFile,
-} from './membership/dynamic-file.ts'
-export {
-  identityFileName,
-  membershipFileName,
-  type MembershipFiles,
-} from './membership/membership-files.ts'
+export * from './membership/dynamic-file.ts'
+export * from './membership/membership-files.ts'
 export { dynamicFileOf } from './path-readings.ts'
 export { absolutePath, isSameDirectory, isSameFileSystem } from './paths.ts'
 export type { AutopilotConfig } from './scaling/autopilot-config.ts'

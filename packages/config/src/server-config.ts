@@ -6,6 +6,7 @@ import { type MetricsPortConfig, metricsPortOf } from './admin/metrics-config.ts
 import {
   type AuditConfig,
   auditOf,
+  type SecurityConfig,
   securityOf,
   type SessionSecretConfig,
   sessionSecretOf,
@@ -33,12 +34,17 @@ import {
 import { type EffectiveSetting, Settings } from './settings.ts'
 import { noticeDisagreements, noticeInertKeys, noticeInferredSettings } from './source-notices.ts'
 import { storageOf, type StorageSettings } from './storage-config.ts'
-import { type ConfigFile, type ReadFile, readTextFile } from './sources/config-text.ts'
+import {
+  type ConfigFile,
+  type ConfigReading,
+  type ReadFile,
+  readTextFile,
+} from './sources/config-text.ts'
 import { type Environment, findJavaOptions } from './sources/java-options.ts'
 import { whitelistOf } from './admin/whitelist.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 
-export interface ServerConfig extends StorageSettings, SessionSecretConfig {
+export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSecretConfig {
   /** The path of the configuration file. Undefined for the built-in default. */
   readonly configFile: string | undefined
   /** Undefined: all addresses. */
@@ -81,28 +87,14 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly enforceQuota: boolean
   /** `quorate.keeperApi`. Default: false. */
   readonly keeperApi?: boolean
-  readonly skipAcl: boolean
   readonly reconfigEnabled: boolean
   readonly extendedTypesEnabled: boolean
   readonly containerCheckIntervalMs: number
   readonly containerMaxPerMinute: number
   readonly containerMaxNeverUsedIntervalMs: number
-  readonly isDigestAuthEnabled: boolean
-  /** The hash of the digest scheme, as `node:crypto` names it. Default: `sha1`. */
-  readonly digestAlgorithm?: string
-  readonly superDigest: string | undefined
-  /** `quorate.adminPasswordFile`. Absent if `superDigest` is set. */
-  readonly adminPasswordFile?: string
-  readonly enforceAuthSchemes: readonly string[]
   /** `java.security.auth.login.config` */
   readonly jaas?: JaasSource | undefined
   readonly clientSasl?: ClientSaslConfig
-  /** The schemes that a new ACL may name besides `world` and `auth`. Default: `digest` and `ip`. */
-  readonly aclSchemes?: ReadonlySet<string> | undefined
-  /** The certificate subject of the superuser. */
-  readonly x509SuperUser?: string | undefined
-  /** The names that the `ensemble` scheme accepts; if empty, it accepts any. Default: the scheme is not offered. */
-  readonly ensembleNames?: readonly string[] | undefined
   readonly kerberos?: KerberosConfig
   readonly logLevel: string
   /** `quorate.drainTimeout`. If absent, the key's default applies. */
@@ -173,8 +165,7 @@ export interface ResolvedConfig {
 }
 
 /** The configuration of a server without a zoo.cfg. Only this machine can reach it. */
-export const embeddedZooCfg =
-  'tickTime=2000\nclientPort=2181\nclientPortAddress=127.0.0.1\ndataDir=data\n'
+const embeddedZooCfg = 'tickTime=2000\nclientPort=2181\nclientPortAddress=127.0.0.1\ndataDir=data\n'
 
 /**
  * Reads files and lists directories, but changes nothing.
@@ -206,17 +197,10 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   }
 }
 
-interface Reading {
-  readonly configFile: string | undefined
-  readonly fileName: string
-  readonly bytes: Uint8Array
-  readonly readFile: ReadFile
-}
-
 function gather(
   settings: Settings,
   sources: ConfigSources,
-  reading: Reading & { readonly text: string },
+  reading: ConfigReading & { readonly text: string },
 ): void {
   const { configFile, fileName, bytes, text, readFile } = reading
   const environment = {
@@ -237,7 +221,7 @@ function gather(
   noticeDisagreements(settings)
 }
 
-function configOf(settings: Settings, reading: Reading) {
+function configOf(settings: Settings, reading: ConfigReading) {
   const { configFile, fileName } = reading
   const found = findEnrolment(settings, reading) ?? findMembership(settings, reading)
   noticeStandalone(settings, found)
@@ -308,7 +292,7 @@ function membershipRows(
   found: FoundMembership,
 ): readonly EffectiveSetting[] {
   if (found.enrolment?.serverId === 0) return []
-  const isDynamic = settings.raw('dynamicConfigFile').length > 0 || found.enrolment !== undefined
+  const isDynamic = settings.has('dynamicConfigFile') || found.enrolment !== undefined
   const lines = isDynamic ? found.membership.text.split('\n') : []
   const rows = lines.map((line) => [...line.split('=', 2), found.origin])
   if (ensemble !== undefined) rows.push(['myid', String(ensemble.serverId), `${dataDir}/myid`])

@@ -175,10 +175,38 @@ export class Settings {
     return [...new Map(history.map((setting) => [setting.name, setting])).values()]
   }
 
+  has(name: string): boolean {
+    return this.raw(name).length > 0
+  }
+
+  /** `describeSetting` for a key that is set. */
+  describe(name: string): string {
+    return describeSetting(this.raw(name)[0]!)
+  }
+
+  /** The error for a key whose value is not what is `expected`. */
+  invalid(name: string, expected: string): ConfigError {
+    const message = `${this.describe(name)} is not valid. Expected ${expected}`
+    return new ConfigError('CONFIG_VALUE_INVALID', message)
+  }
+
   /** The text of a value in which quotes and comments can have no meaning, such as a host name. */
   bare(setting: RawSetting): string {
     const { value, decoration } = bareValue(setting.value)
     if (decoration !== undefined) this.notice(decorationNotice(setting, decoration))
+    return value
+  }
+
+  /** The value without quotes or a comment. Undefined if the key is not set. */
+  optionalBare(name: string): string | undefined {
+    const [setting] = this.raw(name)
+    return setting && this.bare(setting)
+  }
+
+  /** The value without quotes or a comment, or the default. */
+  bareText(name: string): string {
+    const value = this.optionalBare(name) || this.text(name)
+    this.settle(name, value)
     return value
   }
 

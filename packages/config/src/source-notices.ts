@@ -2,7 +2,7 @@
 import type { ConfigKey } from './config-key.ts'
 import { describeSource } from './config-problem.ts'
 import { parseValue } from './config-value.ts'
-import { describeSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
+import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
 import { bareValue } from './values/value-decoration.ts'
 
@@ -90,4 +90,9 @@ export function warnInert(settings: Settings, name: string, reason: string): voi
   const [setting] = settings.raw(name)
   if (setting === undefined || isDefault(setting.key, setting.value)) return
   settings.warn('CONFIG_KEY_INERT', `${describeSetting(setting)} has no effect: ${reason}.`)
+}
+
+export function warnIgnoredByBoth(settings: Settings, setting: RawSetting): void {
+  const message = `${describeSetting(setting)} has no effect. Apache ZooKeeper ignores it too: ${setting.apacheIgnores}.`
+  settings.warn('CONFIG_KEY_INERT', message)
 }

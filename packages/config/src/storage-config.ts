@@ -1,7 +1,5 @@
 /** The settings of the tree's storage, the transaction log and snapshots. */
-import { ConfigError } from './config-problem.ts'
 import type { StorageMode } from './keys/storage-keys.ts'
-import { describeSetting } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
 import { noticeIfInferred, warnInert } from './source-notices.ts'
 
@@ -82,9 +80,9 @@ function historyOf(settings: Settings): StorageSettings['history'] {
   if (bytesMax === 0)
     warnInert(settings, 'quorate.history.maxAge', 'quorate.history.maxSizeMb is 0')
   else if (ageMsMax < 1_000)
-    throw new ConfigError(
-      'CONFIG_VALUE_INVALID',
-      `${describeSetting(settings.raw('quorate.history.maxAge')[0]!)} is not valid. Expected at least 1s, for example 7d. To retain no changes, set quorate.history.maxSizeMb=0.`,
+    throw settings.invalid(
+      'quorate.history.maxAge',
+      'at least 1s, for example 7d. To retain no changes, set quorate.history.maxSizeMb=0.',
     )
   return { bytesMax, ageMsMax }
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { resolveConfig } from '../src/server-config.ts'
-import { standaloneConfig, startStandalone } from '../../server/test/server-fixture.ts'
+import { resolveLines } from './config-fixture.ts'
 
 function backupOf(lines: string) {
-  return standaloneConfig('/data', lines).backup
+  return resolveLines(lines).config.backup
 }
 
 it('needs only a directory to schedule backups', () => {
@@ -26,12 +26,6 @@ it('warns about a directory that is not meant to be local', () => {
   for (const path of ['nas:/b', 'me@nas:b', '//nas/b', '~/b', '/mnt/$HOSTNAME'])
     assert.match(warningOf(path), /read as the local directory/)
   for (const path of ['/b', 'backups', '/mnt/nas:1/b']) assert.equal(warningOf(path), '')
-})
-
-it('starts with a URL, and reports that backups fail', async (t) => {
-  const { server, log } = await startStandalone(t, 'quorate.backup.dir=s3://bucket/a')
-  await log.until('BACKUP_FAILED')
-  assert.match(server.operations.backups!.status.problem!, /is a URL/)
 })
 
 it('warns about an implausible interval', () => {

@@ -5,9 +5,9 @@ import { beforeEach, describe, it } from 'node:test'
 import { resolveConfig } from '../src/server-config.ts'
 import { readConfigFile } from '../src/sources/config-text.ts'
 import { warningsOf } from './config-fixture.ts'
-import { temporaryDirectory } from '../../server/test/server-fixture.ts'
+import { scratchDirectory } from '../../../harness/scratch.ts'
 
-const top = temporaryDirectory()
+const top = scratchDirectory('config')
 let root = ''
 beforeEach(() => {
   root = mkdtempSync(join(top, 'case-'))

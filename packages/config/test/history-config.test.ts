@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { standaloneConfig } from '../../server/test/server-fixture.ts'
+import { resolveLines } from './config-fixture.ts'
 
 function historyOf(text: string): unknown {
-  return standaloneConfig('/data', text).history
+  return resolveLines(text).config.history
 }
 
 test('changes are retained for 7 days or 256 MiB by default', () => {

@@ -1,5 +1,6 @@
 /** The public API of the server package. */
 export * from '@quorate/config'
+export * from '@quorate/security'
 // For tools that read the files of a membership store.
 export {
   type Member,
@@ -81,26 +82,6 @@ export {
   treeStoresOf,
 } from './storage/tree-stores.ts'
 export { storeDirectoryOf } from './storage/rocksdb/store-files.ts'
-export {
-  type CertificateOptions,
-  DevelopmentCa,
-  type IssuedCertificate,
-  type IssueOptions,
-} from '@quorate/security'
-// For clients that take their SASL credentials from a JAAS file.
-export { digestCredentialsOf } from '@quorate/security'
-export {
-  type JaasFile,
-  type JaasModule,
-  type JaasProperties,
-  type JaasSection,
-  jaasSection,
-  kerberosModuleOf,
-  parseJaas,
-  readJaasFile,
-} from '@quorate/security'
-export { readTlsClientOptions, type TlsClientSettings } from '@quorate/security'
-export { describeTlsError } from '@quorate/security'
 // For `quorate leave`.
 export * from './join/open-leave.ts'
 // For the admin server.

@@ -1,7 +1,5 @@
 /** The settings of the admin HTTP server. */
-import { ConfigError } from '../config-problem.ts'
-import { describeSetting } from '../raw-setting.ts'
-import { commaList } from '../security/security-config.ts'
+import { commaList } from '../config-value.ts'
 import type { Settings } from '../settings.ts'
 import { adminTlsPrefixOf, type TlsConfig, tlsConfigOf } from '../security/tls-config.ts'
 
@@ -51,7 +49,7 @@ export function adminOf(
     return undefined
   }
   return {
-    address: bareText(settings, 'admin.serverAddress').replace(/^\[(.*)\]$/, '$1'),
+    address: settings.bareText('admin.serverAddress').replace(/^\[(.*)\]$/, '$1'),
     port: settings.integer('admin.serverPort'),
     isPortConfigured: settings.optional('admin.serverPort') !== undefined,
     commandUrl: commandUrlOf(settings),
@@ -84,11 +82,11 @@ function httpsOf(
   if (needsCertificate && acceptsPlaintext) {
     settings.warn(
       'CONFIG_SAFETY_LOWERED',
-      `${describeSetting(settings.raw('admin.needClientAuth')[0]!)} does not apply to plain HTTP, which the admin port accepts. To require a certificate, set admin.forceHttps=true.`,
+      `${settings.describe('admin.needClientAuth')} does not apply to plain HTTP, which the admin port accepts. To require a certificate, set admin.forceHttps=true.`,
     )
   }
   if (prefix === undefined) return undefined
-  const hasTrustStore = settings.raw(`${prefix}trustStore.location`).length > 0
+  const hasTrustStore = settings.has(`${prefix}trustStore.location`)
   const clientAuth = needsCertificate ? 'need' : hasTrustStore ? 'want' : 'none'
   const tls = tlsConfigOf(settings, prefix, clientAuth)
   const identifiesClients =
@@ -106,46 +104,31 @@ function httpsOf(
 
 function commandUrlOf(settings: Settings): string {
   const key = 'admin.commandURL'
-  const url = bareText(settings, key).replace(/^\/?/, '/').replace(/\/$/, '')
+  const url = settings.bareText(key).replace(/^\/?/, '/').replace(/\/$/, '')
   const isReserved = /^\/(?:v1|assets|metrics|livez|readyz)(?:\/|$)/.test(url)
   if (/^(?:\/[\w.~-]+)+$/.test(url) && !isReserved) return url
-  throw invalid(
-    settings,
+  throw settings.invalid(
     key,
-    'Expected a path such as /commands, other than /, /v1, /assets, /metrics, /livez and /readyz.',
+    'a path such as /commands, other than /, /v1, /assets, /metrics, /livez and /readyz.',
   )
 }
 
 function allowedHostsOf(settings: Settings): readonly string[] {
   const key = 'quorate.admin.allowedHosts'
-  const hosts = commaList(bareText(settings, key))
+  const hosts = commaList(settings.bareText(key))
   if (hosts.every((host) => /^(?:\*|(?:\*\.)?[\w.-]+)$/.test(host))) return hosts
-  throw invalid(
-    settings,
+  throw settings.invalid(
     key,
-    'Expected host names without a scheme or port, such as zk.example.com or *.example.com.',
+    'host names without a scheme or port, such as zk.example.com or *.example.com.',
   )
 }
 
 function memberUrlsOf(settings: Settings): ReadonlyMap<number, string> {
   const key = 'quorate.admin.memberUrls'
-  const entries = commaList(bareText(settings, key)).map((entry) => {
+  const entries = commaList(settings.bareText(key)).map((entry) => {
     const [, id, url = ''] = /^(\d+)\s*=\s*(https?:\/\/[^\s@?#]+?)\/?$/.exec(entry) ?? []
     if (URL.canParse(url)) return [Number(id), url] as const
-    throw invalid(settings, key, 'Expected entries such as 1=https://zk1.example.com:8080.')
+    throw settings.invalid(key, 'entries such as 1=https://zk1.example.com:8080.')
   })
   return new Map(entries)
-}
-
-/** The value without quotes or a comment, or the default. */
-export function bareText(settings: Settings, name: string): string {
-  const [setting] = settings.raw(name)
-  const value = (setting && settings.bare(setting)) || settings.text(name)
-  settings.settle(name, value)
-  return value
-}
-
-function invalid(settings: Settings, name: string, expected: string): ConfigError {
-  const found = describeSetting(settings.raw(name)[0]!)
-  return new ConfigError('CONFIG_VALUE_INVALID', `${found} is not valid. ${expected}`)
 }

@@ -1,5 +1,4 @@
 /** The `metricsProvider.*` keys, which configure a separate port for Prometheus. */
-import { bareText } from './admin-config.ts'
 import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
 
@@ -17,11 +16,11 @@ const providersWithoutPort = new Set([
 
 /** @returns undefined unless the Prometheus provider is selected */
 export function metricsPortOf(settings: Settings): MetricsPortConfig | undefined {
-  const className = bareText(settings, 'metricsProvider.className')
+  const className = settings.bareText('metricsProvider.className')
   if (className === prometheusProvider) {
     noticeJvmMetrics(settings)
     return {
-      address: bareText(settings, 'metricsProvider.httpHost').replace(/^\[(.*)\]$/, '$1'),
+      address: settings.bareText('metricsProvider.httpHost').replace(/^\[(.*)\]$/, '$1'),
       port: settings.integer('metricsProvider.httpPort'),
     }
   }

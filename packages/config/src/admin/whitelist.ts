@@ -1,7 +1,7 @@
 /** `4lw.commands.whitelist`. As in Apache ZooKeeper, spaces around a word are ignored, case matters, and srvr is always allowed. */
 import { fourLetterWords, isKeeperWord, keeperControlWords, keeperWords } from './words.ts'
 import { describeSource } from '../config-problem.ts'
-import { commaList } from '../security/security-config.ts'
+import { commaList } from '../config-value.ts'
 import type { Settings } from '../settings.ts'
 import { nearestWord } from '../suggestion.ts'
 import { withoutComment } from '../values/value-decoration.ts'

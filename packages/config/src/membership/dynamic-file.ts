@@ -51,10 +51,7 @@ export function formatNextFile({ text }: Membership): string {
 
 /** Sorts lines by UTF-16 code unit, as Java does, and escapes backslashes for the parser. */
 function sorted(lines: readonly string[]): string {
-  return lines
-    .toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0))
-    .join('\n')
-    .replaceAll('\\', '\\\\')
+  return lines.toSorted().join('\n').replaceAll('\\', '\\\\')
 }
 
 /** @param version undefined if the file itself contains the version */

@@ -9,7 +9,7 @@ import { ConfigError, describeSource } from '../config-problem.ts'
 import type { FoundEnrolment } from '../scaling/join-settings.ts'
 import { existingReading, pathReadings } from '../path-readings.ts'
 import type { Settings } from '../settings.ts'
-import type { ReadFile } from '../sources/config-text.ts'
+import type { ConfigReading, ReadFile } from '../sources/config-text.ts'
 
 export interface FoundMembership {
   readonly membership: Membership
@@ -24,11 +24,7 @@ export interface FoundMembership {
 /** @throws ConfigError */
 export function findMembership(
   settings: Settings,
-  {
-    fileName,
-    bytes,
-    readFile,
-  }: { readonly fileName: string; readonly bytes: Uint8Array; readonly readFile: ReadFile },
+  { fileName, bytes, readFile }: ConfigReading,
 ): FoundMembership {
   const lines = ['server.*', 'group.*', 'weight.*']
     .flatMap((name) => settings.raw(name))

@@ -1,9 +1,8 @@
 /** The settings of a member's cluster agent. */
 import type { Policy } from '@quorate/cluster'
 import { contactTicks } from '@quorate/consensus/internal'
-import { ConfigError } from '../config-problem.ts'
+import { requirePlainQuorum } from '../consensus-config.ts'
 import type { FoundMembership } from '../membership/membership.ts'
-import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
 
 export interface AutopilotConfig {
@@ -17,7 +16,11 @@ export interface AutopilotConfig {
 /** @throws ConfigError CONFIG_UNSUPPORTED, CONFIG_VALUE_INVALID */
 export function autopilotOf(settings: Settings, found: FoundMembership): AutopilotConfig {
   const enabled = settings.switch('quorate.autopilot')
-  if (enabled) refuseUnsupported(settings, found)
+  if (enabled)
+    requirePlainQuorum(settings, found, {
+      by: 'autopilot',
+      alternative: 'set quorate.autopilot=false',
+    })
   const voters = settings.integer('quorate.autopilot.voters')
   if (enabled && voters % 2 === 0)
     settings.warn(
@@ -42,27 +45,7 @@ export function autopilotOf(settings: Settings, found: FoundMembership): Autopil
 }
 
 function zoneOf(settings: Settings): string | undefined {
-  const setting = settings.raw('quorate.zone').at(-1)
-  if (setting === undefined) return undefined
   const zone = settings.optional('quorate.zone') as string | undefined
   if (zone === undefined || /^[\w.-]{1,63}$/.test(zone)) return zone
-  throw new ConfigError(
-    'CONFIG_VALUE_INVALID',
-    `${describeSetting(setting)} is not valid. Expected 1 to 63 letters, digits, dots, hyphens and underscores.`,
-  )
-}
-
-function refuseUnsupported(settings: Settings, { membership, origin }: FoundMembership): void {
-  if (/^(group|weight)\./m.test(membership.text))
-    throw refusal(origin, 'hierarchical quorums', 'Remove the group.* and weight.* lines')
-  const [port] = settings.raw('observerMasterPort')
-  if (port !== undefined && settings.integer('observerMasterPort') !== 0)
-    throw refusal(describeSetting(port), 'observer masters', 'Remove the setting')
-}
-
-function refusal(found: string, feature: string, remedy: string): ConfigError {
-  return new ConfigError(
-    'CONFIG_UNSUPPORTED',
-    `${found}: autopilot does not support ${feature}. ${remedy}, or set quorate.autopilot=false.`,
-  )
+  throw settings.invalid('quorate.zone', '1 to 63 letters, digits, dots, hyphens and underscores.')
 }

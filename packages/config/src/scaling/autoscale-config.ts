@@ -1,8 +1,5 @@
 /** The `quorate.autoscale.*` keys. */
 import type { LoadPolicy } from '@quorate/cluster'
-import { bareText } from '../admin/admin-config.ts'
-import { ConfigError } from '../config-problem.ts'
-import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
 
 export type ObserverRange = Pick<LoadPolicy, 'minObservers' | 'maxObservers'>
@@ -22,17 +19,16 @@ export function parseObserverRange(text: string, limit: number): ObserverRange |
 
 /** @throws ConfigError */
 export function autoscaleOf(settings: Settings): { readonly autoscale?: LoadPolicy } {
-  const [setting] = settings.raw(rangeKey)
-  if (setting === undefined) {
+  if (!settings.has(rangeKey)) {
     for (const key of settings.keys)
       if (key.name.startsWith('quorate.autoscale.')) settings.markUnused(key)
     return {}
   }
-  const range = parseObserverRange(bareText(settings, rangeKey), observersMax)
+  const range = parseObserverRange(settings.bareText(rangeKey), observersMax)
   if (range === undefined) {
-    throw new ConfigError(
-      'CONFIG_VALUE_INVALID',
-      `${describeSetting(setting)} is not valid. Expected MIN..MAX, such as 0..4, where MIN is at most MAX and MAX is at most ${observersMax}.`,
+    throw settings.invalid(
+      rangeKey,
+      `MIN..MAX, such as 0..4, where MIN is at most MAX and MAX is at most ${observersMax}.`,
     )
   }
   return {

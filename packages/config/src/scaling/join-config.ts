@@ -21,7 +21,7 @@ import type { FoundMembership } from '../membership/membership.ts'
 import { parseMyId } from '../my-id.ts'
 import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
-import type { ReadFile } from '../sources/config-text.ts'
+import type { ConfigReading, ReadFile } from '../sources/config-text.ts'
 
 const lineKeys = ['server.*', 'group.*', 'weight.*', 'dynamicConfigFile']
 const seedsMax = 254
@@ -32,7 +32,7 @@ const seedsMax = 254
  */
 export function findEnrolment(
   settings: Settings,
-  { bytes, readFile }: { readonly bytes: Uint8Array; readonly readFile: ReadFile },
+  { bytes, readFile }: ConfigReading,
 ): FoundMembership | undefined {
   const request = requestOf(settings)
   const [line] = lineKeys.flatMap((name) => settings.raw(name))
@@ -108,31 +108,28 @@ function storedMemberOf(
 }
 
 function seedsOf(settings: Settings): readonly HostPort[] {
-  const [setting] = settings.raw('quorate.join')
-  if (setting === undefined) return []
-  const texts = settings
-    .bare(setting)
-    .split(/[\s,]+/)
-    .filter((text) => text !== '')
+  const list = settings.optionalBare('quorate.join')
+  if (list === undefined) return []
+  const texts = list.split(/[\s,]+/).filter((text) => text !== '')
   const seeds = texts
     .map((text) => parseHostPort(text) ?? parseHostPort(`${text}:2181`))
     .filter((seed) => seed !== undefined)
     .filter(({ host, port }) => port > 0 && /^[\w.:%-]{1,255}$/.test(host))
   if (seeds.length === texts.length && seeds.length > 0 && seeds.length <= seedsMax) return seeds
-  throw new ConfigError(
-    'CONFIG_VALUE_INVALID',
-    `${describeSetting(setting)} is not valid. Expected 1 to ${seedsMax} addresses of the form host:clientPort, separated by commas.`,
+  throw settings.invalid(
+    'quorate.join',
+    `1 to ${seedsMax} addresses of the form host:clientPort, separated by commas.`,
   )
 }
 
 /** @param stored this server's entry in the stored membership; its peer addresses are used unless `quorate.advertise` is set */
 function ownMemberOf(settings: Settings, stored: Member | undefined): Member {
-  const isStored = stored !== undefined && settings.raw('quorate.advertise').length === 0
+  const isStored = stored !== undefined && !settings.has('quorate.advertise')
   const peer = isStored ? stored : advertisedOf(settings)
   const { host } = peer.quorumAddresses[0]!
   // The built-in configuration binds the client port to loopback, where members on other hosts could not reach it.
   if (!/^(localhost$|127\.)/.test(host)) settings.dropBuiltIn('clientPortAddress')
-  if (settings.raw('secureClientPort').length === 0) settings.imply('clientPort', '2181')
+  if (!settings.has('secureClientPort')) settings.imply('clientPort', '2181')
   const line = formatServerLine({
     ...peer,
     isVoter: false,

@@ -5,12 +5,11 @@ import {
   type PartitionSettings,
   UnitPatterns,
 } from '@quorate/partition/settings'
-import { bareText } from '../admin/admin-config.ts'
 import { ConfigError } from '../config-problem.ts'
 import { partitionKeys } from '../keys/partition-keys.ts'
 import type { FoundMembership } from '../membership/membership.ts'
 import { describeSetting, type RawSetting } from '../raw-setting.ts'
-import { commaList } from '../security/security-config.ts'
+import { commaList } from '../config-value.ts'
 import type { Settings } from '../settings.ts'
 import { warnInert } from '../source-notices.ts'
 
@@ -77,32 +76,25 @@ function patternsOf(setting: RawSetting, texts: readonly string[]): readonly str
 
 function groupsOf(settings: Settings): number | 'auto' {
   const name = 'quorate.partitions.groups'
-  const text = bareText(settings, name)
+  const text = settings.bareText(name)
   if (text.toLowerCase() === 'auto') return 'auto'
   if (/^\d+$/.test(text) && Number(text) <= groupCountMax) return Number(text)
-  throw new ConfigError(
-    'CONFIG_VALUE_INVALID',
-    `${describeSetting(settings.raw(name)[0]!)} is not valid. Expected auto, or a number from 0 to ${groupCountMax}.`,
-  )
+  throw settings.invalid(name, `auto, or a number from 0 to ${groupCountMax}.`)
 }
 
 function threadsOf(settings: Settings): Pick<PartitionConfig, 'hasThreads'> {
   const name = 'quorate.partitions.threads'
-  const text = bareText(settings, name).toLowerCase()
+  const text = settings.bareText(name).toLowerCase()
   if (text === 'auto') return {}
   if (text === 'true' || text === 'false') return { hasThreads: text === 'true' }
-  throw new ConfigError(
-    'CONFIG_VALUE_INVALID',
-    `${describeSetting(settings.raw(name)[0]!)} is not valid. Expected auto, true or false.`,
-  )
+  throw settings.invalid(name, 'auto, true or false.')
 }
 
 function refuseUnsupported(settings: Settings, { membership, origin }: FoundMembership): void {
-  const settingOf = (name: string): string => describeSetting(settings.raw(name)[0]!)
   if (settings.switch('localSessionsEnabled'))
-    refuse(settingOf('localSessionsEnabled'), 'the root group must know every session')
+    refuse(settings.describe('localSessionsEnabled'), 'the root group must know every session')
   if (settings.integer('observerMasterPort') !== 0)
-    refuse(settingOf('observerMasterPort'), 'all groups share the quorum port')
+    refuse(settings.describe('observerMasterPort'), 'all groups share the quorum port')
   if (/^(group|weight)\./m.test(membership.text))
     refuse(
       `${origin}: a hierarchical quorum`,

@@ -2,6 +2,7 @@
 import { ConfigError } from '../config-problem.ts'
 import { describeSetting, type RawSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
+import { warnIgnoredByBoth } from '../source-notices.ts'
 import { nearestWord } from '../suggestion.ts'
 
 const javaPackage = 'org.apache.zookeeper.server.auth.'
@@ -22,7 +23,7 @@ export function offeredSchemesOf(settings: Settings, hasClientTls: boolean): Rea
   const schemes = new Set(['ip'])
   if (settings.switch('DigestAuthenticationProvider.enabled')) schemes.add('digest')
   if (hasClientTls) schemes.add(certificateSchemeOf(settings))
-  if (settings.raw('java.security.auth.login.config').length > 0) schemes.add('sasl')
+  if (settings.has('java.security.auth.login.config')) schemes.add('sasl')
   for (const setting of settings.raw('authProvider.*')) {
     const className = settings.bare(setting)
     const scheme = schemesByClass.get(className)
@@ -43,13 +44,7 @@ function certificateSchemeOf(settings: Settings): string {
 
 function reportUnknownClass(settings: Settings, setting: RawSetting, className: string): void {
   const found = describeSetting(setting)
-  if (setting.apacheIgnores !== undefined) {
-    settings.warn(
-      'CONFIG_KEY_INERT',
-      `${found} has no effect. Apache ZooKeeper ignores it too: ${setting.apacheIgnores}.`,
-    )
-    return
-  }
+  if (setting.apacheIgnores !== undefined) return warnIgnoredByBoth(settings, setting)
   const classes = [...schemesByClass.keys()]
   const meant =
     nearestWord(className, classes, 2) ?? classes.find((name) => name === javaPackage + className)

@@ -1,5 +1,4 @@
 /** Whether and how the members of an ensemble use TLS with each other. */
-import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
 import { noticeUnusedTlsKeys, type TlsConfig, tlsConfigOf } from './tls-config.ts'
 
@@ -24,10 +23,7 @@ export function peerTlsOf(settings: Settings): PeerTlsConfig | undefined {
   }
   const tls = tlsConfigOf(settings, 'ssl.quorum.')
   const warn = (key: string, consequence: string): void =>
-    settings.warn(
-      'CONFIG_SAFETY_LOWERED',
-      `${describeSetting(settings.raw(key)[0]!)} ${consequence}`,
-    )
+    settings.warn('CONFIG_SAFETY_LOWERED', `${settings.describe(key)} ${consequence}`)
   if (acceptsPlaintext) {
     warn(
       'portUnification',

@@ -39,7 +39,7 @@ export function jaasSourceOf(settings: Settings): JaasSource | undefined {
 export function clientSaslConfigOf(settings: Settings): ClientSaslConfig {
   const text = (name: string) => settings.optional(name) as string | undefined
   const isTrue = (name: string) => settings.raw(name).some(({ value }) => /^true$/i.test(value))
-  if (settings.raw(fileKey).length === 0) noticeKeysWithoutFile(settings)
+  if (!settings.has(fileKey)) noticeKeysWithoutFile(settings)
   const superUsers = [text('superUser'), ...settings.raw('superUser.*').map(({ value }) => value)]
   if (superUsers[0] !== undefined)
     noticeIfInferred(settings, 'superUser', 'this user bypasses all ACLs')

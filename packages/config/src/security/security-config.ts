@@ -4,23 +4,30 @@ import { join, resolve } from 'node:path'
 import type { SessionProtection } from '@quorate/cluster'
 import { offeredSchemesOf } from './auth-providers.ts'
 import { ConfigError, describeSource } from '../config-problem.ts'
+import { commaList } from '../config-value.ts'
 import { describeSetting, type RawSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
-import { noticeIfInferred } from '../source-notices.ts'
+import { noticeIfInferred, warnIgnoredByBoth } from '../source-notices.ts'
 import { nearestWord } from '../suggestion.ts'
 import type { TlsConfig } from './tls-config.ts'
 import { bareValue } from '../values/value-decoration.ts'
 
+/** The part of `ServerConfig` that concerns access. */
 export interface SecurityConfig {
   readonly skipAcl: boolean
   readonly isDigestAuthEnabled: boolean
-  readonly digestAlgorithm: string
+  /** The hash of the digest scheme, as `node:crypto` names it. Default: `sha1`. */
+  readonly digestAlgorithm?: string
   readonly superDigest: string | undefined
+  /** `quorate.adminPasswordFile`. Absent if `superDigest` is set. */
   readonly adminPasswordFile?: string
   readonly enforceAuthSchemes: readonly string[]
-  readonly aclSchemes: ReadonlySet<string>
-  readonly x509SuperUser: string | undefined
-  readonly ensembleNames: readonly string[] | undefined
+  /** The schemes that a new ACL may name besides `world` and `auth`. Default: `digest` and `ip`. */
+  readonly aclSchemes?: ReadonlySet<string> | undefined
+  /** The certificate subject of the superuser. */
+  readonly x509SuperUser?: string | undefined
+  /** The names that the `ensemble` scheme accepts; if empty, it accepts any. Default: the scheme is not offered. */
+  readonly ensembleNames?: readonly string[] | undefined
 }
 
 const algorithmKey = 'DigestAuthenticationProvider.digestAlg'
@@ -103,12 +110,8 @@ function ensembleNamesOf(settings: Settings, isOffered: boolean): readonly strin
 function digestAlgorithmOf(settings: Settings): string {
   const history = settings.raw(algorithmKey).flatMap(({ key }) => settings.history(key))
   const setting = history.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
-  for (const ignored of history.filter(({ apacheIgnores }) => apacheIgnores !== undefined)) {
-    settings.warn(
-      'CONFIG_KEY_INERT',
-      `${describeSetting(ignored)} has no effect. Apache ZooKeeper ignores it too: ${ignored.apacheIgnores}.`,
-    )
-  }
+  for (const each of history)
+    if (each.apacheIgnores !== undefined) warnIgnoredByBoth(settings, each)
   const javaName = setting === undefined ? 'SHA1' : settings.bare(setting)
   settings.settle(algorithmKey, javaName)
   const name = javaName
@@ -210,7 +213,7 @@ function reportMissingSchemes(settings: Settings): void {
 function isSaslRequired(settings: Settings): boolean {
   const key = 'sessionRequireClientSASLAuth'
   if (!settings.switch(key)) return false
-  if (settings.raw('java.security.auth.login.config').length > 0) return true
+  if (settings.has('java.security.auth.login.config')) return true
   const setting = settings.raw(key)[0]!
   const found = `${describeSetting(setting)} needs a JAAS file`
   const advice = 'Name one with -Djava.security.auth.login.config.'
@@ -228,13 +231,6 @@ function isOffInApache(settings: Settings, { key }: RawSetting): boolean {
       ({ apacheIgnores, value, channel }) =>
         channel !== 'flag' && (apacheIgnores !== undefined || value.toLowerCase() !== 'true'),
     )
-}
-
-export function commaList(text: string): string[] {
-  return text
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '')
 }
 
 export interface SessionSecretConfig {

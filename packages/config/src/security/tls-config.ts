@@ -1,4 +1,4 @@
-/** The `ssl.*` and `ssl.quorum.*` settings as plain data. The files that they name are read by security/tls. */
+/** The `ssl.*` and `ssl.quorum.*` settings as plain data. The files that they name are read by the security package. */
 import { ConfigError } from '../config-problem.ts'
 import { describeSetting } from '../raw-setting.ts'
 import type { Settings } from '../settings.ts'
@@ -91,7 +91,7 @@ export function adminTlsPrefixOf(settings: Settings): TlsPrefix | undefined {
   if (!settings.switch('admin.forceHttps') && !settings.switch('admin.portUnification'))
     return undefined
   const stores = settings.text('quorate.admin.keyStores')
-  const hasQuorumStore = bareText(settings, 'ssl.quorum.keyStore.location') !== undefined
+  const hasQuorumStore = nonEmpty(settings, 'ssl.quorum.keyStore.location') !== undefined
   return stores === 'quorum' || (stores === 'auto' && hasQuorumStore) ? 'ssl.quorum.' : 'ssl.'
 }
 
@@ -114,42 +114,41 @@ export function noticeUnusedTlsKeys(settings: Settings, prefix: TlsPrefix): void
   )
 }
 
-function bareText(settings: Settings, name: string): string | undefined {
-  const [setting] = settings.raw(name)
-  return (setting && settings.bare(setting)) || undefined
+function nonEmpty(settings: Settings, name: string): string | undefined {
+  return settings.optionalBare(name) || undefined
 }
 
 function namesOf(settings: Settings, name: string): readonly string[] | undefined {
-  return bareText(settings, name)?.match(/[^\s,]+/g) ?? undefined
+  return nonEmpty(settings, name)?.match(/[^\s,]+/g) ?? undefined
 }
 
 function storeOf(settings: Settings, store: string): StoreConfig | undefined {
-  const location = bareText(settings, `${store}.location`)
+  const location = nonEmpty(settings, `${store}.location`)
   if (location === undefined) return undefined
-  if (!/^(?:PEM|PKCS12|JKS)$/i.test(bareText(settings, `${store}.type`) ?? 'PEM')) {
+  if (!/^(?:PEM|PKCS12|JKS)$/i.test(nonEmpty(settings, `${store}.type`) ?? 'PEM')) {
     throw new ConfigError(
       'CONFIG_UNSUPPORTED',
-      `${describeSetting(settings.raw(`${store}.type`)[0]!)} is not supported. Convert ${location} to PKCS12 with keytool -importkeystore, or use PEM or JKS.`,
+      `${settings.describe(`${store}.type`)} is not supported. Convert ${location} to PKCS12 with keytool -importkeystore, or use PEM or JKS.`,
     )
   }
   return {
     location,
     password: settings.raw(`${store}.password`)[0]?.value,
-    passwordPath: bareText(settings, `${store}.passwordPath`),
+    passwordPath: nonEmpty(settings, `${store}.passwordPath`),
   }
 }
 
 /** In Java, `protocol` is the newest version to offer, and `enabledProtocols` overrides it. */
 function protocolsOf(settings: Settings, prefix: TlsPrefix): readonly string[] | undefined {
-  const newest = bareText(settings, `${prefix}protocol`) ?? 'TLS'
+  const newest = nonEmpty(settings, `${prefix}protocol`) ?? 'TLS'
   const enabled = namesOf(settings, `${prefix}enabledProtocols`)
   return enabled ?? (/^(?:TLS|SSL|Default|TLSv1\.3)$/i.test(newest) ? undefined : [newest])
 }
 
 function crlFileOf(settings: Settings, prefix: TlsPrefix): string | undefined {
   const fileKey = `quorate.${prefix}crlFile`
-  const crlFile = bareText(settings, fileKey)
-  const found = (name: string): string => describeSetting(settings.raw(prefix + name)[0]!)
+  const crlFile = nonEmpty(settings, fileKey)
+  const found = (name: string): string => settings.describe(prefix + name)
   if (settings.switch(`${prefix}ocsp`)) {
     throw new ConfigError(
       'CONFIG_UNSUPPORTED',

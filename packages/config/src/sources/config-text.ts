@@ -16,6 +16,16 @@ export interface ConfigFile {
 /** Returns the content of a file, or undefined if the file does not exist. */
 export type ReadFile = (path: string) => string | undefined
 
+/** The zoo.cfg that is being resolved, and access to the files that it names. */
+export interface ConfigReading {
+  /** The path of zoo.cfg, if there is one. */
+  readonly configFile: string | undefined
+  /** The file's name for messages. */
+  readonly fileName: string
+  readonly bytes: Uint8Array
+  readonly readFile: ReadFile
+}
+
 type ByteOrder = 'little' | 'big'
 
 /** @throws ConfigError CONFIG_UNREADABLE */

@@ -7,9 +7,9 @@ import { parseMembership } from '@quorate/consensus'
 import { resolveConfig } from '../../src/server-config.ts'
 import { decodeConfigText, editConfigBytes, readConfigFile } from '../../src/sources/config-text.ts'
 import { FileMembershipStore } from '../../../server/src/membership-store/file-membership-store.ts'
-import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
 
-const root = temporaryDirectory()
+const root = scratchDirectory('config')
 
 const encoders: Readonly<Record<string, (text: string) => Buffer>> = {
   'UTF-8': (text) => Buffer.from(text),

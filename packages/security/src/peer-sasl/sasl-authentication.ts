@@ -151,7 +151,7 @@ export class SaslAuthentication implements PeerAuthentication {
     if (principalHostOf === undefined) return
     // The first match decides, because the lookup for another member may hang.
     const matches = this.#parts.memberHosts().map(async (host) => {
-      if (!isPrincipalOfMember(name, [await principalHostOf(host)])) throw new Error('no match')
+      if (!isPrincipalOfMember(name, await principalHostOf(host))) throw new Error('no match')
     })
     if (
       await Promise.any(matches).then(
@@ -220,8 +220,8 @@ export function servicePrincipalAt(pattern: string, host: string): string {
   return pattern.replace(/(?<=^[^/@]+\/)_HOST(?=@|$)/, () => host.toLowerCase())
 }
 
-/** Whether the principal has the form `service/host@REALM`, with one of these hosts. */
-function isPrincipalOfMember(principal: string, memberHosts: readonly string[]): boolean {
+/** Whether the principal has the form `service/host@REALM`, with this host. */
+function isPrincipalOfMember(principal: string, memberHost: string): boolean {
   const host = /^[^/@\\]+\/([^/@\\]+)@[^/@\\]+$/.exec(principal)?.[1]?.toLowerCase()
-  return memberHosts.some((each) => each.toLowerCase() === host)
+  return memberHost.toLowerCase() === host
 }

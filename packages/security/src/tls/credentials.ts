@@ -23,7 +23,6 @@ export class TlsCredentials {
   readonly config: TlsConfig
   readonly #log: LogSink<LogCode>
   readonly #cipherOptions: SecureContextOptions
-  readonly #listeners = new Set<() => void>()
   readonly #expiryTimer: NodeJS.Timeout
   #pollTimer: NodeJS.Timeout | undefined
   #loaded: LoadedCredentials
@@ -83,12 +82,6 @@ export class TlsCredentials {
     return this.#loaded.expiresAtMs
   }
 
-  /** Calls `listener` after each reload. Returns a function that removes it. */
-  onReload(listener: () => void): () => void {
-    this.#listeners.add(listener)
-    return () => void this.#listeners.delete(listener)
-  }
-
   close(): void {
     this.#isClosed = true
     clearInterval(this.#expiryTimer)
@@ -119,7 +112,6 @@ export class TlsCredentials {
       return this.#reportFailure(message)
     }
     if (this.#isClosed) return
-    for (const listener of this.#listeners) listener()
     this.#announce('TLS_CERTIFICATE_RELOADED', reading)
   }
 

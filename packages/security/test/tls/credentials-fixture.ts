@@ -11,7 +11,7 @@ import { TlsCredentials } from '../../src/tls/credentials.ts'
 import { acceptTls } from '../../src/tls/secure-sockets.ts'
 import { describeTlsError } from '../../src/tls/tls-errors.ts'
 import { LineLog } from '../../../server/test/line-log.ts'
-import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
 
 export const ca: DevelopmentCa = await DevelopmentCa.create({ name: 'root' })
 export const own: IssuedCertificate = await ca.issue({ name: 'server', hosts: ['127.0.0.1'] })
@@ -22,7 +22,7 @@ export const storeOf = ({ key, cert }: IssuedCertificate): string => key + cert
 
 export class Stores {
   readonly log: LineLog = new LineLog()
-  readonly directory: string = temporaryDirectory()
+  readonly directory: string = scratchDirectory('security')
   readonly #t: TestContext
 
   constructor(t: TestContext) {

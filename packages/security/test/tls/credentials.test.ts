@@ -263,7 +263,7 @@ describe('the secure context', { timeout }, () => {
   it("does not trust Node's default CAs", (t) => {
     const stores = new Stores(t)
     const script = `
-      const { TlsCredentials } = await import(${moduleUrl('../../../src/security/tls/credentials.ts')})
+      const { TlsCredentials } = await import(${moduleUrl('../../src/tls/credentials.ts')})
       const { handshake } = await import(${moduleUrl('./credentials-fixture.ts')})
       const [config, options] = JSON.parse(process.argv[1])
       console.log(await handshake(await TlsCredentials.open(config, { write() {} }), options))`
@@ -298,7 +298,7 @@ describe('reloading', { timeout }, () => {
     const before = credentials.contexts
     publish('..2', storeOf(renewed), otherCa.cert)
     rmSync(stores.path('..1'), { recursive: true })
-    await new Promise<void>((resolve) => credentials.onReload(resolve))
+    await stores.log.until('TLS_CERTIFICATE_RELOADED')
     assert.notEqual(credentials.contexts, before)
     assert.equal(credentials.certificate.subject, 'CN=renewed')
     assert.match(await handshake(credentials, foreign), /^accepted/)

@@ -8,7 +8,7 @@ import type {
   PeerPort as PortName,
 } from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
-import type { PeerAuthenticator } from '@quorate/security'
+import type { PeerAuthenticator } from '@quorate/security/internal'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'

@@ -12,7 +12,7 @@ import type {
 } from '@quorate/consensus'
 import type { PartitionNode } from '@quorate/partition'
 import type { ServerReplica } from '@quorate/replica'
-import type { PeerAuthentication } from '@quorate/security'
+import type { PeerAuthentication } from '@quorate/security/internal'
 import type { Machine } from '../machine.ts'
 import { PeerDial } from '../network/peer-ports/peer-dial.ts'
 import type { Enter } from '../network/peer-ports/peer-socket-link.ts'

@@ -5,7 +5,7 @@
 import type { ServerConfig } from '@quorate/config'
 import type { TlsConfig } from '@quorate/config/internal'
 import type { SaslOptions } from '@quorate/replica'
-import type { PeerAuthenticator } from '@quorate/security'
+import type { PeerAuthenticator } from '@quorate/security/internal'
 import type { HttpsAcceptor } from '@quorate/security/tls'
 import { ExitCode, ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'

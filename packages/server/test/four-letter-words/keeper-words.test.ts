@@ -7,7 +7,7 @@ import { epochOf, getDataResponse, OpCode, pathWatchRequest } from '@quorate/pro
 import { fourLetterWord as ask, serverState } from '../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
-import { keeperControlWords } from '../../../config/src/admin/words.ts'
+import { keeperControlWords } from '@quorate/config/internal'
 import { startEnsemble, threeVoters } from '../ensemble/test-ensemble.ts'
 import { startStandalone } from '../server-fixture.ts'
 

@@ -2,7 +2,6 @@
 
 export const Tag = {
   integer: 0x02,
-  octetString: 0x04,
   objectId: 0x06,
   utcTime: 0x17,
   generalizedTime: 0x18,

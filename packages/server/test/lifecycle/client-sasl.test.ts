@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { DigestMd5Responder, type SaslServer } from '@quorate/protocol'
-import { md5, newNonce } from '../../src/sasl/digest-md5.ts'
-import { openSecurity } from '../../../server/src/lifecycle/server-security.ts'
+import { md5, newNonce } from '../../../security/src/sasl/digest-md5.ts'
+import { openSecurity } from '../../src/lifecycle/server-security.ts'
 import { resolveLines, warningsOf } from '../../../config/test/config-fixture.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-sasl-'))

@@ -1,0 +1,3 @@
+/** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export { applyKerberosSettings } from './kerberos/client-settings.ts'
+export type { PeerAuthentication, PeerAuthenticator } from './peer-sasl/peer-authentication.ts'

@@ -1,0 +1,9 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { startStandalone } from '../server-fixture.ts'
+
+it('starts with a URL, and reports that backups fail', async (t) => {
+  const { server, log } = await startStandalone(t, 'quorate.backup.dir=s3://bucket/a')
+  await log.until('BACKUP_FAILED')
+  assert.match(server.operations.backups!.status.problem!, /is a URL/)
+})
