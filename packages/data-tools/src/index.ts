@@ -10,7 +10,7 @@ export { abortEngineConversion, convertEngine } from './convert/engine-conversio
 export { replicasOf } from './convert/group-plan.ts'
 export { isMember, rosterOf, storedClusterId } from './convert/local-server.ts'
 export { convertStorage, type StorageRequest } from './convert/storage-conversion.ts'
-export { backupFolder, recordFolder } from './recover/commit-record.ts'
+export { backupFolder, membershipCopyPath } from './recover/commit-record.ts'
 export { hasSameHistory } from './recover/new-membership.ts'
 export {
   type GroupPlan,

@@ -95,6 +95,7 @@ export function outcomeLines(
   const remote = plan.reports
     .map(({ serverId }) => serverId)
     .filter((id) => servers.every((server) => server.id !== id))
+    .toSorted((a, b) => a - b)
   return [
     `Done: ${local} can now start with ${to}${clusterId === undefined ? '' : `, with consensus ID ${clusterId}`}.`,
     ...(servers.some(({ configured }) => configured.configFile === undefined)
@@ -103,10 +104,7 @@ export function outcomeLines(
     ...(remote.length === 0
       ? []
       : [
-          `If you have not yet done so, finish ${hostsText(
-            remote.toSorted((a, b) => a - b),
-            servers,
-          )}: run this command there again, with ${exchange} as it is now.`,
+          `If you have not yet done so, finish ${hostsText(remote, servers)}: run this command there again, with ${exchange} as it is now.`,
         ]),
   ]
 }

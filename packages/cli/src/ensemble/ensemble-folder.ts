@@ -17,7 +17,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { toolDisk } from '@quorate/data-tools/files'
+import { parseJson, toolDisk } from '@quorate/data-tools/files'
 import { listSnapshots, rethrow, versionDirectory } from '@quorate/log'
 import {
   blockingConfigurationDisk,
@@ -101,7 +101,7 @@ export class EnsembleFolder {
   readPlan(): EnsemblePlan | undefined {
     const file = join(this.path, planName)
     const text = readIfThere(file)
-    return text === undefined ? undefined : checkedPlan(parsed(text), file)
+    return text === undefined ? undefined : checkedPlan(parseJson(text), file)
   }
 
   /**
@@ -146,7 +146,7 @@ export class EnsembleFolder {
 
   /** Where the folder was at its last start, if it has been moved or copied since. */
   get formerPath(): string | undefined {
-    const description = parsed(readIfThere(join(this.path, planName)) ?? '')
+    const description = parseJson(readIfThere(join(this.path, planName)) ?? '')
     const before = (description as { readonly path?: string } | undefined)?.path
     return before === this.path ? undefined : before
   }
@@ -308,14 +308,6 @@ export function readIfThere(file: string): string | undefined {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new EnsembleError('ENSEMBLE_FOLDER_UNUSABLE', (error as Error).message, { cause: error })
-  }
-}
-
-export function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
   }
 }
 

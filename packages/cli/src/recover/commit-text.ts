@@ -1,8 +1,12 @@
 /** Describes what `quorate recover --commit` did, and the remaining manual steps. */
 import { join } from 'node:path'
-import { backupFolder, recordFolder, type RecoveryPlan, type Survivor } from '@quorate/data-tools'
+import {
+  backupFolder,
+  membershipCopyPath,
+  type RecoveryPlan,
+  type Survivor,
+} from '@quorate/data-tools'
 import { formatZxid } from '@quorate/protocol'
-import { dynamicFilePath } from '@quorate/server'
 import { labelsIn, membershipFileName } from '@quorate/server/internal'
 import { fencingLines } from './fencing-text.ts'
 import { membershipToJson } from './plan-json.ts'
@@ -41,7 +45,7 @@ function byHandLines(
   { epoch, newMembership }: RecoveryPlan,
 ): readonly string[] {
   if (configuration !== undefined) return []
-  const file = dynamicFilePath(join(recordFolder(dataDir, epoch), 'zoo.cfg'), newMembership.version)
+  const file = membershipCopyPath(dataDir, epoch, newMembership.version)
   return [
     `The zoo.cfg of server ${serverId} was not given, so update it before you start that server. Copy ${file} next to its zoo.cfg. In zoo.cfg, remove the server.*, group.*, weight.*, peerType and dynamicConfigFile lines, and add dynamicConfigFile=<the absolute path of that file>${newMembership.quorums.voterIds.length === 1 ? ' and standaloneEnabled=false' : ''}.`,
   ]

@@ -159,7 +159,6 @@ function uniqueText(
 export function effectLines(plan: PlanReport): readonly string[] {
   const { consensus, start, epoch, newMembership, survivors } = plan
   const { voterIds } = newMembership.quorums
-  const observers = [...newMembership.memberById.values()].filter(({ isVoter }) => !isVoter)
   const others = survivors
     .filter((one) => !hasSameHistory(one, start))
     .map(({ serverId }) => serverId)
@@ -167,7 +166,7 @@ export function effectLines(plan: PlanReport): readonly string[] {
     `  The ensemble uses the history of server ${start.serverId}${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will synchronise with it on joining`}.`,
     `  Every survivor accepts epoch ${epoch}: the highest known epoch, plus ${epochGap} for elections that only the lost servers may have seen.`,
     ...(consensus === 'zab' ? [] : ['  The survivors get a new consensus ID.']),
-    `  The new configuration 0x${formatZxid(newMembership.version)} has voters ${voterIds.join(', ')}${observers.length === 0 ? '' : ` and observers ${observers.map(({ id }) => id).join(', ')}`}:`,
+    `  The new configuration 0x${formatZxid(newMembership.version)} has voters ${voterIds.join(', ')}${observersText(newMembership)}:`,
     ...newMembership.text.split('\n').map((line) => `    ${line}`),
     ...(voterIds.length < 3
       ? [

@@ -15,6 +15,7 @@ import {
   membershipInNode,
   readSmallFile,
 } from '@quorate/server'
+import { parseJson } from '../files/parse-json.ts'
 import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
 
 /** Server ids in ascending order. */
@@ -136,20 +137,12 @@ function readJson<T>(
 ): T | undefined {
   const text = readSmallFile(disk, dirname(path), basename(path))
   if (text === undefined) return undefined
-  const value = parsed(text)
+  const value = parseJson(text)
   if (isValid(value)) return value
   throw new ConvertError(
     code,
     `${path} is damaged, or was written by a newer version of Quorate. Restore the file, or use that version.`,
   )
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 type Check = (value: unknown) => boolean

@@ -116,7 +116,8 @@ export class Conversion {
       (a, b) => byHistory(a, b) || a.serverId - b.serverId,
     )
     const missing = checkReports(reports)
-    if (this.#exchange === undefined) this.#checkAllListed(reports[0]!)
+    const present = decided ? this.servers : [...this.#held, ...this.#newReports.keys()]
+    if (this.#exchange === undefined) this.#checkAllListed(reports[0]!, present)
     if (decided !== undefined) return { reports, missing: [], decision: decided }
     return { reports, missing, decision: missing.length === 0 ? decide(reports) : undefined }
   }
@@ -164,16 +165,8 @@ export class Conversion {
     )
   }
 
-  #checkAllListed(report: ServerReport): void {
-    const unlisted = participantsOf(report).filter((id) =>
-      this.servers.every((one) => one.id !== id),
-    )
-    const isDecided = this.#held.some(({ record }) => record!.decision !== null)
-    const absent = isDecided
-      ? unlisted
-      : participantsOf(report).filter(
-          (id) => ![...this.#held, ...this.#newReports.keys()].some((one) => one.id === id),
-        )
+  #checkAllListed(report: ServerReport, present: readonly LocalServer[]): void {
+    const absent = participantsOf(report).filter((id) => present.every((one) => one.id !== id))
     if (absent.length === 0) return
     throw new ConvertError(
       'CONVERT_MEMBERS_MISSING',
@@ -192,13 +185,9 @@ export class Conversion {
         ? reports.filter((report) => report.lastZxid === lastZxid)
         : replicasOf(reports, group).filter((replica) => holds(replica, chosen))
     const local = this.#held.filter(({ id }) => holders.some(({ serverId }) => serverId === id))
+    const published = holders.flatMap(({ serverId }) => exchange?.historyOf(serverId) ?? [])
     const problems: string[] = []
-    for (const places of [
-      ...local.map(({ configured }) => configured),
-      ...(exchange === undefined
-        ? []
-        : holders.map(({ serverId }) => exchange.historyOf(serverId))),
-    ]) {
+    for (const places of [...local.map(({ configured }) => configured), ...published]) {
       const files = verifiedHistory(this.#disk, placesOfGroup(places, group), lastZxid)
       if (typeof files === 'string') problems.push(files)
       // The empty history of a group is a snapshot, and a directory without one is not a copy of it.

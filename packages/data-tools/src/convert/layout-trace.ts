@@ -1,11 +1,10 @@
 /** Finds, besides the membership, the layout and the data groups in a root group's history. No tree is built. */
 import type { GroupRecord, Layout } from '@quorate/partition'
 import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
 import { MembershipTrace } from '../history/membership-trace.ts'
 
 /** Each entry of the control table is a child of this node. Its name is the key, with `%2F` for a slash. */
-const tablePrefix = Buffer.from('/zookeeper/partitions/')
+const tablePrefix = 'partitions/'
 
 export class LayoutTrace extends MembershipTrace {
   readonly #jsonByKey = new Map<string, string>()
@@ -31,19 +30,10 @@ export class LayoutTrace extends MembershipTrace {
     this.#jsonByKey.clear()
   }
 
-  override addNode(
-    bytes: Uint8Array,
-    pathStart: number,
-    pathEnd: number,
-    dataStart: number,
-    dataEnd: number,
-  ): void {
-    super.addNode(bytes, pathStart, pathEnd, dataStart, dataEnd)
-    const nameStart = pathStart + tablePrefix.length
-    if (nameStart >= pathEnd || dataStart < 0) return
-    if (tablePrefix.compare(bytes, pathStart, nameStart) !== 0) return
-    const key = nativePlatform.utf8Decode(bytes, nameStart, pathEnd).replace('%2F', '/')
-    this.#set(key, nativePlatform.utf8Decode(bytes, dataStart, dataEnd))
+  protected override addSystemNode(name: string, text: string): void {
+    super.addSystemNode(name, text)
+    if (name.startsWith(tablePrefix))
+      this.#set(name.slice(tablePrefix.length).replace('%2F', '/'), text)
   }
 
   override transaction(bytes: Uint8Array): void {

@@ -2,4 +2,5 @@
 export * from './checkpoint-source.ts'
 export * from './data-directory.ts'
 export * from './data-files.ts'
+export * from './parse-json.ts'
 export * from './tool-disk.ts'

@@ -3,7 +3,7 @@ import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import type { TreeLoader } from '@quorate/tree'
 
-const configPath = Buffer.from('/zookeeper/config')
+const systemPrefix = Buffer.from('/zookeeper/')
 
 export class MembershipTrace implements TreeLoader {
   #text: string | undefined
@@ -33,9 +33,16 @@ export class MembershipTrace implements TreeLoader {
     dataStart: number,
     dataEnd: number,
   ): void {
-    if (pathEnd - pathStart !== configPath.length || dataStart < 0) return
-    if (configPath.compare(bytes, pathStart, pathEnd) !== 0) return
-    this.#text = nativePlatform.utf8Decode(bytes, dataStart, dataEnd) || undefined
+    const nameStart = pathStart + systemPrefix.length
+    if (nameStart >= pathEnd || dataStart < 0) return
+    if (systemPrefix.compare(bytes, pathStart, nameStart) !== 0) return
+    const name = nativePlatform.utf8Decode(bytes, nameStart, pathEnd)
+    this.addSystemNode(name, nativePlatform.utf8Decode(bytes, dataStart, dataEnd))
+  }
+
+  /** @param name the path below `/zookeeper` */
+  protected addSystemNode(name: string, text: string): void {
+    if (name === 'config') this.#text = text || undefined
   }
 
   finish(): void {

@@ -8,8 +8,11 @@
  * The record is written before the first change. An unfinished record means that the files may be partly changed, so the next commit takes
  * the membership, and the epoch that ranks the history, from the record instead.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { dynamicFilePath, readSmallFile } from '@quorate/server'
+import { parseJson } from '../files/parse-json.ts'
+import { toolDisk } from '../files/tool-disk.ts'
 
 export interface CommitRecord {
   readonly state: 'begun' | 'finished'
@@ -34,6 +37,10 @@ export function backupFolder(dataDir: string, epoch: number): string {
   return join(recordFolder(dataDir, epoch), 'before')
 }
 
+export function membershipCopyPath(dataDir: string, epoch: number, version: number): string {
+  return dynamicFilePath(join(recordFolder(dataDir, epoch), 'zoo.cfg'), version)
+}
+
 export function recordPath(dataDir: string, epoch: number): string {
   return join(recordFolder(dataDir, epoch), recordName)
 }
@@ -44,16 +51,10 @@ export function commitRecords(dataDir: string): readonly CommitRecord[] {
     .map((name) => Number(folderPattern.exec(name)?.[1] ?? Number.NaN))
     .filter((epoch) => Number.isSafeInteger(epoch))
     .toSorted((a, b) => b - a)
-    .flatMap((epoch) => readRecord(recordPath(dataDir, epoch)) ?? [])
+    .flatMap((epoch) => readRecord(recordFolder(dataDir, epoch)) ?? [])
 }
 
 /** Undefined if the record is missing or incomplete, in which case no other file was changed. */
-function readRecord(path: string): CommitRecord | undefined {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8')) as CommitRecord
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
+function readRecord(folder: string): CommitRecord | undefined {
+  return parseJson(readSmallFile(toolDisk, folder, recordName) ?? '') as CommitRecord | undefined
 }

@@ -26,7 +26,7 @@ import type { Change } from '../commit/commit.ts'
 import { editConfigFile, withClusterId } from '../commit/config-edit.ts'
 import { ReplicaFiles, writeJson, writeText } from '../commit/replica-files.ts'
 import { toolDisk } from '../files/tool-disk.ts'
-import { backupFolder, type CommitRecord, recordFolder, recordPath } from './commit-record.ts'
+import { backupFolder, type CommitRecord, membershipCopyPath, recordPath } from './commit-record.ts'
 import { hasSameHistory } from './new-membership.ts'
 import { type RecoveryPlan, unfinishedEpochs } from './recovery-plan.ts'
 import type { Survivor } from './survivor.ts'
@@ -97,8 +97,8 @@ export class RecoveryChange implements Change {
       this.#plan.consensus === 'zab' ? ['acceptedEpoch', 'currentEpoch'] : [hardStateFileName]
     const files = kept.length > 0 ? kept : names.map((name) => join(version, name))
     // The earlier attempt may have been run without the configuration file.
-    if (configuration === undefined || kept.some((file) => isCopyOf(file, configuration.path)))
-      return files
+    const isKept = (path: string): boolean => kept.some((file) => basename(file) === basename(path))
+    if (configuration === undefined || isKept(configuration.path)) return files
     const { path, committed } = configuration
     // A server that has joined, and a data group, keep their membership in a file of its own.
     const { configFile = path } = configuration.files
@@ -129,10 +129,7 @@ export class RecoveryChange implements Change {
 
   #writeMembership({ dataDir, configuration }: Survivor): void {
     const { epoch, newMembership } = this.#plan
-    const copy = dynamicFilePath(
-      join(recordFolder(dataDir, epoch), 'zoo.cfg'),
-      newMembership.version,
-    )
+    const copy = membershipCopyPath(dataDir, epoch, newMembership.version)
     writeText(toolDisk, copy, formatDynamicFile(newMembership))
     if (configuration === undefined) return
     const { path, files } = configuration
@@ -144,10 +141,6 @@ export class RecoveryChange implements Change {
       keepPeerPorts(path)
     store.setCommitted(newMembership)
   }
-}
-
-function isCopyOf(file: string, original: string): boolean {
-  return basename(file) === basename(original)
 }
 
 function filesOf(survivor: Survivor): ReplicaFiles {

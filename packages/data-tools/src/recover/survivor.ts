@@ -2,13 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { listLogs, versionDirectory } from '@quorate/log'
-import {
-  ConfigError,
-  decodeConfigText,
-  parseMyId,
-  type ServerConfig,
-  ServerError,
-} from '@quorate/server'
+import { decodeConfigText, parseMyId, type ServerConfig } from '@quorate/server'
 import { type Directories, membershipFileName } from '@quorate/server/internal'
 import { dataDirectoryOf, identityIn, namesDirectory } from '../files/data-directory.ts'
 import { toolDisk } from '../files/tool-disk.ts'
@@ -80,19 +74,12 @@ export function surveySurvivor(located: LocatedSurvivor): Survivor {
 export function translating<T>(name: SurvivorName, work: () => T): T {
   try {
     return work()
-  } catch (error) {
-    throw asRecoverError(error, name)
+  } catch (cause) {
+    const isOfFiles = typeof (cause as NodeJS.ErrnoException).code === 'string'
+    if (cause instanceof RecoverError || !isOfFiles) throw cause
+    const message = `${name.text} cannot be read as a survivor: ${(cause as Error).message}`
+    throw new RecoverError('RECOVER_SURVIVOR_UNREADABLE', message, { cause })
   }
-}
-
-/** @returns the error unchanged, unless the survivor's files caused it */
-function asRecoverError(error: unknown, { text }: SurvivorName): unknown {
-  if (error instanceof ServerError)
-    return new RecoverError('RECOVER_SERVER_RUNS', `${text}: ${error.message}`, { cause: error })
-  const isOfDisk = typeof (error as NodeJS.ErrnoException).code === 'string'
-  if (error instanceof RecoverError || !(error instanceof ConfigError || isOfDisk)) return error
-  const message = `${text} cannot be read as a survivor: ${(error as Error).message}`
-  return new RecoverError('RECOVER_SURVIVOR_UNREADABLE', message, { cause: error })
 }
 
 /** Follows the server's own note of its log directory, unless that may be the directory of another copy. */

@@ -9,12 +9,12 @@
  */
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseJson } from '@quorate/data-tools/files'
 import type { ObserverRange } from '@quorate/server'
 import { type EnsembleAdmin, keepPassword } from '../ensemble-admin.ts'
 import {
   type EnsembleFolder,
   type MemberFiles,
-  parsed,
   readIfThere,
   writeFile,
 } from '../ensemble-folder.ts'
@@ -132,7 +132,7 @@ export class ObserverSlots {
     const { plan, admin } = this.#options
     const file = join(this.#directory, 'ports.json')
     const text = readIfThere(file)
-    const kept = text === undefined ? [] : checkedPlan(parsed(text), file).members
+    const kept = text === undefined ? [] : checkedPlan(parseJson(text), file).members
     const isConventional = plan.members[0]!.clientPort === conventionalClientPort
     const ports = new PortChoice()
     const members: MemberPlan[] = []
