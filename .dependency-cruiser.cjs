@@ -47,7 +47,7 @@ const allow = {
     'partition',
   ],
   console: ['admin'],
-  'data-tools': ['protocol', 'tree', 'log', 'server', 'cluster', 'partition'],
+  'data-tools': ['protocol', 'tree', 'log', 'replica', 'server', 'cluster', 'partition'],
   cli: [
     'protocol',
     'tree',

@@ -9,6 +9,7 @@ export type { PositionCheck } from './change-journal/journal-queries.ts'
 export { isSamePosition, type JournalMarker, type JournalPosition } from './change-journal/chunk.ts'
 export type { JournalReader } from './change-journal/journal-reader.ts'
 export { journalDirectory } from './change-journal/segment-files.ts'
+export { neededLogZxidIn } from './change-journal/stopped-journal.ts'
 export type { ChangeService, StreamRequest } from './change-streams/serving/change-service.ts'
 export {
   changeLimitDefaults,

@@ -13,6 +13,7 @@ import {
   type StoredRecoveryOptions,
   versionDirectory,
 } from '@quorate/log'
+import { neededLogZxidIn } from '@quorate/replica/internal'
 import {
   checkDirectoryEngine,
   checkStorage,
@@ -123,15 +124,15 @@ async function migrate(
       toolDisk,
     )
     if (stores === undefined) return
+    const replica = { disk: toolDisk, dataDirectory: config.dataDir, platform: nativePlatform }
     const options: StoredRecoveryOptions = {
-      disk: toolDisk,
-      dataDirectory: config.dataDir,
+      ...replica,
       logDirectory: config.dataLogDir,
       store: stores.options,
-      platform: nativePlatform,
       decompressor: nativeDecompressor,
       treeOptions: { platform: nativePlatform, extendedTypesEnabled: config.extendedTypesEnabled },
       pauseLoad,
+      keptZxid: (zxid) => neededLogZxidIn(replica, zxid),
     }
     const snapshotOptions = {
       writesDigest: config.digestEnabled,

@@ -143,9 +143,9 @@ export class ChangeJournal extends JournalQueries {
 
   // Calls from the history.
 
-  /** Reads the files. Call it before the first tree is loaded. */
-  start(log: LendingLog): void {
-    if (this.keeper.loans !== undefined) this.keeper.loans.log = log
+  /** Reads the files. Call it before the first tree is loaded. Without a log, no term may start. */
+  start(log?: LendingLog): void {
+    if (this.keeper.loans !== undefined && log !== undefined) this.keeper.loans.log = log
     this.keeper.load()
   }
 
