@@ -35,6 +35,8 @@ export interface ReplicaOptions {
   readonly maxSessionTimeoutMs: number
   /** Longest frame from a client, in bytes. */
   readonly juteMaxBuffer: number
+  /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 2,000. */
+  readonly expirySliceCost?: number | undefined
   /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number
   /** Like globalOutstandingLimit, but in bytes. It covers requests in flight and replies that wait for earlier ones. */

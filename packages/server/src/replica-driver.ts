@@ -4,7 +4,8 @@
  * 1. Calls into the replica never overlap, and none is made after it has stopped or failed.
  * 2. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of peers or clients.
  * 3. A disk failure is final: nothing is acknowledged after it, and the server stops. Any event can fail this way by reading the store.
- * 4. The clocks are read at most once per event.
+ * 4. The replica sees one time per event.
+ * 5. While work makes progress but delays the timers, `keepAlive` replaces their heartbeats. It is the only call that overlaps others.
  */
 import type { Appointment, LogCode } from '@quorate/consensus'
 import {
@@ -18,6 +19,7 @@ import {
 } from '@quorate/replica'
 import type { SessionId } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
+import { onProgress, progressed, progressIntervalMs } from './event-loop/progress.ts'
 import { monotonicMs, Timers } from './event-loop/timers.ts'
 import { atTurnEnd } from './event-loop/turn-end.ts'
 import { isStoreFailure } from './lifecycle/server-error.ts'
@@ -52,6 +54,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
   readonly #options: ReplicaDriverOptions
   readonly #timers = new Timers()
   readonly #endTurn = (): void => this.replica.turnEnded()
+  readonly #stopKeepingAlive: (() => void) | undefined
   #isOver = false
   /** Resolves the promise of {@link stop}. */
   #ended: () => void = () => {}
@@ -66,6 +69,11 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
     this.termObserver = options.termObserver
     const parts = options.replica(this)
     this.replica = options.compose?.(parts) ?? new ServerReplica(parts)
+    this.#stopKeepingAlive =
+      parts.ensemble &&
+      onProgress(() => {
+        if (this.#timers.isOverdue(progressIntervalMs)) this.replica.keepAlive()
+      })
   }
 
   get isServing(): boolean {
@@ -81,7 +89,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
   ownsEphemerals(id: SessionId): boolean {
     let isOwner = true
     if (this.isServing)
-      this.enter(() => (isOwner = this.replica.tree.znodes.ephemeralPaths(id).length > 0))
+      this.enter(() => (isOwner = this.replica.tree.znodes.ephemeralCountOf(id) > 0))
     return isOwner
   }
 
@@ -105,6 +113,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
     }
     this.#isEntered = false
     this.#options.eventEnded?.()
+    progressed()
   }
 
   // Requests of the replica.
@@ -222,6 +231,7 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
   #end(): void {
     this.#isOver = true
     this.#timers.cancelAll()
+    this.#stopKeepingAlive?.()
     this.#ended()
   }
 }

@@ -71,6 +71,11 @@ export interface Engine {
   accept(port: PeerPort, link: PeerLink): PeerLinkListener
   /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
+  /**
+   * Shows the peers that this server is alive although its timers are overdue. Unlike all other methods, it may be called in the middle
+   * of an event: it only writes to links, and leaves buffered output where it is.
+   */
+  keepAlive?(): void
   status(): EngineStatus
   /**
    * Makes this leader drop further submissions, commit the proposals in flight and step down in favour of another voter, which leads

@@ -42,6 +42,15 @@ export class DiskLag {
     }
   }
 
+  /** A stalled server does not notice that an fsync has completed, which is not the disk's fault. */
+  excludeStall({ stalledMs, nowMs }: { readonly stalledMs: number; readonly nowMs: number }): void {
+    this.#sumMs = Math.max(0, this.#sumMs - (1 + recoverySpeed) * stalledMs)
+    if (this.#watched === undefined) return
+    const sinceMs = Math.min(nowMs, this.#watched.sinceMs + stalledMs)
+    this.#watched = { zxid: this.#watched.zxid, sinceMs }
+    this.#summedToMs = sinceMs
+  }
+
   /** A lower bound on the lag of the fsync that covers the watched transaction; 0 if there is no lag. */
   lagMs(nowMs: number): number {
     return this.#watched === undefined ? 0 : nowMs - this.#watched.sinceMs

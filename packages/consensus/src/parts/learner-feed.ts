@@ -54,6 +54,7 @@ export class LearnerFeed {
   #queueStart = 0
   #queuedBytes = 0
   #hadGap = false
+  #isHandshakeQueued = false
   readonly #later: (run: () => void) => void
   /** The next slice is already scheduled. */
   #isNextDue = false
@@ -85,6 +86,13 @@ export class LearnerFeed {
     if (this.isLive) return this.#channel.send(type, zxid, data)
     this.#queue.push({ type, zxid, data })
     this.#queuedBytes += weightOf(data)
+  }
+
+  /** Sends the packet that lets the learner serve. Keep-alives never overtake it. */
+  endHandshake(type: number, zxid: Zxid): void {
+    this.send(type, zxid)
+    if (this.isLive) this.#channel.allowKeepAlives()
+    else this.#isHandshakeQueued = true
   }
 
   /** See {@link PacketChannel.sendCommit}. */
@@ -154,6 +162,7 @@ export class LearnerFeed {
       if (this.#channel.queuedBytes >= until || this.#waitsForDisk()) return true
     }
     this.#sendQueued(until)
+    if (this.#isHandshakeQueued && this.isLive) this.#channel.allowKeepAlives()
     return true
   }
 

@@ -50,6 +50,7 @@ export const keepAliveZxid: Zxid = -1
 export const establishedLimits: QuorumPacketLimits = { dataLengthMax: 0x7fff_0000 }
 
 const writerBytes = 4_096
+const noData = new Uint8Array(0)
 
 export class PacketChannel implements PeerLinkListener {
   readonly #link: PeerLink
@@ -59,6 +60,7 @@ export class PacketChannel implements PeerLinkListener {
   #isHeld = false
   #isRaw = false
   #isOver = false
+  #keepAlives: 'refused' | 'after-flush' | 'allowed' = 'refused'
   #sentBytes = 0
   #receivedBytes = 0
   /** The position in the output of the last COMMIT that {@link sendCommit} wrote. */
@@ -130,9 +132,28 @@ export class PacketChannel implements PeerLinkListener {
     const out = this.#out
     if (out.position === 0) return
     this.#commitEnd = -1
+    if (this.#keepAlives === 'after-flush') this.#keepAlives = 'allowed'
     this.#sentBytes += out.position
     if (this.#isOver || this.#link.write(out.bytes, 0, out.position)) out.clear()
     else this.#out = new JuteWriter(writerBytes)
+  }
+
+  /** The handshake and any raw stream end with the output so far. */
+  allowKeepAlives(): void {
+    this.#keepAlives = this.#out.position === 0 ? 'allowed' : 'after-flush'
+  }
+
+  /**
+   * Sends an empty packet at once. It overtakes the buffered output, whose last packet may be incomplete.
+   * @returns false if the peer may not expect it yet
+   */
+  keepAlive(type: number, zxid: Zxid): boolean {
+    if (this.#isOver || this.#keepAlives !== 'allowed') return false
+    const packet = new JuteWriter(32)
+    writeQuorumPacket(packet, type, zxid, noData, 0, 0)
+    this.#sentBytes += packet.position
+    this.#link.write(packet.bytes, 0, packet.position)
+    return true
   }
 
   /** Flushes the output and closes the link. Nothing more is received, and the owner is not notified. */

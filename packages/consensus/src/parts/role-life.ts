@@ -57,9 +57,11 @@ export class RoleLife {
     return timer
   }
 
-  every(intervalMs: number, run: () => void): void {
+  /** @param run receives the time by which it is late, during which this server may not have read its input */
+  every(intervalMs: number, run: (stalledMs: number) => void): void {
+    const dueMs = this.#clock.nowMs + intervalMs
     this.after(intervalMs, () => {
-      run()
+      run(Math.max(0, this.#clock.nowMs - dueMs))
       if (!this.#isOver) this.every(intervalMs, run)
     })
   }

@@ -38,6 +38,8 @@ export interface Activity {
   readonly hasQueuedEntries?: boolean
   start(): void
   turnEnded?(): void
+  /** See `Engine.keepAlive`. */
+  keepAlive?(): void
   learners?(): LearnerStatus[]
   /** Closes the activity's connections. Its timers end with its {@link RoleLife}. */
   end?(): void

@@ -139,6 +139,10 @@ export class ReplicatedEngine implements Engine {
     log.window.turnEnded(this.#activity?.hasQueuedEntries === true)
   }
 
+  keepAlive(): void {
+    this.#activity?.keepAlive?.()
+  }
+
   status(): EngineStatus {
     const { state, elections } = this.#server
     const activity = this.#activity

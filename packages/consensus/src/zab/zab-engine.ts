@@ -217,6 +217,10 @@ export class ZabEngine {
     this.#window.turnEnded(this.#role?.hasQueuedProposals === true)
   }
 
+  keepAlive(): void {
+    this.#role?.keepAlive()
+  }
+
   /** Leaves the role and the election for good, and calls `done` when the log is durable. */
   stop(done: () => void): void {
     this.#isStopped = true

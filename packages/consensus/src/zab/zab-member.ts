@@ -74,6 +74,10 @@ export class ZabMember implements Engine {
     this.#zab.turnEnded()
   }
 
+  keepAlive(): void {
+    this.#zab.keepAlive()
+  }
+
   status(): EngineStatus {
     const zab = this.#zab
     return {

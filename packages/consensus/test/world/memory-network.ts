@@ -7,6 +7,8 @@ import { VirtualTime } from './virtual-time.ts'
 export class MemoryNode extends MemoryMemberships implements Clock {
   readonly id: number
   isUp = false
+  /** While it is set, the timers that are due wait here. */
+  overdue: (() => void)[] | undefined
   readonly #clock: Clock
   #crashCount = 0
 
@@ -23,7 +25,9 @@ export class MemoryNode extends MemoryMemberships implements Clock {
   after(delayMs: number, run: () => void): Appointment {
     const crashCount = this.#crashCount
     return this.#clock.after(delayMs, () => {
-      if (crashCount === this.#crashCount) run()
+      if (crashCount !== this.#crashCount) return
+      if (this.overdue === undefined) run()
+      else this.overdue.push(run)
     })
   }
 

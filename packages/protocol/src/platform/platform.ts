@@ -18,6 +18,8 @@ export interface Platform {
   utf8Encode(text: string): Uint8Array
   /** Returns the memory of an array to the operating system without waiting for the garbage collector. Its contents are lost. */
   discard?(array: ArrayBufferView): void
+  /** Long computations call this between their steps, so that a busy server can show its peers that it is alive. It changes no state. */
+  progressed?(): void
 }
 
 /** Shorter copies are faster byte by byte, because a native copy needs a subarray view. */

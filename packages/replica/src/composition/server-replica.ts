@@ -1,6 +1,6 @@
 /**
  * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an ensemble
- * are the same replica with different engines. The driver's calls into it never overlap.
+ * are the same replica with different engines. The driver's calls into it never overlap, except for `keepAlive`.
  *
  * 1. The engine is created once, after the history is loaded.
  * 2. After `stop` the replica takes no new input, and starts no new service.
@@ -124,6 +124,11 @@ export class ServerReplica {
    */
   endSession(id: SessionId): boolean {
     return this.terms.service?.authority.endSession?.(id) ?? false
+  }
+
+  /** See {@link Engine.keepAlive}. */
+  keepAlive(): void {
+    this.#engine?.keepAlive?.()
   }
 
   /** See {@link Engine.giveWay}. */

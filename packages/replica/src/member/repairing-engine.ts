@@ -74,6 +74,10 @@ export class RepairingEngine implements Engine {
     this.#engine.turnEnded()
   }
 
+  keepAlive(): void {
+    this.#engine.keepAlive?.()
+  }
+
   status(): EngineStatus {
     return { ...this.#engine.status(), state: this.state }
   }

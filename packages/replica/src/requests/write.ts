@@ -31,7 +31,7 @@ export interface Write {
   readonly identities: readonly Identity[]
   /** For a createSession, the connection that waits for the session. */
   readonly connecting?: ClientConnection | undefined
-  /** Called when its transaction has been applied. Only the writes of a `GroupService` have it. */
+  /** Called when its transaction has been applied. */
   readonly applied?: () => void
 }
 

@@ -284,7 +284,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   turnEnded(): void {
     // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
     const isExpiring = this.#globals.expiry.isUnfinished
-    if (isExpiring) this.#globals.expiry.run(this.#host.nowMs)
+    if (isExpiring) this.#globals.expiry.resume(this.#host.nowMs)
     if (this.#locals.turnEnded() || isExpiring) this.#host.requestTurnEnd()
   }
 

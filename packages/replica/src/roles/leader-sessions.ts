@@ -46,7 +46,11 @@ export class LeaderSessions implements SessionExpiryHost {
     this.#sessions = parts.sessions
     this.#refusals = new SessionRefusals(parts.term)
     this.#tickedAtMs = host.nowMs
-    this.expiry = new SessionExpiry(parts.sessions, this, host.cold)
+    this.expiry = new SessionExpiry(parts.sessions, this, {
+      cold: host.cold,
+      sliceCost: parts.options.expirySliceCost,
+      ephemeralCountOf: ({ id }) => tree.znodes.ephemeralCountOf(id),
+    })
     for (const [id, timeoutMs] of tree.timeoutMsBySession)
       this.#sessions.add(id, timeoutMs, host.nowMs)
   }
@@ -131,8 +135,16 @@ export class LeaderSessions implements SessionExpiryHost {
     const { mayExpire, pipeline } = this.#parts
     const isClosable = mayExpire(session.id)
     this.#sessions.setClosing(session)
-    if (isClosable)
-      pipeline.closeSession(serverWrite(OpCode.closeSession, session, this.#host.wallMs))
+    if (!isClosable) return
+    const closed = this.expiry.proposing(session)
+    const applied = (): void => {
+      closed()
+      if (this.expiry.isUnfinished) this.#host.requestTurnEnd()
+    }
+    pipeline.closeSession({
+      ...serverWrite(OpCode.closeSession, session, this.#host.wallMs),
+      applied,
+    })
   }
 
   /**

@@ -91,7 +91,7 @@ export class LocalSessions implements SessionExpiryHost {
 
   /** @returns whether more sessions may have to be expired in the next event-loop iteration */
   turnEnded(): boolean {
-    if (this.#expiry.isUnfinished) this.#expiry.run(this.#host.nowMs)
+    if (this.#expiry.isUnfinished) this.#expiry.resume(this.#host.nowMs)
     return this.#expiry.isUnfinished
   }
 

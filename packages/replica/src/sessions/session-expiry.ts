@@ -1,8 +1,10 @@
 /**
  * Expires the sessions that have been silent for their timeout.
  *
- * 1. At most {@link expiredPerTurnMax} expire per event-loop iteration, so that a mass expiry does not delay input.
- * 2. A session does not expire while this server itself leaves its pings unread.
+ * 1. Sessions expire in slices, so that a mass expiry does not delay input. A slice includes the closes that are still in flight,
+ *    because every server may apply those together.
+ * 2. A session does not expire while this server itself leaves its pings unread. Only a tick finds sessions due, because it
+ *    follows the input.
  * 3. With a stored tree, a session ends only once its ephemerals are loaded. A heartbeat that arrives before then still counts.
  */
 import { formatSessionId } from '@quorate/protocol'
@@ -10,12 +12,21 @@ import type { ColdReads, Load } from '../cold/cold-reads.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import type { Session, SessionTracker } from './session-tracker.ts'
 
-export const expiredPerTurnMax = 500
+/** The work of ending a session, in deleted ephemerals. */
+const sessionCost = 4
+const usualSliceCost = 2_000
 
 export interface SessionExpiryHost {
   /** Whether this server has stopped reading the session's input for its own reasons, not because the client leaves replies unread. */
   isInputPaused(session: Session): boolean
   expire(session: Session): void
+}
+
+export interface SessionExpiryOptions {
+  readonly cold?: ColdReads | undefined
+  /** See `ReplicaOptions.expirySliceCost`. */
+  readonly sliceCost?: number | undefined
+  readonly ephemeralCountOf?: (session: Session) => number
 }
 
 /** Logs and counts the expiry of a session. Call it before the session leaves its bucket. */
@@ -35,38 +46,70 @@ export function reportExpiry(host: AuthorityHost, session: Session): void {
 }
 
 export class SessionExpiry {
-  /** Whether more sessions may have expired, so that `run` must be called again in the next event-loop iteration. */
+  /** Whether more sessions may have expired, so that `resume` must be called again in the next event-loop iteration. */
   isUnfinished = false
   readonly #sessions: SessionTracker
   readonly #host: SessionExpiryHost
   readonly #cold: ColdReads | undefined
   readonly #loads = new Map<Session, Load>()
+  readonly #options: SessionExpiryOptions
+  #tickedAtMs = 0
+  #inFlightCost = 0
+  #waitsForCommit = false
 
-  constructor(sessions: SessionTracker, host: SessionExpiryHost, cold?: ColdReads) {
-    this.#cold = cold
+  constructor(
+    sessions: SessionTracker,
+    host: SessionExpiryHost,
+    options: SessionExpiryOptions = {},
+  ) {
+    this.#cold = options.cold
     this.#sessions = sessions
     this.#host = host
+    this.#options = options
   }
 
+  /** Call it at each tick. */
   run(nowMs: number): void {
-    const countMax = expiredPerTurnMax + this.#loads.size
-    const due = this.#sessions.expired(nowMs, countMax)
-    let count = 0
+    this.#tickedAtMs = nowMs
+    this.resume(nowMs)
+  }
+
+  /** The close of an expired session is being proposed. @returns the function to call when it has been applied */
+  proposing(session: Session): () => void {
+    const cost = this.#costOf(session)
+    this.#inFlightCost += cost
+    return () => {
+      this.#inFlightCost -= cost
+      this.isUnfinished ||= this.#waitsForCommit
+    }
+  }
+
+  resume(nowMs: number): void {
+    const { sliceCost = usualSliceCost } = this.#options
+    let leftCost = sliceCost - this.#inFlightCost
     this.isUnfinished = false
+    this.#waitsForCommit = leftCost <= 0
+    if (this.#waitsForCommit) return
+    const countMax = Math.ceil(leftCost / sessionCost) + this.#loads.size
+    const due = this.#sessions.expired(this.#tickedAtMs, countMax)
     for (const session of due) {
-      if (count === expiredPerTurnMax) break
+      if (leftCost <= 0) break
       if (!session.isEndRequested && this.#host.isInputPaused(session))
         this.#sessions.touch(session, nowMs)
       else if (this.#isLoaded(session)) this.#host.expire(session)
       else continue
-      count++
+      leftCost -= this.#costOf(session)
     }
-    if (count === expiredPerTurnMax || due.length === countMax) this.isUnfinished = true
+    if (leftCost <= 0 || due.length === countMax) this.isUnfinished = true
     for (const [session, load] of this.#loads) {
-      if (!load.isDone) continue
+      if (!load.isDone || (leftCost <= 0 && !session.isClosing)) continue
       load.release()
       this.#loads.delete(session)
     }
+  }
+
+  #costOf(session: Session): number {
+    return sessionCost + (this.#options.ephemeralCountOf?.(session) ?? 0)
   }
 
   /** Starts to load the session's ephemerals if necessary. */

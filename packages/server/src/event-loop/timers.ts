@@ -10,10 +10,30 @@ import type { Appointment } from '@quorate/consensus'
 
 /** A timer that fires later than this indicates a process stall. */
 const stallMs = 100
+/** A stall that could make a live session seem expired. */
+const longStallMs = 500
 
 /** Monotonic time in whole milliseconds, ZooKeeper's unit for latencies and session times. */
 export function monotonicMs(): number {
   return Math.floor(performance.now())
+}
+
+/** The callbacks that wait for {@link releaseTimers}. */
+let held: (() => void)[] | undefined
+
+/** Delays all callbacks of this thread, because the thread that reads its sockets is busy. They then see that as a stall of their own. */
+export function holdTimers(): void {
+  held ??= []
+}
+
+export function releaseTimers(): void {
+  for (const run of held ?? []) setImmediate(run)
+  held = undefined
+}
+
+function runUnlessHeld(run: () => void): void {
+  if (held === undefined) run()
+  else held.push(run)
 }
 
 /** One-shot timers, which can be cancelled until their callback runs. */
@@ -26,20 +46,28 @@ export class Timers {
     return timer
   }
 
+  /** Whether a callback is more than `lateMs` late. */
+  isOverdue(lateMs: number): boolean {
+    const limitMs = performance.now() - lateMs
+    for (const { dueAtMs } of this.#pending) if (dueAtMs < limitMs) return true
+    return false
+  }
+
   cancelAll(): void {
     for (const timer of this.#pending) timer.cancel()
   }
 }
 
 class Timer implements Appointment {
+  readonly dueAtMs: number
   readonly #pending: Set<Timer>
   readonly #timer: NodeJS.Timeout
 
   constructor(pending: Set<Timer>, delayMs: number, run: () => void) {
     this.#pending = pending
-    const dueAtMs = performance.now() + delayMs
+    this.dueAtMs = performance.now() + delayMs
     this.#timer = setTimeout(() => {
-      const isStall = performance.now() - dueAtMs > stallMs
+      const isStall = performance.now() - this.dueAtMs > stallMs
       runAfterInput({ isStall, stallMs }, () => {
         if (this.#pending.delete(this)) run()
       })
@@ -111,13 +139,17 @@ function runAfterInput(
   setImmediate(() => {
     // Check only once, so that timers still run if every iteration is this slow.
     if (performance.now() - firedAtMs > timer.stallMs) runAfter(iterationsAfterStall, run)
-    else run()
+    else runUnlessHeld(run)
   })
 }
 
-function runAfter(iterations: number, run: () => void): void {
+/** @param extraCount how often to wait again if the last iteration has itself left input unread for long */
+function runAfter(iterations: number, run: () => void, extraCount = iterationsAfterStall): void {
+  const startMs = performance.now()
   setImmediate(() => {
     if (iterations > 1) runAfter(iterations - 1, run)
-    else run()
+    else if (extraCount > 0 && performance.now() - startMs > longStallMs)
+      runAfter(1, run, extraCount - 1)
+    else runUnlessHeld(run)
   })
 }

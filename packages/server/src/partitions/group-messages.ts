@@ -35,6 +35,9 @@ export type ToGroup =
   | { readonly type: 'opened'; readonly linkId: number }
   | { readonly type: 'unreachable'; readonly linkId: number; readonly reason: string }
   | { readonly type: 'stop' }
+  /** The main thread is not reading its sockets. It repeats `busy` until it has read them again. */
+  | { readonly type: 'busy' }
+  | { readonly type: 'caught-up' }
 
 export type FromGroup =
   | {

@@ -1,8 +1,9 @@
 /** A data group on a thread of its own. The main thread connects the group's links to sockets. */
-import { Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
 import { startSharingPool } from '../disk/pool-shares.ts'
+import { onProgress } from '../event-loop/progress.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { FromGroup, GroupSetup, ToGroup } from './group-messages.ts'
 import { type GroupHost, HostedGroup } from './hosted-group.ts'
@@ -11,6 +12,8 @@ import type { ThreadLink } from './pipe/thread-link.ts'
 import { ThreadPipe } from './pipe/thread-pipe.ts'
 
 const workerFiles = ['./group-worker.ts', './group-worker.js'] as const
+/** The group is notified of an event-loop iteration of the main thread that lasts this long. */
+const busyMs = 80
 
 export class GroupThread extends HostedGroup implements LocalReplica {
   readonly #host: GroupHost
@@ -18,17 +21,23 @@ export class GroupThread extends HostedGroup implements LocalReplica {
   readonly #worker: Worker
   readonly #pipe: ThreadPipe<FromGroup, ToGroup>
   readonly #diallingByLinkId = new Map<number, Dialling>()
+  readonly #stopRelaying: () => void
   #lastLinkId = 1
+  #isBusy = false
 
   constructor(host: GroupHost, start: ReplicaStart, setup: GroupSetup) {
     super(host, start.group)
     this.#host = host
     this.#start = start
-    this.#worker = this.#spawn(setup)
+    const { port1, port2 } = new MessageChannel()
+    this.#worker = this.#spawn(setup, port2)
     this.#pipe = new ThreadPipe({
-      port: this.#worker,
+      port: port1,
       enter: host.enter,
       received: (message) => this.#received(message),
+    })
+    this.#stopRelaying = onProgress((blockedMs) => {
+      if (blockedMs >= busyMs) this.#relayHeartbeats()
     })
   }
 
@@ -52,14 +61,28 @@ export class GroupThread extends HostedGroup implements LocalReplica {
     void this.#worker.terminate()
   }
 
-  #spawn(setup: GroupSetup): Worker {
+  /** Keeps the group and its peers from blaming each other for the silence of this thread. */
+  #relayHeartbeats(): void {
+    this.#pipe.forwardEarly()
+    this.#pipe.send({ type: 'busy' })
+    if (this.#isBusy) return
+    this.#isBusy = true
+    // The sockets are read between the two callbacks.
+    setImmediate(setImmediate, () => {
+      this.#isBusy = false
+      this.#pipe.send({ type: 'caught-up' })
+    })
+  }
+
+  #spawn(setup: GroupSetup, port: MessagePort): Worker {
     const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
     // A thread inherits the options of its process, and `--input-type` forbids a file as the entry point.
     const worker = startSharingPool(
       () =>
         new Worker(`import(${JSON.stringify(file.href)})`, {
           eval: true,
-          workerData: setup,
+          workerData: { port, setup },
+          transferList: [port],
           name: `group ${setup.group}`,
         }),
     )
@@ -109,6 +132,8 @@ export class GroupThread extends HostedGroup implements LocalReplica {
   }
 
   #exited(): void {
+    this.#stopRelaying()
+    this.#pipe.deliverAll()
     for (const dialling of this.#diallingByLinkId.values()) dialling.cancel()
     this.#diallingByLinkId.clear()
     this.#pipe.closeLinks()

@@ -1,7 +1,9 @@
 /** The entry point of a data group's thread. The thread has no sockets: all links use the pipe. */
-import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
+import { type MessagePort, workerData } from 'node:worker_threads'
 import type { Dialling, DialListener } from '@quorate/consensus'
 import type { LinkKind } from '@quorate/partition'
+import { onProgress, progressed } from '../event-loop/progress.ts'
+import { holdTimers, releaseTimers } from '../event-loop/timers.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { FromGroup, GroupReport, GroupSetup, ToGroup } from './group-messages.ts'
 import { type GroupOwner, GroupServer } from './group-server.ts'
@@ -30,6 +32,8 @@ class GroupWorker implements GroupOwner {
       received: (message) => this.#received(message),
     })
     server.start()
+    // This listener runs after the one that writes the heartbeats.
+    onProgress(() => this.#pipe!.flush())
   }
 
   report(report: GroupReport): void {
@@ -51,6 +55,11 @@ class GroupWorker implements GroupOwner {
 
   #received(message: ToGroup): void {
     if (message.type === 'stop') return void this.#server.stop()
+    if (message.type === 'caught-up') return releaseTimers()
+    if (message.type === 'busy') {
+      holdTimers()
+      return progressed()
+    }
     // Undefined if the attempt was cancelled while the answer was on its way.
     const listener = this.#listenerByLinkId.get(message.linkId)
     this.#listenerByLinkId.delete(message.linkId)
@@ -66,4 +75,5 @@ class GroupWorker implements GroupOwner {
   }
 }
 
-await new GroupWorker(parentPort!).run(workerData as GroupSetup)
+const { port, setup } = workerData as { readonly port: MessagePort; readonly setup: GroupSetup }
+await new GroupWorker(port).run(setup)

@@ -8,6 +8,7 @@ import { hash, randomInt } from 'node:crypto'
 import { crc32 as nativeCrc32 } from 'node:zlib'
 import { adler32, crc32, type Platform, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { seedPathHash } from '@quorate/tree'
+import { progressed } from '../event-loop/progress.ts'
 import { vectorAdler32 } from './vector-adler32.ts'
 import { vectorCrc32, vectorCrcBytesMin } from './vector-crc32.ts'
 import { discardPages } from './discard-pages.ts'
@@ -73,4 +74,5 @@ export const nativePlatform: Platform = {
     return utf8Slice.call(bytes, start, end)
   },
   utf8Encode,
+  progressed,
 }

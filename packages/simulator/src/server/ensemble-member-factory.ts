@@ -46,6 +46,7 @@ export function memberOptions(
       minSessionTimeoutMs: 400,
       maxSessionTimeoutMs: 50 * tickTimeMs,
       snapCount: settings.snapCount,
+      expirySliceCost: settings.expirySliceCost,
       reconfigEnabled: true,
       superDigest,
       enforceQuota: true,

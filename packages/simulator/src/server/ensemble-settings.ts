@@ -33,6 +33,8 @@ export interface EnsembleSettings {
   readonly leaderDiskLagMs: number
   /** A server loads its state in slices of this size, so that faults can interrupt a load. */
   readonly loadSliceBytes: number
+  /** See `ReplicaOptions.expirySliceCost`. */
+  readonly expirySliceCost?: number
   /** Whether client connections stay open between terms. */
   readonly holdsConnections: boolean
   /** Whether the servers have the default timeouts of production instead of short ones. */
@@ -79,6 +81,7 @@ export function drawSettings(
     hasObserverMasters: random.fork('observer masters').chance(0.4) && isZab,
     snapshotsHaveOutcomes: random.fork('outcomes in snapshots').chance(0.7),
     loadSliceBytes: random.fork('load slices').pick(loadSlicesBytes),
+    expirySliceCost: random.fork('expiry slices').pick([1, 10, 2_000]),
     holdsConnections: random.fork('hold').chance(0.85),
   }
 }

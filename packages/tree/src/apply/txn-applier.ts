@@ -15,9 +15,16 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
-import { compareBytes, descendantsOf } from '../store/child-lists.ts'
+import { descendantsOf } from '../store/child-lists.ts'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-owner.ts'
-import { absent, type InitialStat, IntField, LongField, rootNode } from '../store/node-store.ts'
+import {
+  absent,
+  type InitialStat,
+  IntField,
+  LongField,
+  type NodeStore,
+  rootNode,
+} from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -154,6 +161,7 @@ export class TxnApplier {
     const op = this.#op
     const { type } = op
     let node = absent
+    this.#state.nodes.progressed()
     switch (type) {
       case OpCode.create:
       case OpCode.create2:
@@ -266,24 +274,34 @@ export class TxnApplier {
   }
 
   #delete(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
-    const state = this.#state
-    const { nodes } = state
+    const { nodes } = this.#state
     const parent = nodes.findParent(bytes, start, end)
     if (parent === absent) return
-    state.beforeChange(parent)
-    if (zxid > nodes.long(parent, LongField.pzxid)) nodes.setLong(parent, LongField.pzxid, zxid)
+    this.#countDelete(parent, zxid)
     const node = nodes.find(bytes, start, end)
-    if (node === absent || node === rootNode) {
-      state.refreshDigest(parent)
-      return
-    }
+    if (node !== absent && node !== rootNode) this.#deleteNode(node, bytes, start, end, zxid)
+  }
+
+  /** Of the fields in a parent's digest, a delete changes only pzxid. */
+  #countDelete(parent: number, zxid: Zxid): void {
+    const state = this.#state
+    if (zxid <= state.nodes.long(parent, LongField.pzxid)) return
+    state.beforeChange(parent)
+    state.nodes.setLong(parent, LongField.pzxid, zxid)
+    state.refreshDigest(parent)
+  }
+
+  #deleteNode(node: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
+    const state = this.#state
+    const { nodes } = state
+    const parent = nodes.int(node, IntField.parent)
+    nodes.progressed()
     this.#removeDescendants(node, zxid)
     this.#recorder?.willDelete(node, bytes, start, end, zxid)
     const aclId = nodes.int(node, IntField.aclId)
     state.acls.addReference(aclId)
     this.#quotas.nodeDeleted(node, bytes, start, end)
     state.deleteNode(node)
-    state.refreshDigest(parent)
     this.#watches.nodeDeleted(bytes, start, end, zxid, aclId)
     this.#notifyParent(parent, bytes, start, end, zxid)
     state.acls.release(aclId)
@@ -364,14 +382,21 @@ export class TxnApplier {
   /** Deletes the ephemerals that a closeSession does not list. Before ZooKeeper 3.6 it lists none. */
   #deleteUnlisted(session: SessionId, zxid: Zxid): void {
     const state = this.#state
-    const owned: { readonly czxid: Zxid; readonly path: Uint8Array }[] = []
-    for (const node of Array.from(state.ephemeralsOf(session))) {
-      const czxid = state.nodes.long(node, LongField.czxid)
-      owned.push({ czxid, path: state.nodes.pathCopy(node) })
-    }
+    const { nodes } = state
+    const owned = Array.from(state.ephemeralsOf(session))
     // The order of the owner index depends on how the tree was loaded, but the order of changes must be the same on all servers.
-    owned.sort((a, b) => a.czxid - b.czxid || compareBytes(a.path, b.path))
-    for (const { path } of owned) this.#delete(path, 0, path.length, zxid)
+    owned.sort((a, b) => compareCreation(nodes, a, b))
+    // Deleting a node with children may delete other nodes of the list, whose numbers are then invalid.
+    if (owned.some((node) => nodes.int(node, IntField.childCount) > 0)) {
+      for (const path of owned.map((node) => nodes.pathCopy(node)))
+        this.#delete(path, 0, path.length, zxid)
+      return
+    }
+    for (const node of owned) {
+      const path = nodes.pathCopy(node)
+      this.#countDelete(nodes.int(node, IntField.parent), zxid)
+      this.#deleteNode(node, path, 0, path.length, zxid)
+    }
   }
 
   #notifyParent(parent: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
@@ -399,4 +424,20 @@ function multiHasFailed(reader: JuteReader): boolean {
     reader.skipBuffer()
   }
   return hasFailed
+}
+
+/** Orders nodes by czxid, and then by path. */
+function compareCreation(nodes: NodeStore, a: number, b: number): number {
+  nodes.progressed()
+  const age = nodes.long(a, LongField.czxid) - nodes.long(b, LongField.czxid)
+  if (age !== 0) return age
+  const chunkA = nodes.pathChunk(a)
+  const chunkB = nodes.pathChunk(b)
+  const atA = nodes.pathOffset(a)
+  const atB = nodes.pathOffset(b)
+  const lengthA = nodes.int(a, IntField.pathLength)
+  const lengthB = nodes.int(b, IntField.pathLength)
+  for (let i = 0; i < lengthA && i < lengthB; i++)
+    if (chunkA[atA + i] !== chunkB[atB + i]) return chunkA[atA + i]! - chunkB[atB + i]!
+  return lengthA - lengthB
 }

@@ -13,6 +13,7 @@ import {
   Perms,
   sessionIdOf,
   ttlMax,
+  utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
 import { nullEntryError } from '../acl/null-entries.ts'
@@ -71,6 +72,14 @@ export class OpPreparer {
     this.#quotas = parts.quotas
     this.#changes = parts.changes
     this.#options = parts.options
+  }
+
+  /** Whether a quota is enforced now, or may be once the proposals in flight are applied. */
+  get enforcesQuotas(): boolean {
+    if (!this.#options.enforceQuota) return false
+    return (
+      this.#quotas.count > 0 || this.#changes.find(quotaRoot, 0, quotaRoot.length)?.childCount !== 0
+    )
   }
 
   /** Resets the per-request counters. */
@@ -240,11 +249,7 @@ export class OpPreparer {
 
   /** Deletes a node that has no children. */
   delete(node: PendingNode, parent: PendingNode, zxid: Zxid): void {
-    this.#changes.edit(parent, zxid)
-    parent.childCount--
-    // As in `TxnApplier`, pzxid never decreases: a subtree imported from another consensus group can have later zxids than this one.
-    parent.pzxid = Math.max(parent.pzxid, zxid + this.#changes.zxidOffset)
-    this.#changes.commit(parent)
+    this.#changes.removeChildren(parent, 1, zxid)
     this.#changes.edit(node, zxid)
     node.exists = false
     this.#changes.commit(node)
@@ -410,6 +415,7 @@ export class OpPreparer {
   }
 }
 
+const quotaRoot = utf8Encode('/zookeeper/quota')
 /** The length of a sequential node's suffix. */
 const sequenceBytes = 10
 const freeExpansionBytes = 128 * 1_024

@@ -2,7 +2,7 @@
  * The state of the tree after all proposals in flight have been applied. The leader checks requests against it.
  *
  * 1. A node that a proposal in flight changes has one {@link PendingNode}, with its state after the last such proposal. Every other
- *    node is read from the tree.
+ *    node is read from the tree. The ephemerals of a closing session need none: their owner shows that they will not exist.
  * 2. A pending node is removed when the last proposal that changes it has been applied.
  * 3. {@link digest} is the tree's digest after the last proposal.
  * 4. The result of {@link find} is valid until the next {@link beginRequest}, unless it was edited.
@@ -35,6 +35,11 @@ export class PendingChanges {
   queuedCount = 0
   removedCount = 0
   readonly #state: TreeState
+  /** The sessions of {@link removeEphemerals}, in zxid order. */
+  readonly #removalsBySession = new Map<
+    SessionId,
+    { readonly zxid: Zxid; readonly count: number }
+  >()
   #nodes = new PendingIndex()
   /** Every edit in order: the node and the proposal. */
   #editedNodes: PendingNode[] = []
@@ -55,6 +60,7 @@ export class PendingChanges {
   /** Derives {@link digest} from the tree again, after a transaction that changed nodes without a {@link PendingNode} for them. */
   recomputeDigest(): void {
     const { nodes, digest } = this.#state
+    assertInvariant(this.#removalsBySession.size === 0, 'every change in flight has a pending node')
     this.digest.set(digest)
     for (const pending of this.edited()) {
       const node = nodes.find(pending.bytes, 0, pending.pathLength)
@@ -77,7 +83,7 @@ export class PendingChanges {
     if (pending !== undefined) return pending.exists ? pending : undefined
     const { nodes } = this.#state
     const node = nodes.findHashed(hash, bytes, start, end)
-    if (node === absent) return undefined
+    if (node === absent || this.#isRemovedWithOwner(node)) return undefined
     const view = this.#spare.pop() ?? new PendingNode()
     view.setPath(hash, bytes, start, end)
     view.setFrom(nodes, node)
@@ -103,6 +109,7 @@ export class PendingChanges {
     this.#editedNodes.push(node)
     this.#editedBy.push(zxid)
     this.queuedCount++
+    this.#state.nodes.progressed()
   }
 
   /** Begins creating a node with this ACL. The other fields may hold stale values, which the caller must overwrite. */
@@ -125,6 +132,47 @@ export class PendingChanges {
     this.setAcl(node, options.aclId)
     node.exists = true
     return node
+  }
+
+  /**
+   * Deletes all of a session's ephemerals in the tree, and edits only their parents. {@link edited} does not list them.
+   * @returns those that a proposal in flight changes, which the caller must delete
+   */
+  removeEphemerals(session: SessionId, owned: Iterable<number>, zxid: Zxid): number[] {
+    const { nodes } = this.#state
+    const changing: number[] = []
+    if (this.#removalsBySession.has(session)) return changing
+    const countByParent = new Map<number, number>()
+    let count = 0
+    for (const node of owned) {
+      nodes.progressed()
+      const at = nodes.pathOffset(node)
+      const end = at + nodes.int(node, IntField.pathLength)
+      if (this.#nodes.find(nodes.int(node, IntField.hash), nodes.pathChunk(node), at, end)) {
+        changing.push(node)
+        continue
+      }
+      const parent = nodes.int(node, IntField.parent)
+      countByParent.set(parent, (countByParent.get(parent) ?? 0) + 1)
+      this.digest.subtract(nodes.int(node, IntField.digest) >>> 0)
+      count++
+    }
+    for (const [node, childCount] of countByParent) {
+      const path = nodes.pathCopy(node)
+      const parent = this.find(path, 0, path.length)
+      if (parent !== undefined) this.removeChildren(parent, childCount, zxid)
+    }
+    this.queuedCount += count
+    if (count > 0) this.#removalsBySession.set(session, { zxid, count })
+    return changing
+  }
+
+  removeChildren(parent: PendingNode, count: number, zxid: Zxid): void {
+    this.edit(parent, zxid)
+    parent.childCount -= count
+    // As in `TxnApplier`, pzxid never decreases: a subtree imported from another consensus group can have later zxids than this one.
+    parent.pzxid = Math.max(parent.pzxid, zxid + this.zxidOffset)
+    this.commit(parent)
   }
 
   setAcl(node: PendingNode, aclId: number): void {
@@ -173,12 +221,14 @@ export class PendingChanges {
   /** The proposal has been applied to the tree. */
   applied(zxid: Zxid): void {
     this.ephemerals.applied(zxid)
+    if (this.#removalsBySession.size > 0) this.#forgetRemovals(zxid)
     while (
       this.#editsApplied < this.#editedBy.length &&
       this.#editedBy[this.#editsApplied]! <= zxid
     ) {
       const node = this.#editedNodes[this.#editsApplied++]!
       this.removedCount++
+      this.#state.nodes.progressed()
       // An earlier edit of the same proposal may already have removed the node.
       if (node.changedBy !== 0 && node.changedBy <= zxid) this.#forget(node)
     }
@@ -206,6 +256,20 @@ export class PendingChanges {
   /** Nodes that proposals in flight create, change or delete, in no order. */
   edited(): Iterable<PendingNode> {
     return this.#nodes.all()
+  }
+
+  #isRemovedWithOwner(node: number): boolean {
+    if (this.#removalsBySession.size === 0 || this.#state.ownerKind(node) !== 'session')
+      return false
+    return this.#removalsBySession.has(this.#state.ownerSession(node))
+  }
+
+  #forgetRemovals(upTo: Zxid): void {
+    for (const [session, { zxid, count }] of this.#removalsBySession) {
+      if (zxid > upTo) return
+      this.#removalsBySession.delete(session)
+      this.removedCount += count
+    }
   }
 
   #keep(node: PendingNode): void {

@@ -98,7 +98,8 @@ export class Preparer {
     this.#changes.zxidOffset = txn.zxidOffset
     this.#changes.hasControlTable = true
     if (txn.unit !== '') this.#bulkZxid = this.#digestUnknownUntil = context.zxid
-    if (txn.cleanUp !== 0n) this.#deleteEphemerals(this.futureEphemerals(txn.cleanUp), context.zxid)
+    if (txn.cleanUp !== 0n)
+      this.#deleteOwned(txn.cleanUp, this.#state.ephemeralsOf(txn.cleanUp), context.zxid)
 
     this.#writeHeader(OpCode.partition, context, writer)
     partitionTxn.encode(writer, txn)
@@ -146,10 +147,7 @@ export class Preparer {
   /** The ephemerals that the session will own after the proposals in flight, ignoring subtree imports in flight. */
   futureEphemerals(session: SessionId): Uint8Array[] {
     this.#begin()
-    return this.#ephemeralPaths({
-      sessionHigh: sessionIdHigh(session),
-      sessionLow: sessionIdLow(session),
-    })
+    return Array.from(this.#ephemeralPaths(session, this.#state.ephemeralsOf(session)))
   }
 
   /**
@@ -268,16 +266,26 @@ export class Preparer {
    */
   prepareCloseSession(context: RequestContext, writer: JuteWriter): void {
     this.#begin()
-    const paths = this.#ephemeralPaths(context)
+    const session = sessionIdOf(context.sessionHigh, context.sessionLow)
+    const owned = this.#state.ephemeralsOf(session)
+    const paths = this.#ephemeralPaths(session, owned)
     this.#writeHeader(OpCode.closeSession, context, writer)
     const isListFinal =
       !this.#changes.hasControlTable &&
       this.#state.looksLikeTtl(context.sessionHigh, context.sessionLow)
-    const listed = isListFinal ? this.#deletablePaths(paths) : listedPaths(paths)
+    const listed = isListFinal ? this.#deletablePaths([...paths]) : listedPaths(paths)
     writer.writeInt(listed.length)
     for (const path of listed) writer.writeBuffer(path)
-    this.#deleteEphemerals(isListFinal ? listed : paths, context.zxid)
+    if (isListFinal) this.#deleteEphemerals(listed, context.zxid)
+    else this.#deleteOwned(session, owned, context.zxid)
     this.#writeDigest(writer)
+  }
+
+  #deleteOwned(session: SessionId, owned: Iterable<number>, zxid: Zxid): void {
+    // The pending use of quotas and an unknown digest are derived from the pending nodes, so each ephemeral then needs one.
+    const needsNodes = this.#ops.enforcesQuotas || this.#digestUnknownUntil !== 0
+    const rest = needsNodes ? owned : this.#changes.removeEphemerals(session, owned, zxid)
+    this.#deleteEphemerals(Array.from(this.#ephemeralPaths(session, rest)), zxid)
   }
 
   #deleteEphemerals(paths: readonly Uint8Array[], zxid: Zxid): void {
@@ -365,29 +373,26 @@ export class Preparer {
     return err
   }
 
-  #ephemeralPaths(context: Pick<RequestContext, 'sessionHigh' | 'sessionLow'>): Uint8Array[] {
+  /** The paths of those of `owned` that outlast the proposals in flight, and of the ephemerals that these create for the session. */
+  *#ephemeralPaths(session: SessionId, owned: Iterable<number>): Iterable<Uint8Array> {
     const { nodes } = this.#state
-    const paths: Uint8Array[] = []
-    const session = sessionIdOf(context.sessionHigh, context.sessionLow)
-    for (const node of this.#state.ephemeralsOf(session)) {
+    for (const node of owned) {
       const path = nodes.pathCopy(node)
       const pending = this.#changes.find(path, 0, path.length)
-      if (pending !== undefined && pending.czxid === nodes.long(node, LongField.czxid))
-        paths.push(path)
+      if (pending !== undefined && pending.czxid === nodes.long(node, LongField.czxid)) yield path
       // Recycle the nodes that `find` returned, because one per ephemeral could add up to megabytes.
       this.#changes.beginRequest()
     }
-    if (!this.#changes.ephemerals.has(session)) return paths
+    if (!this.#changes.ephemerals.has(session)) return
+    const [high, low] = [sessionIdHigh(session), sessionIdLow(session)]
     const born: PendingNode[] = []
     const position = this.#state.lastZxid + this.#state.control.zxidOffset
     for (const pending of this.#changes.edited()) {
-      const isOwned =
-        pending.ownerHigh === context.sessionHigh && pending.ownerLow === context.sessionLow
+      const isOwned = pending.ownerHigh === high && pending.ownerLow === low
       if (pending.exists && isOwned && pending.czxid > position) born.push(pending)
     }
     for (const { bytes, pathLength } of born.toSorted((a, b) => a.czxid - b.czxid))
-      paths.push(bytes.slice(0, pathLength))
-    return paths
+      yield bytes.slice(0, pathLength)
   }
 
   /**
@@ -436,8 +441,13 @@ function writeFailedOp(writer: JuteWriter, err: number): void {
 }
 
 /** The longest prefix of `paths` that fits in a transaction. */
-function listedPaths(paths: readonly Uint8Array[]): readonly Uint8Array[] {
+function listedPaths(paths: Iterable<Uint8Array>): readonly Uint8Array[] {
   let bytes = 0
-  const end = paths.findIndex((path) => (bytes += 4 + path.length) > listedBytesMax)
-  return end < 0 ? paths : paths.slice(0, end)
+  const listed: Uint8Array[] = []
+  for (const path of paths) {
+    bytes += 4 + path.length
+    if (bytes > listedBytesMax) break
+    listed.push(path)
+  }
+  return listed
 }

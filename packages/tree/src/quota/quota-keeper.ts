@@ -34,6 +34,10 @@ export class QuotaKeeper {
     this.#softQuotaExceeded = softQuotaExceeded
   }
 
+  get count(): number {
+    return this.#table.size
+  }
+
   /** The quota that applies to the node at `bytes[start, end)`. */
   nearest(bytes: Uint8Array, start: number, end: number): Quota | undefined {
     return this.#table.nearest(bytes, start, end)

@@ -74,6 +74,7 @@ export class NodeStore {
   readonly slab: ByteSlab = new ByteSlab()
   readonly #index: PathIndex
   readonly #platform: Platform
+  #stepCount = 0
   readonly #ints: Int32Array[] = []
   readonly #longs: Float64Array[] = []
   readonly #numbers = new RecordNumbers({
@@ -206,6 +207,12 @@ export class NodeStore {
     if (growth !== 0) this.#growSubtrees(node, growth)
   }
 
+  /** Call it for each node or operation of a long computation. See `Platform.progressed`, which reads a clock. */
+  progressed(): void {
+    this.#stepCount = (this.#stepCount + 1) % 16
+    if (this.#stepCount === 0) this.#platform.progressed?.()
+  }
+
   /** Called before a field of the node changes. Only a cache needs to know. */
   willChange(_node: number): void {}
 
@@ -228,6 +235,7 @@ export class NodeStore {
   }
 
   pathCopy(node: number): Uint8Array {
+    this.progressed()
     const at = this.pathOffset(node)
     return this.pathChunk(node).slice(at, at + this.int(node, IntField.pathLength))
   }

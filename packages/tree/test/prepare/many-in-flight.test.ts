@@ -68,3 +68,17 @@ test('a burst of creates below many quotas goes through what is in flight once',
   }
   assert.ok(looks() <= 200, `${looks()} looks`)
 })
+
+test('closing a session edits only the parents of its ephemerals, whose paths are free at once', (t) => {
+  const leader = new Leader()
+  let zxid = 0
+  for (let i = 0; i < 100; i++) leader.prepare(created(`/e${i}`, 1), context(++zxid))
+  leader.apply()
+  const edit = t.mock.method(PendingChanges.prototype, 'edit')
+  leader.prepareCloseSession(context(++zxid))
+  leader.prepareCloseSession(context(++zxid))
+  assert.equal(edit.mock.callCount(), 1)
+  assert.equal(leader.prepare(created('/e7', 1), context(++zxid, 2n)).err, ErrorCode.Ok)
+  leader.apply()
+  assert.equal(leader.tree.ephemeralCount, 1)
+})

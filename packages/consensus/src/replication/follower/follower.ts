@@ -102,6 +102,10 @@ export class Follower implements Activity, ReceiverOwner {
     this.#server.log.syncs.request()
   }
 
+  keepAlive(): void {
+    this.#receiver.keepAlive(this.hasHeartbeats)
+  }
+
   end(): void {
     this.#host = undefined
     this.#receiver.end()
@@ -243,6 +247,7 @@ export class Follower implements Activity, ReceiverOwner {
     channel.send(Message.ready, features)
     // If it were lost together with a large request, the leader would wait for all of initLimit.
     channel.packets.flush()
+    channel.packets.allowKeepAlives()
     termStarting(epoch)
     const term = new FollowingTerm({
       role: this.#role,

@@ -124,6 +124,10 @@ export class LogReceiver implements ChannelHandler {
     this.#channel?.send(type, zxid, data)
   }
 
+  keepAlive(hasHeartbeats: boolean): void {
+    this.#channel?.keepAlive(hasHeartbeats)
+  }
+
   beginMatching(): void {
     this.phase = 'matching'
     const { log, ports } = this.#server

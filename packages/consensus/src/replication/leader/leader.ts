@@ -99,7 +99,9 @@ export class Leader implements Activity, PeerOwner {
   start(): void {
     const { log, ports, options, configurations, elections } = this.#server
     log.syncs.onDurable = () => ports.host.requestTurnEnd()
-    this.#parts.life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
+    this.#parts.life.every(Math.floor(options.tickTimeMs / 2), (stalledMs) =>
+      this.#ticked(stalledMs),
+    )
     const announcement = { kind: QuestionKind.announce, sender: this.#server.describe() }
     for (const member of configurations.latest.memberById.values())
       if (member.id !== options.serverId) elections.ask(member, announcement, () => {})
@@ -135,6 +137,10 @@ export class Leader implements Activity, PeerOwner {
     this.#admission.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
     this.#tryHandOver()
+  }
+
+  keepAlive(): void {
+    for (const peer of this.#peers.all) peer.channel.keepAlive(peer.hasHeartbeats)
   }
 
   end(): void {
@@ -275,7 +281,7 @@ export class Leader implements Activity, PeerOwner {
     )
       return
     peer.phase = 'ready'
-    peer.feed.send(Message.ready, peer.features)
+    peer.feed.endHandshake(Message.ready, peer.features)
   }
 
   #beat(): void {
@@ -284,8 +290,9 @@ export class Leader implements Activity, PeerOwner {
     for (const peer of this.#peers.all) peer.beat()
   }
 
-  #ticked(): void {
-    for (const peer of this.#peers.all) peer.ticked()
+  #ticked(stalledMs: number): void {
+    this.#diskLag.excludeStall({ stalledMs, nowMs: this.#server.ports.clock.nowMs })
+    for (const peer of this.#peers.all) peer.ticked(stalledMs)
     this.#reads.pingAll()
     this.#server.ports.host.requestTurnEnd()
     const end = this.host === undefined ? this.#failureToStart() : this.#failureToLead()

@@ -64,6 +64,8 @@ export class Peer implements Learner, ChannelHandler {
   /** The peer must acknowledge this zxid within the time limit. */
   #awaitedZxid: Zxid = 0
   #awaitedSinceMs: number
+  /** {@link lastContactMs} plus this server's stalls since then. */
+  #excusedToMs = -Infinity
 
   constructor(server: Server, { owner, channel, join, ...sending }: PeerParts) {
     this.#server = server
@@ -115,8 +117,8 @@ export class Peer implements Learner, ChannelHandler {
     return this.channel.packets.receivedBytes
   }
 
-  /** Called every half tick. Disconnects a peer that is silent or too slow. */
-  ticked(): void {
+  /** Called every half tick. Disconnects a peer that is silent or too slow, not counting this server's own stall. */
+  ticked(stalledMs: number): void {
     const { options, ports, log } = this.#server
     const { nowMs } = ports.clock
     const isServing = this.phase === 'serving'
@@ -126,7 +128,9 @@ export class Peer implements Learner, ChannelHandler {
       this.#awaitedZxid = log.lastZxid
       this.#awaitedSinceMs = nowMs
     }
-    if (nowMs - this.lastContactMs > limitMs)
+    this.#awaitedSinceMs = Math.min(nowMs, this.#awaitedSinceMs + stalledMs)
+    this.#excusedToMs = Math.min(nowMs, Math.max(this.lastContactMs, this.#excusedToMs) + stalledMs)
+    if (nowMs - this.#excusedToMs > limitMs)
       this.channel.fail(`received nothing from it for ${limitMs} ms`)
     else if (nowMs - this.#awaitedSinceMs > limitMs)
       this.channel.fail(

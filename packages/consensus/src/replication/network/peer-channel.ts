@@ -7,7 +7,7 @@ import {
   PacketChannel,
   type ReceivedPacket,
 } from '../../parts/packet-channel.ts'
-import { type Hello, helloCodec, wireVersion } from './messages.ts'
+import { type Hello, helloCodec, Message, wireVersion } from './messages.ts'
 
 export interface ChannelHandler {
   packetReceived(packet: ReceivedPacket): void
@@ -56,6 +56,11 @@ export class PeerChannel implements ChannelOwner {
 
   send(type: number, zxid: Zxid, data?: Uint8Array): void {
     this.packets.send(type, zxid, data)
+  }
+
+  /** See `Engine.keepAlive`. Rounds start at 1, so the ping confirms nothing. */
+  keepAlive(hasHeartbeats: boolean): void {
+    this.packets.keepAlive(hasHeartbeats ? Message.heartbeat : Message.ping, 0)
   }
 
   /** Output that is already buffered is still sent. The handler is not notified. */

@@ -73,10 +73,11 @@ export class Handover {
   }
 
   /** Called every half tick while the leader serves. @returns the end of the role, if the handover is overdue */
-  ticked(): RoleEnd | undefined {
+  ticked(stalledMs: number): RoleEnd | undefined {
     const { options, ports } = this.#parts
     const { nowMs } = ports.clock
     if (this.#begun === undefined) {
+      this.#diskLag.excludeStall({ stalledMs, nowMs })
       this.#beginIfDiskIsSlow(nowMs)
       return undefined
     }

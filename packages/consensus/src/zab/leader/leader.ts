@@ -157,7 +157,7 @@ export class Leader implements HandlerOwner {
     const { options, logSync, ports } = this.#parts
     const { tickTimeMs } = options
     logSync.onDurable = () => ports.host.requestTurnEnd()
-    this.#life.every(Math.floor(tickTimeMs / 2), () => this.#ticked())
+    this.#life.every(Math.floor(tickTimeMs / 2), (stalledMs) => this.#ticked(stalledMs))
     this.#progressed()
     this.#awaitQuorum()
     this.#fixEpoch()
@@ -199,6 +199,10 @@ export class Leader implements HandlerOwner {
     this.#confirmation.progressed()
     this.#confirmation.turnEnded()
     this.#learners.flush()
+  }
+
+  keepAlive(): void {
+    this.#learners.keepAlive(this.#parts.window.lastZxid)
   }
 
   get hasQueuedProposals(): boolean {
@@ -494,13 +498,14 @@ export class Leader implements HandlerOwner {
     this.#end('LEADER_HANDED_OVER', `${who} leads the new configuration`, next)
   }
 
-  #ticked(): void {
+  #ticked(stalledMs: number): void {
+    for (const handler of this.#learners.handlers) handler.excludeStall(stalledMs)
     this.#learners.ticked(this.#parts.window.lastZxid, ({ serverId }) => {
       if (this.#quorums.isVoter(serverId)) this.#progressed()
     })
     this.#fetchIfNeeded()
     this.#confirmation.ticked()
-    const overdue = this.#isEstablished ? this.#handover.ticked() : undefined
+    const overdue = this.#isEstablished ? this.#handover.ticked(stalledMs) : undefined
     if (overdue !== undefined) this.#end(overdue.code, overdue.reason)
     this.#requireQuorum()
     this.#learners.watchSilence(this.#life, () => this.#requireQuorum())

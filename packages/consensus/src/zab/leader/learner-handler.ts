@@ -138,6 +138,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #watched: { readonly zxid: Zxid; readonly sinceMs: number } | undefined
   #lastSent: Zxid = -1
   #takenBytes = 0
+  /** {@link lastHeardMs} plus this server's stalls since then. */
+  #excusedToMs = -Infinity
   /** The learner has sent a keep-alive since the last {@link noteProgress}. */
   #isLoading = false
 
@@ -229,7 +231,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
       case 'gone':
         return 0
       default:
-        return nowMs - this.lastHeardMs
+        return nowMs - Math.max(this.lastHeardMs, this.#excusedToMs)
     }
   }
 
@@ -248,6 +250,13 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.lastHeardMs = this.#owner.nowMs
     this.#restartAckTimer()
     return true
+  }
+
+  /** This server has neither pinged nor read for this long, which does not count against the learner. */
+  excludeStall(stalledMs: number): void {
+    const excused = (sinceMs: number): number => Math.min(this.#owner.nowMs, sinceMs + stalledMs)
+    this.#excusedToMs = excused(Math.max(this.lastHeardMs, this.#excusedToMs))
+    this.#watched &&= { zxid: this.#watched.zxid, sinceMs: excused(this.#watched.sinceMs) }
   }
 
   /** Starts a phase in which the learner is expected to answer, see {@link silentMs}. */

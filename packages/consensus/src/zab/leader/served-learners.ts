@@ -98,7 +98,7 @@ export class ServedLearners {
   /** Sends UPTODATE, once both the learner and this server are in sync. */
   serve(handler: LearnerHandler): void {
     handler.beginPhase('serving')
-    handler.feed.send(PacketType.upToDate, -1)
+    handler.feed.endHandshake(PacketType.upToDate, -1)
     this.#parts.ports.host.requestTurnEnd()
   }
 
@@ -107,6 +107,15 @@ export class ServedLearners {
     if (!offersHeartbeats(this.#parts.options)) return
     for (const { phase, hasHeartbeats, feed } of this.#handlers)
       if (phase === 'serving' && hasHeartbeats && feed.isLive) feed.send(PacketType.heartbeat, 0)
+  }
+
+  /** See `Engine.keepAlive`. If its ping overtakes another, the answer that counts for that one is still to a ping that is no older. */
+  keepAlive(pingZxid: Zxid): void {
+    for (const handler of this.#handlers) {
+      if (handler.hasHeartbeats && offersHeartbeats(this.#parts.options))
+        handler.channel.keepAlive(PacketType.heartbeat, 0)
+      else if (handler.channel.keepAlive(PacketType.ping, pingZxid)) handler.pingsSent++
+    }
   }
 
   /** Called every half tick: dismisses learners that are silent or too slow, and pings the others. */
@@ -136,7 +145,8 @@ export class ServedLearners {
       const leftMs = sinceMs + limitMs - clock.nowMs
       if (handler.phase !== 'serving' || leftMs >= tickTimeMs / 2) continue
       life.after(leftMs, () => {
-        if (handler.isGone || heardAtMs() > sinceMs) return
+        const hasStalled = clock.nowMs - sinceMs - limitMs > tickTimeMs / 2
+        if (handler.isGone || heardAtMs() > sinceMs || hasStalled) return
         dismissSilent(handler, limitMs)
         dismissed()
       })

@@ -32,6 +32,7 @@ import {
   type ReceivedPacket,
 } from '../../parts/packet-channel.ts'
 import { RoleLife } from '../../parts/role-life.ts'
+import { unrequestedPing } from '../../parts/touch-reports.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LearnerView } from '../../engine/engine.ts'
 
@@ -132,7 +133,7 @@ export class Learner implements ChannelOwner {
   start(): void {
     const { logSync, options } = this.#parts
     logSync.onDurable = () => this.#history.synced()
-    this.#life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
+    this.#life.every(Math.floor(options.tickTimeMs / 2), (stalledMs) => this.#ticked(stalledMs))
     this.#connection.silence.start(() => this.#beat())
     this.#connection.dial()
   }
@@ -175,6 +176,13 @@ export class Learner implements ChannelOwner {
     this.#parts.logSync.request()
     this.#observerMaster?.turnEnded()
     this.#connection.channel?.flush()
+  }
+
+  keepAlive(): void {
+    const { channel } = this.#connection
+    this.#observerMaster?.keepAlive()
+    if (this.#leaderPhase === 'beating') channel?.keepAlive(PacketType.heartbeat, 0)
+    else if (this.#mayPing) channel?.keepAlive(PacketType.ping, unrequestedPing)
   }
 
   get hasQueuedProposals(): boolean {
@@ -375,6 +383,7 @@ export class Learner implements ChannelOwner {
   #serve(): void {
     if (this.#phase !== 'in-sync') return this.#unexpected(PacketType.upToDate)
     const { ports, established } = this.#parts
+    this.#connection.channel?.allowKeepAlives()
     this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch.value, 0))
     if (!this.#membership.upToDate()) return
     this.#phase = 'serving'
@@ -390,8 +399,7 @@ export class Learner implements ChannelOwner {
       isLeaderBefore35: this.#isLeaderBefore35,
       hasKeeperWrites: this.#epoch.leaderHas(PeerCapability.keeperWrites),
       hasExpiryGrace: this.#epoch.leaderHas(PeerCapability.expiryGrace),
-      mayPing:
-        !this.#epoch.isLeaderQuorate || this.#epoch.leaderHas(PeerCapability.unrequestedPings),
+      mayPing: this.#mayPing,
       servesObservers: this.#observerMaster !== undefined,
       channel: this.#connection.channel!,
       turnEnded: () => this.turnEnded(),
@@ -473,7 +481,8 @@ export class Learner implements ChannelOwner {
 
   // Timers.
 
-  #ticked(): void {
+  #ticked(stalledMs: number): void {
+    for (const handler of this.handlers) handler.excludeStall(stalledMs)
     this.#observerMaster?.ticked(this.#hasEpoch)
     this.#sender?.ticked()
   }
@@ -481,6 +490,10 @@ export class Learner implements ChannelOwner {
   #beat(): void {
     this.#observerMaster?.beat()
     if (this.#leaderPhase === 'beating') this.#connection.channel?.send(PacketType.heartbeat, 0)
+  }
+
+  get #mayPing(): boolean {
+    return !this.#epoch.isLeaderQuorate || this.#epoch.leaderHas(PeerCapability.unrequestedPings)
   }
 
   get #leaderPhase(): LeaderPhase {

@@ -101,6 +101,10 @@ export class ObserverMaster implements HandlerOwner {
     this.#learners.flush()
   }
 
+  keepAlive(): void {
+    this.#learners.keepAlive(this.#parts.window.lastDelivered)
+  }
+
   get hasQueuedProposals(): boolean {
     return this.#learners.hasQueuedProposals
   }

@@ -7,7 +7,7 @@
  */
 import { assertInvariant, type SessionId } from '@quorate/protocol'
 import type { SessionKey } from '../../model/commands.ts'
-import type { GroupId, SessionRecord } from '../../model/records.ts'
+import type { CopyRecord, GroupId, SessionRecord } from '../../model/records.ts'
 import {
   attachmentKey,
   copyKey,
@@ -17,6 +17,9 @@ import {
   ticketFloorKey,
 } from '../control-keys.ts'
 import { type Deciders, type Draft, Refused, type TermState } from './draft.ts'
+
+/** Above this many ephemerals, it is cheaper to look for a frozen copy first. */
+const visitedEphemeralsMax = 1_000
 
 export const newSession: SessionRecord = { generation: 0, groups: [] }
 
@@ -127,11 +130,17 @@ export function existingGroups({ table }: TermState, record: SessionRecord): Gro
 
 /** Whether the session owns an ephemeral in a frozen or sealed copy. */
 export function ownsFrozenEphemeral(term: TermState, id: SessionId): boolean {
+  const isLarge = term.leader.tree.znodes.ephemeralCountOf(id) > visitedEphemeralsMax
+  if (isLarge && !Array.from(term.table.values(copyKey(''))).some(isFrozen)) return false
   return term.leader.preparer.futureEphemerals(id).some((path) => {
+    term.platform.progressed?.()
     const unit = term.patterns.unitOf(term.platform.utf8Decode(path, 0, path.length))
-    const state = unit === undefined ? undefined : term.table.get(copyKey(unit))?.state
-    return state === 'frozen' || state === 'sealed'
+    return unit !== undefined && isFrozen(term.table.get(copyKey(unit)))
   })
+}
+
+function isFrozen(copy: CopyRecord | undefined): boolean {
+  return copy?.state === 'frozen' || copy?.state === 'sealed'
 }
 
 function setSession(draft: Draft, session: SessionKey, next: SessionRecord): void {

@@ -2,6 +2,7 @@
 import type { FourLetterWord } from '@quorate/config/internal'
 import { readInt32 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
+import { progressed } from '../../event-loop/progress.ts'
 import { argumentLength } from '../../four-letter-words/word.ts'
 import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
 import { detectProtocol, unwantedJoin, type WrongProtocol } from './first-bytes.ts'
@@ -98,9 +99,11 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   received(bytes: Uint8Array, end: number): void {
     this.#owner.receivedBytes += end
     this.#receive(bytes, 0, end)
+    progressed()
   }
 
   drained(): void {
+    progressed()
     if (this.connection !== undefined) this.#owner.drained(this.connection)
   }
 
@@ -110,6 +113,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     this.isClosing = true
     this.#join?.closed?.()
     this.#owner.closed(this)
+    progressed()
   }
 
   #receive(bytes: Uint8Array, start: number, end: number): void {
@@ -203,6 +207,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
+    progressed()
     return this.#socket.write(bytes, start, end)
   }
 
@@ -227,6 +232,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     this.isReading = false
     this.closingSinceMs = performance.now()
     this.#owner.closing(this)
+    progressed()
     // Destroying the socket is cheaper than ending it, but resets the connection if there is unread input.
     const isFlushed = ending === 'asked' && this.queuedBytes === 0
     if (isFlushed || this.queuedBytes > unsentBytesMax) this.#socket.destroy()

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { plainDescriptorOf, unsentBytes, writeAtOnce } from '../sockets/tcp-handle.ts'
 import { WaitingOutput } from '../sockets/waiting-output.ts'
+import { TlsCarrier } from './tls-carrier.ts'
 
 /** Delivers an event to the member. All events pass through this function, which drops them once the member has stopped. */
 export type Enter = (event: () => void) => void
@@ -14,6 +15,7 @@ export class PeerSocketLink implements PeerLink {
   /** Set when the peer has proved an identity. */
   mayClaim?: (serverId: number) => boolean
   readonly #socket: Socket
+  readonly #carrier: TlsCarrier | undefined
   readonly #descriptor: number
   readonly #enter: Enter
   readonly #waiting = new WaitingOutput()
@@ -26,6 +28,7 @@ export class PeerSocketLink implements PeerLink {
 
   constructor(socket: Socket, enter: Enter) {
     this.#socket = socket
+    this.#carrier = TlsCarrier.of(socket)
     this.#descriptor = plainDescriptorOf(socket)
     this.#enter = enter
     socket.on('error', (error) => (this.#failure = error.message))
@@ -33,7 +36,7 @@ export class PeerSocketLink implements PeerLink {
   }
 
   get remoteAddress(): string | undefined {
-    return this.#socket.remoteAddress
+    return (this.#carrier?.tcp ?? this.#socket).remoteAddress
   }
 
   get queuedBytes(): number {
@@ -67,12 +70,13 @@ export class PeerSocketLink implements PeerLink {
     const rest =
       socket.writableCorked > 0 ? start : writeAtOnce(this.#descriptor, bytes, start, end)
     if (rest < end) socket.write(bytes.subarray(rest, end), this.#written)
+    this.#carrier?.completeWrite()
     this.#hasQueued = socket.writableLength > 0
     return !this.#hasQueued
   }
 
   /**
-   * The `drain` event is not enough: a stream emits it only after queuing a lot, and over TLS even the smallest write is queued briefly.
+   * The `drain` event is not enough: a stream emits it only after queuing a lot.
    */
   readonly #written = (error?: Error | null): void => {
     if (!this.#hasQueued || this.#socket.writableLength > 0 || error instanceof Error) return
@@ -87,6 +91,7 @@ export class PeerSocketLink implements PeerLink {
     socket.cork()
     for (const block of this.#waiting.take()) socket.write(block, this.#written)
     socket.uncork()
+    if (this.#carrier !== undefined) queueMicrotask(() => this.#carrier!.completeWrite())
   }
 
   pause(): void {

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { type HostResolver, hostResolver } from '@quorate/client/internal'
 import type { PeerLinkListener } from '@quorate/consensus'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'
+import { TlsCarrier } from './tls-carrier.ts'
 
 export interface Admission {
   /** The port, as messages name it. */
@@ -57,10 +58,11 @@ export class PeerSockets {
 
   /** Wraps a connected socket in a link. */
   adopt(socket: Socket, enter: Enter): PeerSocketLink {
-    socket.setNoDelay(true)
+    const tcp = TlsCarrier.of(socket)?.tcp ?? socket
+    tcp.setNoDelay(true)
     // Compatibility: connections between servers always use TCP keepalive; ZooKeeper's default is tcpKeepAlive=false. An election
     // connection can be idle for days, so a dead peer or a dropped firewall entry would go unnoticed (ZOOKEEPER-2938, 3912).
-    socket.setKeepAlive(true, this.#options.keepAliveDelayMs)
+    tcp.setKeepAlive(true, this.#options.keepAliveDelayMs)
     const link = new PeerSocketLink(socket, enter)
     this.#open.add(link)
     socket.on('close', () => {

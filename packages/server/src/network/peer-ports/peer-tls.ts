@@ -22,6 +22,7 @@ import type { LogSink } from '../../logging/server-log.ts'
 import { type Admission, type ConnectionUpgrade, isTlsHandshake } from './peer-sockets.ts'
 import { readingSocket } from '../sockets/acceptance.ts'
 import type { PeerSocketLink } from './peer-socket-link.ts'
+import { TlsCarrier } from './tls-carrier.ts'
 
 export interface PeerTlsOptions {
   readonly config: PeerTlsConfig
@@ -63,7 +64,9 @@ export class PeerTls implements ConnectionUpgrade {
   async dial(socket: Socket, host: string): Promise<Socket> {
     const { config, credentials, log } = this.#options
     const { remoteAddress = host, remotePort } = socket
-    const secure = dialTls(socket, credentials.contexts, { host, rejectUnauthorized: true })
+    const secure = TlsCarrier.secure(socket, (stream) =>
+      dialTls(stream, credentials.contexts, { host, rejectUnauthorized: true }),
+    )
     try {
       await handshakeOf(secure, 'secureConnect')
       if (config.tls.verifiesServerHostname) {
@@ -151,7 +154,9 @@ export class PeerTls implements ConnectionUpgrade {
     const { clientAuth, verifiesClientHostname } = config.tls
     const { address, admission } = handshake
     const { contexts } = credentials
-    const secure = acceptTls(handshake.socket, contexts, clientAuth)
+    const secure = TlsCarrier.secure(handshake.socket, (stream) =>
+      acceptTls(stream, contexts, clientAuth),
+    )
     handshake.socket = secure
     await handshakeOf(secure, 'secure')
     const shown = secure.getPeerX509Certificate()

@@ -10,6 +10,7 @@ export function bridge(outer: PeerLink, inner: ThreadLink): PeerLinkListener {
   const outward = new Forwarder(inner, outer, () => inner.keepReceived())
   const inward = new Forwarder(outer, inner)
   inner.attach(listenerOf(outward, inward))
+  inner.forward = (bytes) => outer.write(bytes, 0, bytes.length)
   return listenerOf(inward, outward)
 }
 

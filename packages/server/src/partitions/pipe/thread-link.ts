@@ -26,6 +26,8 @@ export class ThreadLink implements PeerLink {
   remoteAddress: string | undefined
   /** Set on a link that a peer has opened. */
   mayClaim?: (serverId: number) => boolean
+  /** Set if the listener only passes the bytes to a socket. Does the same outside an event, and may keep them. */
+  forward: ((bytes: Uint8Array) => void) | undefined
   readonly #wire: LinkWire
   #listener: PeerLinkListener | undefined
   #held: Uint8Array[] = []
@@ -96,6 +98,14 @@ export class ThreadLink implements PeerLink {
     this.#held.push(bytes)
   }
 
+  /** Like {@link peerWrote}, in the middle of another event. @returns false if the bytes must wait */
+  forwardEarly(bytes: Uint8Array): boolean {
+    if (this.forward === undefined || this.#isPaused || this.#held.length > 0) return false
+    this.#countTaken(bytes)
+    this.forward(bytes.slice())
+    return true
+  }
+
   peerTook(count: number): void {
     const wasQueued = this.queuedBytes > 0
     this.#untakenBytes -= count
@@ -107,12 +117,16 @@ export class ThreadLink implements PeerLink {
     else this.#linger = setTimeout(() => this.destroy(), lingerMs).unref()
   }
 
-  #take(bytes: Uint8Array): void {
+  #countTaken(bytes: Uint8Array): void {
     this.#unreportedBytes += bytes.length
     if (this.#unreportedBytes >= unreportedBytesMax) {
       this.#wire.sendTaken(this.#unreportedBytes)
       this.#unreportedBytes = 0
     }
+  }
+
+  #take(bytes: Uint8Array): void {
+    this.#countTaken(bytes)
     this.#wire.enter(() => this.#listener?.received(bytes, 0, bytes.length))
   }
 

@@ -16,6 +16,7 @@ import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { handshakesMax, PeerTls } from '../../../src/network/peer-ports/peer-tls.ts'
 import { LineLog } from '../../line-log.ts'
 import { freePort } from '../../../../../harness/ports.ts'
+import { until } from '../../../../../harness/wait.ts'
 import { idleListener, testPeerPort } from './test-peer-port.ts'
 
 const host = '127.0.0.1'
@@ -214,6 +215,24 @@ describe('a peer port with TLS', () => {
     await once(visit(port, named).end('hello'), 'close')
     name.resolve('zk1.example')
     assert.equal(await received, 'hello')
+  })
+
+  it('sends several writes within one event-loop iteration, and queues what the kernel refuses', async () => {
+    const { port, link: admitted } = await server()
+    const peer = visit(port, loopback)
+    const link = await admitted
+    const chunks: Buffer[] = []
+    peer.on('data', (chunk: Buffer) => chunks.push(chunk))
+    const parts = [20, 20, 20, 16_000_000, 20].map((length, i) => Buffer.alloc(length, i))
+    const queued = parts.map((part) => {
+      link.write(part, 0, part.length)
+      return link.queuedBytes > 0
+    })
+    assert.deepEqual(queued, [false, false, false, true, true])
+    await until(() => link.queuedBytes === 0)
+    link.close()
+    await once(peer, 'close')
+    assert.ok(Buffer.concat(chunks).equals(Buffer.concat(parts)))
   })
 
   it('closes a connection whose stream is corrupted', async () => {

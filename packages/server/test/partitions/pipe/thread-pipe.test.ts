@@ -38,6 +38,22 @@ function listen(link: ThreadLink) {
 }
 
 describe('the pipe between two threads', () => {
+  it('forwards bytes for a socket early and only once, while other links wait', async (t) => {
+    const { near, far, settled } = connect(t)
+    const [bridged, local] = [far.open(1), far.open(2)]
+    const [sent, kept] = [listen(bridged).chunks, listen(local).chunks]
+    bridged.forward = (bytes) => sent.push(Buffer.from(bytes))
+    const links = [near.open(1), near.open(2)]
+    for (const letter of 'abc') {
+      far.forwardEarly()
+      for (const link of links) link.write(Buffer.from(letter), 0, 1)
+      near.flush()
+    }
+    assert.deepEqual([sent.join(''), kept.join('')], ['ab', ''])
+    await settled()
+    assert.deepEqual([sent.join(''), kept.join('')], ['abc', 'abc'])
+  })
+
   it('keeps the bytes of each link apart and in order, and closes after them', async (t) => {
     const { near, far } = connect(t)
     const links = [1, 3].map((id) => ({

@@ -282,7 +282,11 @@ const sessionBugs = [
   bug(
     'clean-up-in-frozen-unit',
     'A close deletes ephemerals from a frozen unit.',
-    edit(sessionCommands, "return state === 'frozen' || state === 'sealed'", 'return false'),
+    edit(
+      sessionCommands,
+      "return copy?.state === 'frozen' || copy?.state === 'sealed'",
+      'return false',
+    ),
   ),
   bug(
     'cleaner-in-frozen-unit',

@@ -106,13 +106,13 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/prepare/preparer.ts',
-        original: '    const paths = this.#ephemeralPaths(context)\n',
-        planted: '    const paths: Uint8Array[] = []\n',
+        original: '    const owned = this.#state.ephemeralsOf(session)\n',
+        planted: '    const owned: number[] = []\n',
       },
       {
         file: 'tree/src/apply/txn-applier.ts',
-        original: 'for (const node of Array.from(state.ephemeralsOf(session))) {',
-        planted: 'for (const node of []) {',
+        original: 'const owned = Array.from(state.ephemeralsOf(session))',
+        planted: 'const owned: number[] = []',
       },
     ],
   },
@@ -128,8 +128,8 @@ export const sessionFaults: readonly PlantedFault[] = [
       },
       {
         file: 'tree/src/apply/txn-applier.ts',
-        original: 'for (const node of Array.from(state.ephemeralsOf(session))) {',
-        planted: 'for (const node of []) {',
+        original: 'const owned = Array.from(state.ephemeralsOf(session))',
+        planted: 'const owned: number[] = []',
       },
     ],
   },

@@ -83,6 +83,7 @@ export class NodeCache extends NodeStore {
 
   override findHashed(hash: number, bytes: Uint8Array, start: number, end: number): number {
     this.#store.requireHealthy()
+    this.progressed()
     const slot = super.findHashed(hash, bytes, start, end)
     if (slot === absent) return this.#load(bytes, start, end)
     this.hits++
@@ -92,6 +93,7 @@ export class NodeCache extends NodeStore {
 
   /** The record of a path, which may be that of a missing one. It does not read the store. */
   peek(bytes: Uint8Array, start: number, end: number): number {
+    this.progressed()
     return super.findHashed(pathHash(bytes, start, end), bytes, start, end)
   }
 
@@ -204,6 +206,7 @@ export class NodeCache extends NodeStore {
 
   /** Frees a clean record without cached children. */
   evict(slot: number): void {
+    this.progressed()
     const { states } = this
     if (!this.isMissing(slot)) {
       this.unlink(slot)
@@ -258,6 +261,7 @@ export class NodeCache extends NodeStore {
     const { states } = this
     // Records with close numbers are close in memory, and often have close keys, which the store inserts faster.
     for (const slot of new Int32Array(this.#dirty).toSorted()) {
+      this.progressed()
       const exists = !this.isMissing(slot)
       const hadDataEntry = states.has(slot, SlotFlag.hasDataEntry)
       const isLong = this.int(slot, IntField.dataLength) > inlineDataMax

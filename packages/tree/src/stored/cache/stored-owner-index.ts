@@ -135,7 +135,10 @@ export class StoredOwnerIndex implements OwnerIndex {
 
   /** Adds the changes of the open generation to a batch. */
   freeze(batch: WriteBatch): void {
-    for (const key of this.#removedKeys) batch.delete(key)
+    for (const key of this.#removedKeys) {
+      batch.delete(key)
+      this.#cache.progressed()
+    }
     for (const node of this.#added) putOwned(batch, this.#owned(node))
     this.#removedKeys = []
     this.#added.clear()
