@@ -164,14 +164,13 @@ export class Server implements RunningServer {
     { newAgent, Partitions, Backups }: OptionalModules,
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
-    const log = new RateLimitedLog(options.log, monotonicMs)
+    const log = (this.#log = new RateLimitedLog(options.log, monotonicMs))
     const meters = this.#meters
     this.#config = config
     this.#lock = lock
     this.#security = security
     this.#ownsSecurity = options.security === undefined
     this.#unlimitedLog = options.log
-    this.#log = log
     this.#memory = new MemoryMonitor({ config, log, gauge: machine.memory })
     this.#reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
     this.#diagnosis = new ServerDiagnosis({
@@ -476,8 +475,7 @@ export class Server implements RunningServer {
     this.#files.snapshots.purger.start(this.#driver.replica.changeJournal)
     for (const agent of [this.operations.autopilot, this.operations.load, this.#backups])
       agent?.start()
-    this.operations.loadHistory.start()
-    this.#memory.start()
+    for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.start()
     this.#ticker = new Ticker({
       intervalMs: tickerIntervalMs(this.#config),
       ticked: () => {
@@ -549,8 +547,7 @@ export class Server implements RunningServer {
 
   async #shutDown(): Promise<void> {
     this.#ticker?.stop()
-    this.#memory.stop()
-    this.operations.loadHistory.stop()
+    for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.stop()
     this.operations.maintenance.close()
     this.operations.load?.stop()
     const backupsStopped = this.#backups?.stop()

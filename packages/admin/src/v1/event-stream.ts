@@ -31,8 +31,10 @@ export function checkStreamMemory(app: AdminApp, context: AdminContext): void {
 /** The text of an event. Escapes can make a `value` six times as long, so a long one is encoded piece by piece, as the reader takes it. */
 export function* eventPieces(event: { readonly value?: unknown }, id: string): Generator<string> {
   const { value } = event
-  if (typeof value !== 'string' || value.length <= pieceLength)
-    return yield `id: ${id}\ndata: ${JSON.stringify(event)}\n\n`
+  if (typeof value !== 'string' || value.length <= pieceLength) {
+    yield `id: ${id}\ndata: ${JSON.stringify(event)}\n\n`
+    return
+  }
   yield `id: ${id}\ndata: ${JSON.stringify({ ...event, value: undefined }).slice(0, -1)},"value":"`
   // The halves of a divided surrogate pair become two adjacent escapes, which is JSON's notation for that character.
   for (let at = 0; at < value.length; at += pieceLength)

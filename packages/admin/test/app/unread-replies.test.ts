@@ -27,5 +27,5 @@ it('closes stalled readers only while they are crowded, and forgets those that l
   for (const reader of readers) unread.hold(reader, 20)
   await once(readers.pop()!.destroy(), 'close')
   t.mock.timers.tick(60_000)
-  assert.equal(readers.filter((it) => it.destroyed).length, 1)
+  assert.equal(readers.filter((one) => one.destroyed).length, 1)
 })

@@ -11,7 +11,7 @@ function monitored(t: TestContext) {
   const monitor = new MemoryMonitor({
     config,
     gauge,
-    log: { write: (it) => void codes.push(it.code) },
+    log: { write: ({ code }) => void codes.push(code) },
   })
   monitor.start()
   const levelAfter = async (change: Partial<FakeGauge>): Promise<string> => {
@@ -26,8 +26,8 @@ for (const measure of ['live', 'heap'])
   it(`warns, refuses and recovers without flapping as ${measure} memory changes`, async (t) => {
     const { levelAfter, codes } = monitored(t)
     const levels = []
-    for (const it of [79, 81, 89, 91, 86, 84, 76, 74])
-      levels.push(await levelAfter({ [measure]: it }))
+    for (const percent of [79, 81, 89, 91, 86, 84, 76, 74])
+      levels.push(await levelAfter({ [measure]: percent }))
     assert.equal(levels.join(' '), 'ok low low full full low low ok')
     assert.deepEqual(codes.slice(0, 3), ['MEMORY_LOW', 'MEMORY_FULL', 'MEMORY_RECOVERED'])
   })
