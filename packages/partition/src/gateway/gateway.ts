@@ -167,14 +167,14 @@ export class Gateway {
   #backend(parts: GatewayParts): Backend<GatewayConnection> {
     const { environment, options, placement, storedLimits, rootService } = parts
     return {
-      clock: {
+      clock: new (class {
         get nowMs(): number {
           return environment.clock.nowMs
-        },
+        }
         get wallMs(): number {
           return environment.wallMs()
-        },
-      },
+        }
+      })(),
       platform: environment.platform,
       storedLimits: () => storedLimits?.(),
       isFull: () => {

@@ -5,12 +5,13 @@ import type { Environment } from '../ports/environment.ts'
 export function environmentOf({ driver, options }: ServerReplicaParts): Environment {
   return {
     serverId: options.serverId,
-    clock: {
+    // V8 does not inline the getters of an object literal.
+    clock: new (class {
+      readonly after: ServerDriver['after'] = (delayMs, run) => driver.after(delayMs, run)
       get nowMs(): number {
         return driver.monotonicMs
-      },
-      after: (delayMs, run) => driver.after(delayMs, run),
-    },
+      }
+    })(),
     wallMs: () => driver.wallMs,
     defer: (run) => yieldToInput(driver, run),
     random: options.random,

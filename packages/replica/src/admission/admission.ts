@@ -92,7 +92,6 @@ export class Admission implements AdmissionView {
   /** Clients whose wait may be over. */
   readonly #due = new Set<AdmittedClient>()
   #openedCount = 0
-  #advancedAtMs = -Infinity
   #estimatesLeft = 0
   #isWatchingStalls = false
 
@@ -144,7 +143,8 @@ export class Admission implements AdmissionView {
    */
   admit(client: AdmittedClient, bytes: Uint8Array, start: number, end: number, log = 0): Verdict {
     if (client.wait !== 'none') return 'waits'
-    this.#advance()
+    if (!client.isInRun) this.#advance()
+    client.isInRun = true
     const type = readInt32(bytes, start + 4)
     const operation = operationOf(type)
     let isLogged = operation.isWrite
@@ -272,11 +272,8 @@ export class Admission implements AdmissionView {
 
   #advance(): void {
     const { nowMs } = this.#ports.clock
-    if (nowMs !== this.#advancedAtMs) {
-      this.#advancedAtMs = nowMs
-      this.#meter?.advance(nowMs)
-      this.#light.advance(nowMs)
-    }
+    this.#meter?.advance(nowMs)
+    this.#light.advance(nowMs)
     const stored = this.#ports.storedLimits?.()
     if (stored === undefined || !this.#limits!.load(stored)) return
     for (const client of this.#sleeping) {

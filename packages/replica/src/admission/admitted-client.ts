@@ -34,6 +34,8 @@ export class AdmittedClient {
   wait: Wait = 'none'
   outstandingMax = 0
   isClosed = false
+  /** Whether one of its requests has been offered in the current event, so that the time and the limits are known. Its backend resets it. */
+  isInRun = false
   name: string | undefined
   /** Whether it has sent a request that is subject to limits. */
   hasWorked = false

@@ -162,7 +162,7 @@ export class ChangeJournal extends JournalQueries {
 
   /** The tree is about to be replaced. */
   leaveTree(): void {
-    if (this.open === undefined) this.#writer.clear(this.#reusedBytesMax)
+    if (this.open === undefined) this.#writer.clear(this.#reusedBytesMax())
     else this.#seal()
     this.#tree = undefined
     this.#writer.leaveTree()
@@ -188,7 +188,7 @@ export class ChangeJournal extends JournalQueries {
     const { driver, settings } = this.parts
     const files = this.keeper.writableFiles
     if (files === undefined) return done()
-    if (this.#isUnsealed) this.#nextChunk()
+    if (this.#isUnsealed()) this.#nextChunk()
     const isSynced = driver.monotonicMs - this.#flushedMs >= settings.syncIntervalMs
     this.#flushedMs = driver.monotonicMs
     files.whenWritten(() => {
@@ -219,7 +219,7 @@ export class ChangeJournal extends JournalQueries {
 
   /** Starts the last write. It need not complete, because the next start replays what the files lack. */
   close(): void {
-    if (this.#isUnsealed) this.#nextChunk()
+    if (this.#isUnsealed()) this.#nextChunk()
     this.abandon()
   }
 
@@ -230,7 +230,7 @@ export class ChangeJournal extends JournalQueries {
   }
 
   /** Whether the open chunk has entries, or has passed transactions that changed nothing. */
-  get #isUnsealed(): boolean {
+  #isUnsealed(): boolean {
     const open = this.open
     return open !== undefined && this.#sealedZxid < open.to.zxid
   }
@@ -301,7 +301,7 @@ export class ChangeJournal extends JournalQueries {
     if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry })) this.#resume(timeMs)
     // A few unused ACLs may stay in the trailer, because encoding them again for each transaction would slow down the replay.
     else if (isEntryIndexed || length >= this.#chunkBytes / 16)
-      this.#writer.clear(this.#reusedBytesMax)
+      this.#writer.clear(this.#reusedBytesMax())
     return this.open
   }
 
@@ -378,12 +378,12 @@ export class ChangeJournal extends JournalQueries {
     const isWritten = chunk.place?.isWritten === true
     if (isWritten) chunk.content = undefined
     else this.chunks.cache(chunk)
-    if (isWritten) this.#writer.clear(this.#reusedBytesMax)
+    if (isWritten) this.#writer.clear(this.#reusedBytesMax())
     else this.#writer.replaceBuffer(this.#chunkBytes)
     return chunk
   }
 
-  get #reusedBytesMax(): number {
+  #reusedBytesMax(): number {
     return 4 * this.#chunkBytes
   }
 

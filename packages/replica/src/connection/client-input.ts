@@ -115,6 +115,7 @@ export class ClientInput {
   }
 
   #takeInput(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+    connection.admitted.isInRun = false
     const problem = connection.splitter.take(bytes, start, end, (frame, from, to) =>
       this.#frame(connection, frame, from, to),
     )
@@ -134,7 +135,7 @@ export class ClientInput {
       this.#host.drop(connection, 'FRAME_TOO_SHORT', shortFrame(end - start))
       return false
     }
-    if (session !== undefined) this.#touch(connection)
+    if (session !== undefined && !connection.admitted.isInRun) this.#touch(connection)
     const verdict = this.#front.admit(connection, bytes, start, end)
     if (verdict === 'waits') {
       connection.flow.throttle()

@@ -40,6 +40,9 @@ export class ReadHandler {
   readonly subtrees: SubtreeSteps
   readonly keeper: KeeperApi
   readonly estimates: ReadEstimates
+  /** A view of the last output buffer. The pool mostly returns the same one. */
+  #viewed: Uint8Array | undefined
+  #view!: DataView
   readonly #stat = new Uint8Array(statLength)
   readonly #tree: Tree
   readonly #options: ReplicaOptions
@@ -172,7 +175,7 @@ export class ReadHandler {
     const end = reader.position
     const isWatched = reader.readBoolean()
     const { bytes } = reader
-    if (bytes.subarray(start, end).includes(0)) return ErrorCode.BadArguments
+    for (let at = start; at < end; at++) if (bytes[at] === 0) return ErrorCode.BadArguments
     const node = this.#tree.znodes.find(bytes, start, end)
     if (node !== absent && !this.#isAllowed(connection, node, Perms.read)) return ErrorCode.NoAuth
     // The watch is set even if the node does not exist.
@@ -353,7 +356,10 @@ export class ReadHandler {
 
   #writeStat(node: number, out: JuteWriter): void {
     const at = out.reserve(statLength)
-    this.#tree.writeStat(node, out.bytes, at)
+    const { bytes } = out
+    if (bytes !== this.#viewed) this.#view = new DataView(bytes.buffer, bytes.byteOffset)
+    this.#viewed = bytes
+    this.#tree.setStat(node, this.#view, at)
   }
 }
 

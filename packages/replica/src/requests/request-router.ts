@@ -79,10 +79,6 @@ export class RequestRouter {
     })
   }
 
-  get #authority(): Authority {
-    return this.#host.authority
-  }
-
   /** Routes a complete frame, without its length prefix, from a connection that has a session. */
   route(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.phase === 'refused') return
@@ -96,7 +92,7 @@ export class RequestRouter {
   routeParked(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const type = readInt32(bytes, start + 4)
     if (type === OpCode.auth) this.#authenticate(connection, bytes, start, end)
-    else if (this.#authority.takes(type) && !this.#reads.keeper.hides(type)) {
+    else if (this.#host.authority.takes(type) && !this.#reads.keeper.hides(type)) {
       if (this.#isOverdue(type, connection.requestedAtMs) || refusalOf(connection) !== undefined)
         this.#answerInTurn(connection, bytes, start)
       else if (this.#mustWait(connection, type)) connection.flow.park(bytes.slice(start, end))
@@ -157,7 +153,7 @@ export class RequestRouter {
         this.#submit(request, reader)
       } catch (error) {
         if (!(error instanceof JuteError)) throw error
-        this.#authority.fail(request, ErrorCode.MarshallingError)
+        this.#host.authority.fail(request, ErrorCode.MarshallingError)
       }
     }
   }
@@ -220,7 +216,7 @@ export class RequestRouter {
     const followsBarrier =
       connection.requests.barrierCount > 0 &&
       type !== OpCode.sync &&
-      this.#authority.canWritesPassBarriers
+      this.#host.authority.canWritesPassBarriers
     return followsBarrier || this.#hasLongAnswers(connection)
   }
 
@@ -250,7 +246,7 @@ export class RequestRouter {
       this.#submit(request, reader)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      if (type === OpCode.multi) this.#authority.fail(request, ErrorCode.MarshallingError)
+      if (type === OpCode.multi) this.#host.authority.fail(request, ErrorCode.MarshallingError)
       else {
         request.settled?.()
         connection.requests.withdraw(type, request.ordinal)
@@ -264,8 +260,8 @@ export class RequestRouter {
   /** @throws JuteError if the record cannot be decoded */
   #submit(request: OrderedRequest, reader: JuteReader): void {
     const err = this.#reads.keeper.writeError(request.type, reader)
-    if (err === ErrorCode.Ok) this.#authority.write(request, reader)
-    else this.#authority.fail(request, err)
+    if (err === ErrorCode.Ok) this.#host.authority.write(request, reader)
+    else this.#host.authority.fail(request, err)
   }
 
   #ordered(connection: ClientConnection, xid: number, type: number): OrderedRequest {
@@ -299,7 +295,7 @@ export class RequestRouter {
           )
     connection.requests.reserveAnswerBytes(answerBytes)
     request.confirm = () =>
-      this.#authority.confirmRead(request, (err) =>
+      this.#host.authority.confirmRead(request, (err) =>
         this.#order.ready(request, () => {
           connection.requests.releaseAnswerBytes(answerBytes)
           if (err === ErrorCode.Ok) this.#answerLinearizably(connection, xid, bytes)

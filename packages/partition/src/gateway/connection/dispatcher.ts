@@ -119,6 +119,7 @@ export class Dispatcher {
   /** Starts on the waiting requests, until one has to wait. */
   #takeRequests(): void {
     const requests = this.#requests
+    this.#session.connection.admitted.isInRun = false
     while (this.#mayTakeRequest()) {
       const request = requests.peek()
       if (

@@ -111,7 +111,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
   /** Whether every request that has arrived is answered, and no event is held. */
   get isIdle(): boolean {
     return (
-      this.#isEstablished &&
+      this.#isEstablished() &&
       !this.#dispatcher.isBusy &&
       this.#requests.blockedBytes === 0 &&
       this.lease.withheldBytes === 0 &&
@@ -121,7 +121,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
 
   /** Whether the client understands {@link askToMove}. */
   get canMove(): boolean {
-    return this.#isEstablished && this.#session.can(Capability.moves)
+    return this.#isEstablished() && this.#session.can(Capability.moves)
   }
 
   get lanes(): readonly Pick<GroupLane, 'group' | 'watches'>[] {
@@ -160,17 +160,17 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
   disconnected(): void {
     this.lease.release()
     this.flow.close()
-    if (this.#isEstablished && this.#requests.has(OpCode.closeSession))
+    if (this.#isEstablished() && this.#requests.has(OpCode.closeSession))
       this.#session.shared.front.drained(this)
     else this.close()
   }
 
   ticked(nowMs: number): void {
     // A client that waits for its handshake, or whose input the gateway does not read, cannot show that it is alive.
-    const isWaiting = !this.#isEstablished || this.isInputPaused
+    const isWaiting = !this.#isEstablished() || this.isInputPaused
     if (this.#hasInputSinceTick || isWaiting) this.touch()
     this.#hasInputSinceTick = false
-    if (this.#isEstablished) this.#session.closeIfEnded()
+    if (this.#isEstablished()) this.#session.closeIfEnded()
     this.#checkProgress(nowMs)
     if (this.#dispatcher.returnLanes()) this.#advance()
     this.#endEvent()
@@ -190,7 +190,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
   rootHeld(contactMs: number): void {
     const session = this.#session
     if (session.isNew || session.isCloseRequested) return
-    if (this.#isEstablished) session.awaitRootGroup(contactMs)
+    if (this.#isEstablished()) session.awaitRootGroup(contactMs)
     else this.#releaseHandshake()
     this.#endEvent()
   }
@@ -258,7 +258,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const session = this.#session
     if (session.isCloseRequested && this.#requests.lane !== lane) this.#removeLane(lane)
     else if (cause === 'unavailable') this.#replaceLane(lane, loss ?? { position: 0 })
-    else if (this.#isEstablished) this.#order.hold(lane, { kind: 'dropped' })
+    else if (this.#isEstablished()) this.#order.hold(lane, { kind: 'dropped' })
     else session.close()
     this.#advance()
   }
@@ -313,7 +313,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     this.#host.closed(this)
   }
 
-  get #isEstablished(): boolean {
+  #isEstablished(): boolean {
     return this.#output.answeredCount > 0
   }
 
@@ -336,7 +336,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const { position, reason = 'replica' } = loss
     const session = this.#session
     const { group } = lane
-    if (!this.#isEstablished) return this.#releaseHandshake()
+    if (!this.#isEstablished()) return this.#releaseHandshake()
     if (this.#hasLostState(lane, loss))
       return session.release(
         reason,
@@ -395,7 +395,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
     const isDelayed = this.admitted.reservation !== undefined && this.outstandingCount === 0
     const isWaiting =
-      !this.#isEstablished || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
+      !this.#isEstablished() || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
     const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)
     const eventMs = this.#eventStall.stalledMs(isIdle ? undefined : passedCount, nowMs)
     if (Math.max(requestMs, eventMs) <= limitMs) return

@@ -117,8 +117,8 @@ const boundaryBugs = [
     'An election in the root group disconnects all clients.',
     edit(
       'gateway/connection/gateway-connection',
-      'if (this.#isEstablished) session.awaitRootGroup(contactMs)',
-      'if (this.#isEstablished) session.close()',
+      'if (this.#isEstablished()) session.awaitRootGroup(contactMs)',
+      'if (this.#isEstablished()) session.close()',
     ),
   ),
 ]
