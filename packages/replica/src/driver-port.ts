@@ -22,6 +22,7 @@ export interface ClientLink {
   write(bytes: Uint8Array, start: number, end: number): boolean
   /** Sends bytes that never change, and that other links may be sending too. It must not copy them all at once. */
   writeShared?(bytes: Uint8Array): void
+  readonly isEncrypted?: boolean | undefined
   /** Bytes written that the peer has not read yet. When it has read them all, the driver calls `ServerReplica.drained`. */
   readonly queuedBytes: number
   /** Pause and resume the calls of `received`. Input that arrives in between waits in the socket. */

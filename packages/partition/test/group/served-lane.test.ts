@@ -182,3 +182,16 @@ test('a burst of large replies drops the lanes beyond the limit, and no other', 
   )
   assert.equal(world.reports.filter(({ code }) => code === 'PEER_DOES_NOT_READ').length, 2)
 })
+
+test('output that only awaits its receipt does not count against the total', () => {
+  const world = new GroupWorld({ queuedBytesTotalMax: 2_000_000 })
+  world.start(0)
+  const readers = Array.from({ length: 3 }, () => world.connect())
+  readers[0].create('/large')
+  readers[0].set('/large', new Uint8Array(550_000))
+  for (let round = 0; round < 2; round++) {
+    for (const it of readers)
+      it.send(OpCode.getData, pathWatchRequest, { path: '/large', watch: false })
+    for (const it of readers) assert.deepEqual([it.errors(), it.closure], [[Ok], undefined])
+  }
+})

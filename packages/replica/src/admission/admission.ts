@@ -166,8 +166,11 @@ export class Admission implements AdmissionView {
       if (!isLogged && outstandingCount * client.replyBytes > expectedReplyBytesMax)
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
+    // A read that will be deferred would show its cost too late.
     const isEstimated =
-      this.#estimatesLeft > 0 || (outstandingCount > 0 && operation.use === 'list')
+      this.#estimatesLeft > 0 ||
+      type === OpCode.linearizableRead ||
+      (outstandingCount > 0 && (operation.use === 'list' || type === OpCode.multiRead))
     const expected = isEstimated && !isLogged && !isRefused ? this.#estimate(bytes, start, end) : 0
     // Otherwise the reads of a herd would wait for their writes, and then all run at once.
     if (expected > 0 && outstandingCount > 0 && this.#reads.hasHeavyWaiters)

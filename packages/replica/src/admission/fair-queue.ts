@@ -21,12 +21,17 @@ const allowance = 100
 export class FairQueue {
   /** The tag of the last client whose turn came. */
   #virtualTime = 0
-  /** The next one is last. */
-  readonly #waiting: Share[] = []
+  /** The waiting clients of each tag, in the order of their arrival. A herd has few tags. */
+  readonly #waitingByTag = new Map<
+    number,
+    { readonly shares: Set<Share>; readonly order: SetIterator<Share> }
+  >()
+  /** Descending. */
+  readonly #tags: number[] = []
   #current: Share | undefined
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0
+    return this.#tags.length === 0
   }
 
   /** The tag of a client that has no allowance until others have been served. */
@@ -37,13 +42,13 @@ export class FairQueue {
   /** Charges the cost if the client may go ahead. Otherwise the client waits for its `wake`. */
   take(share: Share, cost: number, hasRoom: boolean, mayExceed = true): boolean {
     const start = (share.tag = Math.max(share.tag, this.#virtualTime))
-    if (hasRoom && this.#waiting.length === 0)
+    if (hasRoom && this.#tags.length === 0)
       this.#virtualTime = Math.max(this.#virtualTime, start - allowance)
     else if (
       !(hasRoom && share === this.#current) &&
       (!mayExceed || start + cost > this.newcomerTag)
     ) {
-      this.#waiting.splice(this.#placeOf(start), 0, share)
+      this.#add(share)
       return false
     }
     share.tag = start + cost
@@ -53,8 +58,11 @@ export class FairQueue {
   /** Gives waiting clients their turns while there is room. */
   serve(hasRoom: () => boolean): void {
     assertInvariant(this.#current === undefined, 'one client has its turn at a time')
-    while (this.#waiting.length > 0 && hasRoom()) {
-      const share = (this.#current = this.#waiting.pop()!)
+    while (this.#tags.length > 0 && hasRoom()) {
+      const share = (this.#current = this.#waitingByTag
+        .get(this.#tags.at(-1)!)!
+        .order.next().value!)
+      this.remove(share)
       this.#virtualTime = Math.max(this.#virtualTime, share.tag)
       try {
         share.wake()
@@ -65,16 +73,26 @@ export class FairQueue {
   }
 
   remove(share: Share): void {
-    const at = this.#waiting.indexOf(share)
-    if (at >= 0) this.#waiting.splice(at, 1)
+    const shares = this.#waitingByTag.get(share.tag)?.shares
+    if (shares?.delete(share) !== true || shares.size > 0) return
+    this.#waitingByTag.delete(share.tag)
+    this.#tags.splice(this.#placeOf(share.tag), 1)
   }
 
-  /** Equal tags are served in the order of their arrival. */
+  #add(share: Share): void {
+    const { tag } = share
+    if (this.#waitingByTag.get(tag)?.shares.add(share) !== undefined) return
+    const shares = new Set([share])
+    // A new iterator would have to skip all deleted entries.
+    this.#waitingByTag.set(tag, { shares, order: shares.values() })
+    this.#tags.splice(this.#placeOf(tag), 0, tag)
+  }
+
   #placeOf(tag: number): number {
-    let [low, high] = [0, this.#waiting.length]
+    let [low, high] = [0, this.#tags.length]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.#waiting[middle]!.tag > tag) low = middle + 1
+      if (this.#tags[middle]! > tag) low = middle + 1
       else high = middle
     }
     return low

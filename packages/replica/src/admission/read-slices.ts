@@ -3,7 +3,7 @@
  * read never waits for a herd of long listings, only for one of them.
  *
  * 1. A light request within its client's share may exceed the slice, but not `iterationCostMax`. A heavy one may not.
- * 2. While light requests wait, heavy ones get no more time than they do.
+ * 2. While light requests wait, heavy ones get no more time than they do, up to `debtMax`.
  */
 import type { AdmittedClient } from './admitted-client.ts'
 import { heavyCostMin, iterationCostMax } from './costs.ts'
@@ -14,6 +14,8 @@ import type { LightClients } from './light-clients.ts'
 const sliceCost = 1_000
 /** A slice that is this old has probably seen the end of an iteration, even if none was requested. */
 const sliceMsMax = 5
+/** An estimate can be far too high, as for a multiRead that is then refused. */
+const debtMax = 50 * sliceCost
 
 interface SlicePorts {
   readonly clock: { readonly nowMs: number }
@@ -70,7 +72,9 @@ export class ReadSlices {
 
   /** Begins the next slices, and wakes the clients that fit into them. */
   turnEnded(): void {
-    this.#heavyCost = this.#light.isEmpty ? 0 : Math.max(0, this.#heavyCost - this.#lightCost)
+    this.#heavyCost = this.#light.isEmpty
+      ? 0
+      : Math.max(0, Math.min(this.#heavyCost, debtMax) - this.#lightCost)
     this.#lightCost = 0
     this.#renewalAtMs = this.#ports.clock.nowMs + sliceMsMax
     this.#light.serve(this.#hasLightRoom)

@@ -49,6 +49,7 @@ export class ClientInput {
     else this.#takeInput(connection, bytes, start, end)
     const { phase, isHeld, isThrottled } = connection.flow
     if (phase === 'connecting' || isHeld || isThrottled) this.#boundEarlyInput(connection)
+    if (connection.flow.isBuffering) this.#front.boundMemory(connection)
   }
 
   /** The wait for admission is over. */

@@ -62,6 +62,8 @@ const noBytes = new Uint8Array(0)
 const gatheredBytesMax = 1_048_576
 /** The same while many connections have output, as when a large transaction has thousands of watchers. */
 const crowdedBytesMax = 15_000
+/** The part of a shared body that a link has encrypted, and not sent yet. */
+const encryptedBytesMax = 65_536
 
 export abstract class FrontConnection implements ConnectionView {
   abstract readonly session: { readonly timeoutMs: number } | undefined
@@ -143,7 +145,9 @@ export abstract class FrontConnection implements ConnectionView {
   get memoryBytes(): number {
     const { link, lease, splitter } = this
     const savedBytes = this.#unreadBodies?.savedBytes(this.takenBytes) ?? 0
-    return link.queuedBytes + lease.withheldBytes - savedBytes + splitter.keptLength
+    const copiedBytes = savedBytes > 0 && link.isEncrypted === true ? encryptedBytesMax : 0
+    const inputBytes = splitter.bytes.length + (this.flow.parkedRequest?.length ?? 0)
+    return link.queuedBytes + lease.withheldBytes - savedBytes + copiedBytes + inputBytes
   }
 
   /** The size of the current reply so far, without its header. */

@@ -281,6 +281,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   /** The client has read everything that was queued for it. */
   drained(connection: Connection): void {
     const { flow, lease } = connection
+    this.#unread.shrank(connection)
     if (connection.isClosed || !flow.isBacklogged || lease.withheldBytes > 0) return
     flow.endBacklog()
     this.#unread.forget(connection)
@@ -292,7 +293,8 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (connection.flow.isClosed) return
     const { queuedReplyBytesMax, queuedBytesTotalMax } = this.#options
     const bytes = Math.max(connection.memoryBytes, connection.link.queuedBytes)
-    if (bytes <= Math.min(countedBytesMin, queuedReplyBytesMax)) return
+    // A lane reports output that its gateway has, and counts, already.
+    if (bytes <= queuedReplyBytesMax && (bytes <= countedBytesMin || connection.link.lane)) return
     this.#unread.grew(connection)
     for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
       this.#dropSlow(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)

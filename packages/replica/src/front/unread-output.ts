@@ -9,6 +9,7 @@ export interface UnreadConnection {
   readonly link: { readonly queuedBytes: number }
   /** Default: `link.queuedBytes`. */
   readonly memoryBytes?: number
+  readonly splitter?: { readonly end: number }
   readonly flow: { readonly largeReplyCount: number }
   readonly requests?: { readonly deferredBytes: number }
 }
@@ -18,7 +19,9 @@ interface Backlog {
   bytes: number
   /** How much the client had read in total at the last tick. */
   takenBytes: number
-  /** Whether the client read nothing between the last two ticks. */
+  /** How much of its input had been buffered by then. */
+  inputEnd: number
+  /** Whether the client read nothing between the last two ticks or, with nothing to read, sent nothing. */
   isStalled: boolean
 }
 
@@ -29,7 +32,7 @@ export class UnreadOutput<Connection extends UnreadConnection> {
   readonly #bytesMax: number
   readonly #backlogs = new Map<Connection, Backlog>()
   #bytes = 0
-  /** The growth since all backlogs were last measured, and their order at that time, with the worst last. */
+  /** The growth since the backlogs were last ranked, and their order while victims are chosen, with the worst last. */
   #grownBytes = 0
   #ranking: (readonly [Connection, Backlog])[] = []
 
@@ -42,29 +45,31 @@ export class UnreadOutput<Connection extends UnreadConnection> {
     const backlog = this.#backlogs.get(connection) ?? {
       bytes: 0,
       takenBytes: connection.takenBytes,
+      inputEnd: 0,
       isStalled: false,
     }
     this.#backlogs.set(connection, backlog)
     this.#measure(connection, backlog)
   }
 
+  /** The client has read some of its output. */
+  shrank(connection: Connection): void {
+    const backlog = this.#backlogs.get(connection)
+    if (backlog !== undefined) this.#measure(connection, backlog)
+  }
+
   /** Whether all clients together have left more than this unread. */
   exceeds(bytes: number): boolean {
-    if (this.#bytes <= bytes) return false
-    if (this.#backlogs.size > fewBacklogsMax && this.#grownBytes < this.#bytesMax / fewBacklogsMax)
-      return true
-    this.#measureAll()
+    if (this.#bytes > bytes && this.#backlogs.size <= fewBacklogsMax) this.#measureAll()
     return this.#bytes > bytes
   }
 
-  /** The client to disconnect next; undefined if the total is within the limit. */
+  /** The client to disconnect next; undefined if the total is within the limit. Forget each one, and ask until there is none. */
   victim(): Connection | undefined {
-    if (!this.exceeds(this.#bytesMax)) return undefined
-    while (this.#ranking.length > 0 && !this.#backlogs.has(this.#ranking.at(-1)![0]))
-      this.#ranking.pop()
-    if (this.#ranking.length === 0)
-      this.#ranking = [...this.#backlogs].toSorted(([, a], [, b]) => compare(b, a)).toReversed()
-    const [connection] = this.#ranking.at(-1)!
+    if (this.#bytes > this.#bytesMax && this.#ranking.length === 0) this.#rank()
+    if (this.#bytes <= this.#bytesMax) this.#ranking.length = 0
+    const connection = this.#ranking.pop()?.[0]
+    if (connection === undefined) return undefined
     // A single reply may exceed the limit while no other client has a backlog.
     const isOneReply = this.#backlogs.size === 1 && connection.flow.largeReplyCount === 1
     return isOneReply ? undefined : connection
@@ -74,9 +79,13 @@ export class UnreadOutput<Connection extends UnreadConnection> {
   *takers(): Iterable<Connection> {
     for (const [connection, backlog] of this.#backlogs) {
       const { takenBytes } = connection
-      backlog.isStalled = takenBytes <= backlog.takenBytes
+      const hasTaken = takenBytes > backlog.takenBytes
+      const inputEnd = connection.splitter?.end ?? 0
+      backlog.isStalled =
+        !hasTaken && (connection.link.queuedBytes > 0 || inputEnd === backlog.inputEnd)
+      backlog.inputEnd = inputEnd
       backlog.takenBytes = takenBytes
-      if (!backlog.isStalled) yield connection
+      if (hasTaken) yield connection
     }
     this.#measureAll()
   }
@@ -86,13 +95,20 @@ export class UnreadOutput<Connection extends UnreadConnection> {
     this.#backlogs.delete(connection)
   }
 
+  #rank(): void {
+    if (this.#backlogs.size > fewBacklogsMax && this.#grownBytes < this.#bytesMax / fewBacklogsMax)
+      return
+    this.#measureAll()
+    this.#grownBytes = 0
+    if (this.#bytes > this.#bytesMax)
+      this.#ranking = [...this.#backlogs].toSorted(([, a], [, b]) => compare(b, a)).toReversed()
+  }
+
   #measureAll(): void {
     for (const [connection, backlog] of this.#backlogs) {
       this.#measure(connection, backlog)
       if (backlog.bytes === 0) this.#backlogs.delete(connection)
     }
-    this.#grownBytes = 0
-    this.#ranking = []
   }
 
   /** Includes the requests that wait until the client has read the earlier replies. */

@@ -9,6 +9,8 @@ import { childrenPageBytesMax } from './children-page-reply.ts'
 const childBytes = 32
 /** For a node that a scan visits: its path and its Stat. */
 const scannedNodeBytes = 256
+/** A multiRead is refused before it costs more. */
+const costMax = 400_000
 
 export class ReadEstimates {
   readonly #tree: Tree
@@ -32,7 +34,7 @@ export class ReadEstimates {
   /** The `replyCost` of the request in this frame. Nodes that only a store has count for nothing, because reading it would block. */
   costOf(bytes: Uint8Array, start: number, end: number): number {
     this.#add(this.#view.openFrame(bytes, start, end), this.#tree.storage)
-    return replyCost(this.#bytes, this.#visitCount)
+    return Math.min(costMax, replyCost(this.#bytes, this.#visitCount))
   }
 
   #add(view: RequestView, cache: Tree['storage']): void {

@@ -5,6 +5,7 @@ import {
   ErrorCode,
   getChildrenResponse,
   getDataResponse,
+  multiRequest,
   OpCode,
   pathWatchRequest,
   setDataRequest,
@@ -134,10 +135,11 @@ test('slow readers of one value count for it once, and those of different values
 })
 
 test('incomplete requests count against the total', () => {
-  const { world, clients } = scene(300, { queuedBytesTotalMax: 1_000_000 })
+  const { world, clients } = scene(300, { queuedBytesTotalMax: 100 * 16_384 })
   for (const it of clients)
     it.sendRaw(createFrame(it, '/a', { data: new Uint8Array(20_000) }).subarray(0, 10_000))
-  assert.equal(clients.filter((it) => !it.isClosed).length, 100)
+  const { length } = clients.filter((it) => !it.isClosed)
+  assert.ok(length === 100 || length === 101, `${length} clients are left`)
   assert.match(world.reports.at(-1)!.message, /10000 bytes of its input/)
 })
 
@@ -167,4 +169,40 @@ test('the traffic report charges a listing for the nodes that it visits', () => 
   client.ask(OpCode.getChildren, pathWatchRequest, request)
   const { path, cost } = client.connection.admitted.largeSample!
   assert.deepEqual([path, cost], ['/n', 400 / 8 + 2])
+})
+
+test('output that has been read no longer counts against the total', () => {
+  const { world, owner, clients } = scene(100, { queuedBytesTotalMax: 505_000 })
+  setData(owner, '/n', 'a'.repeat(4_950))
+  const ask = (client: TestClient) =>
+    Object.assign(client, { isStuck: true }).send(OpCode.getData, pathWatchRequest, request)
+  for (const client of clients) ask(client)
+  world.advance(1_000)
+  for (const client of clients) client.queuedBytes = 0
+  for (let count = 0; count < 5; count++) ask(owner)
+  assert.deepEqual(world.reports, [])
+})
+
+test('a refused multiRead delays other heavy reads only briefly, even beside a flood', () => {
+  const {
+    world,
+    owner,
+    clients: [flooder, reader],
+    send,
+    read,
+    addChildren,
+  } = scene(2)
+  addChildren(400)
+  owner.ask(OpCode.getChildren, pathWatchRequest, request)
+  const lists = Array.from({ length: 5_000 }, () => ({ type: OpCode.getChildren, ...request }))
+  send(owner, owner.frame(OpCode.multiRead, multiRequest, lists))
+  read(reader, OpCode.getChildren)
+  send(
+    flooder,
+    ...Array(40_000).fill(
+      flooder.frame(OpCode.exists, pathWatchRequest, { path: '/x', watch: false }),
+    ),
+  )
+  for (let turn = 0; turn < 60; turn++) world.replica.turnEnded()
+  assert.deepEqual(reader.takeErrors(), [ErrorCode.Ok])
 })

@@ -92,6 +92,10 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     return this.#socket.queuedBytes
   }
 
+  get isEncrypted(): boolean | undefined {
+    return this.#socket.isEncrypted
+  }
+
   get certificateName(): string | undefined {
     return this.#socket.certificateName
   }

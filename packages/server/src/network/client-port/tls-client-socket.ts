@@ -65,6 +65,10 @@ export class TlsClientSocket implements ClientSocket, Handshake {
     return this.#stream?.queuedBytes ?? 0
   }
 
+  get isEncrypted(): boolean {
+    return 'encrypted' in this.#socket
+  }
+
   start(listener: SocketListener): void {
     this.#listener = listener
     this.#socket.setNoDelay(true).on('close', this.#closed).on('data', this.#receivedEarly).resume()

@@ -22,6 +22,7 @@ export interface ClientSocket {
   readonly descriptor: number
   /** The subject of the client's verified TLS certificate. It is set before the first bytes are received. */
   readonly certificateName?: string | undefined
+  readonly isEncrypted?: boolean
   /** Bytes that were written but that the kernel has not accepted yet. */
   readonly queuedBytes: number
   /** Call this in the event-loop iteration that accepted the connection, unless the socket is destroyed in that iteration. */

@@ -13,6 +13,7 @@ export class StreamSocket implements ClientSocket {
   readonly #socket: Socket
   readonly #isEncrypted: boolean
   readonly #waiting = new WaitingOutput()
+  #isEnding = false
   #listener: SocketListener | undefined
 
   constructor(connection: Accepted) {
@@ -48,7 +49,7 @@ export class StreamSocket implements ClientSocket {
 
   write(bytes: Uint8Array, start: number, end: number, isShared = false): boolean {
     const socket = this.#socket
-    if (!socket.writable) return true
+    if (!socket.writable || this.#isEnding) return true
     if (
       isShared &&
       end - start > copiedBytesMax &&
@@ -91,8 +92,8 @@ export class StreamSocket implements ClientSocket {
   }
 
   end(): void {
-    if (this.#socket.writable) for (const block of this.#waiting.take()) this.#socket.write(block)
-    this.#socket.destroySoon()
+    this.#isEnding = true
+    this.#sendWaiting()
   }
 
   destroy(): void {
@@ -103,5 +104,6 @@ export class StreamSocket implements ClientSocket {
     const socket = this.#socket
     while (this.#waiting.length > 0 && socket.writable && !socket.writableNeedDrain)
       socket.write(this.#waiting.shift())
+    if (this.#isEnding && (this.#waiting.length === 0 || !socket.writable)) socket.destroySoon()
   }
 }

@@ -9,6 +9,7 @@ export class WaitingOutput {
   readonly #blocks: Uint8Array[] = []
   /** Bytes that are free at the end of the last block. */
   #freeBytes = 0
+  #isAfterShared = false
 
   /** Copies `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number): void {
@@ -19,7 +20,9 @@ export class WaitingOutput {
     this.length += end - start
     const rest = end - start - fitting
     if (rest === 0) return
-    const block = Buffer.allocUnsafeSlow(Math.max(blockBytes, rest))
+    // Between two shared bodies there is usually just a header.
+    const block = Buffer.allocUnsafeSlow(this.#isAfterShared ? rest : Math.max(blockBytes, rest))
+    this.#isAfterShared = false
     block.set(bytes.subarray(start + fitting, end))
     this.#blocks.push(block)
     this.#freeBytes = block.length - rest
@@ -29,6 +32,7 @@ export class WaitingOutput {
   appendShared(bytes: Uint8Array): void {
     this.#seal()
     this.#blocks.push(bytes)
+    this.#isAfterShared = true
     this.length += bytes.length
   }
 
