@@ -51,8 +51,10 @@ export class LeaderSessions implements SessionExpiryHost {
       sliceCost: parts.options.expirySliceCost,
       ephemeralCountOf: ({ id }) => tree.znodes.ephemeralCountOf(id),
     })
-    for (const [id, timeoutMs] of tree.timeoutMsBySession)
+    for (const [id, timeoutMs] of tree.timeoutMsBySession) {
       this.#sessions.add(id, timeoutMs, host.nowMs)
+      parts.options.platform.progressed?.()
+    }
   }
 
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {

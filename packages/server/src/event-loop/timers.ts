@@ -36,12 +36,19 @@ function runUnlessHeld(run: () => void): void {
   else held.push(run)
 }
 
-/** One-shot timers, which can be cancelled until their callback runs. */
+/** One-shot timers, which can be cancelled until their callback runs. Callbacks run in the order in which their timers fired. */
 export class Timers {
   readonly #pending = new Set<Timer>()
+  readonly #fired = new Set<Timer>()
 
   after(delayMs: number, run: () => void): Appointment {
-    const timer = new Timer(this.#pending, delayMs, run)
+    const dueAtMs = performance.now() + delayMs
+    const timeout = setTimeout(() => this.#awaitInput(timer), delayMs)
+    const cancel = (): void => {
+      this.#pending.delete(timer)
+      clearTimeout(timeout)
+    }
+    const timer: Timer = { dueAtMs, run, cancel, isInputRead: false }
     this.#pending.add(timer)
     return timer
   }
@@ -56,28 +63,24 @@ export class Timers {
   cancelAll(): void {
     for (const timer of this.#pending) timer.cancel()
   }
+
+  #awaitInput(timer: Timer): void {
+    this.#fired.add(timer)
+    runAfterInput({ isStall: performance.now() - timer.dueAtMs > stallMs, stallMs }, () => {
+      timer.isInputRead = true
+      for (const oldest of this.#fired) {
+        if (!oldest.isInputRead) return
+        this.#fired.delete(oldest)
+        if (this.#pending.delete(oldest)) oldest.run()
+      }
+    })
+  }
 }
 
-class Timer implements Appointment {
+interface Timer extends Appointment {
   readonly dueAtMs: number
-  readonly #pending: Set<Timer>
-  readonly #timer: NodeJS.Timeout
-
-  constructor(pending: Set<Timer>, delayMs: number, run: () => void) {
-    this.#pending = pending
-    this.dueAtMs = performance.now() + delayMs
-    this.#timer = setTimeout(() => {
-      const isStall = performance.now() - this.dueAtMs > stallMs
-      runAfterInput({ isStall, stallMs }, () => {
-        if (this.#pending.delete(this)) run()
-      })
-    }, delayMs)
-  }
-
-  cancel(): void {
-    this.#pending.delete(this)
-    clearTimeout(this.#timer)
-  }
+  readonly run: () => void
+  isInputRead: boolean
 }
 
 export interface TickerOptions {

@@ -52,3 +52,16 @@ it('a ticker reports a stall that begins after its timer has fired', async () =>
   })
   assert.ok(Math.max(...stallsMs) >= 200, String(stallsMs))
 })
+
+it('a punctual timer does not overtake one that waits for input after a stall', async () => {
+  const timers = new Timers()
+  const order: string[] = []
+  const fired = (name: string) =>
+    new Promise((resolve) => timers.after(0, () => resolve(order.push(name))))
+  const late = fired('late')
+  blockFor(150)
+  const punctual = fired('punctual')
+  blockFor(3)
+  await Promise.all([late, punctual])
+  assert.deepEqual(order, ['late', 'punctual'])
+})

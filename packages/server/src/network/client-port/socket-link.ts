@@ -216,6 +216,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   }
 
   writeShared(bytes: Uint8Array): void {
+    progressed()
     this.#socket.write(bytes, 0, bytes.length, true)
   }
 
