@@ -23,16 +23,18 @@ async function running<T>(storage: string, work: (zk: ZooKeeper) => Promise<T>):
   const { config } = resolveConfig({ file: { path: 'zoo.cfg', text: lines.join('\n') } })
   const history = { ...config.history!, heavyBytesPerSecond: 0 }
   const server = await startServer({ config: { ...config, history }, log: { write() {} } })
+  const zk = new ZooKeeper(`127.0.0.1:${server.port}`)
   try {
-    await using zk = new ZooKeeper(`127.0.0.1:${server.port}`)
     return await work(zk)
   } finally {
+    await zk.close()
     await server.stop()
   }
 }
 
+const changesOf = async (zk: ZooKeeper) => (await zk.history('/a', { limit: 1_000 })).entries
+
 it('keeps the changes whose values are only in the log', { timeout: 60_000 }, async () => {
-  const changesOf = async (zk: ZooKeeper) => (await zk.history('/a', { limit: 1_000 })).entries
   const before = await running('memory', async (zk) => {
     await zk.create('/a', '')
     const snapshots = new Set<number>()

@@ -42,11 +42,13 @@ export function convertEngine(
 
 /** @returns the ids of the servers that were frozen */
 export function abortEngineConversion(open: () => ServerList): Promise<readonly number[]> {
-  // Zab supports every setting, so no configuration prevents an abort. Nor does an open port.
-  const read = (names: readonly string[]) =>
-    readServers(names, 'zab').map((server) => ({ ...server, ports: undefined }))
-  const search = { open, read, locks: true, refuse: refusal }
+  const search = { open, read: readForAbort, locks: true, refuse: refusal }
   return withStoppedServers(search, ({ servers }) => abortConversion(toolDisk, servers))
+}
+
+/** Zab supports every setting, so no configuration prevents an abort. Nor does an open port. */
+function readForAbort(names: readonly string[]): readonly ConfiguredServer[] {
+  return readServers(names, 'zab').map((server) => ({ ...server, ports: undefined }))
 }
 
 /** @param to the engine that the configurations must be valid for */
