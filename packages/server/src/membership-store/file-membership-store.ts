@@ -9,9 +9,10 @@
  *
  * A failed write is logged and the change stays in effect. Its transaction is in the log, and is replayed after a restart.
  */
-import { ConfigError, decodeConfigText } from '@quorate/config'
 import {
   absolutePath,
+  ConfigError,
+  decodeConfigText,
   dynamicFileOf,
   dynamicFilePath,
   editConfigBytes,
@@ -23,7 +24,7 @@ import {
   nextFilePath,
   parseDynamicFile,
   parseNextFile,
-} from '@quorate/config/internal'
+} from '@quorate/config/internal-files'
 import type { LogCode, Membership, MembershipStore } from '@quorate/consensus'
 import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'

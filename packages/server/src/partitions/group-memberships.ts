@@ -1,5 +1,5 @@
 /** A data group keeps its membership in the file `membership` in its directory. A group without that file is not stored yet. */
-import { formatNextFile, membershipFileName, parseNextFile } from '@quorate/config/internal'
+import { formatNextFile, membershipFileName, parseNextFile } from '@quorate/config/internal-files'
 import { type LogCode, parseMembership } from '@quorate/consensus'
 import { type Disk, handOver, writeFileAtomically } from '@quorate/log'
 import { whenDone } from '../disk/node-disk.ts'

@@ -9,7 +9,7 @@
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
-import { absolutePath, isSameDirectory } from '@quorate/config/internal'
+import { absolutePath, isSameDirectory } from '@quorate/config/internal-files'
 import { versionDirectory } from '@quorate/log'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import { makeDurableDirectory, syncAncestors } from '../disk/durable-directory.ts'

@@ -9,7 +9,7 @@ import {
   membershipFileName,
   nextFilePath,
   parseNextFile,
-} from '@quorate/config/internal'
+} from '@quorate/config/internal-files'
 import type { Membership } from '@quorate/consensus'
 import {
   type Disk,

@@ -1,6 +1,6 @@
 /** Keeps a server from starting on a partitioned data directory without the settings that it was partitioned with. */
 import type { ServerConfig } from '@quorate/config'
-import { printable } from '@quorate/config/internal'
+import { printable } from '@quorate/config/internal-files'
 import {
   type Disk,
   groupsDirectory,
