@@ -92,7 +92,7 @@ export class PathWatches<W> {
     const known = this.#paths.find(hash, bytes, start, end)
     const path = known === absent ? this.#paths.add(hash, bytes, start, end) : known
     const holder = this.#holdersByWatcher.get(watcher) ?? this.#newHolder(watcher)
-    let watch = known === absent ? absent : this.#watchOn(path, holder)
+    let watch = known === absent || holder.count === 0 ? absent : this.#watchOn(path, holder)
     if (watch === absent) watch = this.#link(path, holder)
     this.#setModes(watch, this.#modes(watch) | mode)
     assertInvariant(mode !== 0, 'a watch has at least one mode')
@@ -291,8 +291,12 @@ export class PathWatches<W> {
   }
 
   #fireAll(path: number, fired = new Set<W>()): Set<W> {
-    // Collect the watches first, because a standard watch leaves the ring when it fires.
-    for (const watch of this.#watchesOn(path)) {
+    const first = this.#paths.get(path, PathField.firstWatch)
+    const last = this.#records.last(Ring.ofPath, first)
+    for (let watch = absent, next = first; watch !== last; ) {
+      watch = next
+      // Read the link first, because a standard watch leaves the ring when it fires.
+      next = this.#records.get(watch, Ring.ofPath)
       const { watcher } = this.#holderOf(watch)
       if (watcher !== undefined) fired.add(watcher)
       this.#takeModes(watch, WatchMode.standard)
@@ -301,9 +305,10 @@ export class PathWatches<W> {
   }
 
   #takeModes(watch: number, modes: number): void {
-    const left = this.#modes(watch) & ~modes
+    const before = this.#modes(watch)
+    const left = before & ~modes
     if (left === 0) this.#unlink(watch)
-    else this.#setModes(watch, left)
+    else if (left !== before) this.#setModes(watch, left)
   }
 
   #setModes(watch: number, modes: number): void {

@@ -38,13 +38,17 @@ export class WatchRecords {
     return next === first ? absent : next
   }
 
+  last(ring: number, first: number): number {
+    return this.get(first, ring + 1)
+  }
+
   /** Adds the watch at the end, and returns the ring's first watch. */
   append(ring: number, first: number, watch: number): number {
     if (first === absent) {
       this.#join(ring, watch, watch)
       return watch
     }
-    this.#join(ring, this.get(first, ring + 1), watch)
+    this.#join(ring, this.last(ring, first), watch)
     this.#join(ring, watch, first)
     return first
   }
