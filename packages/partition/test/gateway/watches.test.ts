@@ -253,3 +253,12 @@ test('watches that a group refuses are restored in the new owner', () => {
   bed.lane(1).end('unavailable')
   assert.deepEqual([client.take(), client.isClosed], [['Ok'], false])
 })
+
+test('a closed connection leaves no watch in the table that all connections share', () => {
+  const bed = new GatewayBed()
+  const client = watchRecursively(bed)
+  assert.deepEqual([...bed.gateway.watches.sessionIdsByPath], [['/t', [sessionId]]])
+  bed.gateway.disconnected(client.connection)
+  bed.settle()
+  assert.equal(bed.gateway.watches.pathCount, 0)
+})

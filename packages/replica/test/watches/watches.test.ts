@@ -236,3 +236,14 @@ test('watches are counted without a scan, and listed lazily', (t) => {
   assert.deepEqual([...pathsBySessionId], [[sessionId, ['/a']]])
   assert.deepEqual([...sessionIdsByPath], [['/a', [sessionId]]])
 })
+
+test('the many watches of a closed connection end at once, and a tick frees their memory', () => {
+  const [watcher, , world] = pair()
+  for (let i = 0; i < 100; i++) exists(watcher, `/${i}`, true)
+  watcher.close()
+  world.endTurn()
+  assert.equal(world.replica.view().watchCount, 0)
+  assert.ok(world.tree.watches.memoryBytes > 0)
+  world.replica.ticked()
+  assert.equal(world.tree.watches.memoryBytes, 0)
+})

@@ -195,6 +195,15 @@ describe('answerWord', () => {
     }
   })
 
+  it('produces a list of watches in short parts', () => {
+    const plain = server().watches()
+    const paths = Array.from({ length: 200 }, () => '/'.padEnd(1_000))
+    const of = server({ watches: () => ({ ...plain, lazyPathsBySessionId: [[session, paths]] }) })
+    const parts = answerWord('wchc', new Uint8Array(0), of, 'all')
+    assert.ok(!(parts instanceof Promise))
+    assert.equal(Array.from(parts).length, 3)
+  })
+
   it('answers dump with dates in the local zone', () => {
     const lines = answer('dump').split('\n')
     const date = /^\d+ expire at [A-Z][a-z]{2} [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ 2026:$/
