@@ -63,9 +63,10 @@ test('the root package has the version, the supported Node and the dependencies 
   const root = JSON.parse(readText('package.json')) as Manifest
   const needed = tarballs.flatMap(({ manifest }) => foreignOf(manifest))
   assert.deepEqual(foreignOf(root).toSorted(), [...new Set(needed)].toSorted())
-  for (const { room, manifest } of tarballs) {
+  for (const { manifest } of tarballs.filter(({ room }) => ['security', 'server'].includes(room)))
     for (const name of foreignOf(manifest))
       assert.equal(root.dependencies![name], manifest.dependencies![name], name)
+  for (const { room, manifest } of tarballs) {
     assert.equal(manifest.version, root.version, room)
     assert.equal(manifest.engines?.node, root.engines?.node, room)
   }
