@@ -22,7 +22,7 @@ const reclaimGrowthShare = 0.025
 
 export interface MonitorParts {
   readonly config: Parameters<typeof memoryBudgetOf>[0]
-  /** For a data group: those of the server's {@link SharedPressure}. The group's monitor watches only its heap. */
+  /** For a data group: those of the server's {@link SharedPressure}. The group frees its garbage near the budget, but its level is that of its heap. */
   readonly slots?: Uint32Array
   readonly log: LogSink<LogCode>
   /** Default: the real process. */
@@ -36,6 +36,7 @@ export class MemoryMonitor {
   usedBytes = 0
   readonly #log: LogSink<LogCode>
   readonly #gauge: MemoryGauge
+  readonly #isGroup: boolean
   #level: MemoryLevel = 'ok'
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
@@ -46,7 +47,8 @@ export class MemoryMonitor {
 
   constructor({ config, slots, log, gauge = processMemory }: MonitorParts) {
     const budget = memoryBudgetOf(config)
-    this.budgetBytes = slots === undefined ? budget.totalBytes : Infinity
+    this.budgetBytes = budget.totalBytes
+    this.#isGroup = slots !== undefined
     this.pressure = new SharedPressure(budget, slots)
     this.#log = log
     this.#gauge = gauge
@@ -68,7 +70,6 @@ export class MemoryMonitor {
   }
 
   #isReclaimDue(share: number): boolean {
-    // Another thread may be short of memory because of this thread's garbage.
     const { level } = this.pressure
     if (this.#isReclaiming || (share < lowShare && level === 'ok')) return false
     const last = this.#reclaimed
@@ -93,10 +94,11 @@ export class MemoryMonitor {
     // Free memory that the allocator keeps must not make the server refuse load for ever.
     const usedBytes = (this.usedBytes =
       residentBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
-    const share = Math.max(usedBytes / budgetBytes, heapBytes / heapBytesMax)
-    const level = nextLevel(this.#level, share, isReclaimed)
+    const heapShare = heapBytes / heapBytesMax
+    const share = Math.max(usedBytes / budgetBytes, heapShare)
+    const isHeap = this.#isGroup || share === heapShare
+    const level = nextLevel(this.#level, isHeap ? heapShare : share, isReclaimed)
     if (level !== this.#level) {
-      const isHeap = share > usedBytes / budgetBytes
       const usage = isHeap
         ? `The JavaScript heap holds ${inMebibytes(heapBytes)} of a usable ${inMebibytes(heapBytesMax)}`
         : `The server uses ${inMebibytes(usedBytes)} of its memory budget of ${inMebibytes(budgetBytes)}`

@@ -52,3 +52,11 @@ it("is full while a group's heap is full, until the group stops", (t) => {
   group.stop()
   assert.equal(pressure.level, 'ok')
 })
+
+it("frees a group's garbage when the process nears the budget", (t) => {
+  const { pressure } = monitored(t).monitor
+  const gauge = Object.assign(new FakeGauge(), { garbage: 29 })
+  const group = new MemoryMonitor({ config, gauge, slots: pressure.slots, log: { write() {} } })
+  group.start()
+  assert.deepEqual([gauge.garbage, pressure.level], [0, 'ok'])
+})
