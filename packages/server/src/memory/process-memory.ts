@@ -1,10 +1,10 @@
 /** Measures the memory of this process and the heap of this thread, and returns unused memory to the operating system. */
 import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { isMainThread } from 'node:worker_threads'
+import { loadLibc } from '../platform/libc.ts'
 
 export interface MemoryUsage {
   /** The resident memory of the process, without mapped files, which the kernel can drop. */
@@ -121,10 +121,7 @@ async function collectIncrementally(): Promise<void> {
 /** glibc keeps freed memory until `malloc_trim` is called. */
 function loadTrim(): Trim | null {
   try {
-    const koffi = createRequire(import.meta.url)('koffi') as {
-      load(name: string): { func(declaration: string): Trim }
-    }
-    return koffi.load('libc.so.6').func('int malloc_trim(size_t)')
+    return loadLibc().func('int malloc_trim(size_t)') as Trim
   } catch {
     return null
   }

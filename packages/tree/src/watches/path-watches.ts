@@ -84,8 +84,8 @@ export class PathWatches<W> {
     return this.#holdersByWatcher.size
   }
 
-  /** An existing watch gains the mode and keeps its place in the order. */
-  add(bytes: Uint8Array, start: number, end: number, watcher: W, mode: number): void {
+  /** An existing watch gains the mode and keeps its place in the order. Returns whether the mode is new. */
+  add(bytes: Uint8Array, start: number, end: number, watcher: W, mode: number): boolean {
     // Clients that reconnect and restore their watches cannot outrun the sweep.
     if (this.#closed.length > 0) this.sweep(1)
     const hash = pathHash(bytes, start, end)
@@ -94,8 +94,10 @@ export class PathWatches<W> {
     const holder = this.#holdersByWatcher.get(watcher) ?? this.#newHolder(watcher)
     let watch = known === absent || holder.count === 0 ? absent : this.#watchOn(path, holder)
     if (watch === absent) watch = this.#link(path, holder)
-    this.#setModes(watch, this.#modes(watch) | mode)
+    const before = this.#modes(watch)
+    this.#setModes(watch, before | mode)
     assertInvariant(mode !== 0, 'a watch has at least one mode')
+    return (before & mode) === 0
   }
 
   /** The modes in which `watcher` watches the path; 0 when it does not. */
@@ -293,7 +295,7 @@ export class PathWatches<W> {
   #fireAll(path: number, fired = new Set<W>()): Set<W> {
     const first = this.#paths.get(path, PathField.firstWatch)
     const last = this.#records.last(Ring.ofPath, first)
-    for (let watch = absent, next = first; watch !== last; ) {
+    for (let watch = absent, next = first; watch !== last;) {
       watch = next
       // Read the link first, because a standard watch leaves the ring when it fires.
       next = this.#records.get(watch, Ring.ofPath)

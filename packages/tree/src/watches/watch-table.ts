@@ -49,6 +49,14 @@ export class WatchTable {
   readonly #data = new PathWatches<Watcher>()
   readonly #children = new PathWatches<Watcher>()
 
+  /** Returns whether the watch is new. */
+  add(kind: WatchKind, bytes: Uint8Array, start: number, end: number, watcher: Watcher): boolean {
+    if (kind === 'data') return this.#data.add(bytes, start, end, watcher, WatchMode.standard)
+    if (kind === 'child') return this.#children.add(bytes, start, end, watcher, WatchMode.standard)
+    if (kind === 'persistent') this.#children.add(bytes, start, end, watcher, WatchMode.persistent)
+    return this.#data.add(bytes, start, end, watcher, WatchMode[kind])
+  }
+
   addData(bytes: Uint8Array, start: number, end: number, watcher: Watcher): void {
     this.#data.add(bytes, start, end, watcher, WatchMode.standard)
   }
@@ -58,8 +66,7 @@ export class WatchTable {
   }
 
   addPersistent(bytes: Uint8Array, start: number, end: number, watcher: Watcher): void {
-    this.#data.add(bytes, start, end, watcher, WatchMode.persistent)
-    this.#children.add(bytes, start, end, watcher, WatchMode.persistent)
+    this.add('persistent', bytes, start, end, watcher)
   }
 
   addPersistentRecursive(bytes: Uint8Array, start: number, end: number, watcher: Watcher): void {

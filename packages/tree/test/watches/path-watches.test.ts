@@ -16,8 +16,9 @@ class Fixture {
   model: { path: string; watcher: number; modes: number }[] = []
 
   add(path: string, watcher: number, modes: number): void {
-    this.table.add(...span(path), watcher, modes)
     const known = this.model.find((it) => it.path === path && it.watcher === watcher)
+    const isNew = ((known?.modes ?? 0) & modes) === 0
+    assert.equal(this.table.add(...span(path), watcher, modes), isNew)
     if (known === undefined) this.model.push({ path, watcher, modes })
     else known.modes |= modes
   }

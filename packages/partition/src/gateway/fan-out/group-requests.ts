@@ -22,8 +22,7 @@ export function* tryAsk(
   yield* tasks.until(() => session.isServed)
   const lane = lanes.open(group)
   if (!(yield* lanes.barrier(group))) return undefined
-  const added = watches.filter((watch) => !lane.watches.has(watch))
-  for (const watch of added) lane.watches.add(watch)
+  const added = watches.filter((watch) => lane.watches.add(watch))
   const reply = yield* lane.ask(request)
   if (reply === undefined || !isLaneError(errorOf(reply))) return reply
   for (const watch of added) lane.watches.remove(watch)

@@ -23,12 +23,12 @@ export const watchBit: Readonly<Record<WatchKind, WatchKinds>> = {
   recursive: 8,
 }
 
-const typesByBit = [
-  { bit: watchBit.data, type: WatcherType.data },
-  { bit: watchBit.child, type: WatcherType.children },
-  { bit: watchBit.persistent, type: WatcherType.persistent },
-  { bit: watchBit.recursive, type: WatcherType.persistentRecursive },
-]
+const kindForms = [
+  { kind: 'data', bit: watchBit.data, type: WatcherType.data },
+  { kind: 'child', bit: watchBit.child, type: WatcherType.children },
+  { kind: 'persistent', bit: watchBit.persistent, type: WatcherType.persistent },
+  { kind: 'recursive', bit: watchBit.recursive, type: WatcherType.persistentRecursive },
+] as const
 
 export function kindsFiredBy(eventType: number): WatchKinds {
   if (eventType === EventType.nodeChildrenChanged) return watchBit.child
@@ -170,25 +170,25 @@ export class LaneWatches {
     if (watcher === undefined) return false
     const { table, platform } = this.#parts
     const bytes = platform.utf8Encode(path)
-    return typesByBit.some(
+    return kindForms.some(
       ({ bit, type }) => (kinds & bit) !== 0 && table.has(bytes, 0, bytes.length, watcher, type),
     )
   }
 
-  add({ unit, path, kinds }: Watch): void {
-    if (this.#isClosed) return
+  /** Returns whether any of its kinds is new. */
+  add({ unit, path, kinds }: Watch): boolean {
+    if (this.#isClosed) return false
     const { table, platform, connection } = this.#parts
     let watcher = this.#watchersByUnit.get(unit)
     if (watcher === undefined)
       this.#watchersByUnit.set(unit, (watcher = new UnitWatcher(connection)))
     const bytes = platform.utf8Encode(path)
     const before = this.#countedExcess(watcher, path, bytes)
-    if ((kinds & watchBit.data) !== 0) table.addData(bytes, 0, bytes.length, watcher)
-    if ((kinds & watchBit.child) !== 0) table.addChild(bytes, 0, bytes.length, watcher)
-    if ((kinds & watchBit.persistent) !== 0) table.addPersistent(bytes, 0, bytes.length, watcher)
-    if ((kinds & watchBit.recursive) !== 0)
-      table.addPersistentRecursive(bytes, 0, bytes.length, watcher)
+    let isNew = false
+    for (const { bit, kind } of kindForms)
+      if ((kinds & bit) !== 0 && table.add(kind, bytes, 0, bytes.length, watcher)) isNew = true
     this.#recount(unit, watcher, this.#countedExcess(watcher, path, bytes) - before)
+    return isNew
   }
 
   remove({ unit, path, kinds }: Watch): void {
@@ -197,7 +197,7 @@ export class LaneWatches {
     const { table, platform } = this.#parts
     const bytes = platform.utf8Encode(path)
     const before = this.#countedExcess(watcher, path, bytes)
-    for (const { bit, type } of typesByBit)
+    for (const { bit, type } of kindForms)
       if ((kinds & bit) !== 0) table.remove(bytes, 0, bytes.length, watcher, type)
     this.#recount(unit, watcher, this.#countedExcess(watcher, path, bytes) - before)
   }
