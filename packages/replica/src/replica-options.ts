@@ -35,7 +35,7 @@ export interface ReplicaOptions {
   readonly maxSessionTimeoutMs: number
   /** Longest frame from a client, in bytes. */
   readonly juteMaxBuffer: number
-  /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 2,000. */
+  /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 500. */
   readonly expirySliceCost?: number | undefined
   /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number

@@ -14,6 +14,9 @@ export interface HeartbeatTiming {
   readonly learnerIntervalMs: number
 }
 
+/** The zxid field of a heartbeat from a server that is too busy to read. It is 0 otherwise. */
+export const busyHeartbeat = 1
+
 export const usualSilenceLimitMs = 900
 
 /** A configured `silentLeaderLimit` is measured in ticks, and pings are frequent enough for that. */

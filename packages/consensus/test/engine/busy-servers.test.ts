@@ -42,9 +42,10 @@ for (const engine of consensusNames)
         ensemble.write()
       })
 
-    keepsTerms('busy learners keep their leader', (ensemble) =>
-      keepBusy(ensemble, ensemble.followers),
-    )
+    keepsTerms('busy learners keep their leader', (ensemble) => {
+      if (silentLeaderLimit < 0) ensemble.leader.submit('unacknowledged')
+      keepBusy(ensemble, ensemble.followers)
+    })
 
     keepsTerms(
       'a busy leader keeps its learners, whose acknowledgements it has not read',

@@ -14,7 +14,7 @@ import type { Session, SessionTracker } from './session-tracker.ts'
 
 /** The work of ending a session, in deleted ephemerals. */
 const sessionCost = 4
-const usualSliceCost = 2_000
+const usualSliceCost = 500
 
 export interface SessionExpiryHost {
   /** Whether this server has stopped reading the session's input for its own reasons, not because the client leaves replies unread. */

@@ -247,7 +247,7 @@ test('sessions that expire together do so over several event-loop iterations, be
   world.nowMs += 6_001
   world.replica.advanceClock(world.nowMs, world.wallMs)
   world.replica.ticked()
-  assert.equal(world.txns.length - before, 500, 'of one tick')
+  assert.equal(world.txns.length - before, 125, 'of one tick')
   world.endTurn()
   assert.equal(world.txns.length - before, 1_200)
   assert.equal(world.replica.view().sessionCount, 0)

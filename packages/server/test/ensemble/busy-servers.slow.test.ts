@@ -32,7 +32,7 @@ it(
     const { members } = ensemble
     for (const { program } of members) await program.awaitOutput(/Group 1: Server \d is/, 120_000)
     const leader = await ensemble.awaitLeader()
-    const ends = (): string[] => members.flatMap((it) => it.log().match(roleEnds) ?? [])
+    const ends = (): string[] => members.flatMap((each) => each.log().match(roleEnds) ?? [])
     const before = ends()
     for (const member of members) {
       member.program.signal('SIGUSR2')

@@ -81,7 +81,7 @@ export function drawSettings(
     hasObserverMasters: random.fork('observer masters').chance(0.4) && isZab,
     snapshotsHaveOutcomes: random.fork('outcomes in snapshots').chance(0.7),
     loadSliceBytes: random.fork('load slices').pick(loadSlicesBytes),
-    expirySliceCost: random.fork('expiry slices').pick([1, 10, 2_000]),
+    expirySliceCost: random.fork('expiry slices').pick([1, 10, 500]),
     holdsConnections: random.fork('hold').chance(0.85),
   }
 }

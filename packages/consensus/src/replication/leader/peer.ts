@@ -10,6 +10,7 @@ import type { LeaderHost, Learner } from '../../engine/terms.ts'
 import { AckLag } from '../../parts/ack-lag.ts'
 import { BacklogExchange } from '../../parts/backlogs.ts'
 import { disklessIdOf } from '../../parts/diskless-id.ts'
+import { busyHeartbeat } from '../../parts/heartbeats.ts'
 import type { LearnerFeed } from '../../parts/learner-feed.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import { includesBacklogs, includesHeartbeats } from '../network/features.ts'
@@ -140,7 +141,10 @@ export class Peer implements Learner, ChannelHandler {
   }
 
   packetReceived(packet: ReceivedPacket): void {
-    this.lastContactMs = this.#server.ports.clock.nowMs
+    const { nowMs } = this.#server.ports.clock
+    if (packet.type === Message.heartbeat && packet.zxid === busyHeartbeat)
+      this.#awaitedSinceMs += nowMs - this.lastContactMs
+    this.lastContactMs = nowMs
     switch (packet.type) {
       case Message.ack:
         return this.#takeAck(packet)

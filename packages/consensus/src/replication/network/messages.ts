@@ -22,7 +22,7 @@
  *     < established -           text of the committed configuration; from now on `commit` means committed
  *     <> admit      -           a joining server may vote from now on; it echoes this once that is on its disk
  *     <> ready      features    start the term, with the features that both sides offer; the follower echoes it
- *     <> heartbeat  -           sent several times a second after `ready`, and not answered
+ *     <> heartbeat  1 if busy   sent several times a second after `ready`, and not answered
  *     <> ping       round       the follower echoes the round and appends (long session · int timeout)*; round −1 is unrequested
  *     > alive       -           the follower is still catching up
  *     < stepDown    server ID   the leader ends its term and names a successor, or −1

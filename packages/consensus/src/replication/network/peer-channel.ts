@@ -2,6 +2,7 @@
 import { encode, type Zxid } from '@quorate/protocol'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { serverOfLearner } from '../../parts/diskless-id.ts'
+import { busyHeartbeat } from '../../parts/heartbeats.ts'
 import {
   type ChannelOwner,
   PacketChannel,
@@ -60,7 +61,8 @@ export class PeerChannel implements ChannelOwner {
 
   /** See `Engine.keepAlive`. Rounds start at 1, so the ping confirms nothing. */
   keepAlive(hasHeartbeats: boolean): void {
-    this.packets.keepAlive(hasHeartbeats ? Message.heartbeat : Message.ping, 0)
+    if (hasHeartbeats) this.packets.keepAlive(Message.heartbeat, busyHeartbeat)
+    else this.packets.keepAlive(Message.ping, 0)
   }
 
   /** Output that is already buffered is still sent. The handler is not notified. */

@@ -28,6 +28,7 @@ import type { PeerLink } from '../../engine/peer-link.ts'
 import { AckLag } from '../../parts/ack-lag.ts'
 import { BacklogExchange } from '../../parts/backlogs.ts'
 import { serverOfLearner } from '../../parts/diskless-id.ts'
+import { busyHeartbeat } from '../../parts/heartbeats.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
 import {
   type ChannelOwner,
@@ -252,7 +253,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     return true
   }
 
-  /** This server has neither pinged nor read for this long, which does not count against the learner. */
+  /** One of the two servers has not read its input for this long, which does not count against the learner. */
   excludeStall(stalledMs: number): void {
     const excused = (sinceMs: number): number => Math.min(this.#owner.nowMs, sinceMs + stalledMs)
     this.#excusedToMs = excused(Math.max(this.lastHeardMs, this.#excusedToMs))
@@ -279,6 +280,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   packetReceived(packet: ReceivedPacket): void {
     if (this.isGone) return
+    if (packet.type === PacketType.heartbeat && packet.zxid === busyHeartbeat)
+      this.excludeStall(this.#owner.nowMs - this.lastHeardMs)
     this.lastHeardMs = this.#owner.nowMs
     if (this.fetch !== undefined) return this.fetch.packetReceived(packet)
     switch (this.phase) {

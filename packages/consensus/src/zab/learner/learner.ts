@@ -15,7 +15,7 @@ import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { HistoryPackets } from './history-packets.ts'
 import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
-import { offersHeartbeats } from '../../parts/heartbeats.ts'
+import { busyHeartbeat, offersHeartbeats } from '../../parts/heartbeats.ts'
 import type { LeaderPhase } from '../../parts/leader-silence.ts'
 import { applyTail } from '../../parts/log-tail.ts'
 import { LearnedHistory } from './learned-history.ts'
@@ -181,7 +181,7 @@ export class Learner implements ChannelOwner {
   keepAlive(): void {
     const { channel } = this.#connection
     this.#observerMaster?.keepAlive()
-    if (this.#leaderPhase === 'beating') channel?.keepAlive(PacketType.heartbeat, 0)
+    if (this.#leaderPhase === 'beating') channel?.keepAlive(PacketType.heartbeat, busyHeartbeat)
     else if (this.#mayPing) channel?.keepAlive(PacketType.ping, unrequestedPing)
   }
 

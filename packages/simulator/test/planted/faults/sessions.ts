@@ -35,8 +35,8 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: '    for (const [id, timeoutMs] of tree.timeoutMsBySession)\n',
-        planted: '    for (const [id, timeoutMs] of [])\n',
+        original: '    for (const [id, timeoutMs] of tree.timeoutMsBySession) {\n',
+        planted: '    for (const [id, timeoutMs] of []) {\n',
       },
     ],
   },
