@@ -63,7 +63,7 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
   )
   assert.ok(findNode(tree, '/590/ephemeral') < 4_096)
   for (const { image, writer } of snapshots) image.writeNext(writer, Infinity)
-  assert.deepEqual(snapshots[0].writer.written(), snapshots[1].writer.written())
+  assert.equal(Buffer.compare(snapshots[0].writer.written(), snapshots[1].writer.written()), 0)
   assert.deepEqual(
     tree.znodes.childNames(0, undefined, 999),
     twin.znodes.childNames(0, undefined, 999),
