@@ -63,6 +63,7 @@ export function defaultsOf(request: RunRequest): Omit<SimulationOptions, 'seed'>
   const { autopilot, storage = 'memory' } = request
   return {
     ...simulationDefaults,
+    ...((request.faultNames ?? request.workload) === undefined && { recoveryLoadMs: 2_000 }),
     ...(autopilot === true && autopilotRunDefaults),
     ...(storage !== 'memory' && { faults: [...allFaults, ...storeFaults] }),
     ...(request.partitions === true && partitionRunDefaults(storage)),

@@ -71,6 +71,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly faultPauseMostMs: number
   /** Virtual time after the last fault in which every client must get a write answered. */
   readonly livenessBoundMs: number
+  /** From this long after the last fault, once every client has been served, only one continues the workload. By default all do. */
+  readonly recoveryLoadMs?: number
   readonly createDriver: DriverFactory
   readonly createMember: EnsembleOperator['createMember']
   readonly createCheckers: (options: SimulationOptions) => readonly Checker[]
@@ -183,10 +185,7 @@ class Simulation extends Runner {
     this.#nemesis.stop()
     fleet.faultsEnded?.()
     this.world.observe({ type: 'faultsEnded', clients: this.#clients.map(({ host }) => host.name) })
-    yield* this.#runFor(
-      livenessBoundMs,
-      () => fleet.endsLoadEarly === true && this.#overdue.areAllServed,
-    )
+    yield* this.#runWithoutFaults()
 
     for (const client of this.#clients) client.stop()
     yield* this.#runFor(livenessBoundMs, () => this.#clients.every(({ isIdle }) => isIdle))
@@ -197,6 +196,19 @@ class Simulation extends Runner {
     yield* this.#converge('after a power failure of all servers')
     fleet.settle?.()
     this.world.observe({ type: 'ended' })
+  }
+
+  *#runWithoutFaults(): Steps {
+    const { livenessBoundMs, recoveryLoadMs = livenessBoundMs, clientCount } = this.#options
+    const startUs = this.scheduler.nowUs
+    const endUs = startUs + livenessBoundMs * usPerMs
+    yield* this.runUntil(endUs, () => this.#overdue.areAllServed)
+    if (this.#fleet.endsLoadEarly === true) return
+    yield* this.runUntil(startUs + recoveryLoadMs * usPerMs, () => false)
+    // The checkers of expiry need the rest of the time, but not the load, which would be half the cost of a run.
+    for (const [at, client] of this.#clients.slice(0, clientCount).entries())
+      client.isResting = at > 0
+    yield* this.runUntil(endUs, () => false)
   }
 
   /** Waits until the servers converge. Also runs before the final restart, which would mask a server that its peers have lost track of. */
