@@ -51,7 +51,7 @@ export class ReadEstimates {
       }
       const count =
         type === OpCode.listRecursive ? znodes.descendantCount(node) : znodes.childCount(node)
-      this.#visitCount += count
+      if (type !== OpCode.getChildrenPage) this.#visitCount += count
       if (use === 'scan')
         this.#bytes +=
           count * scannedNodeBytes + (view.read!.withData ? znodes.subtreeBytes(node) : 0)

@@ -234,11 +234,7 @@ export class ReadHandler {
     const start = requiredPath(reader)
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read)
-    if (err !== ErrorCode.Ok) return err
-    // Only a store keeps the names sorted.
-    if (this.#tree.storage === undefined)
-      connection.admitted.visitCount += this.#tree.znodes.childCount(node)
-    return writeChildrenPage(this.#tree, node, reader, out)
+    return err === ErrorCode.Ok ? writeChildrenPage(this.#tree, node, reader, out) : err
   }
 
   #getAcl(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {

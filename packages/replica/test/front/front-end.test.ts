@@ -26,6 +26,12 @@ import {
 } from '../replica-fixture.ts'
 
 const request = { path: '/n', watch: false }
+const list = (client: TestClient, type: number = OpCode.getChildren) =>
+  client.ask(type, pathWatchRequest, request).body
+const get = (client: TestClient) =>
+  client.ask(OpCode.getData, pathWatchRequest, { ...request, watch: true })
+const getSlowly = (client: TestClient) =>
+  Object.assign(client, { isStuck: true }).send(OpCode.getData, pathWatchRequest, request)
 
 /** Its clients record the shared buffers that they are given. Their input ends no event-loop iteration. */
 function scene(clientCount: number, options = {}) {
@@ -94,8 +100,6 @@ test('a list is encoded once for all readers, until it changes', (t) => {
   const { world, owner, clients, buffers, addChildren } = scene(3)
   addChildren(200)
   const { mock } = t.mock.method(world.tree.znodes, 'writeChildren')
-  const list = (client: TestClient, type: number = OpCode.getChildren) =>
-    client.ask(type, pathWatchRequest, request).body
   const first = list(owner)
   for (const client of clients) assert.deepEqual(list(client), first)
   assert.deepEqual(list(owner, OpCode.getChildren2), joined(first, exists(owner, '/n').body))
@@ -110,8 +114,6 @@ test('a shared value is current, is watched, and is sent only to those who may r
     owner,
     clients: [stranger],
   } = scene(1)
-  const get = (client: TestClient) =>
-    client.ask(OpCode.getData, pathWatchRequest, { ...request, watch: true })
   for (const client of [owner, stranger]) get(client)
   setData(owner, '/n', 'a'.repeat(200_000))
   assert.deepEqual(takeEvents(stranger), ['3 /n'])
@@ -174,12 +176,10 @@ test('the traffic report charges a listing for the nodes that it visits', () => 
 test('output that has been read no longer counts against the total', () => {
   const { world, owner, clients } = scene(100, { queuedBytesTotalMax: 505_000 })
   setData(owner, '/n', 'a'.repeat(4_950))
-  const ask = (client: TestClient) =>
-    Object.assign(client, { isStuck: true }).send(OpCode.getData, pathWatchRequest, request)
-  for (const client of clients) ask(client)
+  for (const client of clients) getSlowly(client)
   world.advance(1_000)
   for (const client of clients) client.queuedBytes = 0
-  for (let count = 0; count < 5; count++) ask(owner)
+  for (let count = 0; count < 5; count++) getSlowly(owner)
   assert.deepEqual(world.reports, [])
 })
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode, multiRequest, OpCode, setWatches2Request, utf8Decode } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { operationOf } from '../../src/front/operations.ts'
 import { RequestView } from '../../src/front/request-view.ts'
 
