@@ -69,8 +69,11 @@ export class PeerSocketLink implements PeerLink {
     }
     const rest =
       socket.writableCorked > 0 ? start : writeAtOnce(this.#descriptor, bytes, start, end)
-    if (rest < end) socket.write(bytes.subarray(rest, end), this.#written)
-    this.#carrier?.completeWrite()
+    if (rest < end) {
+      const write = (): boolean => socket.write(bytes.subarray(rest, end), this.#written)
+      if (this.#carrier === undefined) write()
+      else this.#carrier.completeWrite(write)
+    }
     this.#hasQueued = socket.writableLength > 0
     return !this.#hasQueued
   }

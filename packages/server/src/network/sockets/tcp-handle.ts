@@ -84,6 +84,19 @@ export function socketAround(handle: TcpHandle, receiver: Receiver): Socket {
   return new Socket(options as unknown as SocketConstructorOpts).resume()
 }
 
+/** Gives an existing socket the `onread` option, if this runtime allows it. The socket must have no buffered input. */
+export function readInPlace(socket: Socket, receiver: Receiver): void {
+  const symbols = Object.getOwnPropertySymbols(socket)
+  const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) =>
+    symbols.find((it) => it.description === name),
+  )
+  const handle = plainHandleOf(socket)
+  if (buffer === undefined || callback === undefined || handle?.useUserBuffer === undefined) return
+  Reflect.set(socket, buffer, readBuffer)
+  Reflect.set(socket, callback, (length: number) => void receiver(readBuffer, length))
+  handle.useUserBuffer(readBuffer)
+}
+
 /**
  * Writes as much of `bytes[start, end)` as the kernel accepts without blocking. The connection must have no queued output.
  *
