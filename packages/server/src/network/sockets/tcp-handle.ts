@@ -93,7 +93,7 @@ export function readInPlace(socket: Socket, receiver: Receiver): void {
   const handle = plainHandleOf(socket)
   if (buffer === undefined || callback === undefined || handle?.useUserBuffer === undefined) return
   Reflect.set(socket, buffer, readBuffer)
-  Reflect.set(socket, callback, (length: number) => void receiver(readBuffer, length))
+  Reflect.set(socket, callback, (length: number) => receiver(readBuffer, length))
   handle.useUserBuffer(readBuffer)
 }
 
