@@ -18,6 +18,11 @@ export const watcherTypeByKind: Readonly<Record<WatchKind, WatcherType>> = {
   recursive: WatcherType.persistentRecursive,
 }
 
+/** The shared table keeps its peak size. */
+const sharedPathBytesMax = 65_536
+/** Created on first use, because the path hash cannot be seeded once a table exists. */
+let sharedTable: WatchTable | undefined
+
 export function addWatch(table: WatchTable, [path, kind]: Watch, watcher: Watcher): void {
   if (kind === 'data') table.addData(path, 0, path.length, watcher)
   else if (kind === 'child') table.addChild(path, 0, path.length, watcher)
@@ -34,7 +39,7 @@ export function replay(
   events: Iterable<JournaledEvent>,
   watches: { readonly late: readonly Watch[]; readonly known: readonly KnownWatch[] },
 ): { readonly missed: JournaledEvent[]; readonly remaining: Watch[] } {
-  const table = new WatchTable()
+  const table = tableFor([...watches.late, ...watches.known.map(({ watch }) => watch)])
   const late = new Flag()
   const known = new Flag()
   for (const watch of watches.late) addWatch(table, watch, late)
@@ -48,7 +53,16 @@ export function replay(
     fire(table, event)
     if (late.isSet && !known.isSet) missed.push(event)
   }
-  return { missed, remaining: [...table.watchesOf(late)] }
+  const remaining = [...table.watchesOf(late)]
+  table.removeAllOf(late)
+  table.removeAllOf(known)
+  return { missed, remaining }
+}
+
+/** A new table allocates hundreds of kilobytes, and a move replays once per connection. Small replays therefore share one. */
+function tableFor(watches: readonly Watch[]): WatchTable {
+  const pathBytes = watches.reduce((sum, [path]) => sum + path.length, 0)
+  return pathBytes > sharedPathBytesMax ? new WatchTable() : (sharedTable ??= new WatchTable())
 }
 
 class Flag implements Watcher {

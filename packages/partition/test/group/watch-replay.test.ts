@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { EventType, utf8Encode } from '@quorate/protocol'
+import { WatchTable } from '@quorate/tree'
+import { replay, type Watch } from '../../src/group/watch-replay.ts'
+
+test('small replays share one table, and leave no watches in it', (t) => {
+  const add = t.mock.method(WatchTable.prototype, 'addPersistent')
+  const events = [{ type: EventType.nodeDataChanged, path: '/a', zxid: 1, acl: [] }]
+  const late: Watch[] = [[utf8Encode('/a'), 'persistent']]
+  const known = late.map((watch) => ({ watch, unseenCount: 0 }))
+  assert.deepEqual(replay(events, { late, known }), { missed: [], remaining: late })
+  assert.deepEqual(replay(events, { late, known: [] }), { missed: events, remaining: late })
+  const tables = new Set(add.mock.calls.map((call) => call.this as WatchTable))
+  assert.deepEqual(
+    Array.from(tables, (table) => table.watchCount),
+    [0],
+  )
+})
