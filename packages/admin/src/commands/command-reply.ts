@@ -62,12 +62,11 @@ export async function sendResult(
     written.resolve()
   }
   parts.push(Buffer.from(part))
+  const bytes = parts.reduce((sum, it) => sum + it.length, 0)
+  reply.raw.once('close', reply.server.unreadReplies.hold(reply.request.raw.socket, bytes))
   return reply
     .type('application/json')
-    .header(
-      'content-length',
-      parts.reduce((sum, it) => sum + it.length, 0),
-    )
+    .header('content-length', bytes)
     .send(parts.length === 1 ? parts[0] : Readable.from(parts))
 }
 
