@@ -9,6 +9,7 @@ import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
+import { Logins } from './access/logins.ts'
 import { dropReport } from './front/front-connection.ts'
 import { FrontEnd } from './front/front-end.ts'
 import type { Frame } from './front/request-view.ts'
@@ -82,6 +83,7 @@ export class ClientService
   readonly hold: ConnectionHold
   readonly front: FrontEnd<ClientConnection>
   readonly input: ClientInput
+  readonly logins: Logins
   readonly router: RequestRouter
   readonly order: ReplyOrder
   /** Undefined in a data group. */
@@ -130,6 +132,7 @@ export class ClientService
     this.#unanswered = parts.canHold ? new UnansweredRequests() : undefined
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
+    this.logins = new Logins(this, options, this.#stats.access)
     this.front = new FrontEnd(backendOf(this, options, after), options, this.#stats.front)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold
@@ -178,6 +181,7 @@ export class ClientService
     this.cold = this.#newColdReads()
     const authority = create(this, this.order)
     this.authority = authority
+    this.logins.applied()
     this.coldRequests?.termStarted(authority.preparesWrites === true)
     this.changes?.termStarted()
     return authority
@@ -194,6 +198,7 @@ export class ClientService
   /** A transaction has been applied, in a term or between terms. */
   applied(proposal: Proposal): void {
     this.front.admission.applied(proposal.bytes)
+    this.logins.applied()
     if (this.hold.isEmpty) return
     const connection =
       this.#options.group === undefined
@@ -264,6 +269,7 @@ export class ClientService
   }
 
   turnEnded(): void {
+    this.logins.turnEnded()
     this.input.turnEnded()
     this.front.turnEnded()
     this.deliveriesEnded()
@@ -272,6 +278,7 @@ export class ClientService
 
   ticked(): void {
     this.front.ticked()
+    this.logins.ticked()
     this.authority.ticked()
     this.#unanswered?.trim()
     this.changes?.ticked()
@@ -287,6 +294,7 @@ export class ClientService
     this.coldRequests?.stop()
     this.changes?.stop()
     this.storedLimits?.stop()
+    this.logins.stop()
     this.#stats.watches = undefined
     for (const connection of this.connections()) {
       this.#disconnecting(connection, { kind: 'term-ended' })

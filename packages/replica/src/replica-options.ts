@@ -19,6 +19,8 @@ export type SessionAttempt = 'create' | 'reattach'
 export interface SaslOptions {
   /** Starts the server's side of one connection's exchange. */
   readonly newExchange: () => SaslServer
+  /** Whether the mechanism is GSSAPI, so that stored users need `userSasl`. Default false. */
+  readonly usesKerberos?: boolean | undefined
   /** The SASL identities that bypass all ACLs. */
   readonly superUsers: readonly string[]
   /** Whether a client stays connected after it fails to authenticate. It never does if the scheme `sasl` is enforced. */
@@ -62,6 +64,8 @@ export interface ReplicaOptions {
   readonly ensembleNames?: readonly string[] | undefined
   /** Default: the server does not offer SASL. */
   readonly sasl?: SaslOptions | undefined
+  /** DIGEST-MD5 for stored users, where `sasl` does not offer it. Default: they cannot use SASL there. */
+  readonly userSasl?: Pick<SaslOptions, 'newExchange' | 'refusalDelayMs'> | undefined
   /** A `sasl` ACL entry with this id applies to every SASL user. */
   readonly anySaslUserId?: string | undefined
   readonly extendedTypesEnabled: boolean

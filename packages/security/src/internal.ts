@@ -1,3 +1,4 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export { applyKerberosSettings } from './kerberos/client-settings.ts'
 export type { PeerAuthentication, PeerAuthenticator } from './peer-sasl/peer-authentication.ts'
+export { saslKeyOf, userSasl } from './sasl/user-sasl.ts'

@@ -6,7 +6,7 @@ export {
   parseIpNetwork,
   parsePeerAddress,
 } from './acl/ip-match.ts'
-export { isAuthenticated } from './acl/identity.ts'
+export { identityName, isAuthenticated, shownIdentities, userScheme } from './acl/identity.ts'
 export { isKeeperWrite, nextOperation } from './prepare/write-request.ts'
 export { keeperPath } from './prepare/reserved-paths.ts'
 export { noResult, resultMarkLength } from './apply/txn-op.ts'

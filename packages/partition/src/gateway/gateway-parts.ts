@@ -1,6 +1,6 @@
 /** What a gateway is built from, and what it counts. */
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
-import type { FrontOptions } from '@quorate/replica/internal'
+import type { AccessPolicy, FrontOptions } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
@@ -36,6 +36,8 @@ export interface GatewayParts extends GroupAccess {
   readonly options: GatewayOptions
   /** The administrator's limits in this server's replica of the root group. Default: there are none. */
   readonly storedLimits?: (() => Uint8Array | undefined) | undefined
+  /** The users and grants there. Default: there are none. */
+  readonly accessPolicy?: (() => AccessPolicy) | undefined
   /** This server's replica of the root group, while it has a service. Default, as on a standalone server: sessions need no confirmation. */
   readonly rootService?: (() => GroupService | undefined) | undefined
   /** See `PartitionSettings`. Default: false. */

@@ -177,6 +177,8 @@ export class Gateway {
       })(),
       platform: environment.platform,
       storedLimits: () => storedLimits?.(),
+      accessPolicy: parts.accessPolicy,
+      sendEvent: (connection, type, path) => connection.sendWithheldEvent(type, path),
       isFull: () => {
         const { count, bytes } = this.#shared.inFlight
         const countMax = options.globalOutstandingLimit

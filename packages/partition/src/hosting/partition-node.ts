@@ -113,6 +113,7 @@ export class PartitionNode {
       admin,
       rootService: root.ensemble && (() => this.#endpoint.service),
       storedLimits: () => this.root.inspection.storedLimits,
+      accessPolicy: () => this.root.inspection.access.policy,
       requiresAdministrator: settings.requiresAdministrator,
       environment,
       groups,

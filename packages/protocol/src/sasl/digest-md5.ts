@@ -7,6 +7,8 @@ import { utf8Decode, utf8Encode } from '../platform/utf8.ts'
 export interface DigestMd5Inputs {
   readonly username: string
   readonly password: string
+  /** The hash of the name, realm and password. It replaces the password. */
+  readonly key?: Uint8Array | undefined
   readonly realm: string
   readonly nonce: string
   readonly cnonce: string
@@ -25,7 +27,8 @@ export function digestMd5Proofs(inputs: DigestMd5Inputs): Record<'response' | 'r
   const { username, realm, password, nonce, cnonce, digestUri, authorizationId, md5 } = inputs
   const hex = (bytes: Uint8Array): string =>
     Array.from(md5(bytes), (byte) => byte.toString(16).padStart(2, '0')).join('')
-  const key = md5(concatBytes([`${username}:`, `${realm}:`, password].map(hashedText)))
+  const key =
+    inputs.key ?? md5(concatBytes([`${username}:`, `${realm}:`, password].map(hashedText)))
   const suffix = authorizationId === undefined ? '' : `:${authorizationId}`
   const secret = hex(concatBytes([key, utf8Encode(`:${nonce}:${cnonce}${suffix}`)]))
   const proof = (method: string): string => {

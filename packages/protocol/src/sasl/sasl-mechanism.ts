@@ -9,12 +9,17 @@ export type SaslStep =
       readonly token: Uint8Array | null
       /** The name that the client has proved. A client cannot ask to act as another user. */
       readonly authorizationId: string
+      /** Which of the keys from `keysOf` has matched. */
+      readonly keyIndex?: number
     }
 
 /** The server's side of one exchange. It is not used again after it has completed or thrown. */
 export interface SaslServer {
-  /** @throws Error if the client is refused. The message is for the server's log and contains no secret. */
-  evaluate(token: Uint8Array): SaslStep
+  /**
+   * @param keysOf the DIGEST-MD5 keys of a user, in hexadecimal digits. If it returns any list, that replaces the user's password.
+   * @throws Error if the client is refused. The message is for the server's log and contains no secret.
+   */
+  evaluate(token: Uint8Array, keysOf?: (name: string) => readonly string[] | undefined): SaslStep
   /** Releases native resources. It may be called at any time, and more than once. */
   dispose?(): void
 }

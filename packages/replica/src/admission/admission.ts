@@ -3,6 +3,7 @@
  * in their input until it is admitted. A request passes, in this order:
  *
  * - the administrator's limits, which delay or refuse it;
+ * - the grants, which refuse it;
  * - the memory budget, which refuses new load while it is used up;
  * - the bounds on requests in flight, the client's own and the server's;
  * - its fair share: of one log's window for a write, and of this event-loop iteration for any other request.
@@ -23,6 +24,10 @@ import {
   txnType,
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
+import type { AccessGate } from '../access/access-gate.ts'
+import type { RefusalReport } from '../access/refusals.ts'
+import type { AuditSink } from '../audit/audit-event.ts'
+import { auditRefusal } from '../audit/auditor.ts'
 import { isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
@@ -46,6 +51,8 @@ import { isExempt, isNewLoad } from '../memory/new-load.ts'
 export type Verdict = 'admitted' | 'waits' | 'refused'
 
 export interface AdmissionPorts extends EnforcerPorts {
+  readonly gate: AccessGate
+  readonly audit?: AuditSink | undefined
   readonly clock: WindowClock
   readonly platform: Platform
   /**
@@ -154,11 +161,14 @@ export class Admission implements AdmissionView {
       client.reservation = reservation
     }
     if (client.reservation !== undefined && this.#sleeps(client)) return 'waits'
+    const { gate } = this.#ports
+    const denial = gate.isActive ? gate.judge(client, operation, bytes, start, end) : ErrorCode.Ok
     const lacksMemory =
       this.#ports.memory?.isFull === true &&
       !isExempt(client.peer) &&
       isNewLoad({ bytes, start, end }, this.#ports.tree)
-    const isRefused = lacksMemory || client.reservation?.isRefused === true
+    const isRefused =
+      denial !== ErrorCode.Ok || lacksMemory || client.reservation?.isRefused === true
     if (isRefused) isLogged = false
     const { outstandingCount } = client.peer
     if (outstandingCount > 0) {
@@ -191,8 +201,9 @@ export class Admission implements AdmissionView {
     }
     this.#meter?.requested(client, bytes, start, end, cost)
     if (!isRefused) return 'admitted'
-    if (lacksMemory) this.#ports.memory.refused()
-    client.refusal = lacksMemory ? ErrorCode.SystemError : ErrorCode.QuotaExceeded
+    if (denial === ErrorCode.Ok && lacksMemory) this.#ports.memory.refused()
+    if (denial !== ErrorCode.Ok) this.#denied(client, { bytes, start, end })
+    client.refusal = denial || (lacksMemory ? ErrorCode.SystemError : ErrorCode.QuotaExceeded)
     return 'refused'
   }
 
@@ -273,7 +284,18 @@ export class Admission implements AdmissionView {
     return this.#meter?.report(this.#limits!.limits) ?? noTraffic
   }
 
+  refusals(): RefusalReport {
+    return this.#ports.gate.report()
+  }
+
+  #denied({ peer }: AdmittedClient, frame: Frame): void {
+    const { counters, audit } = this.#ports
+    counters.denied++
+    if (audit !== undefined) auditRefusal(audit, peer, frame)
+  }
+
   #advance(): void {
+    this.#ports.gate.refresh()
     const { nowMs } = this.#ports.clock
     this.#meter?.advance(nowMs)
     this.#light.advance(nowMs)

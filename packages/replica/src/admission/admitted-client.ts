@@ -1,7 +1,9 @@
 /** What admission knows about one client connection. */
 import { ErrorCode } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
-import { isAuthenticated } from '@quorate/tree/internal'
+import { isAuthenticated, shownIdentities, userScheme } from '@quorate/tree/internal'
+import type { EarlyEvents } from '../access/access-gate.ts'
+import type { Principal } from '../access/access-policy.ts'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import type { Share } from './fair-queue.ts'
@@ -48,6 +50,11 @@ export class AdmittedClient {
   /** The nodes that have been visited for its current reply. Its backend adds to it. */
   visitCount = 0
 
+  // The grants.
+
+  principal: Principal | undefined
+  earlyEvents: EarlyEvents | undefined
+
   // The limits.
 
   /** Those that name its identity or address, or undefined if it is exempt. */
@@ -93,9 +100,9 @@ export class AdmittedClient {
 
   /** As limits name them. */
   get identityNames(): string[] {
-    return this.peer.identities
-      .filter(isAuthenticated)
-      .map(({ scheme, id }) => `${scheme}:${scheme === 'digest' ? id.split(':', 1)[0] : id}`)
+    return shownIdentities(this.peer.identities)
+      .filter((it) => isAuthenticated(it) || it.scheme === userScheme)
+      .map(({ scheme, id }) => `${scheme}:${id}`)
   }
 }
 

@@ -117,8 +117,8 @@ function checkedLimit(value: unknown): Limit {
 const subjectRules: Record<LimitKind, { isValid: (subject: string) => boolean; expected: string }> =
   {
     identity: {
-      isValid: (subject) => /^(?:digest:[^:]+|(?:sasl|x509):.+)$/.test(subject),
-      expected: 'digest:USER (without a password), sasl:PRINCIPAL or x509:SUBJECT',
+      isValid: (subject) => /^(?:(?:user|digest):[^:]+|(?:sasl|x509):.+)$/.test(subject),
+      expected: 'user:NAME, digest:USER (without a password), sasl:PRINCIPAL or x509:SUBJECT',
     },
     address: {
       isValid: (subject) => parseIpNetwork(subject) !== undefined,
@@ -130,11 +130,11 @@ const subjectRules: Record<LimitKind, { isValid: (subject: string) => boolean; e
     },
   }
 
-function fieldsOf(value: unknown): Record<string, unknown> {
+export function fieldsOf(value: unknown): Record<string, unknown> {
   return typeof value === 'object' && value !== null ? { ...value } : {}
 }
 
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   // What follows the user name of a digest may be a password.
   const safe = typeof value === 'string' ? value.replace(/^([^:]*:[^:]*:).*$/s, '$1…') : value
   const isAddress = typeof value === 'string' && /^[\da-f:./]*$/i.test(value)

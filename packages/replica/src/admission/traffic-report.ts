@@ -1,4 +1,5 @@
 /** What one server reports about the recent traffic of its clients. It is plain data, which members exchange as JSON. */
+import type { RefusalReport } from '../access/refusals.ts'
 import type { LimitKind } from './limits.ts'
 
 /** Totals over the report's window. */
@@ -59,6 +60,8 @@ export interface TrafficReport {
 
 /** Since the server started. */
 export interface AdmissionCounters {
+  /** For lack of a grant. */
+  denied: number
   /** Requests that waited for their fair share of the server or the log. */
   queued: number
   /** Requests that a rate limit delayed. */
@@ -74,6 +77,7 @@ export interface AdmissionView {
   readonly counters: Readonly<AdmissionCounters>
   /** Call it from within an event of the driver. */
   report(): TrafficReport
+  refusals(): RefusalReport
 }
 
 /** The report of a server that has no clients, because it does not serve. */
@@ -88,7 +92,7 @@ export const noTraffic: TrafficReport = {
 export const usageMeasures = ['requests', 'bytes', 'events', 'timeMs'] as const
 
 export function noAdmissions(): AdmissionCounters {
-  return { queued: 0, delayed: 0, refused: 0, reported: 0 }
+  return { denied: 0, queued: 0, delayed: 0, refused: 0, reported: 0 }
 }
 
 export function noUsage(): Usage {

@@ -10,10 +10,14 @@ import {
   JuteReader,
   OpCode,
   type Platform,
+  readInt32,
   txnSession,
   txnType,
 } from '@quorate/protocol'
 import { absent, type Identity, type Tree } from '@quorate/tree'
+import { shownIdentities, userScheme } from '@quorate/tree/internal'
+import type { AdmittedConnection } from '../admission/client-description.ts'
+import type { Frame } from '../front/request-view.ts'
 import { operationOf } from '../front/operations.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 import type { AuditEvent, AuditSink } from './audit-event.ts'
@@ -102,6 +106,17 @@ export class Auditor {
   }
 }
 
+/** Reports a request that grants have refused, if it is a write. */
+export function auditRefusal(sink: AuditSink, client: AdmittedConnection, frame: Frame): void {
+  const { bytes, start, end } = frame
+  const operation = operationOf(readInt32(bytes, start + 4)).audit
+  if (operation === undefined) return
+  const asked = readAuditedRequest(operation, new JuteReader(bytes, start + 8, end))
+  const session = formatSessionId(client.sessionId)
+  const users = usersOf(client.identities)
+  sink([{ session, users, ip: client.link.remoteAddress, ...attempt(asked, 'failure') }])
+}
+
 function changesOf(
   asked: AuditedRequest,
   parts: readonly AppliedOperation[] | undefined,
@@ -125,9 +140,9 @@ function attempt(asked: AuditedRequest, result: 'failure' | 'invoked'): Change {
   return { operation, znode, znodeType, acl, result }
 }
 
-/** Omits the `super` identity, which always accompanies the identity that granted it. */
+/** Omits `super` and `user`, which always accompany the identity that granted them. */
 function usersOf(identities: readonly Identity[]): NonNullable<AuditEvent['users']> {
-  return identities
-    .filter(({ scheme }) => scheme !== 'super')
-    .map(({ scheme, id }) => ({ scheme, name: scheme === 'digest' ? id.split(':', 1)[0]! : id }))
+  return shownIdentities(identities)
+    .filter(({ scheme }) => scheme !== 'super' && scheme !== userScheme)
+    .map(({ scheme, id }) => ({ scheme, name: id }))
 }

@@ -2,6 +2,8 @@
 import type { EngineStatus } from '@quorate/consensus'
 import { type Progress, ProgressWatch } from '@quorate/consensus/internal'
 import type { SessionId, Zxid } from '@quorate/protocol'
+import type { AccessState } from '../access/access-state.ts'
+import { noRefusals } from '../access/refusals.ts'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskHistory } from '../persistence/disk-history.ts'
@@ -106,7 +108,13 @@ export class ReplicaInspection {
         terms.entered()
         return terms.connectedService?.front.admission.report() ?? noTraffic
       },
+      refusals: () => terms.connectedService?.front.admission.refusals() ?? noRefusals,
     }
+  }
+
+  /** As unsupported as {@link admission}. */
+  get access(): Readonly<AccessState> {
+    return this.#terms.stats.access
   }
 
   /** For the gateway; as unsupported as {@link admission}. Undefined while no clients are served. */

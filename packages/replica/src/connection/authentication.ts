@@ -1,18 +1,20 @@
 /** Adds identities to a connection: from an auth packet, or from the client's certificate. */
 import { digestId, ErrorCode, type JuteReader, secretTextsEqual } from '@quorate/protocol'
 import { ipIdentity, isAgent, superIdentity } from '@quorate/tree'
+import type { Logins } from '../access/logins.ts'
 import type { ClientConnection } from './client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 /**
- * @returns Ok; AuthFailed: the connection is to be closed after the reply; or BadArguments: the client named another ensemble, and the
- *   connection is to be closed without a reply, so that the client tries its next server
+ * @returns Ok; AuthFailed: the connection is to be closed after the reply; or BadArguments (the client named another ensemble) or
+ *   ThrottledOp (too many wrong passwords): the connection is to be closed without a reply, so that the client tries its next server
  * @throws JuteError when the packet cannot be decoded
  */
 export function authenticate(
   connection: ClientConnection,
   reader: JuteReader,
   options: ReplicaOptions,
+  logins: Logins,
 ): number {
   reader.readInt()
   const scheme = reader.readString()
@@ -20,7 +22,7 @@ export function authenticate(
   switch (scheme) {
     case 'digest':
       return options.isDigestAuthEnabled
-        ? authenticateDigest(connection, secret, options)
+        ? authenticateDigest(connection, secret, options, logins)
         : ErrorCode.AuthFailed
     case 'ip':
       connection.addIdentity(ipIdentity(connection.remoteAddress))
@@ -62,12 +64,14 @@ function authenticateDigest(
   connection: ClientConnection,
   secret: Uint8Array | null,
   options: ReplicaOptions,
+  logins: Logins,
 ): number {
   if (secret === null) return ErrorCode.AuthFailed
   const { platform, superDigest } = options
   const id = digestId(platform.utf8Decode(secret, 0, secret.length), platform)
-  if (superDigest !== undefined && secretTextsEqual(id, superDigest))
-    connection.addIdentity(superIdentity)
+  if (superDigest === undefined || !secretTextsEqual(id, superDigest))
+    return logins.digestLogin(connection, id)
+  connection.addIdentity(superIdentity)
   return connection.addIdentity({ scheme: 'digest', id }) ? ErrorCode.Ok : ErrorCode.AuthFailed
 }
 

@@ -216,6 +216,7 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
     start: number,
     end: number,
   ): void {
+    if (this.gate?.admitsEvent(this.admitted, event.type, bytes, start, end) === false) return
     // The last reply may have been large, and thousands of watchers may get this event.
     this.output(0)
     const out = this.beginReply(Xid.notification, event.zxid, ErrorCode.Ok)

@@ -1,5 +1,6 @@
 /** Carries out what {@link ConnectHandler} decides about a connection's first frame: a new session, a reconnection or a refusal. */
 import { type SessionId, SessionRefusal } from '@quorate/protocol'
+import type { Logins } from '../access/logins.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import type { Session } from '../sessions/session-tracker.ts'
@@ -8,6 +9,7 @@ import type { ConnectHandler } from './connect-handler.ts'
 
 interface HandshakeHost extends Pick<AuthorityHost, 'drop' | 'connectionOf'> {
   readonly authority: Authority
+  readonly logins: Logins
 }
 
 export class Handshakes {
@@ -42,7 +44,7 @@ export class Handshakes {
     const outcome = this.#connecting.decide(connection, bytes, { start, end }, this.#host.authority)
     if (outcome.type === 'close') this.#host.drop(connection, 'CONNECT_REFUSED', outcome.reason)
     else if (outcome.type === 'refuse') this.#refuse(connection, SessionRefusal.wrongPassword)
-    else {
+    else if (!this.#host.logins.dropIfRevoked(connection)) {
       if (outcome.type === 'create')
         this.#host.authority.createSession(connection, outcome.timeoutMs)
       else {

@@ -1,5 +1,6 @@
 /** Makes a replica's client service the backend of a front end. */
 import type { Tree } from '@quorate/tree'
+import type { Logins } from '../access/logins.ts'
 import type { StoredLimits } from '../admission/stored-limits.ts'
 import type { Backend } from '../front/front-end.ts'
 import type { ConnectionHold } from '../hold/connection-hold.ts'
@@ -18,6 +19,7 @@ interface Service extends Pick<
   readonly tree: Tree
   readonly authority: Authority
   readonly storedLimits: StoredLimits | undefined
+  readonly logins: Logins
   readonly hold: ConnectionHold
   readonly input: ClientInput
   readonly router: RequestRouter
@@ -41,6 +43,9 @@ export function backendOf(
     requestTurnEnd: () => service.requestTurnEnd(),
     report: (report) => service.report(report),
     storedLimits: options.group === undefined ? () => service.storedLimits!.value : undefined,
+    accessPolicy: options.group === undefined ? () => service.logins.policy : undefined,
+    sendEvent: (connection, type, path) =>
+      connection.sendEvent({ type, zxid: -1 }, path, 0, path.length),
     costOf: (bytes, start, end) => estimates.costOf(bytes, start, end),
     isFull: fullnessOf(options, service),
     watchCountOf: (connection) => watches.watchCountOf(connection),

@@ -23,6 +23,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
+import type { AccessGate } from '../access/access-gate.ts'
 import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { ClientLink, ReplicaReport } from '../driver-port.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'
@@ -41,6 +42,7 @@ export interface FrontHost {
   readonly nowMs: number
   /** Whether many connections have unflushed output. */
   readonly isCrowded?: boolean
+  readonly gate?: AccessGate
   readonly leases?: SessionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: FrontConnection): void
@@ -166,6 +168,16 @@ export abstract class FrontConnection implements ConnectionView {
     return this.sessionId === 0n
       ? { remote }
       : { remote, sessionId: formatSessionId(this.sessionId) }
+  }
+
+  /** It is for Quorate's own use. */
+  get gate(): AccessGate | undefined {
+    return this.#host.gate
+  }
+
+  /** Whether the grants let the client read the node. It is for Quorate's own use. */
+  isGranted(path: string | Uint8Array): boolean {
+    return this.gate?.mayRead(this.admitted, path) !== false
   }
 
   resetStats(): void {

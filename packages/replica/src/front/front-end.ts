@@ -7,7 +7,8 @@
  * 2. A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected.
  * 3. An event may wait for a later event-loop iteration, but not beyond the next reply of its connection.
  */
-import { OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
+import { type EventType, OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
+import { AccessGate, type GatePorts } from '../access/access-gate.ts'
 import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
 import { Queue } from '../collections/queue.ts'
 import { TransientMap } from '../collections/transient-map.ts'
@@ -38,15 +39,19 @@ export type FrontOptions = Pick<
   | 'queuedBytesTotalMax'
   | 'observer'
   | 'memory'
+  | 'audit'
 >
 
 export interface Backend<Connection>
   extends
-    Omit<AdmissionPorts, 'counters' | 'memory'>,
+    Omit<AdmissionPorts, 'counters' | 'memory' | 'gate' | 'audit'>,
+    GatePorts,
     Pick<LeasePorts<Connection>, 'touch' | 'isInTerm' | 'confirmTouches' | 'drop'> {
   /** May count a watch twice. */
   watchCountOf(connection: Connection): number
   watchedPathsOf(connection: Connection): Iterable<Frame>
+  /** Sends an event that was withheld until the client had logged in. */
+  sendEvent(connection: Connection, type: EventType, path: Uint8Array): void
   /** The connection's waiting request may be offered again. */
   resume(connection: Connection): void
   /** The client has left more than `queuedReplyBytesMax` unread, so no more of its requests may be executed. */
@@ -60,6 +65,7 @@ export interface Backend<Connection>
 
 export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly admission: Admission
+  readonly gate: AccessGate
   readonly leases: SessionLeases<Connection>
   readonly buffers: ReplyBuffers = new ReplyBuffers()
   readonly replies: SharedReplies
@@ -86,8 +92,11 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.juteMaxBuffer = options.juteMaxBuffer
     // A gateway meters the clients of lanes, and reports their slow requests.
     this.#slowRequestMs = (backend.storedLimits && options.observer?.slowRequestMs) ?? Infinity
+    this.gate = new AccessGate(backend, stats.refusals)
     this.admission = new Admission({
       ...backend,
+      gate: this.gate,
+      audit: options.audit,
       counters: stats.admissions,
       memory: options.memory,
     })
@@ -149,6 +158,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
         this.leases.heard(connection)
       }
     this.admission.ticked()
+    this.gate.ticked()
     this.replies.ticked()
   }
 
@@ -199,6 +209,9 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (xid >= 0) connection.lastCxid = xid
     if (type === OpCode.createSession) return
     this.admission.replied(connection.admitted, type, connection.takeReplyBytes(), frame)
+    if (type === OpCode.auth || type === OpCode.sasl)
+      for (const { type: kind, path } of this.gate.takeEvents(connection.admitted))
+        this.#backend.sendEvent(connection, kind, path)
     if (latencyMs >= this.#slowRequestMs)
       this.#options.observer!.requestSlow(connection, request, nowMs)
   }

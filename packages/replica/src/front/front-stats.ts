@@ -1,4 +1,5 @@
 /** The traffic of all clients of a front end. */
+import { Refusals } from '../access/refusals.ts'
 import { type AdmissionCounters, noAdmissions } from '../admission/traffic-report.ts'
 import type { ServerView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
@@ -18,6 +19,7 @@ export class FrontStats {
 
   readonly requestLatencies: RequestLatencies = new RequestLatencies()
   readonly admissions: AdmissionCounters = noAdmissions()
+  readonly refusals: Refusals = new Refusals()
   /** With events, but without the lengths of the frames. */
   replyBytes = 0
   eventBytes = 0

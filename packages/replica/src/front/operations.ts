@@ -5,7 +5,29 @@ import type { AuditOperation } from '../audit/audit-event.ts'
 /** What a request needs of a node: its Stat and ACL (`read`), also its `data`, a `list` of its children, a `scan` below it, or its parent too (`write`). */
 export type PathUse = 'read' | 'data' | 'list' | 'scan' | 'write'
 
+/**
+ * What a client needs while grants are enforced:
+ *
+ * - `probe`, `read`, `write`: that right on its path. `subtree` is `write`, but never on the root.
+ * - `each`: what each of the operations within it needs.
+ * - `results`: nothing, but its results and events leave out the paths without a grant.
+ * - `ensemble`: a write grant on `/zookeeper/config`.
+ * - `none`: nothing, because it neither shows nor changes a node.
+ */
+export type GrantRule =
+  | 'probe'
+  | 'read'
+  | 'write'
+  | 'subtree'
+  | 'each'
+  | 'results'
+  | 'ensemble'
+  | 'none'
+
 export interface Operation {
+  readonly grant: GrantRule
+  /** Its record begins with its only path, on which a read needs at most `read` and a write at most `write`. */
+  readonly isPathFirst: boolean
   /** It goes through the engine, so later requests of its connection wait for it. */
   readonly isWrite: boolean
   /** `ReadHandler` answers it from the local tree. */
@@ -33,9 +55,11 @@ export interface Operation {
   readonly audit: AuditOperation | undefined
 }
 
-type Row = Partial<Operation>
+type Row = Partial<Operation> & Pick<Operation, 'grant'>
 
 const unknown: Operation = {
+  grant: 'none',
+  isPathFirst: false,
   isWrite: false,
   isRead: false,
   isDataRead: false,
@@ -50,12 +74,12 @@ const unknown: Operation = {
   route: 'root',
   audit: undefined,
 }
-const write: Row = { isWrite: true, paths: 'write', use: 'write', route: 'owner' }
-const onPath: Row = { isRead: true, paths: 'first', route: 'owner' }
+const write: Row = { grant: 'write', isWrite: true, paths: 'write', use: 'write', route: 'owner' }
+const onPath: Row = { grant: 'read', isRead: true, paths: 'first', route: 'owner' }
 const read: Row = { ...onPath, isDataRead: true, use: 'read' }
 const list: Row = { ...read, paths: 'read', use: 'list' }
-const upkeep: Row = { isUpkeep: true, route: 'gateway' }
-const long: Row = { isLong: true, route: 'gateway' }
+const upkeep: Row = { grant: 'results', isUpkeep: true, route: 'gateway' }
+const long: Row = { grant: 'read', isLong: true, route: 'gateway' }
 
 // prettier-ignore
 const rows: Readonly<Record<OpName, Row>> = {
@@ -66,61 +90,65 @@ const rows: Readonly<Record<OpName, Row>> = {
   delete: { ...write, audit: 'delete' },
   setData: { ...write, audit: 'setData' },
   setACL: { ...write, audit: 'setAcl' },
-  multi: { ...write, audit: 'multiOperation', paths: 'multi' },
-  sync: { isWrite: true, paths: 'first', route: 'owner' },
-  reconfig: { isWrite: true, audit: 'reconfig', isSince35: true },
-  closeSession: { isWrite: true },
+  multi: { ...write, grant: 'each', audit: 'multiOperation', paths: 'multi' },
+  sync: { grant: 'none', isWrite: true, paths: 'first', route: 'owner' },
+  reconfig: { grant: 'ensemble', isWrite: true, audit: 'reconfig', isSince35: true },
+  closeSession: { grant: 'none', isWrite: true },
 
-  exists: { ...read, paths: 'read' },
+  exists: { ...read, grant: 'probe', paths: 'read' },
   getData: { ...read, paths: 'read', use: 'data' },
   getChildren: list,
   getChildren2: list,
   getACL: read,
   getAllChildrenNumber: read,
-  multiRead: { ...read, paths: 'multi' },
-  getEphemerals: { ...long, isRead: true, isDataRead: true, scansStore: true },
-  whoAmI: { isRead: true },
+  multiRead: { ...read, grant: 'each', paths: 'multi' },
+  getEphemerals: { ...long, grant: 'results', isRead: true, isDataRead: true, scansStore: true },
+  whoAmI: { grant: 'none', isRead: true },
 
   addWatch: onPath,
-  checkWatches: onPath,
-  removeWatches: onPath,
+  checkWatches: { ...onPath, grant: 'probe' },
+  removeWatches: { ...onPath, grant: 'probe' },
   setWatches: { ...upkeep, isRead: true, paths: 'watches', use: 'read' },
   setWatches2: { ...upkeep, isRead: true, paths: 'watches', use: 'read' },
-  ping: { ...upkeep, isRead: true },
-  auth: { isUpkeep: true },
-  sasl: { isUpkeep: true },
+  ping: { ...upkeep, grant: 'none', isRead: true },
+  auth: { grant: 'none', isUpkeep: true },
+  sasl: { grant: 'none', isUpkeep: true },
 
   filteredList: { ...list, isKeeper: true },
   listWithData: { ...list, isKeeper: true },
   listRecursive: { ...list, isKeeper: true },
-  checkNotExists: { ...write, isKeeper: true },
-  checkStat: { ...write, isKeeper: true },
+  checkNotExists: { ...write, grant: 'probe', isKeeper: true },
+  checkStat: { ...write, grant: 'probe', isKeeper: true },
   createIfNotExists: { ...write, isKeeper: true, audit: 'create' },
-  removeRecursive: { ...write, isKeeper: true, audit: 'delete' },
+  removeRecursive: { ...write, grant: 'subtree', isKeeper: true, audit: 'delete' },
   tryRemove: { ...write, isKeeper: true, audit: 'delete' },
 
-  linearizableRead: { capability: Capability.linearizableReads },
+  linearizableRead: { grant: 'each', capability: Capability.linearizableReads },
   outcomes: { ...upkeep, capability: Capability.outcomes },
   getNodeType: { ...onPath, use: 'read', capability: Capability.nodeTypes },
   getChildrenPage: { ...read, scansStore: true, capability: Capability.childPages },
-  deleteSubtree: { ...long, paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
+  deleteSubtree: { ...long, grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
   getHistory: { ...long, paths: 'first', use: 'data', capability: Capability.changes },
-  readChanges: { paths: 'second', route: 'gateway', capability: Capability.changes },
-  partitionAdmin: { route: 'gateway' },
+  readChanges: { grant: 'read', paths: 'second', route: 'gateway', capability: Capability.changes },
+  partitionAdmin: { grant: 'ensemble', route: 'gateway' },
 
   // These are not requests of their own.
-  check: { paths: 'write', use: 'write' },
-  deleteContainer: { audit: 'delete' },
-  createSession: {},
-  notification: {},
-  partition: {},
-  error: {},
+  check: { grant: 'probe', paths: 'write', use: 'write' },
+  deleteContainer: { grant: 'none', audit: 'delete' },
+  createSession: { grant: 'none' },
+  notification: { grant: 'none' },
+  partition: { grant: 'none' },
+  error: { grant: 'none' },
 }
 
 const typeMin = Math.min(...Object.values(OpCode))
 const table: Operation[] = Array.from({ length: 1_024 }, () => unknown)
-for (const [name, row] of Object.entries(rows))
-  table[OpCode[name as OpName] - typeMin] = { ...unknown, ...row }
+for (const [name, row] of Object.entries(rows)) {
+  const operation = { ...unknown, ...row }
+  const { paths, grant } = operation
+  const isPathFirst = ['first', 'read', 'write'].includes(paths) && grant !== 'subtree'
+  table[OpCode[name as OpName] - typeMin] = { ...operation, isPathFirst }
+}
 
 export function operationOf(type: number): Operation {
   const at = type - typeMin

@@ -70,6 +70,7 @@ export class ReplicaGroupService implements GroupService {
     connection.replaceIdentities(resumed.identities)
     if (isRoot) service.attach(connection, session)
     else connection.attachSession(session)
+    if (isRoot) service.logins.adopted(connection)
     service.authority.touch(session)
     return connection
   }

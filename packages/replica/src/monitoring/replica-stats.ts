@@ -1,6 +1,7 @@
 /** A replica's statistics, and the views that report them. */
 import type { Platform, SessionId } from '@quorate/protocol'
 import type { Tree, Watcher, WatchTable } from '@quorate/tree'
+import { AccessState } from '../access/access-state.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { FrontStats } from '../front/front-stats.ts'
 import type { ServerView, SessionIdsByExpiry, SessionsView, WatchesView } from './inspection.ts'
@@ -30,6 +31,7 @@ interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`
 
 export class ReplicaStats {
   readonly front: FrontStats = new FrontStats()
+  readonly access: AccessState = new AccessState()
   /** The watches of the tree that is being served, if one is. */
   watches: WatchTable | undefined
   /** By metric name. */

@@ -97,6 +97,7 @@ export class OutcomeHandler {
     { questions, proofs }: OutcomesRequest,
   ): OutcomeAnswer[] {
     const access = this.#accessOf(request)
+    const { gate, admitted } = request.connection
     let lengthBytes = 0
     return questions.map(({ xid, after }, index) => {
       if (lengthBytes > outcomeBytesMax) return answerOf(xid, { type: 'unknown' })
@@ -104,6 +105,7 @@ export class OutcomeHandler {
       if (outcome.type !== 'applied') return answerOf(xid, outcome)
       lengthBytes += outcome.body.length
       const isHidden =
+        gate?.maySeeOutcome(admitted, outcome.body) === false ||
         access?.maySee(outcome.zxid, outcome.body, proofs?.[index] ?? undefined) === false
       return answerOf(xid, isHidden ? { type: 'unknown' } : outcome)
     })

@@ -17,7 +17,9 @@ import {
   WatcherType,
   Xid,
 } from '@quorate/protocol'
-import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
+import { absent, isAgent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
+import { shownIdentities } from '@quorate/tree/internal'
+import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { isAnnounced, operationOf } from '../front/operations.ts'
@@ -159,6 +161,8 @@ export class ReadHandler {
     const node = this.#tree.znodes.find(reader.bytes, start, end)
     const err = this.#readError(connection, node, Perms.read)
     if (err !== ErrorCode.Ok) return err
+    if (isAccessPath(reader.bytes, start, end) && !isAgent(connection.identities))
+      return ErrorCode.NoAuth
     if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
       return ErrorCode.SystemError
     if (this.#tree.znodes.dataLength(node) >= sharedBytesMin)
@@ -276,6 +280,7 @@ export class ReadHandler {
     for (const bytes of this.#tree.znodes.ephemeralPaths(connection.sessionId)) {
       connection.admitted.visitCount++
       if (connection.lane?.isVisible(bytes, 0, bytes.length) === false) continue
+      if (!connection.isGranted(bytes)) continue
       const path = this.#options.platform.utf8Decode(bytes, 0, bytes.length)
       if (isEverything || path.startsWith(prefix)) paths.push(path)
     }
@@ -291,7 +296,10 @@ export class ReadHandler {
       juteMaxBuffer: this.#options.juteMaxBuffer,
       isCongested: this.#front.isCongested,
       visited: (count) => (connection.admitted.visitCount += count),
-      errorOf: (node) => this.#readError(connection, node, Perms.read),
+      errorOf: (node) =>
+        node !== absent && isAccessNode(this.#tree, node)
+          ? ErrorCode.NoAuth
+          : this.#readError(connection, node, Perms.read),
       keeper: this.keeper.accessOf(connection),
     })
   }
@@ -326,10 +334,11 @@ export class ReadHandler {
   }
 
   #whoAmI(connection: ClientConnection, out: JuteWriter): number {
-    out.writeInt(connection.identities.length)
-    for (const { scheme, id } of connection.identities) {
+    const identities = shownIdentities(connection.identities)
+    out.writeInt(identities.length)
+    for (const { scheme, id } of identities) {
       out.writeString(scheme)
-      out.writeString(scheme === 'digest' ? id.split(':', 1)[0]! : id)
+      out.writeString(id)
     }
     return ErrorCode.Ok
   }

@@ -3,6 +3,7 @@
  * same connection is deferred until that write is answered.
  */
 import { ErrorCode, JuteError, JuteReader, OpCode, readInt32, Xid } from '@quorate/protocol'
+import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { ChangeRequests } from '../change-streams/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
@@ -24,6 +25,7 @@ import type { OrderedRequest } from './write.ts'
 /** The replica, as the router sees it. */
 export interface RouterHost extends AuthReplyHost {
   readonly authority: Authority
+  readonly logins: Logins
   readonly nowMs: number
   readonly wallMs: number
   readonly lastZxid: number
@@ -68,7 +70,7 @@ export class RequestRouter {
     this.#host = parts.host
     this.#reads = parts.reads
     this.#outcomes = parts.outcomes
-    this.#sasl = new SaslHandler(parts.options)
+    this.#sasl = new SaslHandler(parts.options, parts.host.logins)
     this.#order = parts.order
     this.#options = parts.options
     this.#throttledOpWaitMs = parts.options.throttledOpWaitMs
@@ -446,7 +448,7 @@ export class RequestRouter {
 
   #authError(connection: ClientConnection, reader: JuteReader): number {
     try {
-      return authenticate(connection, reader, this.#options)
+      return authenticate(connection, reader, this.#options, this.#host.logins)
     } catch (error) {
       if (error instanceof JuteError) return ErrorCode.AuthFailed
       throw error
@@ -458,7 +460,9 @@ export class RequestRouter {
     const saslReply = this.#sasl.evaluate(connection, this.#reader.reset(bytes, start + 8, end))
     const xid = readInt32(bytes, start)
     const isRefused = saslReply.err !== ErrorCode.Ok
-    const delayMs = isRefused ? this.#options.sasl?.refusalDelayMs : undefined
+    const delayMs = isRefused
+      ? (this.#options.sasl ?? this.#options.userSasl)?.refusalDelayMs
+      : undefined
     if (isRefused) connection.flow.refuse()
     if (connection.requests.hasInFlight)
       this.#defer(connection, bytes.slice(start, start + 8), { saslReply })

@@ -20,8 +20,8 @@ export function withMappedNames(
   return () => {
     const exchange = newExchange()
     return {
-      evaluate(token) {
-        const step = exchange.evaluate(token)
+      evaluate(token, keysOf) {
+        const step = exchange.evaluate(token, keysOf)
         return step.isComplete
           ? { ...step, authorizationId: identityOf(step.authorizationId) }
           : step

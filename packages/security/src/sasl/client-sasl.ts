@@ -6,8 +6,7 @@ import type { SaslOptions } from '@quorate/replica'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasFile, jaasSection, kerberosModuleOf, readJaasFile } from './jaas.ts'
 import { openSaslServer } from './server-login.ts'
-
-const service = { protocol: 'zookeeper', serverName: 'zk-sasl-md5' }
+import { clientService, userSasl } from './user-sasl.ts'
 
 /**
  * @returns undefined if clients cannot log in with SASL, and no setting depends on that
@@ -37,7 +36,7 @@ export async function openClientSasl(
   }
   const section = jaasSection(file, name)
   const newLogin = await openSaslServer(section, {
-    ...service,
+    ...clientService,
     superPassword: sasl.superPassword,
     kerberos,
   })
@@ -66,8 +65,7 @@ export async function openClientSasl(
     )
   }
   const { superUsers, allowsFailedClients } = sasl
-  // If the refusal arrives before kazoo's `start` has seen the connection, kazoo reports a timeout instead of the wrong password.
-  return { newExchange, superUsers, allowsFailedClients, refusalDelayMs: 100 }
+  return { ...userSasl, newExchange, superUsers, allowsFailedClients, usesKerberos: !isDigest }
 }
 
 /**

@@ -30,6 +30,8 @@ export interface SaslService {
   readonly serverName: string
 }
 
+type KeysOf = Parameters<SaslServer['evaluate']>[1]
+
 export function md5(bytes: Uint8Array): Uint8Array {
   return createHash('md5').update(bytes).digest()
 }
@@ -55,11 +57,11 @@ export class DigestMd5Server implements SaslServer {
     this.#nonce = nonce
   }
 
-  evaluate(token: Uint8Array): SaslStep {
+  evaluate(token: Uint8Array, keysOf?: KeysOf): SaslStep {
     const state = this.#state
     this.#state = 'ended'
     if (state === 'ended') throw new Error('the DIGEST-MD5 exchange has already ended')
-    if (state === 'challenged') return this.#verify(directivesOf(token))
+    if (state === 'challenged') return this.#verify(directivesOf(token), keysOf)
     if (token.length > 0)
       throw new Error(
         'the first token is not empty. This server uses DIGEST-MD5, and the client may be using Kerberos',
@@ -71,7 +73,7 @@ export class DigestMd5Server implements SaslServer {
     return { isComplete: false, token: Buffer.from(challenge) }
   }
 
-  #verify(directives: ReadonlyMap<string, string>): SaslStep {
+  #verify(directives: ReadonlyMap<string, string>, keysOf: KeysOf): SaslStep {
     const required = (name: string): string => {
       const value = directives.get(name)
       if (value === undefined) throw new Error(`the DIGEST-MD5 response has no ${name}`)
@@ -91,14 +93,20 @@ export class DigestMd5Server implements SaslServer {
     if ((authorizationId ?? username) !== username)
       throw new Error('the client asks to act as another user')
     const cnonce = required('cnonce')
-    const known = this.#passwords.get(username)
+    const keys = keysOf?.(username)?.map((key) => Buffer.from(key, 'hex'))
+    const known = keys === undefined ? this.#passwords.get(username) : undefined
     const password = known ?? nonce
     const inputs = { username, password, realm, nonce, cnonce, digestUri, authorizationId, md5 }
-    const { response, rspauth } = digestMd5Proofs(inputs)
+    const hasKeys = keys !== undefined && keys.length > 0
+    const proofs = (hasKeys ? keys : [undefined]).map((key) => digestMd5Proofs({ ...inputs, key }))
+    const keyIndex = proofs.findIndex(({ response }) =>
+      secretTextsEqual(required('response'), response),
+    )
     // An unknown name is not logged, because it may be a password that was typed in the wrong place.
-    if (!secretTextsEqual(required('response'), response) || known === undefined)
+    if (keyIndex < 0 || (known === undefined && !hasKeys))
       throw new Error('the user name or the password is wrong')
-    return { isComplete: true, token: Buffer.from(`rspauth=${rspauth}`), authorizationId: username }
+    const token = Buffer.from(`rspauth=${proofs[keyIndex]!.rspauth}`)
+    return { isComplete: true, token, authorizationId: username, ...(hasKeys && { keyIndex }) }
   }
 }
 

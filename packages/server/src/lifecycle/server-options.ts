@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import type { ServerConfig } from '@quorate/config'
 import type { Disk } from '@quorate/log'
 import { type DiskStorage, replicaDefaults, type ReplicaOptions } from '@quorate/replica'
+import { userSasl } from '@quorate/security/internal'
 import type { TreeOptions } from '@quorate/tree'
 import type { ClientPortOptions } from '../network/client-port/client-port.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
@@ -29,6 +30,7 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     enforceQuota: config.enforceQuota,
     keeperApi: config.keeperApi,
     skipAcl: config.skipAcl,
+    userSasl,
     anySaslUserId: config.clientSasl?.anyUserId,
     reconfigEnabled: config.reconfigEnabled,
     enforceAuthSchemes: config.enforceAuthSchemes,

@@ -14,6 +14,22 @@ export const superIdentity: Identity = { scheme: 'super', id: '' }
 /** The superuser identity of a server's own cluster agent. No authentication scheme grants it. */
 export const agentIdentity: Identity = { scheme: 'super', id: 'cluster-agent' }
 
+/** The scheme of a stored user whose password has been checked. Its id is `name:tag`, and no ACL can name it. */
+export const userScheme = 'user'
+
+/** The id without the part that depends on a password. */
+export function identityName({ scheme, id }: Identity): string {
+  return scheme === 'digest' || scheme === userScheme ? id.split(':', 1)[0]! : id
+}
+
+/** The identities as they are shown to people: without hashes, and each once. */
+export function shownIdentities(identities: readonly Identity[]): Identity[] {
+  const shown = identities.map((it) => ({ scheme: it.scheme, id: identityName(it) }))
+  if (!shown.some(({ scheme }) => scheme === userScheme)) return shown
+  // A user has one digest identity for each of its passwords.
+  return [...new Map(shown.map((it) => [`${it.scheme}:${it.id}`, it])).values()]
+}
+
 /** An address that matches needs no reformatting: it is either already in Java's format or invalid. */
 const plainIpv4 = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
 

@@ -271,8 +271,14 @@ export class ChangeStreams {
     listings.set(pending.streamId, { cursor, hiddenUntil })
   }
 
-  #push({ streamId, xid }: Pending, page: ChangePage): void {
-    this.#output.pushChanges({ streamId, xid, page })
+  /** A client that has lost its grant is made to ask again. */
+  #push({ streamId, xid, stream }: Pending, page: ChangePage): void {
+    const isGranted = this.#session.connection.isGranted(stream.subject.path)
+    this.#output.pushChanges({
+      streamId,
+      xid,
+      page: isGranted ? page : emptyPage(ChangeStatus.later),
+    })
   }
 
   #end(pending: Pending): void {

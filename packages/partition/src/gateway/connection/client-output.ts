@@ -10,6 +10,10 @@
  * 4. Consecutive frames of a lane's run are copied together, before any other output and before the run ends.
  */
 import {
+  type EventType,
+  KeeperState,
+  utf8Decode,
+  watcherEvent,
   assertInvariant,
   ErrorCode,
   JuteWriter,
@@ -27,7 +31,7 @@ import {
 } from '@quorate/protocol'
 import { type FrontConnection, operationOf, sharedBytesMin } from '@quorate/replica/internal'
 import type { Checkpoint } from '../../model/records.ts'
-import { eventPathAt, zxidAt } from '../routing/frames.ts'
+import { eventTypeOf, replyFrame, eventPathAt, zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
 import type { SharedResources } from '../shared-resources.ts'
 import type { ClientSession, Handshake } from './client-session.ts'
@@ -153,10 +157,31 @@ export class ClientOutput {
   }
 
   event(bytes: Uint8Array, start: number, end: number): void {
+    const type = eventTypeOf(bytes, start) as EventType
+    if (
+      !this.#shared.front.gate.admitsEvent(
+        this.#connection.admitted,
+        type,
+        bytes,
+        start + eventPathAt,
+        end,
+      )
+    )
+      return
     this.#connection.countEvent(4 + end - start, bytes, start + eventPathAt, end)
     // Compatibility: as before ZooKeeper 3.9, an event has no zxid. Clients would compare it with Stats, or pass it back in setWatches.
     writeLong(bytes, start + zxidAt, -1)
     this.#write(bytes, start, end)
+  }
+
+  withheldEvent(type: EventType, path: Uint8Array): void {
+    const frame = replyFrame(watcherEvent, {
+      type,
+      state: KeeperState.syncConnected,
+      path: utf8Decode(path),
+    })
+    writeInt32(frame, 0, Xid.notification)
+    this.event(frame, 0, frame.length)
   }
 
   pushChanges(pushed: PushedChangePage): void {

@@ -8,7 +8,13 @@
  * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
  */
 import type { LogCode } from '@quorate/consensus'
-import { assertInvariant, Capability, OpCode, type SessionId } from '@quorate/protocol'
+import {
+  assertInvariant,
+  Capability,
+  type EventType,
+  OpCode,
+  type SessionId,
+} from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
 import { FrontConnection } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
@@ -146,6 +152,10 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const frame = this.#session.isNew ? this.#requests.takeConnectFrame() : undefined
     if (frame !== undefined) this.#establish(frame)
     this.#advance()
+  }
+
+  sendWithheldEvent(type: EventType, path: Uint8Array): void {
+    this.#output.withheldEvent(type, path)
   }
 
   backlogBegan(): void {

@@ -21,7 +21,8 @@ export class OutcomeGuard {
   }
 
   *maySee(body: Uint8Array | null, proof: Uint8Array | undefined): Task<boolean> {
-    const { identities, shared } = this.#session
+    const { identities, shared, connection } = this.#session
+    if (body !== null && !shared.front.gate.maySeeOutcome(connection.admitted, body)) return false
     const { skipAcl, sessionPasswords } = shared.options
     if (body === null || skipAcl || sessionPasswords?.areSecret === true || isSuper(identities))
       return true

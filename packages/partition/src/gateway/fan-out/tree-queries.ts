@@ -65,7 +65,8 @@ export function* listEphemerals(
       session: session.key,
     }))
       for (const path of paths) if (path.startsWith(start)) found.add(path)
-    return replyFrame(getEphemeralsResponse, { ephemerals: [...found] })
+    const ephemerals = [...found].filter((path) => session.connection.isGranted(path))
+    return replyFrame(getEphemeralsResponse, { ephemerals })
   })
 }
 

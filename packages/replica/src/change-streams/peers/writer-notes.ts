@@ -22,6 +22,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
+import { shownIdentities } from '@quorate/tree/internal'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 
 /** The members of `OrderedRequest` that a note records. */
@@ -113,10 +114,10 @@ function newNote({ connection, session, identities }: NotedRequest): Uint8Array 
   notedWriter.encode(out, {
     session: session.id,
     address: `${host.includes(':') ? `[${host}]` : host}:${remotePort}`,
-    identities: identities
+    identities: shownIdentities(identities)
       .filter(({ scheme }) => scheme !== 'ip' && scheme !== 'super')
       .slice(0, identitiesMax)
-      .map(({ scheme, id }) => `${scheme}:${scheme === 'digest' ? id.split(':', 1)[0]! : id}`)
+      .map(({ scheme, id }) => `${scheme}:${id}`)
       .map((name) => name.slice(0, identityLengthMax)),
   })
   return out.copy()

@@ -147,7 +147,12 @@ export class ChangeRequests {
         const out = connection.beginReply(Xid.changes, -1, ErrorCode.Ok)
         out.writeInt(streamId)
         out.writeInt(xid)
-        this.#endReply(connection, out, page)
+        // A push has no error code, so a client that has lost its grant is made to ask again.
+        this.#endReply(
+          connection,
+          out,
+          connection.isGranted(path) ? page : emptyPage(ChangeStatus.later),
+        )
       },
     }
     const page = this.#service.read(request)

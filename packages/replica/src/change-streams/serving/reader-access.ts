@@ -8,6 +8,7 @@
  */
 import { type Acl, ChangeType, Perms, type Zxid } from '@quorate/protocol'
 import { absent, type Identity, isAllowed, isSuper } from '@quorate/tree'
+import { isAccessNode, isAccessPath } from '../../access/stored-access.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import type { ChangeSource, GroupView } from './change-source.ts'
 
@@ -43,6 +44,7 @@ export class ReaderAccess {
 
   /** Whether the reader had the permission when the change was made, and has it under the node's latest ACL. */
   allowsOn(change: JournalReader, perms: number): boolean {
+    if (isAccessPath(change.bytes, change.pathStart, change.pathEnd)) return false
     if (this.#isUnrestricted) return true
     if (!this.allows(change.acl, perms)) return false
     if (change.type === ChangeType.deleted) return true
@@ -59,7 +61,8 @@ export class ReaderAccess {
   }
 
   mayRead(node: number): boolean {
-    return this.allows(this.#source.tree.acl(node), Perms.read)
+    const { tree } = this.#source
+    return this.allows(tree.acl(node), Perms.read) && !isAccessNode(tree, node)
   }
 
   allows(acl: readonly Acl[], perms: number): boolean {

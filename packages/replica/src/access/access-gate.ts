@@ -1,0 +1,204 @@
+/**
+ * Checks grants. The front end of a replica or a gateway asks it about every request, by the `grant` column of the table of operations,
+ * and about what it sends without a request for that path: events, pages of streams, and the paths in a session's results.
+ *
+ * 1. A request is judged once, when it is admitted, by the rules that this server has applied.
+ * 2. A request with several operations is refused as a whole, and so is one that cannot be decoded.
+ * 3. Superusers, and so the servers' agents, need no grant.
+ */
+import { CreateMode, ErrorCode, EventType, readInt32, slash, utf8Encode } from '@quorate/protocol'
+import { isCreate } from '@quorate/tree'
+import type { AdmittedClient } from '../admission/admitted-client.ts'
+import type { WindowClock } from '../admission/write-window.ts'
+import { type Operation, operationOf } from '../front/operations.ts'
+import { type Frame, RequestView } from '../front/request-view.ts'
+import { disclosureOf } from '../requests/outcome-access.ts'
+import { withheldBytesMax, withheldMs } from '../watches/withheld-events.ts'
+import { type AccessPolicy, configPath, noPolicy, Principal } from './access-policy.ts'
+import { Right } from './grant-tree.ts'
+import type { RefusalReport, Refusals } from './refusals.ts'
+
+export interface GatePorts {
+  readonly clock: WindowClock
+  /** A group of a partitioned ensemble has none, because the gateways check its clients. */
+  readonly accessPolicy: (() => AccessPolicy) | undefined
+}
+
+/** The events that a client may not see yet. It has restored its watches, and may send its credentials next. */
+export interface EarlyEvents {
+  readonly untilMs: number
+  bytes: number
+  events: { readonly type: EventType; readonly path: Uint8Array }[]
+}
+
+const configPathBytes = utf8Encode(configPath)
+/** The memory of an event besides its path. */
+const eventBytes = 256
+
+export class AccessGate {
+  /** Whether any rules were stored at the last {@link refresh}. */
+  isActive = false
+  readonly #ports: GatePorts
+  readonly #refusals: Refusals
+  readonly #view = new RequestView()
+  readonly #restoring = new Set<AdmittedClient>()
+  #policy = noPolicy
+
+  constructor(ports: GatePorts, refusals: Refusals) {
+    this.#ports = ports
+    this.#refusals = refusals
+  }
+
+  refresh(): void {
+    const policy = this.#ports.accessPolicy?.() ?? noPolicy
+    if (policy === this.#policy) return
+    this.#policy = policy
+    this.isActive = policy !== noPolicy
+    if (policy.mode === 'off') this.#refusals.clear()
+  }
+
+  report(): RefusalReport {
+    this.refresh()
+    return this.#refusals.report(this.#policy, this.#ports.clock.wallMs)
+  }
+
+  ticked(): void {
+    for (const client of this.#restoring) {
+      if (!client.isClosed && this.#ports.clock.nowMs <= client.earlyEvents!.untilMs) continue
+      client.earlyEvents = undefined
+      this.#restoring.delete(client)
+    }
+  }
+
+  /** @returns Ok, or the error with which the request `bytes[start, end)` is refused */
+  judge(
+    client: AdmittedClient,
+    operation: Operation,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): ErrorCode {
+    const principal = this.#principalOf(client)
+    if (operation.isPathFirst && end - start >= 12) {
+      const pathEnd = start + 12 + readInt32(bytes, start + 8)
+      if (pathEnd <= end && principal.isKnownToHave(operation.isWrite, bytes, start + 12, pathEnd))
+        return ErrorCode.Ok
+    }
+    const view = this.#view.openFrame(bytes, start, end)
+    const { grant, paths } = operationOf(view.type)
+    const { mode } = this.#policy
+    if (principal.isSuper) return ErrorCode.Ok
+    if (paths === 'watches' && mode !== 'off') this.#beginWithholding(client)
+    if (grant === 'none' || grant === 'results') return ErrorCode.Ok
+    if (principal.isRevoked) return ErrorCode.NoAuth
+    if (mode === 'off') return ErrorCode.Ok
+    let isGranted = true
+    if (grant === 'ensemble')
+      isGranted = this.#check(principal, Right.write, configPathBytes, 0, configPathBytes.length)
+    else
+      while ((isGranted || mode === 'report') && view.next())
+        isGranted = this.#checkOperation(principal, view) && isGranted
+    if (mode === 'report') return ErrorCode.Ok
+    if (view.malformation !== undefined) return ErrorCode.MarshallingError
+    return isGranted ? ErrorCode.Ok : ErrorCode.NoAuth
+  }
+
+  /** Whether the client may get an event for the path `bytes[start, end)`. If not, the event may be kept until it authenticates. */
+  admitsEvent(
+    client: AdmittedClient,
+    type: EventType,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): boolean {
+    this.refresh()
+    if (!this.isActive || this.#admits(client, rightToSee(type), { bytes, start, end })) return true
+    const early = client.earlyEvents
+    if (early !== undefined && (early.bytes += eventBytes + end - start) <= withheldBytesMax)
+      early.events.push({ type, path: new Uint8Array(bytes.subarray(start, end)) })
+    return false
+  }
+
+  /** Removes and returns the withheld events that the client may see now. */
+  takeEvents(client: AdmittedClient): EarlyEvents['events'] {
+    const early = client.earlyEvents
+    if (early === undefined) return []
+    const principal = this.#principalOf(client)
+    const [taken, kept]: [EarlyEvents['events'], EarlyEvents['events']] = [[], []]
+    for (const it of early.events)
+      (principal.has(rightToSee(it.type), it.path, 0, it.path.length) ? taken : kept).push(it)
+    early.events = kept
+    return taken
+  }
+
+  mayRead(client: AdmittedClient, path: string | Uint8Array, right: Right = Right.read): boolean {
+    this.refresh()
+    if (!this.isActive) return true
+    const bytes = typeof path === 'string' ? utf8Encode(path) : path
+    return this.#admits(client, right, { bytes, start: 0, end: bytes.length })
+  }
+
+  /** Whether the client may see the paths in the recorded result of a write. */
+  maySeeOutcome(client: AdmittedClient, body: Uint8Array): boolean {
+    this.refresh()
+    const paths = this.isActive ? disclosureOf(body) : []
+    return paths === 'configuration' || paths.every((it) => this.mayRead(client, it, Right.probe))
+  }
+
+  #admits(client: AdmittedClient, right: Right, { bytes, start, end }: Frame): boolean {
+    const principal = this.#principalOf(client)
+    const { mode } = this.#policy
+    if (principal.isRevoked) return false
+    if (mode === 'off') return true
+    // A client that has yet to log in again must not be reported under its address.
+    const isGranted =
+      client.earlyEvents === undefined
+        ? this.#check(principal, right, bytes, start, end)
+        : principal.has(right, bytes, start, end)
+    return isGranted || mode === 'report'
+  }
+
+  #checkOperation(principal: Principal, view: RequestView): boolean {
+    const { bytes, start, type, write } = view
+    const { grant } = operationOf(type)
+    let { end } = view
+    let right: Right = grant === 'probe' || grant === 'read' ? Right[grant] : Right.write
+    if (view.isSequential) {
+      // The number makes it a sibling of the node that the request names.
+      while (end > start && bytes[--end] !== slash);
+    } else if (isCreate(type) && write!.dataLength <= 0) {
+      if (write!.flags === CreateMode.persistent || write!.flags === CreateMode.container)
+        right = Right.parent
+    } else if (grant === 'subtree' && end - start <= 1) return false
+    return this.#check(principal, right, bytes, start, end)
+  }
+
+  #check(
+    principal: Principal,
+    right: Right,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): boolean {
+    if (principal.has(right, bytes, start, end)) return true
+    this.#refusals.add(principal, right, { bytes, start, end }, this.#ports.clock.wallMs)
+    return false
+  }
+
+  #principalOf(client: AdmittedClient): Principal {
+    const { principal } = client
+    const { identities } = client.peer
+    if (principal?.policy === this.#policy && principal.identities === identities) return principal
+    return (client.principal = new Principal(this.#policy, identities, this.#ports.clock.wallMs))
+  }
+
+  #beginWithholding(client: AdmittedClient): void {
+    client.earlyEvents ??= { untilMs: this.#ports.clock.nowMs + withheldMs, bytes: 0, events: [] }
+    this.#restoring.add(client)
+  }
+}
+
+/** The other events show no more than `exists` does. */
+function rightToSee(type: EventType): Right {
+  return type === EventType.nodeChildrenChanged ? Right.read : Right.probe
+}

@@ -1,0 +1,179 @@
+/** One version of the access rules, indexed for logins and requests. It never changes. */
+import { secretTextsEqual, slash, spanEquals, utf8Encode } from '@quorate/protocol'
+import { type Identity, isSuper } from '@quorate/tree'
+import {
+  identityName,
+  type IpNetwork,
+  networkContains,
+  parseIpNetwork,
+  parsePeerAddress,
+  userScheme,
+} from '@quorate/tree/internal'
+import {
+  type AccessMode,
+  type AccessRules,
+  noRules,
+  type Password,
+  type User,
+} from './access-rules.ts'
+import { GrantTree, Right } from './grant-tree.ts'
+
+export const configPath = '/zookeeper/config'
+/** A longer prefix is not worth the memory in each connection. */
+const rememberedBytesMax = 256
+
+export class AccessPolicy {
+  readonly rules: AccessRules
+  readonly mode: AccessMode
+  /** The transaction that stored the rules, or 0 if there are none. */
+  readonly zxid: number
+  /** Whether any name has its password checked, or is refused. */
+  readonly hasUsers: boolean
+  readonly grants: GrantTree = new GrantTree()
+  readonly #usersByName: ReadonlyMap<string, User>
+  readonly #revoked: ReadonlySet<string>
+  readonly #networksBySubject = new Map<string, IpNetwork>()
+
+  constructor(
+    rules: AccessRules,
+    zxid: number,
+    { keeperApi }: { readonly keeperApi?: boolean | undefined } = {},
+  ) {
+    this.rules = rules
+    this.mode = rules.mode
+    this.zxid = zxid
+    this.hasUsers = rules.users.length > 0 || rules.revocations.some((it) => it.startsWith('user:'))
+    this.#usersByName = new Map(rules.users.map((it) => [it.name, it]))
+    this.#revoked = new Set(rules.revocations)
+    for (const path of keeperApi === true ? [configPath, '/keeper'] : [configPath])
+      this.grants.add({ subject: 'everyone', path, allow: 'read' })
+    for (const grant of rules.grants) {
+      const { subject } = grant
+      this.grants.add(grant)
+      if (subject.startsWith('ip:'))
+        this.#networksBySubject.set(subject, parseIpNetwork(subject.slice(3))!)
+    }
+  }
+
+  /** The passwords with which this name can log in. Undefined if it is not a user's, so that its password is not checked here. */
+  passwordsOf(name: string, wallMs: number): readonly Password[] | undefined {
+    if (this.#revoked.has(`user:${name}`)) return []
+    return this.#usersByName
+      .get(name)
+      ?.passwords.filter(({ untilMs = Infinity }) => untilMs > wallMs)
+  }
+
+  /** The identities that a client gets by presenting this `digest` identity. Undefined if the password is wrong. */
+  digestLogin(id: string, wallMs: number): readonly Identity[] | undefined {
+    const presented = { scheme: 'digest', id }
+    const name = identityName(presented)
+    const passwords = this.passwordsOf(name, wallMs)
+    if (passwords === undefined) return [presented]
+    const password = passwords.find(({ digest }) => secretTextsEqual(id, digest))
+    return (
+      password && [
+        presented,
+        ...this.digestsOf(name).filter((it) => it.id !== id),
+        userIdentity(name, password),
+      ]
+    )
+  }
+
+  /** All `digest` identities that a user has had. */
+  digestsOf(name: string): readonly Identity[] {
+    const { passwords, digests } = this.#usersByName.get(name)!
+    return [...passwords.map(({ digest }) => digest), ...digests].map((id) => ({
+      scheme: 'digest',
+      id,
+    }))
+  }
+
+  /** The subjects of those identities that have been revoked, or whose password has ended. Nothing revokes a superuser. */
+  revokedAmong(identities: readonly Identity[], wallMs: number): string[] {
+    if (isSuper(identities)) return []
+    const isRevoked = (identity: Identity): boolean => {
+      if (identity.scheme !== userScheme) return this.#revoked.has(subjectOf(identity))
+      const name = identityName(identity)
+      return (
+        this.passwordsOf(name, wallMs)?.some((it) => userIdentity(name, it).id === identity.id) !==
+        true
+      )
+    }
+    return identities.filter(isRevoked).map(subjectOf)
+  }
+
+  /** Whether a grant gives these identities the right, whatever the mode and the revocations. */
+  allows(identities: readonly Identity[], right: Right, path: string): boolean {
+    const bytes = utf8Encode(path)
+    return this.grants.find(this.subjectsOf(identities), right, bytes, 0, bytes.length) >= 0
+  }
+
+  /** The subjects whose grants apply to these identities. */
+  subjectsOf(identities: readonly Identity[]): readonly string[] {
+    const subjects = ['everyone']
+    for (const identity of identities) {
+      const { scheme, id } = identity
+      const address = scheme === 'ip' ? parsePeerAddress(id) : undefined
+      if (address !== undefined)
+        for (const [subject, network] of this.#networksBySubject)
+          if (networkContains(network, address)) subjects.push(subject)
+      if (checkedSchemes.includes(scheme)) subjects.push(subjectOf(identity))
+      if (scheme === userScheme)
+        for (const role of this.#usersByName.get(identityName(identity))?.roles ?? [])
+          subjects.push(`role:${role}`)
+    }
+    return subjects
+  }
+}
+
+export const noPolicy: AccessPolicy = new AccessPolicy(noRules, 0)
+/** The schemes whose identities the server has verified, from the most specific. */
+export const checkedSchemes: readonly string[] = [userScheme, 'sasl', 'x509']
+
+export function userIdentity(name: string, { tag }: Password): Identity {
+  return { scheme: userScheme, id: `${name}:${tag}` }
+}
+
+export function subjectOf(identity: Identity): string {
+  return `${identity.scheme}:${identityName(identity)}`
+}
+
+/** What the grants of one policy allow to one set of identities, whatever the mode. */
+export class Principal {
+  readonly policy: AccessPolicy
+  readonly identities: readonly Identity[]
+  readonly isSuper: boolean
+  readonly isRevoked: boolean
+  readonly #subjects: readonly string[]
+  /** The last subtrees in which it was allowed to read and to write. */
+  #readable: Uint8Array | undefined
+  #writable: Uint8Array | undefined
+
+  constructor(policy: AccessPolicy, identities: readonly Identity[], wallMs: number) {
+    this.policy = policy
+    this.identities = identities
+    this.isSuper = isSuper(identities)
+    this.isRevoked = policy.revokedAmong(identities, wallMs).length > 0
+    this.#subjects = this.isRevoked ? [] : policy.subjectsOf(identities)
+  }
+
+  /** A shortcut: if true, it may read, or write, the path's parent and everything below that. */
+  isKnownToHave(isWrite: boolean, bytes: Uint8Array, start: number, end: number): boolean {
+    const top = isWrite ? this.#writable : this.#readable
+    if (top === undefined) return false
+    const topEnd = start + top.length
+    return topEnd < end && bytes[topEnd] === slash && spanEquals(top, bytes, start, topEnd)
+  }
+
+  has(right: Right, bytes: Uint8Array, start: number, end: number): boolean {
+    const isWrite = right === Right.write || right === Right.parent
+    if (this.isSuper || this.isKnownToHave(isWrite, bytes, start, end)) return true
+    const length = this.policy.grants.find(this.#subjects, right, bytes, start, end)
+    if (length > 0 && length <= rememberedBytesMax && start + length < end) {
+      const top = new Uint8Array(bytes.subarray(start, start + length))
+      if (isWrite) this.#writable = top
+      else this.#readable = top
+    }
+    return length >= 0
+  }
+}

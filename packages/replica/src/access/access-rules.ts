@@ -1,0 +1,227 @@
+/**
+ * The users, grants and revocations that an administrator has set, as they are stored in one znode: {@link AccessRules} as JSON, with
+ * `"version": 1`. A later release that adds a restriction must raise the version, because unknown fields are ignored.
+ */
+import { type Acl, pathProblem, utf8Length } from '@quorate/protocol'
+import { parseIpNetwork } from '@quorate/tree/internal'
+import { fieldsOf, shown, subjectLengthMax } from '../admission/limits.ts'
+
+/** Only a superuser may write this node, and only a server's own agent may read its value. */
+export const accessPath = '/zookeeper/cluster/access'
+/** Permits nothing, also on a member that does not know the node. */
+export const accessAcl: readonly Acl[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }]
+export const accessBytesMax = 900_000
+/** The most entries of each list. */
+export const accessCountsMax = {
+  users: 2_000,
+  grants: 5_000,
+  revocations: 2_000,
+  roles: 32,
+  passwords: 2,
+  digests: 64,
+} as const
+
+export const accessModes = ['off', 'report', 'enforce'] as const
+export type AccessMode = (typeof accessModes)[number]
+export const grantLevels = ['read', 'write'] as const
+export type GrantLevel = (typeof grantLevels)[number]
+
+export interface AccessRules {
+  readonly mode: AccessMode
+  readonly users: readonly User[]
+  readonly grants: readonly Grant[]
+  /** The `user:`, `x509:` and `sasl:` subjects that cannot log in, in any mode. */
+  readonly revocations: readonly string[]
+}
+
+export interface User {
+  readonly name: string
+  readonly roles: readonly string[]
+  /** The current one, and then the previous one during a rotation. */
+  readonly passwords: readonly Password[]
+  /** The `digest` identities of earlier passwords. A login gets them too, so the ACLs that name them keep matching. */
+  readonly digests: readonly string[]
+}
+
+export interface Password {
+  /** Random, and not secret. A connection's identity names it, so that the connection ends with the password. */
+  readonly tag: string
+  /** Its `digest` identity, `name:hash`. */
+  readonly digest: string
+  /** The key of SASL DIGEST-MD5, in hexadecimal digits. It is as secret as the password. */
+  readonly saslKey: string
+  /** When it ends, in milliseconds since 1970. */
+  readonly untilMs?: number | undefined
+}
+
+/** No two grants have the same subject and path. */
+export interface Grant {
+  /** `user:NAME`, `role:NAME`, `x509:SUBJECT`, `sasl:PRINCIPAL`, `ip:RANGE` or `everyone`. */
+  readonly subject: string
+  /** The root of the subtree. */
+  readonly path: string
+  /** `write` includes `read`. */
+  readonly allow: GrantLevel
+}
+
+export const noRules: AccessRules = { mode: 'off', users: [], grants: [], revocations: [] }
+
+export type AccessErrorCode =
+  /** A user, grant or revocation is invalid, or there are too many. Correct what the message names. */
+  | 'ACCESS_INVALID'
+  /** The stored users and grants are damaged, or a later release wrote them. Upgrade, or delete `/zookeeper/cluster/access` as a superuser. */
+  | 'ACCESS_UNREADABLE'
+
+export class AccessError extends Error {
+  override readonly name = 'AccessError'
+  readonly code: AccessErrorCode
+
+  constructor(code: AccessErrorCode, message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+/** @throws AccessError ACCESS_INVALID */
+export function formatAccess(rules: AccessRules): string {
+  const text = JSON.stringify({ version: 1, ...checkedRules({ ...rules }) })
+  const length = utf8Length(text)
+  if (length <= accessBytesMax) return text
+  throw invalid(`The users and grants take ${length} bytes; at most ${accessBytesMax} are allowed.`)
+}
+
+/** @throws AccessError ACCESS_UNREADABLE, without a cause, because that could quote a verifier */
+export function parseAccess(text: string): AccessRules {
+  try {
+    const fields = fieldsOf(JSON.parse(text))
+    if (fields['version'] === 1) return checkedRules(fields)
+    throw invalid(`The format version is ${shown(fields['version'])}; expected 1.`)
+  } catch (error) {
+    const reason = error instanceof AccessError ? error.message : 'It is not valid JSON.'
+    const message = `Cannot read ${accessPath}. ${reason} Upgrade this server, or delete the node as a superuser.`
+    throw new AccessError('ACCESS_UNREADABLE', message)
+  }
+}
+
+const namePattern = /^\w[\w.@-]{0,63}$/
+const expectedName = 'at most 64 letters, digits, and the characters _ . @ -'
+/** Apache ZooKeeper lets the SASL user `super` match every `sasl` ACL. */
+const reservedNames: ReadonlySet<string> = new Set(['admin', 'super', 'everyone'])
+
+function checkedRules(fields: Record<string, unknown>): AccessRules {
+  const revocation = (it: unknown): string =>
+    checkedText('identity', it, isLogin, 'user:NAME, x509:SUBJECT or sasl:PRINCIPAL')
+  return {
+    mode: oneOf('mode', fields['mode'], accessModes),
+    users: checkedList('users', fields, checkedUser, ({ name }) => name),
+    grants: checkedList('grants', fields, checkedGrant, (it) => `${it.path}\0${it.subject}`),
+    revocations: checkedList('revocations', fields, revocation, String),
+  }
+}
+
+function checkedUser(value: unknown): User {
+  const fields = fieldsOf(value)
+  const name = checkedText('user name', fields['name'], isName, expectedName)
+  if (reservedNames.has(name)) throw invalid(`The user name ${name} is reserved. Choose another.`)
+  const damaged = (): AccessError => invalid(`A password of the user ${name} is damaged.`)
+  const secret = (it: unknown, pattern: RegExp, prefix = ''): string => {
+    if (typeof it === 'string' && it.startsWith(prefix) && pattern.test(it)) return it
+    throw damaged()
+  }
+  const checkedDigest = (it: unknown): string => secret(it, /^[^:]+:[\w+/=]{1,128}$/, `${name}:`)
+  const checkedPassword = (it: unknown): Password => {
+    const { tag, digest, saslKey, untilMs } = fieldsOf(it)
+    if (untilMs !== undefined && !Number.isSafeInteger(untilMs)) throw damaged()
+    return {
+      tag: secret(tag, /^\w{1,32}$/),
+      digest: checkedDigest(digest),
+      saslKey: secret(saslKey, /^[\da-f]{32}$/),
+      ...(typeof untilMs === 'number' && { untilMs }),
+    }
+  }
+  const checkedRole = (it: unknown): string => checkedText('role', it, isName, expectedName)
+  return {
+    name,
+    roles: checkedList('roles', fields, checkedRole, String),
+    passwords: checkedList('passwords', fields, checkedPassword, ({ tag }) => tag),
+    digests: checkedList('digests', fields, checkedDigest, String),
+  }
+}
+
+function checkedGrant(value: unknown): Grant {
+  const { subject, path, allow } = fieldsOf(value)
+  const subjects = 'user:NAME, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone'
+  return {
+    subject: checkedText('subject', subject, isSubject, subjects),
+    path: checkedText(
+      'path',
+      path,
+      isGrantable,
+      'an absolute path such as /orders, of at most 32 levels',
+    ),
+    allow: oneOf('permission', allow, grantLevels),
+  }
+}
+
+export function isGrantable(path: string): boolean {
+  return (
+    path.length <= subjectLengthMax &&
+    pathProblem(path) === undefined &&
+    path.split('/').length <= 33
+  )
+}
+
+function isName(text: string): boolean {
+  return namePattern.test(text)
+}
+
+function isLogin(subject: string): boolean {
+  return subject.startsWith('user:') ? isName(subject.slice(5)) : /^(?:sasl|x509):.+$/.test(subject)
+}
+
+function isSubject(subject: string): boolean {
+  if (subject.startsWith('ip:')) return parseIpNetwork(subject.slice(3)) !== undefined
+  if (subject.startsWith('role:')) return isName(subject.slice(5))
+  return subject === 'everyone' || isLogin(subject)
+}
+
+function checkedText(
+  name: string,
+  value: unknown,
+  isValid: (text: string) => boolean,
+  expected: string,
+): string {
+  if (typeof value === 'string' && value.length <= subjectLengthMax && isValid(value)) return value
+  // A mistaken `name:password` must not be repeated.
+  const safe =
+    typeof value === 'string'
+      ? value.replace(/^(?!\/|(?:user|role|ip|digest):)([^:]*:).+/s, '$1…')
+      : null
+  throw invalid(`Invalid ${name} ${shown(safe)}; expected ${expected}.`)
+}
+
+function oneOf<T extends string>(name: string, value: unknown, choices: readonly T[]): T {
+  return checkedText(name, value, (it) => choices.includes(it as T), choices.join(' or ')) as T
+}
+
+function checkedList<T>(
+  name: keyof typeof accessCountsMax,
+  fields: Record<string, unknown>,
+  checked: (value: unknown) => T,
+  keyOf: (entry: T) => string,
+): T[] {
+  const values = fields[name]
+  if (!Array.isArray(values)) throw invalid(`The list of ${name} is missing.`)
+  if (values.length > accessCountsMax[name])
+    throw invalid(
+      `There are ${values.length} ${name}; at most ${accessCountsMax[name]} are allowed.`,
+    )
+  const entries = values.map((it) => checked(it))
+  if (new Set(entries.map((it) => keyOf(it))).size < entries.length)
+    throw invalid(`The list of ${name} has an entry twice.`)
+  return entries
+}
+
+function invalid(message: string): AccessError {
+  return new AccessError('ACCESS_INVALID', message)
+}

@@ -1,0 +1,17 @@
+/** What a replica knows about access. It outlives the replica's trees, so a gateway keeps the rules while its root tree is replaced. */
+import type { SessionId } from '@quorate/protocol'
+import { type AccessPolicy, noPolicy } from './access-policy.ts'
+import { LoginThrottle } from './login-throttle.ts'
+
+export class AccessState {
+  /** The rules of the tree that was served last. */
+  policy: AccessPolicy = noPolicy
+  /** False until a tree has been served, so {@link policy} may be wrong. */
+  isKnown = false
+  /** The `zxid` of the last policy against which all connections have been checked. */
+  reviewedZxid = 0
+  failedLoginCount = 0
+  readonly throttle: LoginThrottle = new LoginThrottle()
+  /** The live sessions whose connections were closed by a revocation, with the revoked subjects. An administrator may end them. */
+  readonly revokedSessions: Map<SessionId, readonly string[]> = new Map()
+}

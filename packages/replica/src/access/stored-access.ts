@@ -1,0 +1,32 @@
+/** Reads the access rules from a tree, and recognises their node, whose value no client may read. */
+import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { absent, type Tree } from '@quorate/tree'
+import { AccessPolicy, noPolicy } from './access-policy.ts'
+import { AccessError, accessPath, noRules, parseAccess } from './access-rules.ts'
+
+const accessPathBytes = utf8Encode(accessPath)
+
+export function isAccessPath(bytes: Uint8Array, start: number, end: number): boolean {
+  return end - start === accessPathBytes.length && spanEquals(accessPathBytes, bytes, start, end)
+}
+
+export function isAccessNode({ znodes }: Tree, node: number): boolean {
+  return znodes.pathLength(node) === accessPathBytes.length && znodes.pathText(node) === accessPath
+}
+
+/** Rules that cannot be read admit only superusers. Do not call it while a transaction is being applied. */
+export function readAccessPolicy(
+  { znodes }: Tree,
+  options?: { readonly keeperApi?: boolean | undefined },
+): { readonly policy: AccessPolicy; readonly error?: AccessError } {
+  const node = znodes.find(accessPathBytes, 0, accessPathBytes.length)
+  const value = node === absent ? null : znodes.dataCopy(node)
+  if (value === null || value.length === 0) return { policy: noPolicy }
+  const zxid = znodes.mzxid(node)
+  try {
+    return { policy: new AccessPolicy(parseAccess(utf8Decode(value)), zxid, options) }
+  } catch (error) {
+    if (!(error instanceof AccessError)) throw error
+    return { policy: new AccessPolicy({ ...noRules, mode: 'enforce' }, zxid, options), error }
+  }
+}
