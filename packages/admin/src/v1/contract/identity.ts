@@ -9,5 +9,11 @@ export const whoAmISchema = z.object({
     .optional()
     .describe("Present if the user name is the administrator's, but the password is not"),
   isReadOnly: z.boolean().describe('Whether this server refuses changes over HTTP'),
+  grants: z
+    .array(z.object({ path: z.string(), allow: z.enum(['read', 'write']) }))
+    .optional()
+    .describe(
+      "The caller's subtrees, sorted by path. Present while grants are enforced, except for an administrator",
+    ),
 })
 export type WhoAmI = z.infer<typeof whoAmISchema>
