@@ -1,5 +1,6 @@
 /** The schemas and types of the JSON API. */
 export type { HttpErrorCode } from '../../http-error.ts'
+export * from './access.ts'
 export * from './autopilot.ts'
 export * from './backups.ts'
 export * from './changes.ts'

@@ -1,0 +1,106 @@
+/**
+ * `GET /v1/access` -> Access. `GET /v1/access/report` -> AccessReport. Every change returns AccessChange, and DELETE takes a query:
+ *
+ * - `PUT /v1/access/mode`: ModeSetting
+ * - `/v1/access/users`: POST NewUser, PATCH UserChange, DELETE UserRemoval
+ * - `/v1/access/grants`: PUT AccessGrant, DELETE GrantKey
+ * - `/v1/access/revocations`: PUT Revocation, DELETE RevocationKey
+ */
+import { z } from 'zod'
+import { queryBoolean } from './scalars.ts'
+
+const mode = z.enum(['off', 'report', 'enforce'])
+export type AccessMode = z.infer<typeof mode>
+
+export const modeSettingSchema = z.strictObject({ mode })
+export type ModeSetting = z.infer<typeof modeSettingSchema>
+
+const name = z.string()
+const roles = z.array(z.string())
+const password = z.string().min(1).max(1_024).optional().describe('Generated if it is left out')
+
+export const newUserSchema = z.strictObject({ name, password, roles: roles.default([]) })
+export type NewUser = z.input<typeof newUserSchema>
+
+const keepOldMs = z.int().min(0).max(31_536_000_000).describe('How long the old one stays valid')
+
+export const userChangeSchema = z.strictObject({
+  name,
+  roles: roles.optional().describe('Replaces the roles'),
+  rotation: z.strictObject({ password, keepOldMs: keepOldMs.default(0) }).optional(),
+})
+export type UserChange = z.input<typeof userChangeSchema>
+
+export const userRemovalSchema = z.strictObject({ name, endSessions: queryBoolean.default(false) })
+export type UserRemoval = z.infer<typeof userRemovalSchema>
+
+export const grantKeySchema = z.strictObject({
+  subject: z
+    .string()
+    .describe('[user:]NAME, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone'),
+  path: z.string().describe('The root of the subtree'),
+})
+export type GrantKey = z.infer<typeof grantKeySchema>
+
+export const accessGrantSchema = grantKeySchema.extend({ allow: z.enum(['read', 'write']) })
+export type AccessGrant = z.infer<typeof accessGrantSchema>
+
+export const revocationKeySchema = z.strictObject({
+  subject: z.string().describe('[user:]NAME, x509:SUBJECT or sasl:PRINCIPAL'),
+})
+export type RevocationKey = z.infer<typeof revocationKeySchema>
+
+export const revocationSchema = revocationKeySchema.extend({
+  endSessions: z.boolean().default(false),
+})
+export type Revocation = z.input<typeof revocationSchema>
+
+const accessUserSchema = z.object({
+  name,
+  roles,
+  isRevoked: z.boolean(),
+  oldPasswordUntil: z.iso.datetime().nullable().describe('Null unless a rotation is in progress'),
+})
+export type AccessUser = z.infer<typeof accessUserSchema>
+
+export const accessSchema = z.object({
+  mode,
+  users: z.array(accessUserSchema),
+  grants: z.array(accessGrantSchema),
+  revocations: z.array(z.string()).describe('The subjects that cannot log in'),
+})
+export type Access = z.infer<typeof accessSchema>
+
+export const accessChangeSchema = z.object({
+  message: z.string().describe('What has changed'),
+  warnings: z.array(z.string()),
+  password: z.string().optional().describe('A generated password. It is never shown again.'),
+  endedSessionCount: z.int().optional(),
+})
+export type AccessChange = z.infer<typeof accessChangeSchema>
+
+export const accessRefusalSchema = z.object({
+  subject: z.string().describe('As in a grant, or digest:NAME for a name that is not a user'),
+  path: z.string().startsWith('/').describe('The node, or a node above it'),
+  need: z
+    .enum(['probe', 'parent', 'read', 'write'])
+    .describe('probe checks whether the node exists, and parent creates it empty'),
+  count: z.int(),
+  lastAt: z.iso.datetime(),
+})
+export type AccessRefusal = z.infer<typeof accessRefusalSchema>
+
+const grantProposalSchema = accessGrantSchema.extend({
+  missingUser: z.string().optional().describe('Add this user first, with its present password'),
+  warning: z.string().optional().describe('Why the grant may allow too much, or cannot be added'),
+})
+export type GrantProposal = z.infer<typeof grantProposalSchema>
+
+export const accessReportSchema = z.object({
+  mode,
+  refusals: z.array(accessRefusalSchema).describe('Without those that the present grants allow'),
+  proposals: z.array(grantProposalSchema),
+  omittedCount: z.int().describe('Refused requests that did not fit into the list'),
+  unaskedServerIds: z.array(z.int()).describe('Members whose refusals are missing'),
+})
+export type AccessReport = z.infer<typeof accessReportSchema>
