@@ -24,6 +24,7 @@ import {
 /** Session IDs are decimal text. */
 export type MemberQuestion =
   | { readonly type: 'srvr' }
+  | { readonly type: 'can-enforce' }
   | ({ readonly type: 'watch-counts' } & WatchCountsQuestion)
   | { readonly type: 'load'; readonly since: number }
   | { readonly type: 'roles' }
@@ -103,7 +104,7 @@ export class MemberReports {
     const { diagnosis, questions } = this.#parts
     if (serverId === diagnosis.serverId) return this.answer(question) ?? 'unsupported'
     // The limits are for polling, which any user can cause. They must not hold back an administrator.
-    if (question.type === 'end-session')
+    if (question.type === 'end-session' || question.type === 'can-enforce')
       return await questions!.ask(serverId, question, endAnswerMsMax)
     return await this.#poll(serverId, question)
   }
@@ -118,6 +119,7 @@ export class MemberReports {
     const { diagnosis, inspection, loadHistory } = this.#parts
     const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
     if (type === 'srvr') return { text: srvrAnswer(inspection) }
+    if (type === 'can-enforce') return {}
     if (type === 'lagging') {
       this.#parts.lagReported()
       return {}

@@ -61,6 +61,7 @@ const trafficSchema = z.object({
 })
 
 const schemas = {
+  'can-enforce': z.object({}),
   srvr: z.object({ text: z.string() }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),
   roles: z.object({ nowMs: z.number(), periods: listOf(periodSchema) }),
