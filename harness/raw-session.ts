@@ -22,6 +22,7 @@ import { type Dial, newSession, RawClient } from './raw-client.ts'
 
 export interface SessionStart extends Dial {
   readonly timeOut?: number
+  readonly capabilities?: number
   /** The session to resume. */
   readonly sessionId?: SessionId
   readonly password?: Uint8Array
@@ -65,6 +66,7 @@ export class RawSession implements AsyncDisposable {
     const request = newSession(start.timeOut ?? 30_000)
     const response = await client.handshake({
       ...request,
+      ...(start.capabilities !== undefined && { capabilities: start.capabilities }),
       sessionId: start.sessionId ?? request.sessionId,
       passwd: start.password ?? request.passwd,
     })

@@ -2,7 +2,7 @@
  * Checks grants. The front end of a replica or a gateway asks it about every request, by the `grant` column of the table of operations,
  * and about what it sends without a request for that path: events, pages of streams, and the paths in a session's results.
  *
- * 1. A request is judged once, when it is admitted, by the rules that this server has applied.
+ * 1. A request is judged whenever it is offered to admission, by the rules that this server has applied.
  * 2. A request with several operations is refused as a whole, and so is one that cannot be decoded.
  * 3. Superusers, and so the servers' agents, need no grant.
  */

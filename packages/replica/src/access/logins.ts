@@ -150,6 +150,11 @@ export class Logins {
     const { policy } = this
     const { identities } = connection
     const users = identities.filter(({ scheme }) => scheme === userScheme).map(identityName)
+    // The password of a JAAS user is not known here, so its client has to log in again.
+    if (users.length === 0 && this.#options.sasl?.usesKerberos !== true)
+      for (const { scheme, id } of identities)
+        if (scheme === 'sasl' && policy.passwordsOf(id, this.#host.wallMs) !== undefined)
+          return this.#drop(connection, [`user:${id}`])
     const digests = identities.filter(({ scheme }) => scheme === 'digest')
     for (const name of new Set(digests.map(identityName))) {
       const gained = users.includes(name)

@@ -46,6 +46,9 @@ export class SaslHandler {
       this.#end(connection)
       if (attempt.isThrottled === true) return { err: ErrorCode.ThrottledOp, token: null }
       if (attempt.user !== undefined) this.#logins.failed(connection, attempt.user.name)
+      // A client with another name goes on as it did before the server had users.
+      else if (this.#sasl === undefined && this.#logins.policy.mode !== 'enforce')
+        return { err: ErrorCode.Ok, token: null }
       const failure = error instanceof Error ? error.message : String(error)
       return { err: this.#failureErr, token: null, failure }
     }

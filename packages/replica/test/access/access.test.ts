@@ -1,0 +1,180 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import * as fc from 'fast-check'
+import { CreateMode, digestId, ErrorCode, OpCode, pathRecord, pathWatchRequest, Perms, utf8Encode } from '@quorate/protocol'
+import { ipIdentity } from '@quorate/tree'
+import { AccessPolicy, Principal } from '../../src/access/access-policy.ts'
+import { accessAcl, accessPath, type AccessRules, formatAccess, noRules, parseAccess } from '../../src/access/access-rules.ts'
+import { Right } from '../../src/access/grant-tree.ts'
+import { Refusals } from '../../src/access/refusals.ts'
+import type { AuditEvent } from '../../src/audit/audit-event.ts'
+import { authenticate, create, exists, remove, setData, type TestClient, TestReplica } from '../replica-fixture.ts'
+import { grant, password, user } from './rules-fixture.ts'
+
+const { Ok, NoAuth, NoNode, AuthFailed } = ErrorCode
+const empty = { data: null }
+const seeded = { seed: 53, numRuns: 200 }
+
+function scene(first: Partial<AccessRules>) {
+  const audited: AuditEvent[] = []
+  const world = new TestReplica({ superDigest: digestId('root:secret'), audit: (it) => audited.push(...it) })
+  const connect = (address?: string) => {
+    const client = world.client(address)
+    client.connect()
+    return client
+  }
+  const login = (text: string) => {
+    const client = connect()
+    assert.equal(authenticate(client, text), Ok)
+    return client
+  }
+  const root = login('root:secret')
+  create(root, '/zookeeper/cluster')
+  create(root, accessPath, { ...empty, acl: accessAcl })
+  let rules = noRules
+  const change = (more: Partial<AccessRules>) => setData(root, accessPath, formatAccess((rules = { ...rules, ...more })))
+  change(first)
+  return { world, root, connect, login, change, audited }
+}
+
+const orders: Partial<AccessRules> = { mode: 'enforce', users: [user('orders')], grants: [grant('user:orders', '/apps/orders')] }
+const get = (client: TestClient, path: string) => client.ask(OpCode.getData, pathWatchRequest, { path, watch: false }).err
+
+test('an application may find and create the parents of its root, and do nothing else to them', () => {
+  const { login, audited } = scene(orders)
+  const client = login('orders:first')
+  assert.deepEqual([exists(client, '/').err, exists(client, '/apps').err], [Ok, NoNode])
+  assert.equal(create(client, '/apps').err, NoAuth)
+  assert.partialDeepStrictEqual(audited.at(-1), { operation: 'create', znode: '/apps', result: 'failure' })
+  assert.equal(create(client, '/apps', { ...empty, flags: CreateMode.ephemeral }).err, NoAuth)
+  assert.equal(create(client, '/apps', empty).err, Ok)
+  assert.deepEqual([get(client, '/apps'), remove(client, '/apps').err], [NoAuth, NoAuth])
+  assert.equal(create(client, '/apps/orders').err, Ok)
+  const sequential = { ...empty, flags: CreateMode.persistentSequential }
+  assert.equal(create(client, '/apps/orders/', sequential).err, Ok)
+  assert.equal(create(client, '/apps/orders/a').err, Ok)
+  assert.equal(create(client, '/apps/orders', sequential).err, NoAuth)
+  assert.equal(create(client, '/apps/orders2', empty).err, NoAuth)
+  assert.equal(get(client, '/zookeeper/config'), Ok)
+  assert.equal(client.ask(OpCode.getData, pathRecord, { path: '/apps' }).err, ErrorCode.MarshallingError)
+})
+
+test('a request also needs the ACL, and a grant on the root does not reach quotas', () => {
+  const { root, connect } = scene({ mode: 'enforce', grants: [grant('ip:10.1.0.0/16', '/')] })
+  const client = connect('10.1.2.3')
+  create(root, '/zookeeper/quota/a')
+  create(root, '/private', { acl: accessAcl })
+  assert.deepEqual([create(client, '/a').err, get(client, '/zookeeper/quota/a')], [Ok, Ok])
+  assert.deepEqual([get(client, '/private'), remove(client, '/zookeeper/quota/a').err], [NoAuth, NoAuth])
+  assert.equal(get(connect('10.2.2.3'), '/a'), NoAuth)
+})
+
+test('a user is added, and then enforced, without disconnecting the clients that have its password', () => {
+  const { login, change } = scene({ mode: 'report' })
+  const [right, wrong] = [login('orders:first'), login('orders:other')]
+  assert.equal(create(right, '/apps').err, Ok)
+  change({ mode: 'enforce', users: [user('orders', { roles: ['apps'] })], grants: [grant('role:apps', '/apps')] })
+  assert.deepEqual([get(right, '/apps'), wrong.isClosed], [Ok, true])
+})
+
+test('a rotation keeps the ACLs of both passwords, and ends the connections of the old one in time', () => {
+  const { world, connect, login, change } = scene({ users: [user('orders')] })
+  const old = login('orders:first')
+  const only = (text: string) => ({ acl: [{ perms: Perms.all, id: { scheme: 'digest', id: digestId(text) } }] })
+  create(old, '/old', only('orders:first'))
+  const passwords = [password('orders', 'second'), password('orders', 'first', world.wallMs + 1_500)]
+  change({ users: [user('orders', { passwords })] })
+  const renewed = login('orders:second')
+  create(renewed, '/new', only('orders:second'))
+  world.advance(1_000)
+  assert.equal(get(old, '/new'), Ok)
+  world.advance(1_000)
+  assert.deepEqual([old.isClosed, get(renewed, '/old')], [true, Ok])
+  assert.equal(authenticate(connect(), 'orders:first'), AuthFailed)
+})
+
+test('a revocation closes all connections in any mode, but not those of a superuser', () => {
+  const { root, connect, login, change } = scene({ users: [user('orders')] })
+  const clients = Array.from({ length: 600 }, () => login('orders:first'))
+  change({ users: [], revocations: ['user:orders', 'user:root'] })
+  assert.ok(clients.every((it) => it.isClosed))
+  assert.equal(authenticate(connect(), 'orders:first'), AuthFailed)
+  assert.deepEqual([get(root, '/'), get(login('root:secret'), '/')], [Ok, Ok])
+})
+
+test('after ten different wrong passwords, one address gets one verdict per second', () => {
+  const { world, connect, login } = scene(orders)
+  for (let i = 0; i < 30; i++) assert.equal(authenticate(connect(), 'orders:stale'), AuthFailed)
+  for (let i = 0; i < 9; i++) assert.equal(authenticate(connect(), `orders:${i}`), AuthFailed)
+  assert.throws(() => login('orders:first'), TypeError)
+  assert.equal(world.reports.at(-1)!.code, 'LOGINS_LIMITED')
+  assert.equal(authenticate(connect('10.0.0.1'), 'orders:first'), Ok)
+  world.advance(1_000)
+  login('orders:first')
+})
+
+test('unreadable rules admit only superusers, until one deletes them', () => {
+  const { world, root, connect } = scene({})
+  setData(root, accessPath, '{"version":2}')
+  assert.equal(world.reports.at(-1)!.code, 'ACCESS_UNREADABLE')
+  assert.deepEqual([get(connect(), '/'), get(root, '/')], [NoAuth, Ok])
+  remove(root, accessPath)
+  assert.equal(get(connect(), '/'), Ok)
+})
+
+test('version 1 of the rules opens', () => {
+  const { root, login } = scene({})
+  setData(root, accessPath, readFileSync(new URL('../fixtures/access-1.json', import.meta.url), 'utf8'))
+  const client = login('orders:first')
+  assert.deepEqual([create(client, '/orders').err, create(client, '/other').err], [Ok, NoAuth])
+})
+
+test('damaged rules are refused with a code, and without their secrets', () => {
+  const text = formatAccess({ ...noRules, ...orders })
+  const { saslKey, digest } = password('orders', 'first')
+  const edit = fc.tuple(fc.nat(text.length), fc.nat(8), fc.oneof(fc.string(), fc.json({ maxDepth: 1 })))
+  const property = fc.property(edit, ([at, count, inserted]) => {
+    let rules
+    try {
+      rules = parseAccess(text.slice(0, at) + inserted + text.slice(at + count))
+    } catch (error) {
+      assert.partialDeepStrictEqual({ ...(error as object) }, { code: 'ACCESS_UNREADABLE' })
+      return assert.ok(![saslKey, digest].some((it) => String(error).includes(it)))
+    }
+    assert.deepEqual(parseAccess(formatAccess(rules)), rules)
+  })
+  fc.assert(property, seeded)
+})
+
+const within = (path: string, top: string) => top === '/' || `${path}/`.startsWith(`${top}/`)
+
+test('the index of grants agrees with a search of their list', () => {
+  // The last two names have the same hash.
+  const paths = fc.array(fc.constantFrom('a', 'ab', 'Aa', 'BB'), { maxLength: 3 }).map((it) => `/${it.join('/')}`)
+  const grantLists = fc.array(fc.record({ subject: fc.constantFrom('everyone', 'user:other'), path: paths, allow: fc.constantFrom('read', 'write') }))
+  const requests = fc.array(fc.tuple(fc.constantFrom(...Object.values(Right)), paths), { minLength: 20 })
+  const property = fc.property(grantLists, requests, (grants, asked) => {
+    const principal = new Principal(new AccessPolicy({ ...noRules, grants }, 1), [], 0)
+    for (const [right, path] of asked) {
+      const expected = [...grants, grant('everyone', '/zookeeper/config', 'read')]
+        .filter((it) => it.subject === 'everyone' && (it.allow === 'write' || right === Right.read || right === Right.probe))
+        .some((it) => within(path, it.path) || (right < Right.read && within(it.path, path)))
+      assert.equal(principal.has(right, utf8Encode(`x${path}/a`), 1, 1 + path.length), expected)
+    }
+  })
+  fc.assert(property, seeded)
+})
+
+test('the report stays small, counts every refusal, and forgets what has been granted', () => {
+  const policy = new AccessPolicy(noRules, 1)
+  const principal = new Principal(policy, [ipIdentity('10.0.0.1')], 0)
+  const refusals = new Refusals()
+  for (let i = 0; i < 1_000; i++) {
+    const bytes = utf8Encode(`/apps/a/job-${i}/state`)
+    refusals.add(principal, Right.parent, { bytes, start: 0, end: bytes.length }, i)
+  }
+  assert.deepEqual(refusals.report(policy, 0).refusals, [{ subject: 'ip:10.0.0.1', path: '/apps/a', need: 'write', count: 1_000, lastAtMs: 999 }])
+  const granted = new AccessPolicy({ ...noRules, grants: [grant('ip:10.0.0.0/8', '/apps')] }, 2)
+  assert.deepEqual(refusals.report(granted, 0), { refusals: [], omittedCount: 0 })
+})

@@ -1,0 +1,182 @@
+/** What must hold for grants in every mode. */
+import assert from 'node:assert/strict'
+import type { TestContext } from 'node:test'
+import * as p from '@quorate/protocol'
+import { accessAcl, accessPath, type AccessRules, formatAccess, operationOf, ReadRequest } from '@quorate/replica/internal'
+import { startEnsemble, startServer } from '@quorate/testkit'
+import { WriteRequest } from '@quorate/tree'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { eventually } from '../../../../harness/wait.ts'
+import { grant, password, user } from '../../../replica/test/access/rules-fixture.ts'
+import { codecsByNeed, linearizable, multiOf, rawRecord, recordOf } from './sample-requests.ts'
+
+const { OpCode } = p
+const { NoAuth, MarshallingError, Unimplemented, Ok } = p.ErrorCode
+const noAuth = { code: 'NoAuth' }
+const [mine, readable, theirs] = ['/t/a/mine', '/t/a/readable', '/t/a/theirs']
+const rules: AccessRules = {
+  mode: 'enforce',
+  users: [user('app')],
+  grants: [grant('user:app', mine), grant('user:app', readable, 'read')],
+  revocations: [],
+}
+
+export interface Mode {
+  readonly consensus?: 'zab' | 'raft' | 'paxos'
+  readonly storage?: 'memory' | 'rocksdb'
+  readonly isPartitioned?: boolean
+  readonly skipsAcl?: boolean
+  readonly tls?: boolean
+}
+
+async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mode) {
+  const settings = {
+    'DigestAuthenticationProvider.superDigest': p.digestId('root:secret'),
+    'quorate.keeperApi': 'true',
+    ...(skipsAcl && { skipACL: 'yes' }),
+    ...(isPartitioned && { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 1 }),
+  }
+  const servers = await (consensus ? startEnsemble({ consensus, settings, ...options }) : startServer({ settings, ...options }))
+  const root = await servers.client()
+  const tls = options.tls ? await servers.certificate('raw') : undefined
+  const port = Number(/:(\d+)/.exec(servers.connectString)![1])
+  const capabilities = Object.values(p.Capability).reduce((all: number, it) => all | it, 0) & ~(p.Capability.named | p.Capability.keeperReplies)
+  const open = async (login?: string) => {
+    const session = await RawSession.open(port, { tls, capabilities })
+    if (login !== undefined) await logIn(session, login)
+    return session
+  }
+  const change = (more: Partial<AccessRules>) => root.set(accessPath, formatAccess({ ...rules, ...more }))
+  return { servers, root, open, change }
+}
+type Scene = Awaited<ReturnType<typeof openScene>>
+
+async function logIn(session: RawSession, login: string): Promise<void> {
+  const packet = { type: 0, scheme: 'digest', auth: p.utf8Encode(login) }
+  assert.equal((await session.call(OpCode.auth, p.authPacket, packet)).err, Ok)
+}
+
+/** The operation alone, and within each request that can hold it, after an operation that is allowed. */
+function* formsOf(name: p.OpName, path: string): Iterable<[p.OpCode, Uint8Array]> {
+  const type = OpCode[name]
+  if (name !== 'check') yield [type, recordOf(name, path)]
+  if (operationOf(type).isDataRead) yield [OpCode.linearizableRead, linearizable(type, recordOf(name, path))]
+  if (WriteRequest.isMultiOp(type)) yield [OpCode.multi, multiOf(['check', mine], [name, path])]
+  if (!ReadRequest.isKnown(type)) return
+  const reads = multiOf(['getData', mine], [name, path])
+  yield [OpCode.multiRead, reads]
+  yield [OpCode.linearizableRead, linearizable(OpCode.multiRead, reads)]
+}
+
+const cases: Record<string, (scene: Scene) => Promise<void>> = {
+  async 'each operation needs its grant'({ open, root }) {
+    await using app = await open('app:first')
+    for (const [need, codecs] of Object.entries(codecsByNeed))
+      for (const name of Object.keys(codecs) as p.OpName[])
+        for (const top of [mine, readable, theirs])
+          for (const [type, record] of formsOf(name, `${top}/node`)) {
+            const { err } = await app.call(type, rawRecord, record)
+            const isAllowed = top === mine || (top === readable && need === 'read')
+            assert.equal(err !== NoAuth, isAllowed, `${name} in ${type} on ${top}`)
+            assert.ok(err !== MarshallingError && err !== Unimplemented, `${name} in ${type}: ${err}`)
+          }
+    assert.equal(await app.reconfigure('server.9=127.0.0.1:1:2'), NoAuth)
+    assert.equal((await app.call(OpCode.partitionAdmin, p.pathRecord, { path: '{}' })).err, NoAuth)
+    for (const top of [readable, theirs]) assert.equal((await root.exists(`${top}/node`))?.version, 0)
+  },
+
+  async 'restored watches report only granted nodes, also if the login follows them'({ open, root }) {
+    for (const type of [OpCode.setWatches, OpCode.setWatches2]) {
+      await using app = await open()
+      const watches = { dataWatches: [mine, theirs, `${theirs}/gone`], existWatches: [theirs], childWatches: [theirs, '/t/a'] }
+      const persistent = { persistentWatches: [theirs], persistentRecursiveWatches: ['/'] }
+      assert.equal((await app.call(type, p.setWatches2Request, { relativeZxid: 0, ...watches, ...persistent })).err, Ok)
+      assert.equal(app.notifications.length, 0)
+      await logIn(app, 'app:first')
+      for (const path of [theirs, readable]) await root.set(path, 'changed')
+      await app.sync(mine)
+      assert.deepEqual(app.notifications.map(({ path }) => path), type === OpCode.setWatches ? [mine] : [mine, readable])
+    }
+  },
+
+  async 'a lost grant silences watches, and hides ephemerals and outcomes'({ open, root, change }) {
+    await using app = await open('app:first')
+    const xid = app.sendCreate(`${mine}/lock`, '', p.CreateMode.ephemeral)
+    await app.reply()
+    await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 1 })
+    const query = { questions: [{ xid, after: 0 }], proofs: [p.createdPathsProof([`${mine}/lock`])] }
+    const shown = async () =>
+      [await app.call(OpCode.getEphemerals, p.getEphemeralsRequest, { prefixPath: '/' }), await app.call(OpCode.outcomes, p.outcomesRequest, query)].map(({ body }) => Buffer.from(body).includes('lock'))
+    assert.deepEqual(await shown(), [true, true])
+    await change({ grants: [] })
+    await app.sync('/')
+    await root.set(mine, 'later')
+    await app.sync(mine)
+    assert.deepEqual([await shown(), app.notifications], [[false, false], []])
+  },
+
+  async 'a lost grant ends a waiting stream'({ servers, root, change }) {
+    await using app = await servers.client({ sasl: { username: 'app', password: 'first' } })
+    const stream = app.changes(mine)[Symbol.asyncIterator]()
+    await app.set(mine, 'seen')
+    assert.equal((await stream.next()).value?.path, mine)
+    const refused = assert.rejects(stream.next(), noAuth)
+    await app.sync(mine)
+    await change({ grants: [] })
+    await app.sync('/')
+    await root.set(mine, 'unseen')
+    await refused
+  },
+
+  async 'not even a superuser reads the verifiers'({ open, root, change }) {
+    const { saslKey } = password('app', 'first')
+    const stream = root.changes('/zookeeper', { recursive: true })
+    await root.setAcl(accessPath, p.openAcl)
+    await change({})
+    await root.create('/zookeeper/cluster/end', '')
+    for await (const { path, value } of stream) {
+      assert.ok(!Buffer.from(value ?? '').includes(saslKey))
+      if (path.endsWith('end')) break
+    }
+    await using raw = await open('root:secret')
+    for (const name of Object.keys(codecsByNeed.read) as p.OpName[])
+      for (const path of [accessPath, '/zookeeper/cluster'])
+        for (const [type, record] of formsOf(name, path))
+          assert.ok(!Buffer.from((await raw.call(type, rawRecord, record)).body).includes(saslKey), name)
+  },
+
+  async 'a revocation closes the connection, and the password stops working'({ servers, open, change }) {
+    await using app = await open('app:first')
+    await change({ revocations: ['user:app'] })
+    assert.ok(await app.client.awaitClose())
+    await assert.rejects(open('app:first'), { actual: p.ErrorCode.AuthFailed })
+    await assert.rejects(servers.client({ sasl: { username: 'app', password: 'first' } }), { code: 'AuthFailed' })
+  },
+}
+
+async function checkCertificate({ open, change }: Scene): Promise<void> {
+  await change({ grants: [grant('x509:CN=raw', theirs)] })
+  await using app = await open()
+  assert.equal((await app.create(`${theirs}/new`)).err, Ok)
+  await change({ revocations: ['x509:CN=raw'] })
+  assert.ok(await app.client.awaitClose())
+  await assert.rejects(open(), /closed at connect/)
+}
+
+export async function checkGrants(t: TestContext, mode: Mode): Promise<void> {
+  const scene = await openScene(mode)
+  await using _ = scene.servers
+  const { root, change } = scene
+  await root.addAuth('digest', 'root:secret')
+  await root.create('/zookeeper/cluster', '')
+  await root.create(accessPath, formatAccess(rules), { acl: accessAcl })
+  for (const top of [mine, readable, theirs]) await root.create(`${top}/node`, '', { createParents: true })
+  if (mode.isPartitioned) await eventually(async () => {
+    assert.match(await root.partitionAdmin('{"type":"unit","unit":"/t/a"}'), /"group":1,"move":null/)
+  })
+  for (const [name, check] of Object.entries(cases)) {
+    await change({})
+    await t.test(name, () => check(scene))
+  }
+  if (mode.tls) await t.test('a certificate is granted and revoked', () => checkCertificate(scene))
+}
