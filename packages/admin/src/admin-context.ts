@@ -25,6 +25,8 @@ export interface AdminContext {
   readonly settings: readonly EffectiveSetting[]
   /** Rate-limited per code. */
   readonly log: LogSink<LogCode>
+  /** For the lines that only an administrator can cause, and of which none may be dropped. */
+  readonly unlimitedLog: LogSink<LogCode>
   /** Aborted when the admin server stops. */
   readonly closing: AbortSignal
   readonly eventLoopDelays: HistogramView

@@ -59,6 +59,7 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
     config,
     settings: options.settings ?? [],
     log: new RateLimitedLog(options.log, () => performance.now()),
+    unlimitedLog: options.log,
     closing: closing.signal,
     eventLoopDelays: measureEventLoopDelays(closing.signal),
     server: () => server,

@@ -1,7 +1,7 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/internal'
 export { describeStrayCharacters } from '@quorate/config/internal'
-export { Administrator } from './secrets/administrator.ts'
+export { Administrator, generatePassword } from './secrets/administrator.ts'
 export { type AdminListing, parseAdminListing } from './four-letter-words/admin-word.ts'
 export { buildVersion } from './monitoring/server-version.ts'
 export { admitHttpConnection } from './network/descriptor-shares.ts'
@@ -13,6 +13,7 @@ export { restoredFileName, restoredFileText, restoredZxidOf } from './storage/re
 export { defaultBudgetBytes } from './storage/rocksdb/memory-shares.ts'
 export { checkRecoveryFinished, recoveryGuardPath } from './storage/partition-check.ts'
 export { isGroupFailure, writeMergedSnapshot } from './partitions/merged-snapshot.ts'
+export { boundedRefusals, subjectHashOf } from './diagnosis/access-reports.ts'
 export { loadIntervalMs } from './diagnosis/load-history.ts'
 export type { ConnectedSession, MemberQuestion } from './diagnosis/member-reports.ts'
 export type { RolePeriod } from './diagnosis/role-history.ts'

@@ -311,10 +311,12 @@ export class Server implements RunningServer {
       members: new MemberReports({
         ...records,
         questions: ensemble?.questions,
+        areSessionPasswordsSecret: this.#security.sessionKeys?.passwords()?.areSecret === true,
         lagReported: () => this.#progress.lagReported(),
         driver,
         partitions,
       }),
+      audit: this.#security.audit?.record,
       memory: this.#memory,
       metrics,
       partitions,

@@ -1,6 +1,7 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
+import { registerAccess } from './access/routes.ts'
 import { registerChanges } from './changes/routes.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
 import { registerOpenApi } from './open-api.ts'
@@ -31,6 +32,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   registerSessions(app, context, users)
   await nextIteration()
   registerTraffic(app, context, users)
+  registerAccess(app, context, users)
 }
 
 /** Reports who the user is. It opens no session, so logging in works without a quorum. */

@@ -109,3 +109,14 @@ export function defineGroup(syntax: GroupSyntax<CommandEntry>): Command {
   }
   return Object.assign(run, { syntax })
 }
+
+/** A group whose default command is `list`. */
+export function defineListingGroup(syntax: GroupSyntax<CommandEntry>): Command {
+  const group = defineGroup(syntax)
+  const run = (args: readonly string[], output?: TextOutput): Promise<number> => {
+    const [word = '--'] = args
+    const namesNoCommand = word.startsWith('-') && word !== '--help' && word !== '-h'
+    return group(namesNoCommand ? ['list', ...args] : args, output)
+  }
+  return Object.assign(run, { syntax })
+}

@@ -15,7 +15,7 @@ export interface AdminRequest {
   /** The longest time without any bytes from the server. */
   readonly timeoutMs: number
   /** Default: GET. */
-  readonly method?: 'POST' | 'PUT' | 'DELETE'
+  readonly method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** Sent as JSON. */
   readonly body?: object
 }

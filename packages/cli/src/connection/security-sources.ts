@@ -60,14 +60,22 @@ export class SecuritySources {
    */
   password(flag: keyof typeof variableByPasswordFlag): string | undefined {
     const [file, variable] = [this.flags[flag], variableByPasswordFlag[flag]]
-    const text = file === undefined ? this.environment[variable] : readText(flag, file)
-    if (!text) return file === undefined ? undefined : ''
-    const password = file === undefined ? text : text.split(/[\r\n]/)[0]!
-    const origin = file === undefined ? variable : `the first line of ${file} (--${flag})`
-    const note = describeStrayCharacters(`The password in ${origin}`, password)
-    if (note !== undefined) this.warn(note)
-    return password
+    if (file !== undefined) return readPassword(flag, file, this.warn)
+    const password = this.environment[variable]
+    return password ? checked(password, variable, this.warn) : undefined
   }
+}
+
+/** The first line of the file. */
+export function readPassword(flag: string, file: string, warn: (text: string) => void): string {
+  const [password] = readText(flag, file).split(/[\r\n]/)
+  return checked(password!, `the first line of ${file} (--${flag})`, warn)
+}
+
+function checked(password: string, origin: string, warn: (text: string) => void): string {
+  const note = describeStrayCharacters(`The password in ${origin}`, password)
+  if (note !== undefined) warn(note)
+  return password
 }
 
 export function readText(flag: string, file: string): string {

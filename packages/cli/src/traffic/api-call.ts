@@ -1,4 +1,4 @@
-/** The requests of `quorate top`, `du` and `limits`. */
+/** The requests of `quorate top`, `du`, `limits`, `users` and `grants`. */
 import { CodedError } from '@quorate/data-tools/reporting'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import {
@@ -41,7 +41,15 @@ export async function callApi<Result>(
       ? 'Apache ZooKeeper and earlier releases of Quorate do not have this command.'
       : (reason ?? addressAdvice)
   const message = `${request.url.href} did not accept the request (HTTP ${status}). ${advice}`
-  throw new DataToolError('ADMIN_REQUEST_UNSUPPORTED', message)
+  throw new DataToolError('ADMIN_REQUEST_UNSUPPORTED', message, { status })
+}
+
+/** Whether the server may have made the change for which {@link callApi} has thrown this. */
+export function mayHaveApplied(error: Error): boolean {
+  if (error instanceof ApiError) return ['OUTCOME_UNKNOWN', 'INTERNAL_ERROR'].includes(error.code)
+  const { code, status = 500 } = (error.cause ?? {}) as { code?: string; status?: number }
+  // A proxy answers with 502 or 504 when it loses the reply.
+  return status >= 500 && code !== 'ECONNREFUSED' && code !== 'ENOTFOUND'
 }
 
 /** Such as "Server 2 did not answer", or undefined if all members did. */

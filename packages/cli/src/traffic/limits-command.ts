@@ -8,7 +8,7 @@ import type {
 } from '@quorate/admin/contract'
 import { counted } from '@quorate/data-tools/reporting'
 import { printableJson } from '@quorate/log'
-import { type Command, defineCommand, defineGroup } from '../arguments/command.ts'
+import { type Command, defineCommand, defineListingGroup } from '../arguments/command.ts'
 import { defineSyntax, type Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
@@ -26,7 +26,7 @@ const subjectUsage = '(--identity ID | --address CIDR | --path PATH)'
 const subjectOptions = {
   identity: {
     value: 'ID',
-    help: 'the clients with this identity: digest:USER, sasl:PRINCIPAL or x509:SUBJECT',
+    help: 'the clients with this identity: user:NAME, digest:USER, sasl:PRINCIPAL or x509:SUBJECT',
   },
   address: { value: 'CIDR', help: 'the clients at this IP address or in this range' },
   path: {
@@ -41,8 +41,8 @@ function subjectOf(values: Values<typeof subjectOptions>): LimitSubject {
   )
   if (kind === undefined || other !== undefined)
     throw new Error('Give exactly one of --identity, --address and --path')
-  if (kind === 'identity' && /^digest:.*:/s.test(values[kind]!))
-    throw new Error('Invalid --identity: expected digest:USER, without a password')
+  if (kind === 'identity' && /^(?:user|digest):.*:/s.test(values[kind]!))
+    throw new Error('Invalid --identity: expected user:NAME or digest:USER, without a password')
   return { kind, subject: values[kind]! }
 }
 
@@ -184,7 +184,7 @@ const remove = defineCommand(
   },
 )
 
-const group = defineGroup({
+export const run: Command = defineListingGroup({
   name: 'limits',
   description:
     'Limits the traffic of an identity, an address range or a subtree. The default command is list.',
@@ -195,15 +195,6 @@ const group = defineGroup({
     remove: { summary: 'remove a limit', load: async () => ({ run: remove }) },
   },
 })
-
-export const run: Command = Object.assign(
-  (...[args, output]: Parameters<Command>) => {
-    const [word = '--'] = args
-    const namesNoCommand = word.startsWith('-') && word !== '--help' && word !== '-h'
-    return (namesNoCommand ? list : group)(args, output)
-  },
-  { syntax: group.syntax },
-)
 
 function cellsOf(limit: LimitInUse): Cell[] {
   return [

@@ -171,6 +171,10 @@ export function isGrantable(path: string): boolean {
   )
 }
 
+export function isUserName(name: string): boolean {
+  return isName(name) && !reservedNames.has(name)
+}
+
 function isName(text: string): boolean {
   return namePattern.test(text)
 }
@@ -195,7 +199,7 @@ function checkedText(
   // A mistaken `name:password` must not be repeated.
   const safe =
     typeof value === 'string'
-      ? value.replace(/^(?!\/|(?:user|role|ip|digest):)([^:]*:).+/s, '$1…')
+      ? value.replace(/^(?!\/|ip:|(?:user|role|digest):[^:]*$)([^:]*:).+/s, '$1…')
       : null
   throw invalid(`Invalid ${name} ${shown(safe)}; expected ${expected}.`)
 }

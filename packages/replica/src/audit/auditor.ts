@@ -141,7 +141,7 @@ function attempt(asked: AuditedRequest, result: 'failure' | 'invoked'): Change {
 }
 
 /** Omits `super` and `user`, which always accompany the identity that granted them. */
-function usersOf(identities: readonly Identity[]): NonNullable<AuditEvent['users']> {
+export function usersOf(identities: readonly Identity[]): NonNullable<AuditEvent['users']> {
   return shownIdentities(identities)
     .filter(({ scheme }) => scheme !== 'super' && scheme !== userScheme)
     .map(({ scheme, id }) => ({ scheme, name: id }))

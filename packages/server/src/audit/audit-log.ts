@@ -47,7 +47,7 @@ export class AuditLog {
   }
 
   #fieldsOf(event: AuditEvent): Fields {
-    const { session, users, ip, operation, znode, znodeType, acl, result } = event
+    const { session, users, ip, operation, znode, znodeType, acl, change, result } = event
     return {
       session,
       user: users?.map(userText).join(',') ?? this.#serverUser,
@@ -56,6 +56,7 @@ export class AuditLog {
       znode: znode && printableText(znode),
       znode_type: znodeType,
       acl: acl && printableText(acl),
+      change: change && printableText(change),
       result,
     }
   }

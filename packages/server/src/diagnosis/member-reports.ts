@@ -3,13 +3,19 @@
  * ports, so the other members need no admin server and no client address in their lines.
  */
 import type { SessionId } from '@quorate/protocol'
-import { noTraffic, type TrafficReport } from '@quorate/replica/internal'
+import {
+  noRefusals,
+  noTraffic,
+  type RefusalReport,
+  type TrafficReport,
+} from '@quorate/replica/internal'
 import type { NoAnswer, PeerQuestions } from '../ensemble/peer-questions.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { srvrAnswer } from '../four-letter-words/answer.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
+import { boundedRefusals, sessionsOfSubject } from './access-reports.ts'
 import type { LoadHistory, LoadSample } from './load-history.ts'
 import type { RolePeriod } from './role-history.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
@@ -30,7 +36,10 @@ export type MemberQuestion =
   | { readonly type: 'roles' }
   | { readonly type: 'traffic' }
   | { readonly type: 'sessions'; readonly after: string; readonly limit: number }
-  | { readonly type: 'end-session'; readonly id: string }
+  | { readonly type: 'refusals' }
+  | { readonly type: 'access-review'; readonly subjectHash: string | undefined }
+  // An earlier release ignores `moreIds`.
+  | { readonly type: 'end-session'; readonly id: string; readonly moreIds?: readonly string[] }
 
 export interface ConnectedSession {
   readonly id: string
@@ -48,6 +57,13 @@ interface MemberAnswers {
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
   readonly traffic: TrafficReport
+  readonly refusals: RefusalReport
+  readonly 'access-review': {
+    readonly reviewedZxid: number
+    readonly areSessionPasswordsSecret: boolean
+    /** Those that a revocation of the subject has disconnected. */
+    readonly sessionIds: readonly string[]
+  }
   readonly lagging: Record<string, never>
   /** The first sessions that are connected to the member, by ID. */
   readonly sessions: { readonly sessions: readonly ConnectedSession[]; readonly localCount: number }
@@ -64,6 +80,7 @@ export interface MemberReportsParts {
   readonly loadHistory: LoadHistory
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
+  readonly areSessionPasswordsSecret: boolean
   readonly partitions: Pick<PartitionHost, 'node'> | undefined
 }
 
@@ -104,9 +121,15 @@ export class MemberReports {
     const { diagnosis, questions } = this.#parts
     if (serverId === diagnosis.serverId) return this.answer(question) ?? 'unsupported'
     // The limits are for polling, which any user can cause. They must not hold back an administrator.
-    if (question.type === 'end-session' || question.type === 'can-enforce')
+    if (
+      question.type === 'end-session' ||
+      question.type === 'access-review' ||
+      question.type === 'can-enforce'
+    )
       return await questions!.ask(serverId, question, endAnswerMsMax)
-    return await this.#poll(serverId, question)
+    // An earlier release answers this as `srvr`. An unknown type would pause the questions that it does know.
+    const compatible = { type: 'srvr', prefers: 'refusals' } as const
+    return await this.#poll(serverId, question.type === 'refusals' ? compatible : question)
   }
 
   /** Notifies a member that it lags behind this one. An earlier release closes the connection. */
@@ -117,7 +140,9 @@ export class MemberReports {
   /** Undefined if the question is unknown or malformed. */
   answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
     const { diagnosis, inspection, loadHistory } = this.#parts
-    const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
+    const { type, since, after, limit, id, ...rest } = (question ?? {}) as Record<string, unknown>
+    if ((rest['prefers'] ?? type) === 'refusals') return this.#refusals()
+    if (type === 'access-review') return this.#accessReview(rest['subjectHash'])
     if (type === 'srvr') return { text: srvrAnswer(inspection) }
     if (type === 'can-enforce') return {}
     if (type === 'lagging') {
@@ -136,7 +161,9 @@ export class MemberReports {
       return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
     if (type === 'watch-counts' && isWatchCountsQuestion(question))
       return countWatches(this.#parts.driver, this.#parts.partitions, question)
-    return type === 'end-session' && isId(id) ? this.#end(BigInt(id) as SessionId) : undefined
+    if (type !== 'end-session' || !isId(id)) return undefined
+    for (const it of [rest['moreIds']].flat().filter(isId)) this.#end(BigInt(it) as SessionId)
+    return this.#end(BigInt(id) as SessionId)
   }
 
   async #poll(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
@@ -199,6 +226,21 @@ export class MemberReports {
     let report = noTraffic
     driver.enter(() => (report = admission.report()))
     return report
+  }
+
+  #refusals(): RefusalReport {
+    const { driver, partitions } = this.#parts
+    const { admission } = partitions?.node.gateway ?? driver.replica.inspection
+    let report = noRefusals
+    driver.enter(() => (report = admission.refusals()))
+    return boundedRefusals(report)
+  }
+
+  #accessReview(subjectHash: unknown): MemberAnswers['access-review'] {
+    const { driver, areSessionPasswordsSecret } = this.#parts
+    const { reviewedZxid, revokedSessions } = driver.replica.inspection.access
+    const sessionIds = sessionsOfSubject(revokedSessions, subjectHash)
+    return { reviewedZxid, areSessionPasswordsSecret, sessionIds }
   }
 
   #end(id: SessionId): MemberAnswers['end-session'] {

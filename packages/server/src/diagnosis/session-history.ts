@@ -25,7 +25,7 @@ export interface EndedSession extends EndFacts {
 
 const expiredMax = 4_096
 const closedMax = 256
-const endRequestsMax = 64
+const endRequestsMax = 2_048
 /** An older request has failed, and does not explain an expiry. */
 const endRequestAgeMsMax = 60_000
 
@@ -33,7 +33,7 @@ export class SessionHistory {
   readonly #disconnected = new TransientMap<SessionId, { id: SessionId; last: LastConnection }>()
   readonly #expired = new Recent<EndedSession>(expiredMax)
   readonly #closed = new Recent<EndedSession>(closedMax)
-  readonly #endRequests = new Recent<{ id: SessionId; atMs: number }>(endRequestsMax)
+  readonly #endRequestMsById = new Map<SessionId, number>()
   #endedCount = 0
 
   /** Undefined if the session is connected to this server, or never was. */
@@ -63,7 +63,8 @@ export class SessionHistory {
 
   /** An administrator has asked to end the session. */
   endRequested(id: SessionId, atMs: number): void {
-    this.#endRequests.add({ id, atMs })
+    const requests = this.#endRequestMsById.set(id, atMs)
+    if (requests.size > endRequestsMax) requests.delete(requests.keys().next().value!)
   }
 
   ending(
@@ -83,8 +84,7 @@ export class SessionHistory {
       state: isExpired ? 'expired' : 'closed',
       wasMissed: false,
       wasRequested:
-        isExpired &&
-        this.#endRequests.list().some((it) => it.id === id && atMs - it.atMs <= endRequestAgeMsMax),
+        isExpired && atMs - (this.#endRequestMsById.get(id) ?? -Infinity) <= endRequestAgeMsMax,
       connection,
       holder,
       ephemeralCount,

@@ -1,5 +1,6 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
+import type { AuditSink } from '@quorate/replica'
 import type { AdmissionView } from '@quorate/replica/internal'
 import type { ScheduledBackups } from '../backup/backup-status.ts'
 import type { LoadHistory } from '../diagnosis/load-history.ts'
@@ -33,6 +34,8 @@ export interface ServerOperations {
   openConnection(peer: InProcessPeer, listener: InProcessListener): InProcessConnection
   /** How many requests have waited or were refused. */
   readonly admission: Pick<AdmissionView, 'counters'>
+  /** Undefined unless the audit log is on. */
+  readonly audit?: AuditSink | undefined
   /** The memory budget, and how much of it is used. */
   readonly memory?: Readonly<Pick<MemoryMonitor, 'budgetBytes' | 'usedBytes' | 'pressure'>>
   /** Histograms, follower lag and certificate expiry. */

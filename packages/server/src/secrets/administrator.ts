@@ -56,7 +56,7 @@ export class Administrator implements AdminPasswordStore {
   }
 
   create(): void {
-    if (this.#password === undefined) this.#write(randomBytes(16).toString('hex'))
+    if (this.#password === undefined) this.#write(generatePassword())
   }
 
   store(passwordHex: string): void {
@@ -109,4 +109,8 @@ function unusable(problem: string): ServerError {
     ExitCode.invalidInvocation,
     `Cannot use the administrator's password file. ${problem} Copy the file from another member, or create one with: openssl rand -hex 16`,
   )
+}
+
+export function generatePassword(): string {
+  return randomBytes(16).toString('hex')
 }

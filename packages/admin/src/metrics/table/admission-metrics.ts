@@ -1,4 +1,5 @@
-/** The metrics of fair scheduling and of the limits that administrators set. */
+/** The metrics of fair scheduling and of the limits and grants that administrators set. */
+import { accessModes } from '@quorate/replica/internal'
 import { counter, type Metric, type MetricGroup } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 
@@ -18,5 +19,28 @@ export const admissionMetrics: MetricGroup = {
     requests('delayed', 'Requests that a rate limit delayed.'),
     requests('refused', 'Requests that a count or size limit refused.'),
     requests('reported', 'Requests that exceeded a limit that only reports.'),
+  ],
+}
+
+export const accessMetrics: MetricGroup = {
+  title: 'Users and grants',
+  intro: '`quorate grants report` names the clients that lack a grant.',
+  metrics: [
+    requests('denied', 'Requests that were refused for lack of a grant.'),
+    counter(
+      'quorate_access_failed_logins_total',
+      'Logins of users with a wrong password or a revoked name.',
+      ({ access }) => access?.failedLoginCount,
+    ),
+    {
+      name: 'quorate_access_mode',
+      type: 'gauge',
+      help: '1 for the mode of grants that this server applies: `off`, `report` or `enforce`.',
+      labels: ['mode'],
+      read: ({ access }) =>
+        access?.isKnown
+          ? accessModes.map((mode) => [{ mode }, Number(mode === access.policy.mode)])
+          : undefined,
+    },
   ],
 }

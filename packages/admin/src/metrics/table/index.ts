@@ -1,6 +1,6 @@
 /** Every exported metric. To add one, add a row to its group and run `npm run generate`, which writes docs/reference/metrics.md. */
 import type { MetricGroup } from '../metric.ts'
-import { admissionMetrics } from './admission-metrics.ts'
+import { accessMetrics, admissionMetrics } from './admission-metrics.ts'
 import { autopilotMetrics } from './autopilot-metrics.ts'
 import { backupMetrics } from './backup-metrics.ts'
 import { groupMetrics } from './group-metrics.ts'
@@ -16,6 +16,7 @@ import { leaderGauges, servingGauges, zookeeperCounters } from './zookeeper-metr
 export const metricGroups: readonly MetricGroup[] = [
   quorateMetrics,
   admissionMetrics,
+  accessMetrics,
   storageMetrics,
   historyMetrics,
   backupMetrics,

@@ -2,6 +2,7 @@
 import type { ServerOperations } from '@quorate/server'
 import type { MemberQuestion, NoAnswer } from '@quorate/server/internal'
 import { z } from 'zod'
+import { accessRefusalSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
 import { limitSubjectSchema } from '../contract/traffic.ts'
@@ -68,6 +69,15 @@ const schemas = {
   sessions: z.object({ sessions: listOf(sessionSchema), localCount: z.number() }),
   'end-session': z.object({ isEnding: z.boolean() }),
   traffic: trafficSchema,
+  refusals: z.object({
+    refusals: listOf(accessRefusalSchema.omit({ lastAt: true }).extend({ lastAtMs: z.number() })),
+    omittedCount: z.int(),
+  }),
+  'access-review': z.object({
+    reviewedZxid: z.number(),
+    areSessionPasswordsSecret: z.boolean(),
+    sessionIds: z.array(sessionSchema.shape.id),
+  }),
   'watch-counts': z.object({
     counts: listOf(z.tuple([z.string(), z.int()])),
     next: z.object({ after: sessionSchema.shape.id, skip: z.int() }).nullable(),

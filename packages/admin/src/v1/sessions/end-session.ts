@@ -12,12 +12,41 @@ import { treeError } from '../tree/tree-error.ts'
 
 const pollMs = 100
 const waitMsMin = 10_000
+/** As many IDs as fit into a question, and the questions that a member gets at once. */
+const batchSize = 36
+const batchesMax = 32
+const batchesMsMax = 60_000
 
-/** Resolves when the session has ended and its ephemeral nodes are deleted. @throws HttpError */
+/** Ends global sessions in batches, for as long as that makes progress. @returns how many are left */
+export async function endSessions(
+  operations: ServerOperations,
+  ids: readonly SessionId[],
+  tickTimeMs: number,
+): Promise<number> {
+  const deadlineMs = performance.now() + batchesMsMax
+  for (let lastCount = Infinity; ;) {
+    const live = ids.filter((id) => operations.diagnosis.replica.tree.timeoutMsBySession.has(id))
+    if (live.length === lastCount || performance.now() > deadlineMs) return live.length
+    lastCount = live.length
+    const batches = Map.groupBy(live, (_, at) => Math.floor(at / batchSize)).values()
+    await Promise.allSettled(
+      batches
+        .take(batchesMax)
+        .map(([id, ...more]) => endSession(operations, id!, tickTimeMs, more)),
+    )
+  }
+}
+
+/**
+ * Resolves when the session has ended and its ephemeral nodes are deleted.
+ * @param moreIds sessions to end with it, for which it does not wait
+ * @throws HttpError
+ */
 export async function endSession(
   operations: ServerOperations,
   id: SessionId,
   tickTimeMs: number,
+  moreIds: readonly SessionId[] = [],
 ): Promise<void> {
   const { diagnosis } = operations
   const name = `session ${formatSessionId(id)}`
@@ -31,8 +60,9 @@ export async function endSession(
   )
   if (wasGlobal && leaderId === undefined) throw noLeader
 
+  const question = { type: 'end-session', id: String(id), moreIds: moreIds.map(String) } as const
   const ask = async (serverId: number) => {
-    const answer = await askMember(operations, serverId, { type: 'end-session', id: String(id) })
+    const answer = await askMember(operations, serverId, question)
     if (typeof answer === 'string') return answer
     return answer.isEnding ? 'ending' : 'absent'
   }

@@ -1,5 +1,12 @@
 /** `/v1/traffic` and `/v1/limits`. */
-import { limitMeasures, limitName } from '@quorate/replica/internal'
+import {
+  formatLimits,
+  type Limit,
+  limitMeasures,
+  limitName,
+  limitsPath,
+  parseLimits,
+} from '@quorate/replica/internal'
 import { mayUseWord, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
@@ -13,10 +20,19 @@ import {
 } from '../contract/traffic.ts'
 import { logRequest } from '../maintenance/routes.ts'
 import { browsablePrefixes } from '../sessions/partitioned-session.ts'
+import { changeSetting, readSetting, type StoredSetting } from '../stored-setting.ts'
+import type { UserClient } from '../users/user-client.ts'
 import type { Users } from '../users/users.ts'
 import { limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
-import { changeLimits, readLimits } from './stored-limits.ts'
 import { checkSubject } from './subject-check.ts'
+
+const stored: StoredSetting<readonly Limit[]> = {
+  path: limitsPath,
+  empty: [],
+  parse: parseLimits,
+  format: formatLimits,
+}
+const readLimits = (zk: UserClient): Promise<readonly Limit[]> => readSetting(zk, stored)
 
 const schemas = {
   traffic: {
@@ -72,7 +88,7 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
     }
     const warning = await users.useAsSuperuser(request, async (zk) => {
       const doubt = await checkSubject(limit, zk, context)
-      await changeLimits(zk, (limits) => [
+      await changeSetting(zk, stored, (limits) => [
         ...limits.filter((it) => limitName(it) !== limitName(limit)),
         limit,
       ])
@@ -86,7 +102,7 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
   app.delete('/v1/limits', { config, schema: schemas.remove }, async (request) => {
     const name = limitName(request.query)
     await users.useAsSuperuser(request, (zk) =>
-      changeLimits(zk, (limits) => {
+      changeSetting(zk, stored, (limits) => {
         const rest = limits.filter((it) => limitName(it) !== name)
         if (rest.length < limits.length) return rest
         const message = `This ${request.query.kind} has no limit. Name it exactly as the list of limits does.`

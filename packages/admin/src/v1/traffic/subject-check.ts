@@ -17,10 +17,7 @@ export async function checkSubject(
   context: AdminContext,
 ): Promise<string | undefined> {
   if (kind === 'path') return checkPath(subject, zk)
-  if (kind === 'identity') return identityWarning(subject, context)
-  return /^[\d.]+\.0$|::$/.test(subject)
-    ? `${subject} is a single address. For a range, add its prefix length, as in 10.1.0.0/16.`
-    : undefined
+  return kind === 'identity' ? identityWarning(subject, context) : spellingWarning(`ip:${subject}`)
 }
 
 async function checkPath(path: string, zk: UserClient): Promise<string | undefined> {
@@ -38,16 +35,44 @@ async function checkPath(path: string, zk: UserClient): Promise<string | undefin
   throw new HttpError(400, 'LIMIT_INVALID', message)
 }
 
-function identityWarning(subject: string, context: AdminContext): string | undefined {
-  const { aclSchemes, x509SuperUser } = context.config
+/** Why `scheme:id` may not match what the administrator means. */
+export function spellingWarning(subject: string): string | undefined {
   const scheme = subject.split(':', 1)[0]!
   const id = subject.slice(scheme.length + 1)
+  if (scheme === 'ip' && /^[\d.]+\.0$|::$/.test(id))
+    return `${id} is a single address. For a range, add its prefix length, as in 10.1.0.0/16.`
   if (/\*|^\s|\s$/.test(id))
     return `"${subject}" is matched literally, with its spaces and without wildcards.`
   if (scheme === 'x509' && /^[^=]*$|(?:^|[^\\],)(?![A-Z\d.]+=)/.test(id))
     return 'A subject is matched literally, in the form CN=app,O=Example. Copy it from "quorate top".'
-  const superuser = { digest: context.superDigest()?.split(':', 1)[0], x509: x509SuperUser }[scheme]
-  if (id === superuser) return `${subject} is the superuser, who is exempt from limits.`
-  if (aclSchemes?.has(scheme) === false) return `This server does not have the scheme ${scheme}.`
+  return undefined
+}
+
+/** A user logs in with `digest` or SASL, so its name may be that of either kind of superuser. */
+export function isSuperuser(subject: string, context: AdminContext): boolean {
+  const { x509SuperUser, clientSasl } = context.config
+  const digest = context.superDigest()?.split(':', 1) ?? []
+  const sasl = clientSasl?.superUsers ?? []
+  const scheme = subject.split(':', 1)[0]!
+  const idsByScheme = { digest, sasl, user: [...digest, ...sasl], x509: [x509SuperUser] }
+  return Object.entries(idsByScheme).some(
+    ([it, ids]) => it === scheme && ids.includes(subject.slice(it.length + 1)),
+  )
+}
+
+function identityWarning(subject: string, context: AdminContext): string | undefined {
+  const scheme = subject.split(':', 1)[0]!
+  const warning = spellingWarning(subject)
+  if (warning !== undefined) return warning
+  if (isSuperuser(subject, context))
+    return `${subject} is the superuser, who is exempt from limits.`
+  if (scheme === 'user') {
+    const { users } = context.requireOperations().diagnosis.replica.inspection.access.policy.rules
+    return users.some(({ name }) => subject === `user:${name}`)
+      ? undefined
+      : `There is no ${subject}. Check the name.`
+  }
+  if (context.config.aclSchemes?.has(scheme) === false)
+    return `This server does not have the scheme ${scheme}.`
   return undefined
 }

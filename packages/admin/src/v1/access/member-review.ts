@@ -1,0 +1,53 @@
+/** Waits until the members have checked their connections against the rules that this server has applied. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { SessionId } from '@quorate/protocol'
+import type { ServerOperations } from '@quorate/server'
+import { subjectHashOf } from '@quorate/server/internal'
+import { askMember } from '../ensemble/ask-member.ts'
+import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
+
+export interface Review {
+  readonly warnings: readonly string[]
+  /** On any member. */
+  readonly areSessionPasswordsComputable: boolean
+  /** The sessions whose connections were closed because of the subject. */
+  readonly sessionIds: readonly SessionId[]
+}
+
+const waitMsMax = 2_000
+/** A member that counts as unreachable may have just returned. */
+const unreachableWaitMsMax = 500
+const warningByState = {
+  silent: 'has not confirmed the change. Its clients keep their access until it catches up.',
+  unreachable:
+    'cannot be reached. If it is down, it applies the change when it returns. If it runs Apache ZooKeeper, it checks no passwords, revocations or grants.',
+  unsupported:
+    'checks no passwords, revocations or grants, because it runs Apache ZooKeeper or an earlier release of Quorate.',
+}
+
+/** Never rejects. */
+export async function awaitReview(operations: ServerOperations, subject?: string): Promise<Review> {
+  const { zxid } = operations.diagnosis.replica.inspection.access.policy
+  const question = {
+    type: 'access-review',
+    subjectHash: subject && subjectHashOf(subject),
+  } as const
+  const follow = async (serverId: number) => {
+    const waitMs = isUnreachable(operations, serverId) ? unreachableWaitMsMax : waitMsMax
+    const late = delay(waitMs, 'silent' as const, { ref: false })
+    for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 200)) {
+      const answer = await Promise.race([late, askMember(operations, serverId, question)])
+      if (typeof answer === 'string') return `Server ${serverId} ${warningByState[answer]}`
+      if (answer.reviewedZxid >= zxid) return answer
+      await delay(pauseMs)
+    }
+  }
+  const results = await Promise.all(memberIdsOf(operations).map(follow))
+  const answers = results.filter((it) => typeof it !== 'string')
+  const ids = new Set(answers.flatMap((it) => it.sessionIds))
+  return {
+    warnings: results.filter((it) => typeof it === 'string'),
+    areSessionPasswordsComputable: answers.some((it) => !it.areSessionPasswordsSecret),
+    sessionIds: Array.from(ids, (id) => BigInt(id) as SessionId),
+  }
+}

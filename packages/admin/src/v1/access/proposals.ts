@@ -1,0 +1,120 @@
+/**
+ * Proposes a few tight grants from refusals.
+ *
+ * 1. The proposals allow every refusal.
+ * 2. Paths are merged only within a subtree that no other subject uses or is granted, and never into the root.
+ * 3. A proposal for the root replaces no other, so an administrator can leave it out.
+ */
+import { type AccessRules, type Grant, isUserName, type Refusal } from '@quorate/replica/internal'
+import type { GrantProposal } from '../contract/access.ts'
+
+type Need = Pick<Refusal, 'subject' | 'path' | 'need'>
+
+const system: Grant = { subject: 'the ensemble', path: '/zookeeper', allow: 'write' }
+
+export function proposeGrants(refusals: readonly Need[], rules: AccessRules): GrantProposal[] {
+  const bySubject = Map.groupBy(refusals, ({ subject }) => subject.replace(/^digest:/, 'user:'))
+  const needed = Array.from(bySubject, ([subject, needs]) => neededGrants(subject, needs))
+  const granted = [system, ...rules.grants]
+  const otherWithin = otherSubjects([...granted, ...needed.flat()], prefixesOf)
+  const otherGranted = otherSubjects(granted, (path) => [path])
+  const ownSubtreeOf = ({ subject, path }: Grant): string => {
+    for (const prefix of prefixesOf(path).slice(1)) {
+      if (otherGranted(subject, prefix) !== undefined) break
+      if (otherWithin(subject, prefix) === undefined) return prefix
+    }
+    return path
+  }
+  const proposals = needed.flatMap((grants) =>
+    uncovered([...Map.groupBy(grants, ownSubtreeOf).values()].flatMap(merged)),
+  )
+  const otherBelow = otherSubjects([...granted, ...proposals], ancestorsOf)
+  const names = new Set(rules.users.map(({ name }) => name))
+  return proposals.map((grant) => {
+    const name = grant.subject.startsWith('user:') ? grant.subject.slice(5) : undefined
+    if (name !== undefined && !isUserName(name))
+      return { ...grant, warning: 'No user can have this name. Give the client another login.' }
+    const missingUser = name === undefined || names.has(name) ? undefined : name
+    return {
+      ...grant,
+      missingUser,
+      warning: warningOf(grant, otherBelow(grant.subject, grant.path)),
+    }
+  })
+}
+
+/** Any grant lets its subject probe the nodes above it, and a write grant lets it create them. */
+function neededGrants(subject: string, needs: readonly Need[]): Grant[] {
+  const grants: Grant[] = []
+  const belowByPath = new Map<string, Grant>()
+  for (const { path, need } of needs.toSorted((a, b) => b.path.length - a.path.length)) {
+    const below = need === 'probe' || need === 'parent' ? belowByPath.get(path) : undefined
+    const allow = need === 'probe' || need === 'read' ? 'read' : 'write'
+    const grant = { subject, path: below?.path ?? path, allow } as const
+    grants.push(grant)
+    for (const it of ancestorsOf(grant.path))
+      if (allow === 'write' || !belowByPath.has(it)) belowByPath.set(it, grant)
+  }
+  return grants
+}
+
+/** One grant for the writes, and one for the reads unless the first covers them. */
+function merged(grants: readonly Grant[]): Grant[] {
+  const common = (some: readonly Grant[]): Grant[] =>
+    some.slice(0, 1).map((first) => ({
+      ...first,
+      path: prefixesOf(first.path).findLast((top) =>
+        some.every(({ path }) => isWithin(path, top)),
+      )!,
+    }))
+  const writes = common(grants.filter(({ allow }) => allow === 'write'))
+  const reads = grants.filter(({ path }) => !writes.some((it) => isWithin(path, it.path)))
+  return [...writes, ...common(reads)]
+}
+
+function uncovered(grants: readonly Grant[]): Grant[] {
+  const keys = new Set(grants.map(({ allow, path }) => allow + path))
+  return grants.filter(
+    ({ allow, path }) =>
+      !ancestorsOf(path).some(
+        (it) => it !== '/' && (keys.has(`write${it}`) || keys.has(allow + it)),
+      ),
+  )
+}
+
+function warningOf({ path, allow }: Grant, other: string | undefined): string | undefined {
+  if (path === '/')
+    return "The client has used / itself, but this covers every application's nodes."
+  if (allow === 'write' && isWithin(path, system.path))
+    return 'This lets the client change quotas or the ensemble.'
+  return other && `This also covers the nodes of ${other}.`
+}
+
+/** Indexes the grants by `pathsOf`. The result finds a subject, other than the given one, under a path. */
+function otherSubjects(
+  grants: readonly Grant[],
+  pathsOf: (path: string) => readonly string[],
+): (subject: string, path: string) => string | undefined {
+  const subjectsByPath = new Map<string, Set<string>>()
+  for (const { subject, path } of grants)
+    for (const it of pathsOf(path))
+      subjectsByPath.set(it, (subjectsByPath.get(it) ?? new Set<string>()).add(subject))
+  return (subject, path) =>
+    subjectsByPath
+      .get(path)
+      ?.values()
+      .find((it) => it !== subject)
+}
+
+/** From the root down. */
+function ancestorsOf(path: string): string[] {
+  return Array.from(path.matchAll(/\/(?!$)/g), ({ index }) => path.slice(0, index || 1))
+}
+
+function prefixesOf(path: string): string[] {
+  return [...ancestorsOf(path), path]
+}
+
+function isWithin(path: string, top: string): boolean {
+  return top === '/' || path === top || path.startsWith(`${top}/`)
+}

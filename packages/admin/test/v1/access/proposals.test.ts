@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { type Grant, noRules, type Refusal, Right } from '@quorate/replica/internal'
+import * as fc from 'fast-check'
+import { GrantTree } from '../../../../replica/src/access/grant-tree.ts'
+import { proposeGrants } from '../../../src/v1/access/proposals.ts'
+
+/** Both are lists of `subject need path`. A proposal with a warning ends in `!`. */
+function proposed(refusals: string, grants: readonly Grant[] = []): string {
+  const needs = refusals.split(', ').map((text) => {
+    const [subject, need, path] = text.split(' ') as [string, Refusal['need'], string]
+    return { subject, need, path }
+  })
+  return proposeGrants(needs, { ...noRules, grants })
+    .map((one) => `${one.subject} ${one.allow} ${one.path}${one.warning ? '!' : ''}`)
+    .toSorted()
+    .join(', ')
+}
+
+// prettier-ignore
+const cases = [
+  ['drops the needs above other paths', 'a probe /x, a parent /x, a write /x/y/1, a write /x/y/2, a read /x/y/3', 'a write /x/y'],
+  ['keeps writes narrower than reads', 'a read /x/c, a read /x/d, a write /x/l/1, a write /x/l/2', 'a read /x, a write /x/l'],
+  ['does not merge over another subject', 'a read /x/1, a read /x/2, b read /x/3', 'a read /x/1, a read /x/2, b read /x/3'],
+  ['does not merge into the root', 'a read /x, a read /y', 'a read /x, a read /y'],
+  ['flags a listing of the root, and keeps the rest', 'a read /, a read /x/1, a read /x/2', 'a read /!, a read /x'],
+  ['flags a grant above another subject', 'a read /x, b write /x/y', 'a read /x!, b write /x/y'],
+  ['flags a write to a quota', 'a write /zookeeper/quota/x', 'a write /zookeeper/quota/x!'],
+  ['flags a name that no user can have', 'digest:admin read /x', 'user:admin read /x!'],
+] as const
+for (const [name, refusals, expected] of cases)
+  it(name, () => assert.equal(proposed(refusals), expected))
+
+it('does not merge where another subject has a grant', () => {
+  const refusals = 'a read /x/y/1, a read /x/y/2'
+  for (const path of ['/x', '/x/y', '/x/y/3'])
+    assert.equal(proposed(refusals, [{ subject: 'b', path, allow: 'read' }]), refusals)
+})
+
+it('allows every refusal, with distinct grants, and proposes the root only if it was used', () => {
+  const subject = fc.constantFrom('a', 'b', 'c')
+  const path = fc
+    .array(fc.constantFrom('x', 'xy', 'zookeeper'), { maxLength: 4 })
+    .map((names) => `/${names.join('/')}`)
+  const need = fc.constantFrom('probe', 'parent', 'read', 'write')
+  const refusalLists = fc.array(fc.record({ subject, path, need }))
+  const grantLists = fc.array(fc.record({ subject, path, allow: fc.constant('read') }), {
+    maxLength: 2,
+  })
+  const property = fc.property(refusalLists, grantLists, (refusals, grants) => {
+    const proposals = proposeGrants(refusals, { ...noRules, grants })
+    const tree = new GrantTree()
+    for (const grant of proposals) tree.add(grant)
+    for (const one of refusals)
+      assert.ok(
+        tree.find([one.subject], Right[one.need], Buffer.from(one.path), 0, one.path.length) >= 0,
+      )
+    assert.equal(new Set(proposals.map((one) => one.subject + one.path)).size, proposals.length)
+    for (const root of proposals.filter((one) => one.path === '/'))
+      assert.ok(
+        root.warning && refusals.some((one) => one.subject === root.subject && one.path === '/'),
+      )
+  })
+  fc.assert(property, { numRuns: 500 })
+})

@@ -1,0 +1,138 @@
+/** `quorate grants` and its subcommands. */
+import type { Access, AccessReport, GrantKey, GrantProposal } from '@quorate/admin/contract'
+import { counted } from '@quorate/data-tools/reporting'
+import { printableText } from '@quorate/log'
+import { type Command, defineListingGroup } from '../arguments/command.ts'
+import { shellWord } from '../arguments/values.ts'
+import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
+import { alignedLines } from '../status/columns.ts'
+import { callApi, silentMembers } from '../traffic/api-call.ts'
+import { type Call, change, print, requestFor, subcommand } from './access-command.ts'
+
+const meaningByMode = {
+  off: 'The mode is off: grants have no effect, and refusals are not recorded.',
+  report: 'The mode is report: requests without a grant are recorded, but allowed.',
+  enforce: 'The mode is enforce: requests without a grant fail.',
+}
+
+const list = subcommand({
+  name: 'grants list',
+  summary: 'show the grants and the mode',
+  description: 'Lists the grants, and shows whether they are enforced.',
+  example: '--server zk1:2181',
+  async run(call) {
+    const { mode, grants } = await callApi<Access>(call.request, 'grants')
+    const rows = grants.map(({ subject, path, allow }) => [subject, path, allow])
+    const table = alignedLines([['SUBJECT', 'PATH', 'ALLOW'], ...rows])
+    const lines = rows.length > 0 ? table : ['There are no grants.']
+    print(call, { mode, grants }, [...lines, '', meaningByMode[mode]])
+    warnOfIgnoredChroot(call.request.connectString, call.messages)
+  },
+})
+
+const add = subcommand({
+  name: 'grants add',
+  summary: 'give a subtree to a subject',
+  description: `Gives the subtree at PATH, within any chroot, to a subject, and replaces the subject's
+grant on that path. The ACLs of the nodes still apply. SUBJECT is the name of a user,
+role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
+  operands: ['SUBJECT', 'PATH'],
+  options: {
+    allow: {
+      value: 'LEVEL',
+      choices: ['read', 'write'],
+      help: 'read, or write, which includes read',
+    },
+  },
+  example: 'orders /orders --allow write',
+  check(_, { allow }) {
+    if (allow === undefined) throw new Error('Give --allow read or --allow write')
+  },
+  run: (call, operands, { allow }) =>
+    change(call, 'PUT', 'grants', { ...keyOf(call, operands), allow }),
+})
+
+const remove = subcommand({
+  name: 'grants remove',
+  summary: 'remove a grant',
+  description: 'Removes a grant. Name it as "quorate grants" lists it, less any chroot.',
+  operands: ['SUBJECT', 'PATH'],
+  example: 'orders /orders',
+  run: (call, operands) => change(call, 'DELETE', 'grants', keyOf(call, operands)),
+})
+
+const showOrSetMode = subcommand({
+  name: 'grants mode',
+  summary: 'show or set whether grants are enforced',
+  description: `Shows or sets the mode. A request without a grant is allowed in off, allowed and recorded
+in report, and fails with NoAuth in enforce. Passwords and revocations always apply.`,
+  operands: ['[off|report|enforce]'],
+  operandChoices: Object.keys(meaningByMode),
+  example: 'report',
+  check([mode]) {
+    if (mode !== undefined && !Object.hasOwn(meaningByMode, mode))
+      throw new Error(`Invalid mode "${mode}": expected off, report or enforce`)
+  },
+  async run(call, [wanted]) {
+    if (wanted !== undefined) return change(call, 'PUT', 'mode', { mode: wanted })
+    const { mode } = await callApi<Access>(call.request, 'mode')
+    return print(call, { mode }, [printableText(mode)])
+  },
+})
+
+const report = subcommand({
+  name: 'grants report',
+  summary: 'show the requests that lack a grant, and propose grants',
+  description: `Lists the requests without a grant that the members have seen since they started, and
+proposes commands that would allow them. Review these: any client can add to the report.
+A doubtful command is printed as a comment. The need probe checks whether a node exists,
+and parent creates it empty.`,
+  example: '--server zk1:2181',
+  async run(call) {
+    const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')
+    const { mode, refusals, proposals, omittedCount } = answer
+    const rows = refusals.map((it) => [it.subject, it.path, it.need, it.count, it.lastAt])
+    const table = alignedLines([['SUBJECT', 'PATH', 'NEED', 'COUNT', 'LAST'], ...rows])
+    const lines =
+      rows.length > 0
+        ? [...table, '', '# Proposed commands', ...commandLines(proposals)]
+        : ['There are no refusals.']
+    print(call, answer, [meaningByMode[mode], '', ...lines])
+    const { warn } = call.messages
+    const silent = silentMembers(answer.unaskedServerIds)
+    if (silent) warn(`${silent}, so the report may be incomplete.`)
+    if (omittedCount > 0) warn(`${counted(omittedCount, 'request')} did not fit into the report.`)
+    warnOfIgnoredChroot(call.request.connectString, call.messages)
+  },
+})
+
+export const run: Command = defineListingGroup({
+  name: 'grants',
+  description:
+    'Gives subtrees to applications. Needs an administrator. The default command is list.',
+  examples: ['add orders /orders --allow write --digest-user admin', 'report --digest-user admin'],
+  commands: { list, add, remove, mode: showOrSetMode, report },
+})
+
+function keyOf({ request }: Call, [subject, path]: readonly string[]): GrantKey {
+  return { subject: subject!, path: new ChrootPaths(request).toServer(path!) }
+}
+
+function commandLines(proposals: readonly GrantProposal[]): string[] {
+  const users = new Set(proposals.flatMap(({ missingUser }) => missingUser ?? []))
+  const additions = [...users].flatMap((name) => [
+    `# Add this user first, with the password that its clients already use.`,
+    `quorate users add ${shellWord(name)} --password-file ${shellWord(`${name}.password`)}`,
+  ])
+  const grants = proposals.flatMap(({ subject, path, allow, warning }) => {
+    const command = `quorate grants add ${[subject, path, '--allow', allow].map(shellWord).join(' ')}`
+    // The fish shell interprets a backslash before a quote, even within single quotes.
+    const isExact = printableText(command) === command && !/\\'/.test(`${subject}'${path}'`)
+    if (warning === undefined && isExact) return [command]
+    return [
+      `# ${warning ?? 'This has special characters. See --json for the exact text.'}`,
+      `# ${command}`,
+    ]
+  })
+  return [...additions, ...grants].map(printableText)
+}

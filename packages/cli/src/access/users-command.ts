@@ -1,0 +1,166 @@
+/** `quorate users` and its subcommands. */
+import type { Access, NewUser, UserChange } from '@quorate/admin/contract'
+import { reasonOf } from '@quorate/data-tools/reporting'
+import { printableJson, printableText } from '@quorate/log'
+import { generatePassword } from '@quorate/server/internal'
+import { type Command, defineListingGroup, type Failure } from '../arguments/command.ts'
+import { duration } from '../arguments/duration.ts'
+import { unusableFile } from '../connection/connection-error.ts'
+import { readPassword } from '../connection/security-sources.ts'
+import { alignedLines } from '../status/columns.ts'
+import { callApi, mayHaveApplied } from '../traffic/api-call.ts'
+import { type Call, change, print, sendChange, subcommand } from './access-command.ts'
+
+const passwordOption = {
+  'password-file': {
+    value: 'FILE',
+    help: 'its first line is the password; without it, one is generated and printed once',
+  },
+} as const
+const endOption = {
+  'end-sessions': { help: 'also end the sessions, which deletes their ephemeral nodes' },
+} as const
+
+const list = subcommand({
+  name: 'users list',
+  summary: 'show the users and the revoked identities',
+  description: 'Lists the users with their roles, and the revoked identities.',
+  example: '--server zk1:2181',
+  async run(call) {
+    const { users, revocations } = await callApi<Access>(call.request, 'users')
+    const rows = users.map((it) => [it.name, it.roles.join(',') || null, it.oldPasswordUntil])
+    const head = ['USER', 'ROLES', 'OLD PASSWORD UNTIL']
+    print(call, { users, revocations }, [
+      ...(rows.length > 0 ? alignedLines([head, ...rows]) : ['There are no users.']),
+      ...(revocations.length > 0 ? ['', 'REVOKED', ...revocations.map(printableText)] : []),
+    ])
+  },
+})
+
+const add = subcommand({
+  name: 'users add',
+  summary: 'add a user',
+  description: `Adds a user, and lifts any revocation of its name. Clients log in with the digest scheme
+or SASL DIGEST-MD5. Those that use the name with another password are disconnected.`,
+  operands: ['NAME'],
+  options: {
+    ...passwordOption,
+    role: { value: 'ROLE', multiple: true, help: 'a role of the user' },
+  },
+  example: 'orders --password-file orders.txt',
+  run: (call, [name], { role, 'password-file': file }) =>
+    setPassword(call, 'POST', file, (password) => ({ name: name!, password, roles: [...role] })),
+})
+
+const rotate = subcommand({
+  name: 'users rotate',
+  summary: "change a user's password",
+  description: `Changes a password. When the old one ends, its clients are disconnected. Digest ACLs that
+name earlier passwords keep matching. Giving the current password changes nothing.`,
+  operands: ['NAME'],
+  options: {
+    ...passwordOption,
+    'keep-old': {
+      value: 'DURATION',
+      default: '0',
+      read: duration({ minMs: 0, maxMs: 365 * 86_400_000 }),
+      help: 'how long the old password stays valid, such as 1h',
+    },
+  },
+  example: 'orders --keep-old 1h',
+  run: (call, [name], { 'keep-old': keepOldMs, 'password-file': file }) =>
+    setPassword(call, 'PATCH', file, (password) => ({
+      name: name!,
+      rotation: { password, keepOldMs },
+    })),
+})
+
+const roles = subcommand({
+  name: 'users roles',
+  summary: "replace a user's roles",
+  description: 'Replaces the roles of a user. Without a ROLE, it removes them all.',
+  operands: ['NAME', '[ROLE...]'],
+  example: 'orders readers',
+  run: (call, [name, ...names]) => change(call, 'PATCH', 'users', { name, roles: names }),
+})
+
+const remove = subcommand({
+  name: 'users remove',
+  summary: 'delete a user and its grants, and revoke its name',
+  description: 'Deletes a user and its grants, revokes its name, and disconnects its clients.',
+  operands: ['NAME'],
+  options: endOption,
+  example: 'orders --end-sessions',
+  run: (call, [name], { 'end-sessions': endSessions }) =>
+    change(call, 'DELETE', 'users', { name, endSessions }),
+})
+
+const revoke = subcommand({
+  name: 'users revoke',
+  summary: 'disconnect an identity, and refuse its logins',
+  description: `Disconnects an identity and refuses its logins, in every mode. Its grants are kept.
+SUBJECT is the name of a user, x509:SUBJECT or sasl:PRINCIPAL.`,
+  operands: ['SUBJECT'],
+  options: endOption,
+  example: 'x509:CN=orders',
+  run: (call, [subject], { 'end-sessions': endSessions }) =>
+    change(call, 'PUT', 'revocations', { subject, endSessions }),
+})
+
+const restore = subcommand({
+  name: 'users restore',
+  summary: 'lift a revocation',
+  description: 'Lets a revoked identity log in again. It does not bring back a removed user.',
+  operands: ['SUBJECT'],
+  example: 'x509:CN=orders',
+  run: (call, [subject]) => change(call, 'DELETE', 'revocations', { subject }),
+})
+
+export const run: Command = defineListingGroup({
+  name: 'users',
+  description:
+    'Manages users and revocations. Needs an administrator. The default command is list.',
+  examples: ['add orders --digest-user admin', 'rotate orders --keep-old 1h --digest-user admin'],
+  commands: { list, add, rotate, roles, remove, revoke, restore },
+})
+
+/** A password is generated here and not by the server, so that a lost reply does not lose it. */
+async function setPassword(
+  call: Call,
+  method: 'POST' | 'PATCH',
+  file: string | undefined,
+  bodyOf: (password: string) => NewUser | UserChange,
+): Promise<number | void> {
+  const { warn } = call.messages
+  const password =
+    file === undefined ? generatePassword() : readPassword('password-file', file, warn)
+  if (password === '') throw unusableFile(`The first line of ${file} (--password-file) is empty.`)
+  if (file !== undefined) return change(call, method, 'users', bodyOf(password))
+  try {
+    const answer = await sendChange(call, method, 'users', bodyOf(password))
+    const isPrinted = printPassword(call, { ...answer, password })
+    for (const text of [answer.message, ...answer.warnings]) warn(text)
+    return isPrinted ? 0 : 1
+  } catch (error) {
+    if (mayHaveApplied(error as Failure) && printPassword(call, { password }))
+      warn('This password may have been set. Save it, and repeat the command with --password-file.')
+    throw error
+  }
+}
+
+/** Unlike other output, it must not vanish in a closed pipe. */
+function printPassword(
+  { isJson, output, messages }: Call,
+  answer: { readonly password: string },
+): boolean {
+  try {
+    output.line(isJson ? printableJson(answer) : answer.password)
+    output.flush()
+    return true
+  } catch (error) {
+    messages.warn(
+      `Cannot print the generated password: ${reasonOf(error)}. Run "quorate users rotate".`,
+    )
+    return false
+  }
+}

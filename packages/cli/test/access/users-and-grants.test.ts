@@ -1,0 +1,142 @@
+/** `quorate users` and `quorate grants` against one ensemble. The applications use other members than the commands. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
+import { after, it } from 'node:test'
+import { Perms, ZooKeeper } from '@quorate/client'
+import { digestId } from '@quorate/protocol'
+import { startEnsemble } from '@quorate/testkit'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
+import { quorate } from '../../src/commands.ts'
+import { runTool } from '../tool-run.ts'
+
+const directory = scratchDirectory('access')
+const settings = {
+  'DigestAuthenticationProvider.superDigest': digestId('admin:secret'),
+  'quorate.admin.requestsPerSecond': 0,
+}
+const ensemble = await startEnsemble(3, { admin: true, settings })
+const [asked, second, third] = ensemble.members
+const administrator = [
+  '--server',
+  asked.connectString,
+  '--digest-user',
+  'admin',
+  '--digest-password-file',
+  fileWith('admin', 'secret'),
+]
+const clients: ZooKeeper[] = []
+after(async () => {
+  await Promise.all(clients.map((zk) => zk.close({ deadlineMs: 0 })))
+  await ensemble[Symbol.asyncDispose]()
+})
+
+function fileWith(name: string, text: string): string {
+  writeFileSync(join(directory, name), text, { mode: 0o600 })
+  return join(directory, name)
+}
+
+async function outcome(line: string, ...more: string[]): Promise<string> {
+  const { code, output, notices } = await runTool(quorate, [
+    ...line.split(' '),
+    ...more,
+    ...administrator,
+  ])
+  return `${code} ${output}${notices.join('\n')}`
+}
+
+async function login(digest: string, member = second): Promise<ZooKeeper> {
+  const zk = new ZooKeeper(member.connectString)
+  clients.push(zk)
+  await zk.addAuth('digest', digest)
+  return zk
+}
+
+it('adds a user from a Windows file, and rotates its password without breaking its ACLs', async () => {
+  assert.equal(await outcome('users'), '0 There are no users.\n')
+  assert.match(
+    await outcome('users add app --role a --password-file', fileWith('app', '\uFEFFfïrst\r\n')),
+    /^0 Added/,
+  )
+  const acl = [{ perms: Perms.all, id: { scheme: 'digest', id: digestId('app:fïrst') } }]
+  await (await login('app:fïrst')).create('/app', 'value', { acl })
+  assert.match(await outcome('users rotate app --keep-old 1h'), /^0 .*valid until/s)
+  await login('app:fïrst')
+  assert.match(await outcome('users roles app b c'), /^0 /)
+  assert.match(await outcome('users'), /^app +b,c +\d{4}-/m)
+  const { output } = await runTool(quorate, ['users', 'rotate', 'app', ...administrator])
+  assert.match(output, /^\w{32}\n$/)
+  await assert.rejects(login('app:fïrst'), { code: 'AuthFailed' })
+  await (await login(`app:${output.trim()}`)).get('/app')
+  assert.match(await outcome('limits set --identity user:app --requests 900'), /^0 Set.*\n$/)
+})
+
+it("merges the members' refusals into commands that are safe to paste", async () => {
+  assert.match(await outcome('grants mode report'), /^0 /)
+  for (const member of [second, third]) {
+    const zk = await login('shop:x', member)
+    await Promise.all([zk.exists(`/it's $x/${member.id}`), zk.children('/')])
+  }
+  await (await login('\u001B[2J\nb:x')).exists('/b')
+  const report = await outcome('grants report')
+  assert.match(report, /^digest:shop +\/ +read +2 /m)
+  assert.match(report, /^# quorate grants add user:shop \/ --allow read$/m)
+  assert.deepEqual(report.slice(report.indexOf('# Proposed')).match(/^[^#\n].*/gm), [
+    'quorate users add shop --password-file shop.password',
+    String.raw`quorate grants add user:shop '/it'\''s $x' --allow read`,
+  ])
+  assert.ok(!report.includes('\u001B'))
+})
+
+it('enforces a grant on every member as soon as the command returns', async () => {
+  await outcome('users add jobs --password-file', fileWith('jobs', 'x'))
+  const zk = await login('jobs:x', third)
+  assert.match(await outcome('grants mode enforce'), /^0 .*requests that now fail/s)
+  assert.equal(await outcome('grants mode --json'), '0 {"mode":"enforce"}\n')
+  await outcome('grants add jobs /jobs --allow write')
+  await zk.create('/jobs', '')
+  assert.match(await outcome('grants'), /^user:jobs +\/jobs +write$/m)
+  await outcome('grants remove jobs /jobs')
+  await assert.rejects(zk.get('/jobs'), { code: 'NoAuth' })
+})
+
+it('removes a user with its grants, and ends its sessions on all members', async () => {
+  await outcome('grants add jobs /jobs --allow write')
+  for (const member of ensemble.members)
+    await (await login('jobs:x', member)).create(`/jobs/${member.id}`, '', { ephemeral: true })
+  assert.match(await outcome('users remove jobs --end-sessions'), /^0 .*Ended 4 sessions/)
+  assert.deepEqual(await (await login('admin:secret', asked)).children('/jobs'), [])
+  assert.match(await outcome('grants'), /no grants/)
+  assert.match(await outcome('users'), /REVOKED\nuser:jobs/)
+  assert.match(await outcome('users restore jobs'), /^0 .*accepts any password/s)
+})
+
+it('explains mistakes', async () => {
+  assert.match(await outcome('users revoke', 'x509:CN=a, O=b'), /^0 .*matched literally/s)
+  assert.match(await outcome('users add app'), /^1 quorate users add: .*USER_EXISTS/)
+  assert.match(
+    await outcome('users add a --password-file', fileWith('empty', '\n')),
+    /^2 .*is empty/,
+  )
+  assert.match(await outcome('grants add app'), /^2 .*PATH is missing/)
+  assert.match(await outcome('grants add app /a'), /^2 .*--allow read/)
+  assert.match(await outcome('grants mode on'), /^2 .*off, report or enforce/)
+})
+
+it('prints a generated password although the reply is lost', async () => {
+  let body: unknown
+  await using server = createServer((request) => {
+    void json(request)
+      .then((sent) => (body = sent))
+      .finally(() => request.socket.destroy())
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const { code, output, notices } = await runTool(quorate, ['users', 'add', 'a', '--server', url])
+  assert.deepEqual([code, body], [1, { name: 'a', password: output.trim(), roles: [] }])
+  assert.match(notices[0]!, /may have been set/)
+})
