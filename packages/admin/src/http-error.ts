@@ -4,7 +4,7 @@ import type { LogCode, LogSink } from '@quorate/server'
 export type HttpErrorCode =
   /** 400: the URL, a header, a parameter or the body is malformed. */
   | 'INVALID_REQUEST'
-  /** 401: the `Authorization` header is malformed, or names a scheme that is not available. */
+  /** 401: the `Authorization` header is malformed or names an unavailable scheme, a stored user's password is wrong, or the identity has been revoked. */
   | 'AUTHENTICATION_FAILED'
   /** 401: the endpoint needs credentials, and the request has none that qualify. */
   | 'AUTHENTICATION_REQUIRED'
@@ -28,7 +28,7 @@ export type HttpErrorCode =
   | 'TOO_MANY_LOGINS'
   /** 500: an unexpected failure. The server's log has the cause. */
   | 'INTERNAL_ERROR'
-  /** 503: the server is still loading its data. */
+  /** 503: the server is still loading its data, or cannot check logins yet. */
   | 'SERVER_STARTING'
 
 export interface HttpErrorOptions {

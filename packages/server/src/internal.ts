@@ -18,5 +18,6 @@ export type { ConnectedSession, MemberQuestion } from './diagnosis/member-report
 export type { RolePeriod } from './diagnosis/role-history.ts'
 export type { NoAnswer } from './ensemble/peer-questions.ts'
 export { callInBackground, openReadable, type ReadableFile } from './disk/background-files.ts'
+export { revealingWords } from './four-letter-words/answer.ts'
 export { memoryBudgetOf } from './memory/memory-budget.ts'
 export { saslKeyOf } from '@quorate/security/internal'

@@ -1,10 +1,12 @@
 /** Decides what a request may do. Each check throws an {@link HttpError} if it fails. */
 import type { ServerConfig } from '@quorate/server'
+import { revealingWords } from '@quorate/server/internal'
 import type { FastifyRequest } from 'fastify'
 import { HttpError } from '../http-error.ts'
 import type { Authenticator } from './authenticator.ts'
 import { mayBeForgedGet } from './browser-guards.ts'
 import type { Credentials } from './credentials.ts'
+import { isGranted, needsGrants } from './grants.ts'
 
 export type { Credentials } from './credentials.ts'
 
@@ -58,8 +60,25 @@ export function requireUser(request: FastifyRequest): Credentials {
   return credentials
 }
 
+/** Requires that the user's login is still valid, and that grants let it read these nodes. */
+export function requireGrants(request: FastifyRequest, ...paths: readonly string[]): void {
+  const { authenticator } = request.server
+  const user = authenticator.reauthenticate(request.raw)
+  const path = paths.find((it) => !isGranted(authenticator.context, user, it))
+  if (path === undefined) return
+  const message = `Permission denied on ${path}: no grant covers it.`
+  throw new HttpError(403, 'NO_AUTH', message, { details: { path } })
+}
+
+/** Whether the four-letter word would show the user something about nodes for which it has no grant. */
+export function bypassesGrants(request: FastifyRequest, word: string): boolean {
+  const { context } = request.server.authenticator
+  return revealingWords.has(word) && needsGrants(context, authenticate(request))
+}
+
 /** Whether the user may do what a four-letter word does on the client port, such as listing paths regardless of their ACLs. */
 export function mayUseWord(request: FastifyRequest, word: string): boolean {
+  if (bypassesGrants(request, word)) return false
   const words = request.server.authenticator.context.config.fourLetterWords
   return requireUser(request).isAdministrator || words === 'all' || words.has(word)
 }

@@ -8,6 +8,7 @@ import { certificateNameOf } from '../listener/https.ts'
 import { hostPatternsOf, isAllowedHost, isCrossSite } from './browser-guards.ts'
 import { clientAddressOf } from './client-address.ts'
 import { type Credentials, credentialsOf, parseAuthorization } from './credentials.ts'
+import { checkLogin } from './grants.ts'
 import { loginIntervalSeconds, LoginLimiter } from './rate-limiter.ts'
 
 export class Authenticator {
@@ -28,6 +29,11 @@ export class Authenticator {
     const credentials = this.#credentialsByRequest.get(request) ?? this.#check(request)
     this.#credentialsByRequest.set(request, credentials)
     return credentials
+  }
+
+  /** Checks the credentials of a request against the current users. @throws HttpError */
+  reauthenticate(request: IncomingMessage): Credentials {
+    return this.#checkLogin(this.authenticate(request))
   }
 
   #check(request: IncomingMessage): Credentials {
@@ -54,7 +60,14 @@ export class Authenticator {
       superDigest: this.context.superDigest(),
       x509SuperUser: config.x509SuperUser,
     }
-    return credentialsOf({ address, digest, certificateName }, superusers, this.#platform)
+    const presented = { address, digest, certificateName }
+    return this.#checkLogin(credentialsOf(presented, superusers, this.#platform))
+  }
+
+  #checkLogin(credentials: Credentials): Credentials {
+    const checked = checkLogin(this.context, credentials)
+    if (checked instanceof HttpError) throw checked
+    return checked
   }
 
   #countLogin(address: string, digest: string): void {

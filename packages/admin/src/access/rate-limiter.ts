@@ -44,7 +44,7 @@ export const loginIntervalSeconds = 5
 const rememberedMax = 10_000
 
 /**
- * Limits password guessing. In the digest scheme every password yields an identity, so a login never fails, and any endpoint can reveal
+ * Limits password guessing. Unless the name is a stored user's, every password yields an identity, and any endpoint can reveal
  * whether a guess was right. The limit therefore applies to the number of different credentials that an address presents.
  */
 export class LoginLimiter {

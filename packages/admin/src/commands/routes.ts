@@ -1,6 +1,12 @@
 /** Apache ZooKeeper's admin commands. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { requireUser, requireWordAccess, requireWritable } from '../access/access.ts'
+import {
+  bypassesGrants,
+  requireAdministrator,
+  requireUser,
+  requireWordAccess,
+  requireWritable,
+} from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { notServingError, sendCommand, sendResult } from './command-reply.ts'
@@ -57,6 +63,7 @@ async function answer(
     if (server === undefined || !(server.isServing || command.runsWithoutQuorum))
       return sendCommand(reply, name, { error: notServingError })
     if (command.changesState) requireWritable(request)
+    if (command.names.some((word) => bypassesGrants(request, word))) requireAdministrator(request)
     if (command.restrictedLike !== undefined) requireWordAccess(request, command.restrictedLike)
     const query = new URLSearchParams(/\?.*/.exec(request.url)?.[0])
     return await sendResult(reply, command.names[0], await command.run(server, { context, query }))

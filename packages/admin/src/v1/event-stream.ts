@@ -3,12 +3,14 @@ import { once, setMaxListeners } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { FastifyReply } from 'fastify'
 import type { z } from 'zod'
+import { requireGrants } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { translateError, treeError } from './tree/tree-error.ts'
 
 /** Shorter than the idle timeout of the admin port and of common proxies. */
 const heartbeatMs = 15_000
+const accessCheckMs = 500
 const pieceLength = 32_768
 
 /** Describes such a reply in the OpenAPI document. */
@@ -47,6 +49,7 @@ export class EventStream {
   readonly #response: ServerResponse
   readonly #ending = new AbortController()
   #heartbeat: NodeJS.Timeout | undefined
+  #accessCheck: NodeJS.Timeout | undefined
 
   /** @throws HttpError if the reply is queued behind another one. Older Node.js releases would not report the end of its connection. */
   constructor(reply: FastifyReply) {
@@ -66,8 +69,11 @@ export class EventStream {
     return this.#ending.signal
   }
 
-  /** Sends the headers. Until then, the route can still answer with an HTTP error. */
-  start(): void {
+  /**
+   * Sends the headers. Until then, the route can still answer with an HTTP error.
+   * @param paths the stream ends when its user is revoked, or loses the grant for one of these
+   */
+  start(...paths: readonly string[]): void {
     this.#reply.hijack()
     if (this.signal.aborted) return
     const response = this.#response
@@ -76,6 +82,10 @@ export class EventStream {
     // A heartbeat must not keep the idle timeout from closing the connection of a reader that has stopped.
     const beat = (): unknown => response.writableLength === 0 && response.write(':\n\n')
     this.#heartbeat = setInterval(beat, heartbeatMs)
+    this.#accessCheck = setInterval(() => {
+      const refusal = this.#refusal(paths)
+      if (refusal !== undefined) this.end(refusal)
+    }, accessCheckMs)
   }
 
   /** Sends an event even if the reader is behind. */
@@ -101,12 +111,21 @@ export class EventStream {
 
   /** Sends the last event, which has the code and the message of `cause`. */
   end(cause: unknown): void {
-    const error = translateError(cause)
+    // A revocation closes the session, which the stream may notice first.
+    const error = this.#refusal([]) ?? translateError(cause)
     const { code, message } =
       error instanceof HttpError ? error : { code: 'UNAVAILABLE', message: 'The stream has ended.' }
     this.send({ type: 'end', code, message })
     this.#stop()
     this.#response.end()
+  }
+
+  #refusal(paths: readonly string[]): unknown {
+    try {
+      return requireGrants(this.#reply.request, ...paths)
+    } catch (error) {
+      return error
+    }
   }
 
   #hold(bytes: number): () => void {
@@ -116,6 +135,7 @@ export class EventStream {
 
   #stop(): void {
     clearInterval(this.#heartbeat)
+    clearInterval(this.#accessCheck)
     this.#ending.abort()
   }
 }

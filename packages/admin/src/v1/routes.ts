@@ -1,5 +1,6 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
+import { shownIdentities } from '@quorate/tree/internal'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerChanges } from './changes/routes.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
@@ -12,6 +13,7 @@ import { registerSessions } from './sessions/routes.ts'
 import { registerTraffic } from './traffic/routes.ts'
 import { Users } from './users/users.ts'
 import { requireUser } from '../access/access.ts'
+import { grantsOf, needsGrants } from '../access/grants.ts'
 import { whoAmISchema } from './contract/identity.ts'
 
 export async function registerV1(app: AdminApp, context: AdminContext): Promise<void> {
@@ -37,9 +39,10 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
 function registerIdentity(app: AdminApp, context: AdminContext): void {
   const summary = 'Check the credentials, and list their identities'
   app.get('/v1/whoami', { schema: { summary, response: { 200: whoAmISchema } } }, (request) => {
-    const { identities, isAdministrator } = requireUser(request)
+    const user = requireUser(request)
+    const { identities, isAdministrator } = user
     const superDigest = context.superDigest()
-    // Any password yields a digest identity, so only that of the administrator can be known to be wrong.
+    // The administrator is not a stored user, so a wrong password yields an ordinary digest identity.
     const isPasswordWrong =
       !isAdministrator &&
       identities.some(
@@ -47,14 +50,11 @@ function registerIdentity(app: AdminApp, context: AdminContext): void {
           scheme === 'digest' && userOf(id) === (superDigest && userOf(superDigest)),
       )
     return {
-      // As on the client port, the hash of a password is left out.
-      identities: identities.map(({ scheme, id }) => ({
-        scheme,
-        id: scheme === 'digest' ? userOf(id) : id,
-      })),
+      identities: shownIdentities(identities),
       isAdministrator,
       ...(isPasswordWrong && { isPasswordWrong }),
       isReadOnly: context.admin.isReadOnly,
+      ...(needsGrants(context, user) && { grants: grantsOf(context, user) }),
     }
   })
 }

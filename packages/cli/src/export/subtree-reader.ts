@@ -100,7 +100,11 @@ export class SubtreeReader {
       const code = cause instanceof ZooKeeperError ? cause.code : undefined
       if (code === 'NoNode') return { type: 'missing' }
       if (code === 'NoAuth')
-        return { type: 'unreadable', reason: 'its ACL does not grant the read permission', cause }
+        return {
+          type: 'unreadable',
+          reason: 'its ACL does not grant the read permission, or no grant covers it',
+          cause,
+        }
       return { type: 'failed', cause }
     }
   }

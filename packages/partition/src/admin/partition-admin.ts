@@ -4,6 +4,7 @@
  */
 import { ErrorCode, Perms } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
+import { type AccessPolicy, Right } from '@quorate/replica/internal'
 import { absent, type Identity, isAllowed, isSuper, type Tree } from '@quorate/tree'
 import { quotedUnit } from '../balancer/decisions/step.ts'
 import { Survey } from '../balancer/survey.ts'
@@ -27,6 +28,7 @@ export interface AdminParts extends GroupAccess {
   /** The root group's tree and settings, for the ACLs above the units. */
   readonly tree: () => Tree
   readonly options: Pick<ReplicaOptions, 'skipAcl' | 'anySaslUserId'>
+  readonly accessPolicy?: () => AccessPolicy
 }
 
 const unavailable = failure('PARTITION_UNAVAILABLE', 'The root group has no leader. Try again.')
@@ -72,7 +74,9 @@ class PartitionAdmin {
   /** If a pattern has several wildcards, the nodes above a unit differ from unit to unit. */
   #listable(identities: readonly Identity[]): (unit: string) => boolean {
     const verdictByParent = new Map<string, boolean>()
+    const policy = isSuper(identities) ? undefined : this.#parts.accessPolicy?.()
     return (unit) => {
+      if (policy?.mode === 'enforce' && !policy.allows(identities, Right.read, unit)) return false
       const parent = unit.slice(0, unit.lastIndexOf('/'))
       const verdict =
         verdictByParent.get(parent) ??

@@ -108,12 +108,21 @@ export class PartitionNode {
     this.groups = groups
     const { options } = root
     const tree = (): Tree => this.root.tree
-    const admin = partitionAdmin({ environment, groups, placement, settings, tree, options })
+    const accessPolicy = () => this.root.inspection.access.policy
+    const admin = partitionAdmin({
+      environment,
+      groups,
+      placement,
+      settings,
+      tree,
+      options,
+      accessPolicy,
+    })
     this.gateway = new Gateway({
       admin,
       rootService: root.ensemble && (() => this.#endpoint.service),
       storedLimits: () => this.root.inspection.storedLimits,
-      accessPolicy: () => this.root.inspection.access.policy,
+      accessPolicy,
       requiresAdministrator: settings.requiresAdministrator,
       environment,
       groups,

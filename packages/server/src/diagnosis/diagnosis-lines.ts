@@ -40,6 +40,7 @@ export function expiryLine(
       cause,
       timeoutMs: ended.timeoutMs,
       remote: ended.connection?.address,
+      user: ended.connection?.user,
       lastContactAgoMs: lastContactMs === undefined ? undefined : ended.atMs - lastContactMs,
       askServerId,
       electionCause: elections.at(-1)?.cause,

@@ -35,6 +35,7 @@ export type MemberQuestion =
 export interface ConnectedSession {
   readonly id: string
   readonly address: string
+  readonly user?: string | undefined
   readonly timeoutMs: number
   readonly isLocal: boolean
   readonly silentMs: number
@@ -182,13 +183,16 @@ export class MemberReports {
     const ids = BigUint64Array.from(open, (it) => it.sessionId).filter((id) => id > after)
     const sessions = Array.from(ids.toSorted().subarray(0, limit), (id) => {
       const connection = inspection.connectionOf(id as SessionId)!
-      const { address, timeoutMs, isLocal, lastContactMs } = lastConnectionOf(connection, undefined)
+      const { address, user, timeoutMs, isLocal, lastContactMs } = lastConnectionOf(
+        connection,
+        undefined,
+      )
       const held = gateway?.watchesOf(id as SessionId)
       const watchCount = held
         ? watchCountOf(held.totalCount, held.entries())
         : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
       const silentMs = monotonicMs() - lastContactMs
-      return { id: String(id), address, timeoutMs, isLocal, silentMs, watchCount }
+      return { id: String(id), address, user, timeoutMs, isLocal, silentMs, watchCount }
     })
     return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
   }

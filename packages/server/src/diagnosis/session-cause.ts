@@ -17,6 +17,8 @@ export type EndCause =
 /** The last connection of a session to this server. Times are on the monotonic clock. */
 export interface LastConnection {
   readonly address: string
+  /** `user:NAME`, if the client has logged in as a stored user. */
+  readonly user?: string | undefined
   readonly timeoutMs: number
   readonly isLocal: boolean
   readonly lastContactMs: number

@@ -12,6 +12,7 @@ import {
   TransientMap,
 } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
+import { identityName, userScheme } from '@quorate/tree/internal'
 import { Recent } from './recent.ts'
 import type { EndFacts, LastConnection } from './session-cause.ts'
 
@@ -134,8 +135,10 @@ export function lastConnectionOf(
   closed: LastConnection['closed'],
 ): LastConnection {
   const { remoteAddress: host, remotePort } = connection
+  const user = connection.identities.find(({ scheme }) => scheme === userScheme)
   return {
     address: `${host.includes(':') ? `[${host}]` : host}:${remotePort}`,
+    user: user && `${userScheme}:${identityName(user)}`,
     timeoutMs: connection.sessionTimeoutMs,
     isLocal: connection.session?.isLocal ?? false,
     lastContactMs: connection.receivedAtMs,

@@ -12,6 +12,9 @@ export type Whitelist = ReadonlySet<string> | 'all'
 
 export const notServing = 'This ZooKeeper instance is not currently serving requests'
 
+/** The words that list paths, or let a reader test guesses at values. A word has no login, so no grant can allow them. */
+export const revealingWords: ReadonlySet<string> = new Set(['dump', 'hash', 'wchc', 'wchp'])
+
 export function notWhitelisted(word: FourLetterWord): string {
   return `${word} is not executed because it is not in the whitelist.\n`
 }
@@ -28,6 +31,8 @@ export function answerWord(
   autopilot?: AutopilotSource,
 ): WordAnswer {
   if (whitelist !== 'all' && !whitelist.has(word)) return notWhitelisted(word)
+  if (revealingWords.has(word) && server.enforcesGrants === true)
+    return `${word} is not executed because grants are enforced. Use the admin command ${word} as an administrator.\n`
   switch (word) {
     case 'ruok':
       return 'imok'

@@ -125,6 +125,8 @@ export interface InspectedServer {
   readonly isServing: boolean
   /** False for a leader that is configured not to serve clients (`leaderServes=no`). */
   readonly admitsClients: boolean
+  /** Default: false. */
+  readonly enforcesGrants?: boolean
   readonly configuration: ConfigurationView
   /** Undefined for a server that runs standalone. */
   readonly ensemble: EnsembleView | undefined

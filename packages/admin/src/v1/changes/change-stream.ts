@@ -26,7 +26,7 @@ export async function streamChanges(
   let isStarted = false
   try {
     await unlessSilent(changes.opened())
-    events.start()
+    events.start(path)
     isStarted = true
     for (let batch; (batch = await unlessSilent(changes.nextBatch()));) {
       const bytes = batch.reduce(

@@ -42,6 +42,10 @@ export const sessionSchema = z.object({
     .string()
     .nullable()
     .describe('Of its open connection, or else of its last one to the answering server.'),
+  user: z
+    .string()
+    .optional()
+    .describe('The stored user of that connection, as `user:NAME`. Only an administrator sees it.'),
   lastContactAt: z.number().nullable(),
   ephemeralCount: z.number().nullable().describe('For an ended session, the nodes deleted.'),
   watchCount: z.number().nullable().describe('Known while the session is connected.'),

@@ -20,6 +20,7 @@ const periodSchema = z.object({
 const sessionSchema = z.object({
   id: z.string().regex(/^\d{1,20}$/),
   address: z.string(),
+  user: z.string().optional(),
   timeoutMs: z.number(),
   isLocal: z.boolean(),
   silentMs: z.number(),

@@ -65,7 +65,7 @@ export function registerPartitions(app: AdminApp, context: AdminContext, users: 
           'NO_AUTH',
           needsAdministrator
             ? 'This needs an administrator, because quorate.partitions.requireAdministrator is set.'
-            : `This needs the ${permission} permission on / and the other nodes above the units.`,
+            : `This needs the ${permission} permission on / and the other nodes above the units. While grants are enforced, it also needs a write grant on /zookeeper/config.`,
           { path: '/' },
         )
       }),

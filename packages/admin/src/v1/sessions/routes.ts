@@ -2,10 +2,12 @@
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import type { ServerDiagnosis, ServerOperations } from '@quorate/server'
 import type { FastifyRequest } from 'fastify'
-import { mayUseWord } from '../../access/access.ts'
+import { mayUseWord, requireUser } from '../../access/access.ts'
+import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import {
+  type Session,
   type SessionDetail,
   sessionDetailSchema,
   type SessionPage,
@@ -40,7 +42,8 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
         response: { 200: sessionPageSchema },
       },
     },
-    async ({ query: { state, limit, after } }) => {
+    async (request) => {
+      const { state, limit, after } = request.query
       const operations = context.requireOperations()
       const { diagnosis, partitions } = operations
       const page =
@@ -48,7 +51,7 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
           ? await livePage(operations, limit, after)
           : endedPage(diagnosis, state, limit, after)
       const sessions = page.sessions.map((it) =>
-        partitions ? withPartitionedCounts(it, partitions) : it,
+        redacted(request, partitions ? withPartitionedCounts(it, partitions) : it),
       )
       return { serverId: diagnosis.serverId, ...page, sessions }
     },
@@ -65,30 +68,51 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
     },
     async (request) => {
       const id = BigInt(request.params.id) as SessionId
-      const detail = await sessionDetail(request, context, id)
-      const { partitions } = context.requireOperations()
-      if (partitions === undefined) return detail
-      const counted = {
-        ...detail,
-        ...withPartitionedCounts(detail, partitions),
-        isPartitioned: true,
+      const inRoot = await sessionDetail(request, context, id)
+      const detail = await withAllGroups(inRoot, request, context, users)
+      const isVisible = (path: string): boolean => isGranted(context, requireUser(request), path)
+      return {
+        ...redacted(request, detail),
+        ephemerals: detail.ephemerals.filter(isVisible),
+        watches: detail.watches.filter(({ path }) => isVisible(path)),
       }
-      if (detail.end !== null) return counted
-      const first = firstWatches(partitions, id)
-      const all = await allEphemerals(partitions, id)
-      const watches =
-        first.length === 0 || mayUseWord(request, 'wchc')
-          ? first
-          : await users.use(request, (zk) => browsableWatches(zk, first))
-      const partial = { ...counted, watches }
-      if (all === undefined) return partial
-      const paths = [...bounded(all.map((path) => [path] as const))].flat()
-      const ephemerals = mayUseWord(request, 'dump')
-        ? paths
-        : await users.use(request, (zk) => browsablePaths(zk, paths))
-      return { ...partial, ephemerals, ephemeralCount: all.length }
     },
   )
+}
+
+/** As in the traffic report, only an administrator sees who a client is. */
+function redacted<View extends Session>(request: FastifyRequest, session: View): View {
+  return requireUser(request).isAdministrator ? session : { ...session, user: undefined }
+}
+
+async function withAllGroups(
+  detail: SessionDetail,
+  request: FastifyRequest,
+  context: AdminContext,
+  users: Users,
+): Promise<SessionDetail> {
+  const id = BigInt(detail.id) as SessionId
+  const { partitions } = context.requireOperations()
+  if (partitions === undefined) return detail
+  const counted = {
+    ...detail,
+    ...withPartitionedCounts(detail, partitions),
+    isPartitioned: true,
+  }
+  if (detail.end !== null) return counted
+  const first = firstWatches(partitions, id)
+  const all = await allEphemerals(partitions, id)
+  const watches =
+    first.length === 0 || mayUseWord(request, 'wchc')
+      ? first
+      : await users.use(request, (zk) => browsableWatches(zk, first))
+  const partial = { ...counted, watches }
+  if (all === undefined) return partial
+  const paths = [...bounded(all.map((path) => [path] as const))].flat()
+  const ephemerals = mayUseWord(request, 'dump')
+    ? paths
+    : await users.use(request, (zk) => browsablePaths(zk, paths))
+  return { ...partial, ephemerals, ephemeralCount: all.length }
 }
 
 function registerEnd(app: AdminApp, context: AdminContext): void {

@@ -1,6 +1,7 @@
 /** `/v1/traffic` and `/v1/limits`. */
 import { limitMeasures, limitName } from '@quorate/replica/internal'
 import { mayUseWord, requireUser } from '../../access/access.ts'
+import { isGranted } from '../../access/grants.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import {
@@ -41,12 +42,16 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
   const poll = new TrafficPoll()
   app.get('/v1/traffic', { schema: schemas.traffic }, async (request) => {
     const reports = await poll.read(context.requireOperations())
+    const user = requireUser(request)
     const traffic = mayUseWord(request, 'wchp')
       ? await mergedTraffic(reports, request.query, (path) => path)
-      : await users.use(request, (zk) =>
-          mergedTraffic(reports, request.query, browsablePrefixes(zk)),
-        )
-    if (requireUser(request).isAdministrator) return { ...traffic, isRedacted: false }
+      : await users.use(request, (zk) => {
+          const prefixOf = browsablePrefixes(zk)
+          return mergedTraffic(reports, request.query, (path) =>
+            isGranted(context, user, path) ? prefixOf(path) : '/',
+          )
+        })
+    if (user.isAdministrator) return { ...traffic, isRedacted: false }
     // The name of a limit would reveal the client's identity, or a path that it uses.
     const clients = traffic.clients.map((client) => ({
       ...client,

@@ -48,6 +48,7 @@ function identityWarning(subject: string, context: AdminContext): string | undef
     return 'A subject is matched literally, in the form CN=app,O=Example. Copy it from "quorate top".'
   const superuser = { digest: context.superDigest()?.split(':', 1)[0], x509: x509SuperUser }[scheme]
   if (id === superuser) return `${subject} is the superuser, who is exempt from limits.`
-  if (aclSchemes?.has(scheme) === false) return `This server does not have the scheme ${scheme}.`
+  if (scheme !== 'user' && aclSchemes?.has(scheme) === false)
+    return `This server does not have the scheme ${scheme}.`
   return undefined
 }

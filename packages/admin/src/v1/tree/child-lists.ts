@@ -1,7 +1,8 @@
 /**
  * Sorted lists of children. A long list is cached, so that a page of it costs little.
  *
- * 1. A list is returned only after the user's own session has read the parent, which needs the same permission as listing it.
+ * 1. A list is returned only after the user's own session has read the parent's Stat, which needs the same ACL permission as listing it.
+ *    The caller checks the grant, because a user may read the Stat of the nodes above its subtree too.
  * 2. A cached list is used only for the same node with the same ACL version.
  * 3. Long lists are loaded one at a time.
  */

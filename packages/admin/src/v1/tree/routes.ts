@@ -1,6 +1,7 @@
 /** The tree's part of the JSON API. Every request runs in the ZooKeeper session of its user. */
 import { memoryBudgetOf } from '@quorate/server/internal'
-import { requireUser } from '../../access/access.ts'
+import type { FastifyRequest } from 'fastify'
+import { requireGrants, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { lockListSchema, locksQuerySchema } from '../contract/locks.ts'
 import {
@@ -64,6 +65,11 @@ const schemas = {
   },
 }
 
+/** Requires a grant for the path. Above a granted subtree, a scan would seem to find nothing, and a cached list would show too much. */
+async function preHandler(request: FastifyRequest): Promise<void> {
+  requireGrants(request, (request.query as { readonly path?: string }).path ?? '/')
+}
+
 export function registerTree(app: AdminApp, context: AdminContext, users: Users): void {
   const lists = new ChildLists(memoryBudgetOf(context.config).childListBytes)
   const scan = limited(scansMax, 'searches')
@@ -71,20 +77,20 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   app.addHook('onClose', async () => lists.clear())
   registerNodeReads(app, users)
   registerNodeWrites(app, users, lists)
-  app.get('/v1/children', { schema: schemas.children }, (request) =>
+  app.get('/v1/children', { schema: schemas.children, preHandler }, (request) =>
     users.use(request, (zk) => childrenPage(zk, lists, request.query)),
   )
   app.get('/v1/child-names', { schema: schemas.childNames }, (request) =>
     users.use(request, (zk) => childNames(zk, request.query)),
   )
-  app.get('/v1/search', { schema: schemas.search }, (request) =>
+  app.get('/v1/search', { schema: schemas.search, preHandler }, (request) =>
     users.use(request, (zk) => scan(() => search(zk, request.query))),
   )
-  app.get('/v1/locks', { schema: schemas.locks }, (request) =>
+  app.get('/v1/locks', { schema: schemas.locks, preHandler }, (request) =>
     users.use(request, (zk) => scan(() => findLocks(zk, request.query))),
   )
   const sum = limited(usageScansMax, 'usage scans', usageScansPerAddressMax)
-  app.get('/v1/usage', { schema: schemas.usage }, (request, reply) => {
+  app.get('/v1/usage', { schema: schemas.usage, preHandler }, (request, reply) => {
     const left = new AbortController()
     if (reply.raw.destroyed) left.abort()
     reply.raw.once('close', () => left.abort())

@@ -15,7 +15,7 @@ export async function streamStates(
   reply: FastifyReply,
 ): Promise<void> {
   const events = new EventStream(reply)
-  events.start()
+  events.start(...paths)
   if (events.signal.aborted) return
   const send = (event: WatchEvent): void => {
     if (reply.raw.writableLength > unsentBytesMax) reply.raw.destroy()

@@ -37,22 +37,28 @@ interface PooledSession {
   idleTimer?: NodeJS.Timeout
 }
 
-export class SessionPool {
-  readonly #newClient: (user: PresentedCredentials) => UserClient
+export class SessionPool<User extends PresentedCredentials = PresentedCredentials> {
+  readonly #newClient: (user: User) => UserClient
+  readonly #isRevoked: ((user: User) => boolean) | undefined
   readonly #limits: SessionLimits
   readonly #secret = randomBytes(32)
   /** The least recently used comes first. */
   readonly #sessionsByKey = new Map<string, PooledSession>()
   #isClosed = false
 
-  constructor(newClient: (user: PresentedCredentials) => UserClient, limits = defaultLimits) {
+  constructor(
+    newClient: (user: User) => UserClient,
+    limits = defaultLimits,
+    isRevoked?: (user: User) => boolean,
+  ) {
+    this.#isRevoked = isRevoked
     this.#newClient = newClient
     this.#limits = limits
   }
 
   /** Runs `job` in the user's session. @throws HttpError BUSY at a limit */
   async use<T>(
-    user: PresentedCredentials,
+    user: User,
     job: (zk: UserClient) => Promise<T>,
     kind: UseKind = 'request',
   ): Promise<T> {
@@ -72,7 +78,7 @@ export class SessionPool {
     await Promise.all([...this.#sessionsByKey.values()].map((session) => this.#drop(session)))
   }
 
-  #acquire(user: PresentedCredentials, kind: UseKind): PooledSession {
+  #acquire(user: User, kind: UseKind): PooledSession {
     if (this.#isClosed) throw treeError('UNAVAILABLE', 'The server is stopping.')
     const key = createHmac('sha256', this.#secret)
       .update(JSON.stringify([user.address, user.certificateName, user.digest]))
@@ -88,7 +94,7 @@ export class SessionPool {
     return session
   }
 
-  #open(key: string, user: PresentedCredentials): PooledSession {
+  #open(key: string, user: User): PooledSession {
     const { address, digest } = user
     const { sessionsMax, sessionsPerAddressMax } = this.#limits
     const counted = [...this.#sessionsByKey.values()].filter((one) => one.countByKind.stream === 0)
@@ -102,7 +108,9 @@ export class SessionPool {
     const session = { key, address, zk, authenticated, countByKind: { request: 0, stream: 0 } }
     authenticated?.catch(() => this.#drop(session))
     zk.on('state', ({ state }) => {
-      if (state === 'expired') queueMicrotask(() => void this.#drop(session))
+      // The server disconnects a revoked user, whose client would go on without its password.
+      if (state === 'expired' || (state !== 'closed' && this.#isRevoked?.(user) === true))
+        queueMicrotask(() => void this.#drop(session))
     })
     return session
   }

@@ -1,6 +1,7 @@
 /** Runs the work of an HTTP request in the ZooKeeper session of its user. */
 import type { FastifyRequest } from 'fastify'
-import { requireAdministrator, requireUser } from '../../access/access.ts'
+import { type Credentials, requireAdministrator, requireUser } from '../../access/access.ts'
+import { checkLogin } from '../../access/grants.ts'
 import type { AdminContext } from '../../admin-context.ts'
 import { translateError, treeError } from '../tree/tree-error.ts'
 import { SessionPool, type UseKind } from './session-pool.ts'
@@ -8,12 +9,13 @@ import { type UserClient, userClient } from './user-client.ts'
 
 export class Users {
   readonly #context: AdminContext
-  readonly #pool: SessionPool
+  readonly #pool: SessionPool<Credentials>
   readonly #agentPool: SessionPool
 
   constructor(context: AdminContext) {
     this.#context = context
-    this.#pool = new SessionPool((user) => userClient(user, context))
+    const isRevoked = (user: Credentials): boolean => checkLogin(context, user) instanceof Error
+    this.#pool = new SessionPool((user) => userClient(user, context), undefined, isRevoked)
     this.#agentPool = new SessionPool((user) => userClient(user, context, { isAgent: true }))
   }
 

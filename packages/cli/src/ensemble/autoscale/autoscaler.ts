@@ -13,7 +13,7 @@ import { loopback } from '../port-choice.ts'
 import { SupervisedMember } from '../supervised-member.ts'
 import { clockTime, stopDefaultMs } from '../supervisor.ts'
 import type { ObserverSlots } from './observer-slots.ts'
-import { WantedObserversReader } from './wanted-observers.ts'
+import { readWantedObservers } from './wanted-observers.ts'
 
 export interface AutoscalerOptions {
   readonly folder: EnsembleFolder
@@ -36,7 +36,6 @@ export class Autoscaler {
   readonly refusal: Promise<EnsembleError>
   readonly #options: AutoscalerOptions
   readonly #refuse: (error: EnsembleError) => void
-  readonly #reader: WantedObserversReader
   readonly #observers = new Map<MemberPlan, SupervisedMember>()
   readonly #stopped = new AbortController()
   #wantedCount: number | undefined
@@ -45,11 +44,6 @@ export class Autoscaler {
 
   constructor(options: AutoscalerOptions) {
     this.#options = options
-    const { plan, folder } = options
-    this.#reader = new WantedObserversReader(
-      connectString(plan),
-      plan.tls && clientCredentials(folder.path),
-    )
     const { promise, resolve } = Promise.withResolvers<EnsembleError>()
     this.refusal = promise
     this.#refuse = resolve
@@ -71,7 +65,6 @@ export class Autoscaler {
   async stop(): Promise<void> {
     this.#stopped.abort()
     await this.#running
-    await this.#reader.close()
     await Promise.all(
       [...this.#observers.values()].map((observer) =>
         observer.mode === undefined ? observer.stop() : this.#remove(observer),
@@ -95,8 +88,9 @@ export class Autoscaler {
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
-    const { slots } = this.#options
-    const wanted = await this.#reader.read(signal)
+    const { slots, plan: voters, folder } = this.#options
+    const ports = voters.members.map(({ clientPort }) => clientPort)
+    const wanted = await readWantedObservers(ports, voters.tls && clientCredentials(folder.path))
     if (wanted === undefined || signal.aborted) return
     if (wanted.count !== this.#wantedCount && wanted.reason !== undefined) this.#say(wanted.reason)
     this.#wantedCount = wanted.count
