@@ -12,17 +12,18 @@ export const adminSettings: Readonly<Record<string, string>> = {
 }
 
 /**
- * Sends a POST request with this body, or a GET request without one.
+ * Sends a request with this body, or a GET request without one.
  * @throws Error unless the status is 200
  */
 export async function adminRequest(
   server: ServerProcess,
   path: string,
   body?: object,
+  method = 'POST',
 ): Promise<void> {
   const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
   const headers = { authorization: `digest ${login}`, 'content-type': 'application/json' }
-  const post = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }
+  const post = body === undefined ? {} : { method, body: JSON.stringify(body) }
   const response = await fetch(origin + path, { headers, ...post })
   const text = await response.text()
   if (!response.ok) throw new Error(`${path} on ${server.name}: ${response.status} ${text}`)

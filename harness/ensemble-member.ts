@@ -38,9 +38,9 @@ export class EnsembleMember extends ServerProcess {
   }
 
   /** Sets the kind of server that the next start runs. */
-  become(kind: KindName): void {
+  become(kind: KindName | ServerKind): void {
     if (this.isRunning) throw new Error(`${this.name} is running`)
-    this.serverKind = kindByName[kind]
+    this.serverKind = typeof kind === 'string' ? kindByName[kind] : kind
     this.#inherited = new Set(readdirSync(join(this.dataDirectory, 'version-2')))
   }
 

@@ -233,6 +233,7 @@ class Applicant {
     const { caller, sessionKeys, adminPassword } = this.#ports
     const outcome = await caller.call(address, {
       ...request,
+      canEnforce: true,
       sessions: sessionKeys?.configuredTerms,
     })
     if (outcome.type === 'joined') {

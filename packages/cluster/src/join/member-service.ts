@@ -50,6 +50,8 @@ export interface MemberServicePorts {
   /** See `Engine.offerMembership`. */
   offerMembership(membership: Membership): void
   isServing(): boolean
+  /** Default: false. */
+  enforcesGrants?(): boolean
   hasSessionsOf(serverId: number): boolean
   wallMs(): number
   /** Refuses new clients and moves the others away. Resolves when none is left. */
@@ -67,6 +69,8 @@ const electionPatienceMs = 3_000
 const drainLeaseMs = 15_000
 /** Joins that may wait for their turn on one member. */
 const queuedJoinsMax = 32
+const cannotEnforce =
+  'The ensemble enforces grants, and this release of Quorate cannot. Upgrade this server, or run "quorate grants mode off".'
 
 export class MemberService {
   readonly #options: MemberServiceOptions
@@ -181,6 +185,8 @@ export class MemberService {
     const agent = ports.agent()
     if (agent === undefined || !ports.isServing())
       return { type: 'busy', reason: 'it has no quorum' }
+    if (request.canEnforce !== true && ports.enforcesGrants?.() === true)
+      return { type: 'refused', code: 'JOIN_REFUSED', reason: cannotEnforce }
     const { sessionSecret, adminPasswordHex } = this.#options
     const reason = sessionConflict(sessionSecret ?? {}, request.sessions)
     if (reason !== undefined) return { type: 'refused', code: 'JOIN_REFUSED', reason }

@@ -44,6 +44,8 @@ export interface JoinRequest {
   readonly clusterId?: string | undefined
   /** Absent if the server cannot take a session secret. */
   readonly sessions?: SessionTerms | undefined
+  /** Absent if the server cannot enforce grants. */
+  readonly canEnforce?: boolean | undefined
 }
 
 /** Asks the leader to remove a member, or how it would do so. */
@@ -145,6 +147,7 @@ export const isRequest: Check = variants({
     isObserverOnly: optional(isFlag),
     clusterId: maybeName,
     sessions: optional(isSessionTerms),
+    canEnforce: optional(isFlag),
   },
   leave: { serverId: isCount, uuid: maybeName, dryRun: isFlag },
   drain: { serverId: isCount },

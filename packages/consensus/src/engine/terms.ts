@@ -197,6 +197,11 @@ export interface ConsensusHost {
    * it. May be called more than once.
    */
   leaderUnreachable?(): void
+  /**
+   * Whether grants are enforced, so that the engine refuses the peers whose hosts lack this method (ADR 61).
+   * @param tail returns the logged transactions that have not been applied
+   */
+  enforcesGrants?(tail: () => readonly Proposal[]): boolean
   /** A delivered transaction has changed the membership to this text. */
   membershipChanged(text: string): void
   /** There is work for `turnEnded`: call it once, after all available input has been handled. */

@@ -38,6 +38,8 @@ export interface Activity {
   readonly hasQueuedEntries?: boolean
   start(): void
   turnEnded?(): void
+  /** See `PeerChannels.dropIfRefused`. */
+  dropRefusedPeers?(): void
   /** See `Engine.keepAlive`. */
   keepAlive?(): void
   learners?(): LearnerStatus[]

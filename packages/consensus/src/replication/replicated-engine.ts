@@ -14,6 +14,7 @@ import type { HardState } from '../engine/hard-state.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { Membership } from '../quorum/membership.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
+import { GrantGate } from '../parts/grant-gate.ts'
 import { NewerLeader } from '../parts/newer-leader.ts'
 import type { ReceivedPacket } from '../parts/packet-channel.ts'
 import { refuseLink } from '../parts/peer-limits.ts'
@@ -78,13 +79,13 @@ export class ReplicatedEngine implements Engine {
     this.name = name
     const state = new DurableState(name, options, ports)
     const configurations = new Configurations(options, ports)
-    const channels = new PeerChannels(options, ports, state)
+    const log = new ReplicatedLog(options, ports, configurations)
+    const channels = new PeerChannels(options, ports, state, new GrantGate(ports, log.window))
     const elections = new ElectionNetwork(options, ports, channels, {
       knownEpoch: () => (state.isBlank ? undefined : this.#eligibility.nextEpoch - 1),
       asked: (from, question, answer) => this.#asked(from, question, answer),
       heard: (from, sender) => this.#heard(from, sender),
     })
-    const log = new ReplicatedLog(options, ports, configurations)
     this.#server = {
       options,
       ports,
@@ -134,6 +135,7 @@ export class ReplicatedEngine implements Engine {
 
   turnEnded(): void {
     const { channels, log } = this.#server
+    if (this.#isServing && channels.grants.isEnforced) this.#activity?.dropRefusedPeers?.()
     this.#activity?.turnEnded?.()
     channels.flush()
     log.window.turnEnded(this.#activity?.hasQueuedEntries === true)

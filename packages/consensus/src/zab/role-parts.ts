@@ -1,5 +1,6 @@
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Membership } from '../quorum/membership.ts'
+import type { GrantGate } from '../parts/grant-gate.ts'
 import type { LogSync } from '../parts/log-sync.ts'
 import type { ProposalWindow } from '../parts/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
@@ -11,6 +12,7 @@ export interface RoleParts {
   readonly ports: ZabPorts<LogCode>
   readonly window: ProposalWindow
   readonly logSync: LogSync
+  readonly grants: GrantGate
   /** A leader's new epoch must be higher than this, whichever learners report to it. */
   readonly epochHeard: number
   /** The role cannot continue. Called once. */

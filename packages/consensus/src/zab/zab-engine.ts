@@ -5,7 +5,7 @@
  *    4712). No role begins while an operation of the previous one is in flight.
  * 2. A proposed membership is ignored if its transaction is not in this server's history.
  */
-import { assertInvariant, type Notification, PeerState } from '@quorate/protocol'
+import { assertInvariant, type Notification, PeerCapability, PeerState } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState } from './election/vote.ts'
@@ -19,6 +19,7 @@ import { Leader } from './leader/leader.ts'
 import { LeaderAvoidance } from './leader-avoidance.ts'
 import { Learner } from './learner/learner.ts'
 import { observerJitterMs } from './learner/observer-jitter.ts'
+import { cannotEnforceReason, GrantGate } from '../parts/grant-gate.ts'
 import { NewerLeader } from '../parts/newer-leader.ts'
 import { LogSync } from '../parts/log-sync.ts'
 import { applyTail } from '../parts/log-tail.ts'
@@ -49,6 +50,9 @@ export class ZabEngine {
   readonly #newerLeader: NewerLeader
   /** For what a peer can cause with each repeated notification. */
   readonly #reports: ReportLimiter
+  readonly #grants: GrantGate
+  /** Since this server's last term, a voter with a longer log has said that grants are enforced. */
+  #hasHeardOfGrants = false
   #state: ElectionState = 'looking'
   #role: Leader | Learner | undefined
   #leaderId = -1
@@ -82,6 +86,7 @@ export class ZabEngine {
     this.#window.reset(history.recent, history.lastZxid)
     this.#newerLeader = new NewerLeader(options, ports, () => this.#hasEpoch)
     this.#reports = new ReportLimiter(ports)
+    const grants = (this.#grants = new GrantGate(ports, this.#window))
     this.#avoidance = new LeaderAvoidance(options)
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
@@ -102,6 +107,8 @@ export class ZabEngine {
           if (this.#role instanceof Learner) this.#role.leaderLeft()
         },
         membershipSeen: (text) => this.#adoptMembership(text),
+        mayLead: (id) => this.#mayLead(id),
+        capabilities: () => grants.capability | (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
       },
     })
   }
@@ -195,6 +202,8 @@ export class ZabEngine {
 
   notificationReceived(from: number, notification: Notification): void {
     if (this.#isStopped) return
+    if (this.#grants.refuses(from, notification)) return this.#election.unreachable(from)
+    this.#withdrawRefusedVote(notification)
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
     if (notification.state === PeerState.leading) this.#leaderHeard(from, notification.peerEpoch)
@@ -213,6 +222,7 @@ export class ZabEngine {
   }
 
   turnEnded(): void {
+    if (this.#isServing && this.#grants.isEnforced) this.#dropRefusedPeers()
     this.#role?.turnEnded()
     this.#window.turnEnded(this.#role?.hasQueuedProposals === true)
   }
@@ -233,6 +243,23 @@ export class ZabEngine {
   /** Whether this server has a role whose leader has begun an epoch. */
   get #hasEpoch(): boolean {
     return this.#role !== undefined && this.#role.progress !== 'no-epoch'
+  }
+
+  /** Servers that enforce grants never join a vote for one that cannot. Within a round, votes only improve, so this takes a new one. */
+  #withdrawRefusedVote({ capabilities = 0, zxid }: Notification): void {
+    if (!this.#election.isLooking || (capabilities & PeerCapability.needsGrants) === 0) return
+    this.#hasHeardOfGrants ||= zxid > this.#ports.history.lastZxid
+    if (!this.#mayLead(this.#election.vote.leader)) this.#look()
+  }
+
+  #mayLead(serverId: number): boolean {
+    return !this.#grants.isUnable(serverId) || !(this.#hasHeardOfGrants || this.#grants.isEnforced)
+  }
+
+  #dropRefusedPeers(): void {
+    for (const handler of this.#role?.handlers ?? [])
+      if (handler.phase !== 'connected' && this.#grants.refuses(handler.serverId, handler)) handler.dismiss(cannotEnforceReason)
+    if (this.#role instanceof Learner) this.#role.leavesRefusedPeer()
   }
 
   #look(): void {
@@ -285,10 +312,12 @@ export class ZabEngine {
       ports: this.#ports,
       window: this.#window,
       logSync: this.#logSync,
+      grants: this.#grants,
       epochHeard: this.#epochHeard,
       ended: (end) => this.#ended(end),
       established: (epoch) => {
         this.#isServing = true
+        this.#hasHeardOfGrants = false
         this.#transfer?.cancel()
         // If the next leader fails soon, this server may have the longest log.
         this.#givesWayUntilMs = 0

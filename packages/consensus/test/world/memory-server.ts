@@ -39,6 +39,8 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   /** Takes the place of the recording replica. */
   replica: Omit<ConsensusHost, 'requestTurnEnd'> | undefined
   term: Term | undefined
+  /** Without it, the server is like one of an earlier release. */
+  enforcesGrants?: () => boolean
   /** What was delivered in terms since the last start. */
   delivered: Proposal[] = []
   engine: ZabEngine | undefined

@@ -27,6 +27,7 @@ import { MasterRotation } from '../../src/zab/learner/master-rotation.ts'
 import { LogSync } from '../../src/parts/log-sync.ts'
 import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 import type { RoleEnd } from '../../src/parts/role-life.ts'
+import { GrantGate } from '../../src/parts/grant-gate.ts'
 import type { RoleParts } from '../../src/zab/role-parts.ts'
 import { PacketTrace } from '../transcripts/packet-trace.ts'
 import { type MemoryDisk, MemoryHistory } from '../world/memory-history.ts'
@@ -104,6 +105,7 @@ export class RoleFixture extends VirtualTime {
       this.history.apply(proposal)
       this.delivered.push(proposal.zxid)
     }
+    const ports = this.#ports(membership, deliver)
     this.#parts = {
       options,
       window: this.window,
@@ -116,7 +118,8 @@ export class RoleFixture extends VirtualTime {
       established: () => {},
       servedBy: (_epoch, peerId) => new Set([peerId]),
       activated: () => {},
-      ports: this.#ports(membership, deliver),
+      ports,
+      grants: new GrantGate(ports, this.window),
     }
   }
 

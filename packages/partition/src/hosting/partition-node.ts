@@ -36,6 +36,7 @@ import { TreePlacement } from '../rules/tree-placement.ts'
 import { environmentOf, observingTerms } from './driver-adapters.ts'
 import { type Admit, LinkAcceptor } from './links/link-acceptor.ts'
 import { LinkDialler } from './links/link-dialler.ts'
+import { LinkGate } from './links/link-gate.ts'
 import type { Preamble } from './links/preamble.ts'
 import type { LocalReplicas } from './local-replicas.ts'
 import { ReplicaHost } from './replica-host.ts'
@@ -66,6 +67,7 @@ export class PartitionNode {
   readonly #endpoint: GroupEndpoint
   readonly #acceptor: LinkAcceptor
   readonly #dialler: LinkDialler
+  readonly #gate: LinkGate
   readonly #host: ReplicaHost
   readonly #census: GroupCensus
   readonly #readiness: ReplicaReadiness
@@ -84,8 +86,9 @@ export class PartitionNode {
     this.#parts = parts
     this.environment = environment
     this.patterns = patterns
-    this.#acceptor = new LinkAcceptor({ environment, timeoutMs })
-    this.#dialler = new LinkDialler({ environment, timeoutMs, peers: root.ensemble?.peers })
+    const gate = (this.#gate = new LinkGate(environment, () => this.root.inspection.enforcesGrants))
+    this.#acceptor = new LinkAcceptor({ environment, timeoutMs, gate })
+    this.#dialler = new LinkDialler({ environment, timeoutMs, gate, peers: root.ensemble?.peers })
     this.#endpoint = new GroupEndpoint({
       group: rootGroup,
       patterns,
@@ -209,6 +212,7 @@ export class PartitionNode {
     if (!this.#isRunning) return
     this.#readiness.loaded()
     this.gateway.ticked()
+    this.#gate.review((serverId, listener) => this.#dialChannel(rootGroup, serverId, listener))
     this.#review()
   }
 

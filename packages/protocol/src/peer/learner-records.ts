@@ -16,18 +16,15 @@
  * they know and ignore the rest, so capabilities come last.
  */
 import type { Id } from '../client/acl.ts'
-import { readInt32 } from '../jute/bytes.ts'
 import { boolean, type Codec, encode, int, long, record, sessionId } from '../jute/codec.ts'
 import { JuteReader } from '../jute/jute-reader.ts'
 import { JuteWriter } from '../jute/jute-writer.ts'
+import { readCapabilities, writeCapabilities } from './capability-trailer.ts'
 import { beginQuorumPacket, endQuorumPacket, PacketType } from './quorum-packet.ts'
 import type { SessionId, Zxid } from '../txn/zxid.ts'
 
 /** The protocol version since ZooKeeper 3.4, in which learner and leader exchange epochs. */
 export const learnerProtocolVersion = 0x10000
-
-/** "QRTE". */
-const capabilityMagic = 0x51_52_54_45
 
 /** Capability bits that Quorate servers announce to each other. */
 export const PeerCapability = {
@@ -71,6 +68,10 @@ export const PeerCapability = {
   unrequestedPings: 65_536,
   /** The leader adds a quarter of a tick to each session's timeout. An observer master passes the bit on. */
   expiryGrace: 131_072,
+  /** The server can enforce grants. */
+  grants: 262_144,
+  /** Only in a notification: the sender enforces grants, and knows of a server that cannot. */
+  needsGrants: 524_288,
 } as const
 
 export interface LearnerInfo {
@@ -240,16 +241,4 @@ export function decodeDesignatedLeader(bytes: Uint8Array, start: number, end: nu
 
 function readerOf(bytes: Uint8Array, start: number, end: number): JuteReader {
   return start < 0 ? new JuteReader(bytes, 0, 0) : new JuteReader(bytes, start, end)
-}
-
-function writeCapabilities(writer: JuteWriter, capabilities: number | undefined): void {
-  if (capabilities === undefined) return
-  writer.writeInt(capabilityMagic)
-  writer.writeInt(capabilities)
-}
-
-/** Other bytes at this offset are another implementation's extension. They are ignored, as Apache ZooKeeper ignores Quorate's. */
-function readCapabilities(reader: JuteReader, at: number): number | undefined {
-  if (reader.end - at < 8 || readInt32(reader.bytes, at) !== capabilityMagic) return undefined
-  return readInt32(reader.bytes, at + 4)
 }

@@ -1,13 +1,14 @@
 /**
  * The message that servers exchange in a leader election: an int length, followed by
  *
- *     int state · long leader · long zxid · long electionEpoch · long peerEpoch · int version · [int length · config text]
+ *     int state · long leader · long zxid · long electionEpoch · long peerEpoch · int version · [int length · config text · [capabilities]]
  *
  * Older servers send less. A 28-byte message ends before the peerEpoch, which then defaults to the zxid's epoch. A 40-byte message ends
  * before the configuration. Like Apache ZooKeeper, Quorate treats a 40-byte message as version 0 whatever its version field says, because
  * the servers that send it (3.4) count votes in the old way.
  */
 import { readInt32, readUint32 } from '../jute/bytes.ts'
+import { readCapabilities, writeCapabilities } from './capability-trailer.ts'
 import type { ElectionRefusal, ElectionRefusalCode } from './election-refusal.ts'
 import { JuteWriter } from '../jute/jute-writer.ts'
 import { type Platform, purePlatform } from '../platform/platform.ts'
@@ -29,6 +30,8 @@ export interface Notification {
   readonly version: number
   /** The sender's committed membership; undefined before version 2. */
   readonly config: string | undefined
+  /** Bits of `PeerCapability`. Apache ZooKeeper and earlier releases send none, and ignore them. */
+  readonly capabilities?: number
 }
 
 /** The message format version that Quorate sends. */
@@ -48,7 +51,10 @@ export function encodeNotification(notification: Notification): Uint8Array {
   writer.writeLong(notification.electionEpoch)
   writer.writeLong(notification.peerEpoch)
   writer.writeInt(notification.version)
-  if (notification.version >= versionWithConfig) writer.writeString(notification.config ?? '')
+  if (notification.version >= versionWithConfig) {
+writer.writeString(notification.config ?? '')
+writeCapabilities(writer, notification.capabilities)
+}
   return writer.copy()
 }
 
@@ -102,7 +108,8 @@ export function decodeNotification(
     version >= versionWithConfig
       ? platform.utf8Decode(bytes, configAt, configAt + configLength)
       : undefined
-  return { ...vote, config }
+  const capabilities = readCapabilities({ bytes, end }, configAt + configLength)
+  return { ...vote, config, ...(capabilities !== undefined && { capabilities }) }
 }
 
 /** The length of the configuration, or −1 when it doesn't fit. */

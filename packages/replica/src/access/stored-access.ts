@@ -20,9 +20,17 @@ export function readAccessPolicy(
   options?: { readonly keeperApi?: boolean | undefined },
 ): { readonly policy: AccessPolicy; readonly error?: AccessError } {
   const node = znodes.find(accessPathBytes, 0, accessPathBytes.length)
-  const value = node === absent ? null : znodes.dataCopy(node)
+  if (node === absent) return { policy: noPolicy }
+  return accessPolicyOf(znodes.dataCopy(node), znodes.mzxid(node), options)
+}
+
+/** Like {@link readAccessPolicy}, for the value that this transaction has written. */
+export function accessPolicyOf(
+  value: Uint8Array | null,
+  zxid: number,
+  options?: { readonly keeperApi?: boolean | undefined },
+): ReturnType<typeof readAccessPolicy> {
   if (value === null || value.length === 0) return { policy: noPolicy }
-  const zxid = znodes.mzxid(node)
   try {
     return { policy: new AccessPolicy(parseAccess(utf8Decode(value)), zxid, options) }
   } catch (error) {

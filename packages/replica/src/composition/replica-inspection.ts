@@ -117,6 +117,11 @@ export class ReplicaInspection {
     return this.#terms.stats.access
   }
 
+  /** Unlike {@link access}, it is also known before the first term. It is just as unsupported. */
+  get enforcesGrants(): boolean {
+    return this.#terms.enforcesGrants()
+  }
+
   /** For the gateway; as unsupported as {@link admission}. Undefined while no clients are served. */
   get storedLimits(): Uint8Array | undefined {
     return this.#terms.service?.storedLimits?.value

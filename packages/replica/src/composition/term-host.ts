@@ -27,6 +27,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import { controlSession, ReplicaGroupService } from '../group/replica-group-service.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
+import { LoggedMode } from '../member/logged-mode.ts'
 import { LargeNodes } from '../monitoring/large-nodes.ts'
 import { ReplicaStats } from '../monitoring/replica-stats.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -59,6 +60,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly stats: ReplicaStats = new ReplicaStats()
   readonly #sessionIds: SessionIds
   readonly #isLooking: () => boolean
+  readonly #loggedMode = new LoggedMode()
   #service: ClientService | undefined
   /** Undefined unless the service is that of a group in a partitioned ensemble. */
   #groupService: ReplicaGroupService | undefined
@@ -224,6 +226,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   historyChanges(): void {
     this.deployment.snapshots?.abort()
     this.#endService('history')
+    this.#loggedMode.leave(this.tree)
   }
 
   /** Applies the committed transactions that are waiting for their nodes, so that the tree has all that the engine has delivered. */
@@ -281,6 +284,13 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.changePeers.termEnded()
     this.largeNodes.termEnded()
     this.driver.termObserver?.termEnded()
+  }
+
+  /** A data group has no rules: its server refuses links by those of the root group. */
+  enforcesGrants(tail?: () => readonly Proposal[]): boolean {
+    if (this.options.group?.isRoot === false) return false
+    if (this.isInTerm) return this.stats.access.policy.mode === 'enforce'
+    return this.#loggedMode.isEnforced(this.tree, tail?.() ?? [])
   }
 
   leaderUnreachable(): void {

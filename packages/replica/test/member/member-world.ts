@@ -110,7 +110,7 @@ export class MemberWorld implements World {
 export class MemberMachine implements ClientWorld {
   readonly world: MemberWorld
   readonly serverId: number
-  readonly disk: SimulatedDisk
+  disk: SimulatedDisk
   readonly closed: TestClient[] = []
   readonly reports: ReplicaReport[] = []
   readonly stores: MemoryStoreDirectory = new MemoryStoreDirectory({
@@ -121,6 +121,8 @@ export class MemberMachine implements ClientWorld {
   isUp = false
   /** Whether the next start finds the disk full. */
   isDiskless = false
+  /** Whether the next start announces to its peers that it can enforce grants. */
+  canEnforce = true
   snapshotCount = 0
   member!: EnsembleMember
   memberships!: SimulatedMemberships
@@ -170,6 +172,7 @@ export class MemberMachine implements ClientWorld {
       },
       createMember: (port) => (this.member = new EnsembleMember(this.#memberOptions(), port)),
     })
+    if (!this.canEnforce) Object.assign(this.member['terms'], { enforcesGrants: undefined })
     driver.report = (report) => this.reports.push(report)
     const turnEnded = this.member.turnEnded.bind(this.member)
     this.member.turnEnded = () => {
@@ -188,6 +191,10 @@ export class MemberMachine implements ClientWorld {
     if (losesPower) this.disk.losePower()
     else this.disk.endProcess()
     this.stores.crash()
+  }
+
+  replaceDisk(): void {
+    this.disk = new SimulatedDisk(this.#host, this.world, { ...calmDisk, syncMostUs: 200 })
   }
 
   connectedClient(options: Partial<ConnectRequest> = {}): TestClient {

@@ -58,6 +58,11 @@ export class RevocationList {
     return isSigner
   }
 
+  /** @param serialNumber in hexadecimal digits, as it is encoded */
+  names(serialNumber: string): boolean {
+    return (this.#entries ??= this.#readEntries()).serialNumbers.has(serialNumber)
+  }
+
   /** @returns OpenSSL's error code, unless this list shows that the certificate is not revoked */
   verdictOn({ raw }: X509Certificate): string | undefined {
     const { serialNumbers, isComplete } = (this.#entries ??= this.#readEntries())

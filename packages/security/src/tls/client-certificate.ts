@@ -20,12 +20,14 @@ const aliases = new HostAliases(
 )
 
 /**
+ * @param trusted receives the certificate with its chain, which Node hands out only once
  * @returns the subject of the client's certificate, or undefined if it presented none and needs none
  * @throws Error with the reason for refusing the client
  */
 export async function verifyClient(
   socket: TLSSocket,
   { clientAuth, verifiesClientHostname, allowsReverseDns = false }: TlsConfig,
+  trusted?: (certificate: X509Certificate) => void,
 ): Promise<string | undefined> {
   if (clientAuth === 'none') return undefined
   const certificate = socket.getPeerX509Certificate()
@@ -34,6 +36,7 @@ export async function verifyClient(
     throw new Error('the other side presented no certificate')
   }
   assertTrusted(socket)
+  trusted?.(certificate)
   if (verifiesClientHostname)
     await verifyHost(certificate, plainAddress(socket.remoteAddress ?? ''), allowsReverseDns)
   return javaDistinguishedName(certificate)

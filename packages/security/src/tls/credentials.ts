@@ -4,15 +4,17 @@
  * a key that is replaced just before its certificate, is not loaded halfway.
  */
 import type { X509Certificate } from 'node:crypto'
-import type { SecureContextOptions } from 'node:tls'
+import type { SecureContextOptions, TLSSocket } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { printable, type TlsConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { LogSink } from '@quorate/consensus/internal'
 import { StoreError } from '../key-stores/store-contents.ts'
 import { chooseCiphers } from './cipher-suites.ts'
+import { verifyClient } from './client-certificate.ts'
 import { type CredentialFiles, readCredentialFiles } from './credential-files.ts'
 import { type LoadedCredentials, loadCredentials } from './load-credentials.ts'
+import { RevocableClients } from './revocable-clients.ts'
 import type { TlsContexts } from './secure-sockets.ts'
 import { certificateValidity, dayMs, describeExpiry } from './validity.ts'
 
@@ -24,6 +26,7 @@ export class TlsCredentials {
   readonly #log: LogSink<LogCode>
   readonly #cipherOptions: SecureContextOptions
   readonly #expiryTimer: NodeJS.Timeout
+  readonly #clients = new RevocableClients()
   #pollTimer: NodeJS.Timeout | undefined
   #loaded: LoadedCredentials
   #lastPolled: Reading
@@ -82,6 +85,19 @@ export class TlsCredentials {
     return this.#loaded.expiresAtMs
   }
 
+  /**
+   * Like `verifyClient`. The socket is closed if a later revocation list names its certificate.
+   * @param contexts those with which the handshake began
+   */
+  admitClient(socket: TLSSocket, contexts: TlsContexts): Promise<string | undefined> {
+    return verifyClient(socket, this.config, (certificate) => {
+      if (this.config.crlFile === undefined) return
+      this.#clients.add(socket, certificate, contexts.trust)
+      if (contexts !== this.#loaded && this.#clients.isRevoked(socket, this.#loaded.lists))
+        throw new Error("the other side's certificate is revoked")
+    })
+  }
+
   close(): void {
     this.#isClosed = true
     clearInterval(this.#expiryTimer)
@@ -113,6 +129,9 @@ export class TlsCredentials {
     }
     if (this.#isClosed) return
     this.#announce('TLS_CERTIFICATE_RELOADED', reading)
+    const count = await this.#clients.closeRevoked(this.#loaded.lists)
+    const message = `Closed the connections whose certificates are revoked: ${count}.`
+    if (count > 0) this.#write('info', 'TLS_CONNECTIONS_REVOKED', message, { count })
   }
 
   #reportFailure(reason: string): void {

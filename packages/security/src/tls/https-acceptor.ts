@@ -1,6 +1,5 @@
 /** TLS for the admin port, with the same certificate checks and reloading as on the client port. */
 import type { Socket } from 'node:net'
-import { verifyClient } from './client-certificate.ts'
 import { handshakeOf } from '../peer-tls/handshake.ts'
 import type { TlsCredentials } from './credentials.ts'
 import { acceptTls } from './secure-sockets.ts'
@@ -30,7 +29,7 @@ export class HttpsAcceptor {
     socket.disableRenegotiation()
     try {
       await handshakeOf(socket, 'secure')
-      return { socket, certificateName: await verifyClient(socket, config) }
+      return { socket, certificateName: await this.#credentials.admitClient(socket, contexts) }
     } catch (cause) {
       socket.destroy()
       throw new Error(describeTlsError(cause), { cause })

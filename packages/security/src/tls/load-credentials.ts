@@ -43,6 +43,7 @@ export interface LoadedCredentials {
   /** Whether the key store has one certificate for servers, and another that is only for clients. */
   readonly hasKeyPerRole: boolean
   readonly trust: Trust
+  readonly lists: readonly RevocationList[]
   /** The certificate for incoming connections. */
   readonly certificate: X509Certificate
   /** The earliest expiry in this server's certificate chains. */
@@ -107,6 +108,7 @@ export async function loadCredentials(
       allowsPartialChain,
       revocationOf: crl && ((certificate, issuer) => revocationOf(certificate, issuer, lists)),
     },
+    lists,
     certificate: serving.chain[0]!,
     expiresAtMs: Math.min(...own.map(({ untilMs }) => untilMs)),
     validities,

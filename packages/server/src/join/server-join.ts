@@ -207,6 +207,7 @@ export class ServerJoin {
         membership: () => this.server?.membership ?? membershipFiles.found,
         offerMembership: (membership) => this.server?.offerMembership(membership),
         isServing: () => (this.server?.mode ?? 'read-only') !== 'read-only',
+        enforcesGrants: () => operations()?.inspection.enforcesGrants === true,
         hasSessionsOf: (id) => {
           // Do not reuse an ID that a data group still lists: the group would mistake the new server for its old voter.
           const groups = operations()?.partitions?.node.placement.groups ?? []

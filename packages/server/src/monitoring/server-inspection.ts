@@ -136,6 +136,10 @@ export class ServerInspection implements InspectedServer {
     return this.figures().slowSyncCount
   }
 
+  get enforcesGrants(): boolean {
+    return this.#sources.driver.replica.inspection.enforcesGrants
+  }
+
   /** The sums over this server's replicas. */
   figures(): ReplicaFigures {
     return this.#hostedFigures()?.total ?? figuresOf(this.#root)

@@ -102,6 +102,10 @@ export class Follower implements Activity, ReceiverOwner {
     this.#server.log.syncs.request()
   }
 
+  dropRefusedPeers(): void {
+    this.#receiver.dropIfRefused()
+  }
+
   keepAlive(): void {
     this.#receiver.keepAlive(this.hasHeartbeats)
   }

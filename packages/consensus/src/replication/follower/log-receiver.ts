@@ -180,6 +180,10 @@ export class LogReceiver implements ChannelHandler {
     return at
   }
 
+  dropIfRefused(): void {
+    if (this.#channel !== undefined) this.#server.channels.dropIfRefused(this.#channel)
+  }
+
   channelClosed(reason: string): void {
     const { owner, source } = this.#parts
     if (this.phase === 'connecting')

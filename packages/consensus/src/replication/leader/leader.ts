@@ -139,6 +139,10 @@ export class Leader implements Activity, PeerOwner {
     this.#tryHandOver()
   }
 
+  dropRefusedPeers(): void {
+    for (const { channel } of this.#peers.all) this.#server.channels.dropIfRefused(channel)
+  }
+
   keepAlive(): void {
     for (const peer of this.#peers.all) peer.channel.keepAlive(peer.hasHeartbeats)
   }

@@ -106,6 +106,7 @@ export class LeadingTerm implements LeaderTerm {
     const plan = planReconfiguration(configurations.committed, request, options)
     if ('error' in plan) return plan.error
     const { membership } = plan
+    if (channels.grants.refusesChange(membership)) return ErrorCode.NewConfigNoQuorum
     const unsupported = unsupportedChange(configurations.committed, membership)
     if (unsupported !== undefined) {
       const message = `The ${state.current.engine} engine refused a reconfiguration: ${unsupported}.`

@@ -90,6 +90,8 @@ export interface ClusterIdentity {
 
 export interface Hello extends ClusterIdentity {
   readonly serverId: number
+  /** Bits of `PeerCapability`. Earlier releases send none, and ignore them. */
+  readonly capabilities?: number
 }
 
 /** What a server says about itself in every question and answer. */
@@ -164,7 +166,18 @@ const serverState: Codec<ServerState> = record({
   membership: string,
 })
 
-export const helloCodec: Codec<Hello> = record({ serverId, ...identity })
+const helloStart = record({ serverId, ...identity })
+
+export const helloCodec: Codec<Hello> = {
+  encode(writer, hello) {
+    helloStart.encode(writer, hello)
+    if (hello.capabilities) writer.writeInt(hello.capabilities)
+  },
+  decode: (reader) => ({
+    ...helloStart.decode(reader),
+    ...(reader.remaining >= 4 && { capabilities: reader.readInt() }),
+  }),
+}
 export const questionCodec: Codec<Question> = record({
   kind: checked(
     int,

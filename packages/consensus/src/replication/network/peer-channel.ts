@@ -22,8 +22,8 @@ export interface ChannelManager {
   /** The packet type of this engine's hello. */
   readonly greeting: number
   hello(): Hello
-  /** @returns the peer's server ID, or the reason why it is refused */
-  check(packet: ReceivedPacket, dialledId: number | undefined): number | string
+  /** @returns the peer's hello, or the reason why it is refused */
+  check(packet: ReceivedPacket, dialledId: number | undefined): Hello | string
   outputAppeared(channel: PeerChannel): void
   handshakeEnded(channel: PeerChannel): void
 }
@@ -37,6 +37,7 @@ export class PeerChannel implements ChannelOwner {
   readonly packets: PacketChannel
   /** −1 until the hello has arrived. */
   peerId = -1
+  capabilities = 0
   handler: ChannelHandler
   readonly #manager: ChannelManager
   readonly #dialledId: number | undefined
@@ -88,9 +89,10 @@ export class PeerChannel implements ChannelOwner {
     if (this.#dialledId === undefined && packet.type === this.#manager.greeting) this.#sendHello()
     const verdict = this.#manager.check(packet, this.#dialledId)
     if (typeof verdict === 'string') return this.fail(verdict)
-    if (this.#dialledId === undefined && !this.packets.mayClaim(serverOfLearner(verdict)))
-      return this.fail(`its credentials are not valid for server ${verdict}`)
-    this.peerId = verdict
+    if (this.#dialledId === undefined && !this.packets.mayClaim(serverOfLearner(verdict.serverId)))
+      return this.fail(`its credentials are not valid for server ${verdict.serverId}`)
+    this.peerId = verdict.serverId
+    this.capabilities = verdict.capabilities ?? 0
     this.packets.limit(electionLimits)
   }
 

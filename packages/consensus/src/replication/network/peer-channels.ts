@@ -9,6 +9,7 @@ import {
   greetingByEngine,
   refusingOtherEngines,
 } from '../../parts/engine-greeting.ts'
+import { cannotEnforceReason, type GrantGate } from '../../parts/grant-gate.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import { ReportLimiter } from '../../parts/report-limiter.ts'
 import type { Member } from '../../quorum/membership.ts'
@@ -20,13 +21,15 @@ import { isMember, unidentifiedMax } from '../../parts/peer-limits.ts'
 export class PeerChannels implements ChannelManager {
   readonly greeting: number
   readonly reports: ReportLimiter
+  readonly grants: GrantGate
   readonly #options: EngineOptions
   readonly #ports: EnginePorts
   readonly #state: DurableState
   readonly #handshakes = new Map<PeerChannel, Appointment>()
   readonly #unflushed = new Set<PeerChannel>()
 
-  constructor(options: EngineOptions, ports: EnginePorts, state: DurableState) {
+  constructor(options: EngineOptions, ports: EnginePorts, state: DurableState, grants: GrantGate) {
+    this.grants = grants
     this.#options = options
     this.#ports = ports
     this.#state = state
@@ -92,6 +95,13 @@ export class PeerChannels implements ChannelManager {
     return true
   }
 
+  /** Fails a channel that was opened before grants were enforced, if its peer cannot enforce them. @returns whether it has done so */
+  dropIfRefused(channel: PeerChannel): boolean {
+    if (!this.grants.refuses(channel.peerId, channel)) return false
+    channel.fail(cannotEnforceReason)
+    return true
+  }
+
   reportClosed({ peerId }: PeerChannel, reason: string): void {
     const who = peerId === -1 ? 'an unknown peer' : `server ${peerId}`
     this.reports.report({
@@ -111,10 +121,10 @@ export class PeerChannels implements ChannelManager {
   }
 
   hello(): Hello {
-    return { serverId: this.#options.serverId, ...this.#state.identity }
+    return { serverId: this.#options.serverId, ...this.#state.identity, capabilities: this.grants.capability }
   }
 
-  check(packet: ReceivedPacket, dialledId: number | undefined): number | string {
+  check(packet: ReceivedPacket, dialledId: number | undefined): Hello | string {
     const { engine } = this.#state.current
     if (packet.type !== this.greeting) {
       const peer = engineOfGreeting(packet.type)
@@ -135,7 +145,7 @@ export class PeerChannels implements ChannelManager {
       return this.#refuse(
         `server ${serverId} answered at the address of server ${dialledId}; check the server.N lines`,
       )
-    return serverId
+    return this.grants.refuses(serverId, hello) ? cannotEnforceReason : hello
   }
 
   outputAppeared(channel: PeerChannel): void {

@@ -18,6 +18,10 @@ export interface ElectionHost {
   leaderLeft(): void
   /** A notification carries a membership newer than the committed one, while looking and with reconfiguration enabled. */
   membershipSeen(text: string): void
+  /** Whether this server may vote for that one. Default: true. */
+  mayLead?(serverId: number): boolean
+  /** What this server's notifications announce. */
+  capabilities?(): number
 }
 
 /**

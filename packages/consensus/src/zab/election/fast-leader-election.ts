@@ -325,6 +325,7 @@ export class FastLeaderElection {
       peerEpoch,
       version: notificationVersion,
       config: this.#memberships.committed.text,
+      ...(this.#host.capabilities && { capabilities: this.#host.capabilities() }),
     }
   }
 
@@ -415,6 +416,7 @@ export class FastLeaderElection {
   }
 
   #maySupport(candidate: Candidate): boolean {
+    if (this.#host.mayLead?.(candidate.leader) === false) return false
     if (this.#reserve?.isAheadOf(candidate) === true) return false
     if (this.#avoided?.has(candidate.leader) === true) return false
     return this.#fallback?.isActive !== true || this.#electorate.isActiveVoter(candidate.leader)

@@ -115,6 +115,7 @@ export class LeadingTerm implements LeaderTerm {
     if (broadcast.hasPendingReconfiguration) return ErrorCode.ReconfigInProgress
     const plan = planReconfiguration(ports.memberships.committed, request, options)
     if ('error' in plan) return plan.error
+    if (this.#role.grants.refusesChange(plan.membership)) return ErrorCode.NewConfigNoQuorum
     // Without a quorum of the new configuration, neither this change nor any later write could be committed.
     const canVote = (id: number): boolean => isInSync(id) || broadcast.isPromotable(id, this.epoch)
     if (!plan.membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum

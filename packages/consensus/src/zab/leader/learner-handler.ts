@@ -95,6 +95,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
    * proposals received before NEWLEADER until they are committed.
    */
   isQuorate = false
+  /** Bits of `PeerCapability`. */
+  capabilities = 0
   /** The learner accepts pings before its synchronisation has begun. */
   #acceptsEarlyPings = false
   #acceptsCumulativeCommits = false
@@ -342,6 +344,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.isObserver = type === PacketType.observerInfo
     this.isQuorate = info.capabilities !== undefined
     const capabilities = info.capabilities ?? 0
+    this.capabilities = capabilities
     this.#acceptsEarlyPings = (capabilities & PeerCapability.earlyPings) !== 0
     this.#acceptsCumulativeCommits = (capabilities & PeerCapability.cumulative) !== 0
     this.acceptsOutcomes = (capabilities & PeerCapability.outcomes) !== 0

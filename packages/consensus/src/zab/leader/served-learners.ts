@@ -16,19 +16,20 @@ import {
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner-handler.ts'
 import { serverOfLearner } from '../../parts/diskless-id.ts'
+import { cannotEnforceReason } from '../../parts/grant-gate.ts'
 import { offersHeartbeats } from '../../parts/heartbeats.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class ServedLearners {
-  readonly #parts: Pick<RoleParts, 'options' | 'ports'>
+  readonly #parts: Pick<RoleParts, 'options' | 'ports' | 'grants'>
   readonly #owner: HandlerOwner
   readonly #handlers = new Set<LearnerHandler>()
   /** Handlers with unflushed output. */
   readonly #dirty = new Set<LearnerHandler>()
 
-  constructor(parts: Pick<RoleParts, 'options' | 'ports'>, owner: HandlerOwner) {
+  constructor(parts: Pick<RoleParts, 'options' | 'ports' | 'grants'>, owner: HandlerOwner) {
     this.#owner = owner
     this.#parts = parts
   }
@@ -73,6 +74,7 @@ export class ServedLearners {
       handler.dismiss('its configuration is newer than this server’s')
     else if (handler.serverId === options.serverId)
       handler.dismiss('it has the same ID as this server; give each server a unique myid')
+    else if (this.#parts.grants.refuses(handler.serverId, handler)) handler.dismiss(cannotEnforceReason)
     else {
       const serverId = serverOfLearner(handler.serverId)
       for (const other of this.#handlers)
@@ -89,7 +91,7 @@ export class ServedLearners {
     const heartbeats = offersHeartbeats(this.#parts.options) ? PeerCapability.heartbeats : 0
     const data = encodeLeaderInfo({
       protocolVersion: learnerProtocolVersion,
-      capabilities: capabilities | heartbeats | PeerCapability.unrequestedPings,
+      capabilities: capabilities | heartbeats | PeerCapability.unrequestedPings | this.#parts.grants.capability,
     })
     handler.beginPhase('has-epoch')
     handler.channel.send(PacketType.leaderInfo, makeZxid(epoch, 0), data)

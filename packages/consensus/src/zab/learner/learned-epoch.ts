@@ -36,6 +36,10 @@ export class LearnedEpoch {
     return this.#epoch
   }
 
+  get capabilities(): number {
+    return this.#capabilities
+  }
+
   /** An Apache ZooKeeper leader announces no capabilities. */
   get isLeaderQuorate(): boolean {
     return this.#capabilities !== 0

@@ -23,7 +23,7 @@ const capabilities: number =
 
 export function introduceLearner(
   channel: PacketChannel,
-  { options, ports }: Pick<RoleParts, 'options' | 'ports'>,
+  { options, ports, grants }: Pick<RoleParts, 'options' | 'ports' | 'grants'>,
   isObserver: boolean,
 ): void {
   const { serverId, isDiskless } = options
@@ -33,6 +33,7 @@ export function introduceLearner(
     configVersion: ports.memberships.committed.version,
     capabilities:
       capabilities |
+      grants.capability |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
       (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),

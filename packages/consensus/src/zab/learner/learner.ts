@@ -171,6 +171,13 @@ export class Learner implements ChannelOwner {
     this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)
   }
 
+  /** Ends the role if the leader or observer master cannot enforce grants, but would have to. @returns whether it has done so */
+  leavesRefusedPeer(): boolean {
+    if (!this.#parts.grants.refuses(this.peerId, this.#epoch)) return false
+    this.#end('LEADER_LOST', `server ${this.peerId} cannot enforce grants`)
+    return true
+  }
+
   turnEnded(): void {
     if (this.#life.isOver) return
     this.#parts.logSync.request()
@@ -287,6 +294,7 @@ export class Learner implements ChannelOwner {
   #takeLeaderInfo(packet: ReceivedPacket): void {
     if (packet.type !== PacketType.leaderInfo) return this.#unexpected(packet.type)
     this.#epoch.takeLeaderInfo(packet)
+    if (this.leavesRefusedPeer()) return
     this.#history.isCumulative = this.#epoch.leaderHas(PeerCapability.cumulative)
     const accepted = this.#parts.ports.history.acceptedEpoch
     // The observer master may follow a leader that the ensemble has since replaced, so try another peer.
@@ -367,6 +375,8 @@ export class Learner implements ChannelOwner {
         'LEADER_BROKEN',
         `unexpected NEWLEADER with zxid 0x${zxid.toString(16)} in epoch ${this.#epoch.value}`,
       )
+    // A server that was behind, or had lost its data, knows the mode only now.
+    if (this.leavesRefusedPeer()) return
     this.#isLeaderBefore35 = start < 0
     if (start >= 0 && end > start) {
       this.#membership.announced = this.#history.recordProposed(

@@ -5,6 +5,7 @@
  */
 import type { Appointment, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { Environment } from '../../ports/environment.ts'
+import type { LinkGate } from './link-gate.ts'
 import { Answer, decodePreamble, type Preamble, preambleLength } from './preamble.ts'
 
 export type Admit = (link: PeerLink) => PeerLinkListener
@@ -13,6 +14,7 @@ export interface LinkAcceptorParts {
   readonly environment: Pick<Environment, 'clock' | 'report'>
   /** How long a peer may take to send its preamble. */
   readonly timeoutMs: number
+  readonly gate: LinkGate
 }
 
 /** At this limit, the connection that has waited longest is closed. */
@@ -77,10 +79,16 @@ class IncomingLink implements PeerLinkListener {
     if (typeof preamble === 'string') return this.#refuseStranger(preamble)
     // A server waits for the answer before it sends more.
     if (rest < end || this.#link.mayClaim?.(preamble.serverId) === false) return this.refuse()
+    const { gate } = this.#parts
+    if (preamble.needsGrants !== true && gate.needsGrants(preamble)) {
+      this.#inputLength = 0
+      return this.#answer(Answer.grantsNeeded)
+    }
     const admit = this.#route(preamble)
     this.#answer(admit === undefined ? Answer.groupAbsent : Answer.accepted)
     if (admit === undefined) return this.refuse()
     this.#settle()
+    gate.opened(this.#link, preamble)
     this.#listener = admit(new ClaimedLink(this.#link, preamble.serverId))
   }
 
@@ -89,6 +97,7 @@ class IncomingLink implements PeerLinkListener {
   }
 
   closed(reason: string): void {
+    this.#parts.gate.closed(this.#link)
     this.#settle()
     this.#listener?.closed(reason)
   }

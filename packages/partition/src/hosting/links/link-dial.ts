@@ -7,13 +7,16 @@ import type {
   PeerLinkListener,
 } from '@quorate/consensus'
 import type { Environment } from '../../ports/environment.ts'
+import type { LinkGate } from './link-gate.ts'
 import { Answer, encodePreamble, type Preamble } from './preamble.ts'
 
 export interface LinkDialParts {
   readonly environment: Pick<Environment, 'clock'>
   readonly preamble: Preamble
+  readonly peerId: number
   /** How long the peer may take to answer. */
   readonly timeoutMs: number
+  readonly gate: LinkGate
   /** Connects to the peer's quorum port. */
   readonly connect: (listener: DialListener) => Dialling
   /** The peer has closed the connection without an answer. */
@@ -47,11 +50,15 @@ export class LinkDial implements Dialling, PeerLinkListener {
   received(bytes: Uint8Array, start: number, end: number): void {
     if (this.#listener !== undefined) return this.#listener.received(bytes, start, end)
     if (this.#isSettled || start === end) return
+    const { gate, preamble, peerId } = this.#parts
+    if (bytes[start] === Answer.grantsNeeded) return this.#send({ ...preamble, needsGrants: true })
+    if (bytes[start] === Answer.versionUnknown && preamble.needsGrants === true) gate.refused(peerId)
     if (bytes[start] === Answer.groupAbsent)
-      return this.#fail(`it does not run group ${this.#parts.preamble.group}`)
+      return this.#fail(`it does not run group ${preamble.group}`)
     if (bytes[start] !== Answer.accepted)
       return this.#fail('it uses another version of the protocol between groups')
     this.#settle()
+    gate.opened(this.#link!, { ...preamble, serverId: peerId })
     this.#listener = this.#dialListener.opened(this.#link!)
     if (start + 1 < end) this.#listener.received(bytes, start + 1, end)
   }
@@ -61,6 +68,7 @@ export class LinkDial implements Dialling, PeerLinkListener {
   }
 
   closed(reason: string): void {
+    this.#parts.gate.closed(this.#link!)
     if (this.#listener !== undefined) return this.#listener.closed(reason)
     if (!this.#isSettled) this.#parts.ignored()
     this.#fail(reason)
@@ -72,9 +80,13 @@ export class LinkDial implements Dialling, PeerLinkListener {
     this.#deadline = environment.clock.after(timeoutMs, () =>
       this.#fail(`no answer within ${timeoutMs} ms`),
     )
-    const bytes = encodePreamble(preamble)
-    link.write(bytes, 0, bytes.length)
+    this.#send(preamble)
     return this
+  }
+
+  #send(preamble: Preamble): void {
+    const bytes = encodePreamble(preamble)
+    this.#link!.write(bytes, 0, bytes.length)
   }
 
   #fail(reason: string): void {

@@ -4,6 +4,7 @@ import type { PeerDriver } from '@quorate/replica'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { Environment } from '../../ports/environment.ts'
 import { LinkDial } from './link-dial.ts'
+import type { LinkGate } from './link-gate.ts'
 import type { LinkKind } from '../local-replicas.ts'
 
 export interface LinkTarget {
@@ -22,6 +23,7 @@ export interface LinkDiallerParts {
   readonly peers: Pick<PeerDriver, 'dial' | 'dialChanges'> | undefined
   /** How long a peer may take to answer the preamble. */
   readonly timeoutMs: number
+  readonly gate: LinkGate
 }
 
 /** A server that is stopping also leaves a preamble unanswered, but not this often in a row. */
@@ -39,14 +41,17 @@ export class LinkDialler {
 
   dial(target: LinkTarget, listener: DialListener): Dialling {
     const { kind, group, serverId, layoutId = 0, addresses = [] } = target
-    const { environment, peers, timeoutMs } = this.#parts
+    const { environment, peers, timeoutMs, gate } = this.#parts
     if (peers === undefined)
       return environment.clock.after(0, () => listener.failed('this server is standalone'))
+    const needsGrants = gate.needsGrants(target)
     return new LinkDial(
       {
         environment,
         timeoutMs,
-        preamble: { kind, group, serverId: environment.serverId, layoutId },
+        preamble: { kind, group, serverId: environment.serverId, layoutId, needsGrants },
+        peerId: serverId,
+        gate,
         connect: (connecting) =>
           kind === 'changes' && peers.dialChanges !== undefined
             ? peers.dialChanges(serverId, connecting)

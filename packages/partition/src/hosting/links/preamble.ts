@@ -4,6 +4,8 @@
  *     preamble = "quorate-groups/1" kind:uint8 group:uint32 serverId:uint64 layoutId:uint64
  *     answer   = status:uint8
  *
+ * Version 2 has the same fields, and is known only to servers that can enforce grants. It is used only while they are enforced.
+ *
  * The dialling server sends nothing more until it has the answer. To a server that is not partitioned, the text reads as a quorum
  * packet of 1.8 GB, so it closes the connection at once.
  */
@@ -17,19 +19,24 @@ export interface Preamble {
   readonly serverId: number
   /** The layout that the group belongs to; 0 for the root group. */
   readonly layoutId: number
+  /** Version 2. */
+  readonly needsGrants?: boolean
 }
 
-export const Answer = { accepted: 0, groupAbsent: 1, versionUnknown: 2 } as const
+/** `grantsNeeded`: the dialling server must repeat its preamble in version 2. */
+export const Answer = { accepted: 0, groupAbsent: 1, versionUnknown: 2, grantsNeeded: 3 } as const
 
 const signature = Uint8Array.from('quorate-groups/1', (char) => char.codePointAt(0)!)
 const versionOffset = signature.length - 1
+const version2 = 0x32
 const kinds: readonly LinkKind[] = ['quorum', 'election', 'channel', 'changes']
 
 export const preambleLength: number = signature.length + 21
 
-export function encodePreamble({ kind, group, serverId, layoutId }: Preamble): Uint8Array {
+export function encodePreamble({ kind, group, serverId, layoutId, needsGrants }: Preamble): Uint8Array {
   const bytes = new Uint8Array(preambleLength)
   bytes.set(signature)
+  if (needsGrants === true) bytes[versionOffset] = version2
   const view = new DataView(bytes.buffer, signature.length)
   view.setUint8(0, kinds.indexOf(kind))
   view.setUint32(1, group)
@@ -46,12 +53,13 @@ export function decodePreamble(
   bytes: Uint8Array,
 ): Preamble | 'incomplete' | 'foreign' | 'versionUnknown' {
   const difference = signature.findIndex((byte, i) => i < bytes.length && bytes[i] !== byte)
-  if (difference >= 0) return difference === versionOffset ? 'versionUnknown' : 'foreign'
+  const needsGrants = difference === versionOffset && bytes[versionOffset] === version2
+  if (difference >= 0 && !needsGrants) return difference === versionOffset ? 'versionUnknown' : 'foreign'
   if (bytes.length < preambleLength) return 'incomplete'
   const view = new DataView(bytes.buffer, bytes.byteOffset + signature.length)
   const kind = kinds[view.getUint8(0)]
   const serverId = Number(view.getBigUint64(5))
   const layoutId = Number(view.getBigUint64(13))
   if (kind === undefined || ![serverId, layoutId].every(Number.isSafeInteger)) return 'foreign'
-  return { kind, group: view.getUint32(1), serverId, layoutId }
+  return { kind, group: view.getUint32(1), serverId, layoutId, ...(needsGrants && { needsGrants }) }
 }

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test'
 import type { PeerLink } from '@quorate/consensus'
 import * as fc from 'fast-check'
 import { LinkAcceptor } from '../../../src/hosting/links/link-acceptor.ts'
+import { LinkGate } from '../../../src/hosting/links/link-gate.ts'
 import {
   Answer,
   decodePreamble,
@@ -22,7 +23,7 @@ const preambles = fc.record(
 )
 
 /** Sends the chunks to an acceptor that runs every group but 9. */
-function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true) {
+function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true, mode = { isEnforced: false }) {
   const seen = {
     answers: [] as number[],
     codes: [] as string[],
@@ -42,10 +43,9 @@ function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true) 
     seen.expire = run
     return { cancel: () => (seen.expire = () => {}) }
   }
-  const acceptor = new LinkAcceptor({
-    environment: { clock: { nowMs: 0, after }, report: ({ code }) => seen.codes.push(code) },
-    timeoutMs: 1,
-  })
+  const environment = { clock: { nowMs: 0, after }, report: ({ code }: { code: string }) => seen.codes.push(code) }
+  const gate = new LinkGate(environment, () => mode.isEnforced)
+  const acceptor = new LinkAcceptor({ environment, timeoutMs: 1, gate })
   const listener = acceptor.accept(link, (preamble) => {
     if (preamble.group === 9) return undefined
     return (admitted) => {
@@ -54,7 +54,7 @@ function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true) 
     }
   })
   for (const chunk of chunks) listener.received(chunk, 0, chunk.length)
-  return seen
+  return Object.assign(seen, { gate })
 }
 
 describe('the preamble of a link', () => {
@@ -90,7 +90,7 @@ describe('the preamble of a link', () => {
   })
 
   it('is answered with the reason if its version or its group is unknown', () => {
-    assert.deepEqual(offer([valid.with(15, 0x32)]).answers, [Answer.versionUnknown])
+    assert.deepEqual(offer([valid.with(15, 0x33)]).answers, [Answer.versionUnknown])
     const absent = offer([encodePreamble({ kind: 'channel', group: 9, serverId: 2, layoutId: 7 })])
     assert.deepEqual([absent.answers, absent.isClosed], [[Answer.groupAbsent], true])
   })
@@ -98,6 +98,25 @@ describe('the preamble of a link', () => {
   it("is refused if the peer's credentials belong to another server", () => {
     const { isClosed, admitted } = offer([valid], (id) => id === 3)
     assert.deepEqual([isClosed, admitted], [true, undefined])
+  })
+
+  it('must be repeated in version 2 while grants are enforced', () => {
+    const mode = { isEnforced: true }
+    assert.equal(offer([valid, valid], undefined, mode).admitted, undefined)
+    const { answers } = offer([valid, valid.with(15, 0x32)], undefined, mode)
+    assert.deepEqual(answers, [Answer.grantsNeeded, Answer.accepted])
+  })
+
+  it('outlasts the change to enforcement only if its server accepts version 2', () => {
+    for (const accepts of [true, false]) {
+      const mode = { isEnforced: false }
+      const seen = offer([valid], undefined, mode)
+      seen.gate.review(() => assert.fail('the mode is off'))
+      mode.isEnforced = true
+      seen.gate.review((_id, probe) => (accepts ? probe.opened(offer([valid]).admitted!.link) : probe.failed('')))
+      assert.equal(seen.isClosed, !accepts)
+      seen.gate.review(() => assert.fail('a server is asked once'))
+    }
   })
 
   it('must arrive in time', () => {

@@ -14,6 +14,7 @@ interface Host {
   readonly isInTerm: boolean
   readonly apacheLeaderId: number | undefined
   entered(): void
+  enforcesGrants(): boolean
 }
 
 /** At this limit, the oldest link that another server has opened is closed. */
@@ -87,6 +88,7 @@ export class ChangePeers {
       driver: this.#host.driver,
       answerers: this.#answerers,
       isMember: (serverId) => this.#isMember(serverId),
+      enforcesGrants: () => this.#host.enforcesGrants(),
       ended: (it) => this.#served.delete(it),
     })
     this.#served.add(served)

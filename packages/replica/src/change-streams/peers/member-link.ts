@@ -2,11 +2,12 @@
  * A connection on which one replica asks another one of its group about retained changes.
  *
  *     frame    = int length · (question | answer)
- *     question = long serverId · byte type · the record of the type
+ *     question = long serverId · byte type · the record of the type · [boolean true: the sender can enforce grants]
  *     answer   = byte status · the record of the type, if the status is `ok`
  *
  * 1. One question is in flight at a time.
  * 2. Only a member gets an answer, and only under the ID that its credentials allow.
+ * 3. While grants are enforced, a member that cannot enforce them gets no answer.
  */
 import type { Appointment, Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { type Codec, JuteError, JuteReader, JuteWriter, writeInt32 } from '@quorate/protocol'
@@ -77,6 +78,7 @@ export class MemberLink implements PeerLinkListener {
         out.writeLong(this.#parts.serverId)
         out.writeByte(type.id)
         type.question.encode(out, question)
+        out.writeBoolean(true)
       })
     if (this.#isClosed) return
     if (this.#link !== undefined) return send(this.#link)
@@ -166,6 +168,7 @@ export interface ServedLinkParts {
   readonly driver: Pick<ServerDriver, 'after'>
   readonly answerers: readonly Answerer[]
   readonly isMember: (serverId: number) => boolean
+  readonly enforcesGrants: () => boolean
   readonly ended: (link: ServedLink) => void
 }
 
@@ -226,6 +229,7 @@ export class ServedLink implements PeerLinkListener {
     this.#isAnswering = true
     answerer.answer(question, (write) => {
       this.#isAnswering = false
+      if (question.remaining === 0 && this.#parts.enforcesGrants()) this.close()
       if (!this.#isClosed) sendFrame(link, write)
     })
   }

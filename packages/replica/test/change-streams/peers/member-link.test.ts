@@ -39,6 +39,14 @@ describe('a link for questions about changes', () => {
     assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end), 3), refused)
   })
 
+  it('answers no earlier release while grants are enforced', (t) => {
+    const { world, leader, followers } = peerWorld()
+    for (const { member } of world.machines) t.mock.method(member['terms'], 'enforcesGrants', () => true)
+    const end = encode(chunksBefore.question, leader.member.changeJournal!.end)
+    assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end)), { answerBytes: 0, isClosed: true })
+    assert.match(new PeerClient(followers[0]).writers()[0], /127\.0\.0\.1/)
+  })
+
   it('is not cut while it connects, although another member has already answered', (t) => {
     const { world, followers } = peerWorld()
     const [near, far] = followers

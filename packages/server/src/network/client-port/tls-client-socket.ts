@@ -10,7 +10,7 @@ import type { TLSSocket } from 'node:tls'
 import type { ClientTlsConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import { describeTlsError } from '@quorate/security'
-import { acceptTls, type TlsCredentials, verifyClient } from '@quorate/security/tls'
+import { acceptTls, type TlsCredentials } from '@quorate/security/tls'
 import { type Accepted, pausedSocket } from '../sockets/acceptance.ts'
 import type { ClientSocket, SocketListener, SocketPeer } from '../sockets/client-socket.ts'
 import { StreamSocket } from '../sockets/stream-socket.ts'
@@ -83,13 +83,14 @@ export class TlsClientSocket implements ClientSocket, Handshake {
     tcp.off('close', this.#closed).off('data', this.#receivedEarly).pause()
     tcp.unshift(this.#earlyBytes)
     this.#earlyBytes = undefined
-    const socket = acceptTls(tcp, credentials.contexts, config.tls.clientAuth)
+    const { contexts } = credentials
+    const socket = acceptTls(tcp, contexts, config.tls.clientAuth)
     this.#socket = socket
     socket.disableRenegotiation()
     const failed = (error: Error): void => this.#failHandshake(describeTlsError(error))
     // Without a tls.Server, Node reports errors after the handshake only as _tlsError.
     socket.on('error', failed).on('_tlsError', failed).on('close', this.#closed)
-    socket.once('secure', () => void this.#verify(socket))
+    socket.once('secure', () => void this.#verify(socket, contexts))
     this.#startTimeout()
   }
 
@@ -166,9 +167,9 @@ export class TlsClientSocket implements ClientSocket, Handshake {
     )
   }
 
-  async #verify(socket: TLSSocket): Promise<void> {
+  async #verify(socket: TLSSocket, contexts: TlsCredentials['contexts']): Promise<void> {
     try {
-      this.certificateName = await verifyClient(socket, this.#options.tls.config.tls)
+      this.certificateName = await this.#options.tls.credentials.admitClient(socket, contexts)
     } catch (error) {
       return this.#failHandshake(describeTlsError(error))
     }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
@@ -26,6 +27,7 @@ import { LineLog } from '../../line-log.ts'
 import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { dial, RawClient } from '../../../../../harness/raw-client.ts'
+import { until } from '../../../../../harness/wait.ts'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 const ca = await DevelopmentCa.create()
@@ -115,6 +117,16 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       await fourLetterWord(secure, 'conf', { tls: alice }),
       RegExp(`^clientPort=${port}\nsecureClientPort=${secure}\n`),
     )
+  })
+
+  it('closes the connection of a certificate that a reloaded list revokes', async (t) => {
+    const crlFile = temporaryFile('crl.pem', await ca.crl([]))
+    const { secure, log } = await start(t, `${securePort}quorate.ssl.crlFile=${crlFile}\nquorate.ssl.reloadIntervalMs=100`)
+    const [revoked, other] = [await open(secure, alice), await open(secure, bob)]
+    writeFileSync(crlFile, await ca.crl([alice]))
+    await until({ what: 'the revocation', timeoutMs: 10_000 }, () => log.lines.some(({ code }) => code === 'TLS_CONNECTIONS_REVOKED'))
+    await assert.rejects(revoked.ping())
+    assert.equal((await other.ping()).err, 0)
   })
 
   it('streams the changes that a certificate may read', async (t) => {
