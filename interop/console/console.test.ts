@@ -1,5 +1,6 @@
 /** The console in Chromium. The cases are in one test file, so that they share one browser and one standalone server. */
 import { after, afterEach, before } from 'node:test'
+import { accessCases } from './access-cases.ts'
 import { autopilotCases } from './autopilot-cases.ts'
 import { backupCases } from './backup-cases.ts'
 import { editCases } from './edit-cases.ts'
@@ -38,3 +39,4 @@ autopilotCases(() => shared)
 partitionCases(() => shared)
 lockCases(() => shared)
 trafficCases(() => shared)
+accessCases(() => shared)

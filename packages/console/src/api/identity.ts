@@ -45,17 +45,17 @@ export function signOut(): void {
   })
 }
 
-/** Reads the identity after each reconnection, sign-in and sign-out. It asks again until the server has answered. */
+/** Reads the identity after each reconnection, sign-in and sign-out. It asks again until the server has answered, and while grants apply. */
 export function trackIdentity(): () => void {
   return effect(() => {
     void generation.value
     const stop = poll(async (aborted) => {
       try {
         const answer = await request<WhoAmI>('v1/whoami', { signal: aborted })
-        stop()
+        if (answer.grants === undefined) stop()
         // The administrator's password has been replaced since the sign-in.
         if (answer.isPasswordWrong) signOut()
-        else identity.value = answer
+        else if (JSON.stringify(answer) !== JSON.stringify(identity.peek())) identity.value = answer
       } catch (error) {
         if (!(error instanceof ApiError) || error.status !== 401) return
         identity.value = undefined

@@ -61,9 +61,8 @@ function SignInDialog() {
         }}
       >
         <p class="muted">
-          Sign in as the administrator, or with other ZooKeeper digest credentials. Only the
-          administrator’s password can be checked here. Any other one is accepted, and the ACLs
-          decide what it may do.
+          Sign in as the administrator or as a user. Any other name is accepted as a ZooKeeper
+          digest identity, whose password only ACLs check.
         </p>
         {!isSecureContext && (
           <Notice tone="warning">

@@ -12,8 +12,8 @@ const isHelpOpen = signal(false)
 const setting = preference('shortcuts', ['on', 'off'])
 
 const shortcuts = [
-  ...pages.slice(0, 9).map(({ path, title }, index) => ({
-    key: String(index + 1),
+  ...pages.slice(0, 10).map(({ path, title }, index) => ({
+    key: String((index + 1) % 10),
     description: `Go to ${title}`,
     run: () => navigate(path),
   })),

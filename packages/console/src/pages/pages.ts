@@ -21,4 +21,5 @@ export const pages: readonly PageEntry[] = [
   { path: 'partitions', title: 'Partitions', icon: 'layers', load: async () => (await import('./partitions/partitions-page.tsx')).PartitionsPage },
   { path: 'traffic', title: 'Traffic', icon: 'pulse', load: async () => (await import('./traffic/traffic-page.tsx')).TrafficPage },
   { path: 'usage', title: 'Usage', icon: 'blocks', load: async () => (await import('./usage/usage-page.tsx')).UsagePage },
+  { path: 'access', title: 'Access', icon: 'key', load: async () => (await import('./access/access-page.tsx')).AccessPage },
 ]

@@ -2,11 +2,13 @@
 import type { Lock, LockContender, LockList } from '@quorate/admin/contract'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { startPath } from '../../api/grants.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { navigate, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { Card } from '../../components/card.tsx'
+import { OwnSubtrees } from '../../components/own-subtrees.tsx'
 import { Page } from '../../components/page.tsx'
 import { ScanNote } from '../../components/scan-note.tsx'
 import { Empty, Loaded } from '../../components/states.tsx'
@@ -58,7 +60,7 @@ const columns: readonly Column<Entry>[] = [
 const columnsWithoutMode = columns.filter(({ title }) => title !== 'Mode')
 
 export function LocksPage() {
-  const path = route.value.query.get('path') || '/'
+  const path = route.value.query.get('path') || startPath.value
   const [refreshMs, setRefreshMs] = useState(smallScan.refreshMs)
   const resource = useResource<LockList>('v1/locks', { query: { path }, refreshMs })
   useEffect(() => {
@@ -72,6 +74,7 @@ export function LocksPage() {
       description="Who holds each lock, semaphore or leadership, and who waits for it."
       actions={<Subtree path={path} reload={resource.reload} />}
     >
+      <OwnSubtrees page="locks" />
       <Loaded resource={resource}>
         {(list) => (
           <>

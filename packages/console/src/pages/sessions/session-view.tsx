@@ -73,7 +73,7 @@ function Summary({
   readonly session: SessionDetail
   readonly reload: () => void
 }) {
-  const { id, state, end, lastContactAt } = session
+  const { id, state, end, lastContactAt, user } = session
   const ending =
     end &&
     ([
@@ -98,6 +98,7 @@ function Summary({
           items={[
             ['Server', <ServerLink id={session.serverId} />],
             ['Client', <code>{session.clientAddress ?? unknownValue}</code>],
+            ...(user === undefined ? [] : [['User', user] as const]),
             ['Timeout', formatDuration(session.timeoutMs)],
             ['Scope', session.isLocal ? 'Local' : 'Global'],
             ['Last contact', lastContactAt === null ? unknownValue : formatDateTime(lastContactAt)],

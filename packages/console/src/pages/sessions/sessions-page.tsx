@@ -10,7 +10,7 @@ import { pageButtons } from '../../components/page-buttons.tsx'
 import { Segmented } from '../../components/segmented.tsx'
 import { Empty, Loaded } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { SessionLink } from '../../components/user-text.tsx'
+import { SessionLink, UserText } from '../../components/user-text.tsx'
 import {
   formatCount,
   formatDateTime,
@@ -44,7 +44,12 @@ const lists = [
   },
 ] as const
 
-function commonColumns({ unaskedServerIds }: SessionPage): readonly Column<Session>[] {
+const userColumn: Column<Session> = {
+  title: 'User',
+  cell: ({ user }) => user && <UserText text={user} />,
+}
+
+function commonColumns({ sessions, unaskedServerIds }: SessionPage): readonly Column<Session>[] {
   return [
     { title: 'Session', isWide: true, cell: ({ id }) => <SessionLink id={id} /> },
     {
@@ -54,6 +59,7 @@ function commonColumns({ unaskedServerIds }: SessionPage): readonly Column<Sessi
     },
     { title: 'Server', cell: ({ serverId }) => <ServerLink id={serverId} /> },
     { title: 'Client', cell: ({ clientAddress }) => <code>{clientAddress ?? unknownValue}</code> },
+    ...(sessions.some(({ user }) => user !== undefined) ? [userColumn] : []),
   ]
 }
 const liveColumns: readonly Column<Session>[] = [

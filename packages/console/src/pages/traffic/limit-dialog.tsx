@@ -24,7 +24,11 @@ interface Draft extends LimitSubject {
 }
 
 const kinds = [
-  { value: 'identity', label: 'Identity', hint: 'digest:USER, sasl:PRINCIPAL or x509:SUBJECT' },
+  {
+    value: 'identity',
+    label: 'Identity',
+    hint: 'user:NAME, digest:USER, sasl:PRINCIPAL or x509:SUBJECT',
+  },
   { value: 'address', label: 'Address', hint: 'An IP address, or a range such as 10.1.0.0/16' },
   { value: 'path', label: 'Path', hint: 'The root of a subtree, such as /jobs' },
 ] as const

@@ -9,12 +9,15 @@ import { Segmented } from '../../components/segmented.tsx'
 import { Empty, Loaded } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
 import { formatPlural } from '../../format/format.ts'
+import { isBelow } from './paths.ts'
 
 export interface SearchProps {
   readonly selected: string
   /** Empty unless results are shown. */
   readonly text: string
   readonly under: string
+  /** The widest scope that the user's grants allow. */
+  readonly top: string
 }
 
 export function SearchBox({ selected, text }: SearchProps) {
@@ -52,21 +55,21 @@ export function SearchBox({ selected, text }: SearchProps) {
   )
 }
 
-export function SearchResults({ selected, text, under }: SearchProps) {
+export function SearchResults({ selected, text, under, top }: SearchProps) {
   const result = useResource<SearchResult>('v1/search', {
     query: { path: under, text, in: 'both' },
   })
   const scopes = [
-    { value: '/', label: 'Whole tree' },
-    ...[under === '/' ? selected : under]
-      .filter((path) => path !== '/')
+    { value: top, label: top === '/' ? 'Whole tree' : 'Whole grant' },
+    ...[under === top ? selected : under]
+      .filter((path) => isBelow(path, top))
       .map((value) => ({ value, label: 'Subtree' })),
   ]
   const setScope = (scope: string): void =>
     navigate('tree', { path: selected, search: text, under: scope })
   return (
     <div class="tree-results stack">
-      {scopes.length > 1 && (
+      {(scopes.length > 1 || top !== '/') && (
         <div class="row">
           <Segmented label="Search in" options={scopes} value={under} onChange={setScope} />
           {under !== '/' && (

@@ -4,6 +4,7 @@ import { effect, untracked } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { generation } from '../../api/connection.ts'
 import { authorization } from '../../api/credentials.ts'
+import { ownSubtreeOf, ownSubtrees, startPath } from '../../api/grants.ts'
 import { isReadOnly } from '../../api/identity.ts'
 import { navigate, route } from '../../app/router.ts'
 import { Badge } from '../../components/badge.tsx'
@@ -36,12 +37,18 @@ function onChanged(parent: string, next: string): void {
 
 export function TreePage() {
   const { query } = route.value
-  const selected = query.get('path') || '/'
-  const search = { selected, text: query.get('search') ?? '', under: query.get('under') || '/' }
+  const selected = query.get('path') || startPath.value
+  const top = ownSubtreeOf(selected) ?? startPath.value
+  const search = {
+    selected,
+    top,
+    text: query.get('search') ?? '',
+    under: query.get('under') || top,
+  }
   const node = useNode(selected)
   const isValid = node.error?.status !== 400
   const isSearching = search.text !== ''
-  useEffect(() => outline.refresh(), [generation.value])
+  useEffect(() => outline.refresh(), [generation.value, ownSubtrees.value.join()])
   useEffect(() => outline.reveal(selected), [selected, isSearching])
   const isLive = liveNodes.value !== undefined
   const status = (

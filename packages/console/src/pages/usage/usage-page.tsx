@@ -1,10 +1,12 @@
 /** What takes up the tree, as a picture and a table: `#/usage?path=/app&sort=bytes`. */
 import './usage.css'
 import type { SubtreeUsage, TreeUsage } from '@quorate/admin/contract'
+import { startPath } from '../../api/grants.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { href, navigate, route } from '../../app/router.ts'
 import { Button } from '../../components/button.tsx'
 import { Card } from '../../components/card.tsx'
+import { OwnSubtrees } from '../../components/own-subtrees.tsx'
 import { Page } from '../../components/page.tsx'
 import { ScanNote } from '../../components/scan-note.tsx'
 import { Segmented } from '../../components/segmented.tsx'
@@ -28,7 +30,7 @@ const tableRowsMax = 25
 
 export function UsagePage() {
   const { query } = route.value
-  const path = query.get('path') || '/'
+  const path = query.get('path') || startPath.value
   const measure = measures.find(({ value }) => value === query.get('sort')) ?? measures[0]!
   const sort = measure.value
   const resource = useResource<TreeUsage>('v1/usage', {
@@ -52,6 +54,7 @@ export function UsagePage() {
       description="What takes up the tree. Select a subtree to look into it."
       actions={actions}
     >
+      <OwnSubtrees page="usage" />
       <nav class="usage-trail mono" aria-label="Ancestors">
         {[...ancestorsOf(path), path].map((it) => (
           <a

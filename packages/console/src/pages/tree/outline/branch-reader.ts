@@ -1,9 +1,13 @@
 /** Reads the children of an open node, a page at a time. */
-import type { ChildrenPage } from '@quorate/admin/contract'
+import type { ChildrenPage, ChildrenQuery } from '@quorate/admin/contract'
+import { namesTowardsGrants } from '../../../api/grants.ts'
 import { request } from '../../../api/request.ts'
 import { type Branch, pageSize } from './rows.ts'
 
 const pagesMax = 8
+
+type Listing = Pick<ChildrenPage, 'children' | 'offset' | 'total' | 'isStale'> &
+  Partial<ChildrenPage>
 
 export function newBranch(path: string): Branch {
   const unknown = { total: undefined, pzxid: undefined, problem: undefined }
@@ -21,9 +25,9 @@ export function forgetChildren(branch: Branch, problem: string | undefined): voi
 export async function readPage(branch: Branch, page: number): Promise<boolean> {
   const { path, revision, pages } = branch
   const query = { path, offset: page * pageSize, limit: pageSize }
-  const { children, total, stat, isStale } = await request<ChildrenPage>('v1/children', { query })
+  const { children, total, stat, isStale } = await list(query)
   branch.total = total
-  branch.pzxid = stat.pzxid
+  branch.pzxid = stat?.pzxid
   // Outdated pages overlap with this one if children were added or removed.
   const names = new Set(children.map(({ name }) => name))
   for (const [number, old] of pages) {
@@ -51,10 +55,22 @@ export async function locate(branch: Branch, name: string): Promise<void> {
 }
 
 /** The first child whose name does not sort before the text. */
-export function firstFrom(path: string, text: string): Promise<ChildrenPage> {
+export function firstFrom(path: string, text: string): Promise<Listing> {
   // No name contains U+FFFF, so none lies between `after` and the text.
   const previous = String.fromCharCode(text.charCodeAt(text.length - 1) - 1)
   const before = `${text.slice(0, -1)}${previous}\uffff`
   const after = before.isWellFormed() ? before : text
-  return request<ChildrenPage>('v1/children', { query: { path, after, limit: 1 } })
+  return list({ path, after, limit: 1 })
+}
+
+/** The user may not list a node above its subtrees, so that node shows only the way to them. */
+async function list(query: ChildrenQuery & { readonly limit: number }): Promise<Listing> {
+  const { path, after = '', limit } = query
+  const names = namesTowardsGrants(path)
+  if (names.length === 0) return await request<ChildrenPage>('v1/children', { query })
+  const offset = query.offset ?? names.filter((name) => name <= after).length
+  const children = names
+    .slice(offset, offset + limit)
+    .map((name) => ({ name, state: 'denied', stat: null }) as const)
+  return { children, offset, total: names.length, isStale: false }
 }

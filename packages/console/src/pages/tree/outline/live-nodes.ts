@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import type { NodeState, WatchEvent } from '@quorate/admin/contract'
 import { useEffect } from 'preact/hooks'
 import { generation } from '../../../api/connection.ts'
+import { ownSubtreeOf } from '../../../api/grants.ts'
 import { requestStream } from '../../../api/request.ts'
 
 const pathsMax = 200
@@ -17,7 +18,8 @@ type Listener = (path: string, state: NodeState) => void
 
 /** A hidden tab closes its stream, because a browser allows only six connections to a server. */
 export function useLiveNodes(paths: readonly string[], listener: Listener): void {
-  const watched = [...new Set(paths)].slice(0, pathsMax).toSorted()
+  const granted = paths.filter((path) => ownSubtreeOf(path) !== undefined)
+  const watched = [...new Set(granted)].slice(0, pathsMax).toSorted()
   useEffect(() => {
     let stream = new AbortController()
     let timer: number | undefined
@@ -34,7 +36,7 @@ export function useLiveNodes(paths: readonly string[], listener: Listener): void
         start(retryMs)
       }
       const open = (): void => void follow(watched, listener, current.signal).then(onEnd, onEnd)
-      if (!document.hidden) timer = setTimeout(open, delayMs)
+      if (!document.hidden && watched.length > 0) timer = setTimeout(open, delayMs)
     }
     const restart = (): void => start(settleMs)
     restart()

@@ -1,4 +1,5 @@
 /** The keys of the WAI-ARIA tree pattern. */
+import { namesTowardsGrants } from '../../../api/grants.ts'
 import { liveNodes } from './live-nodes.ts'
 import type { Outline } from './outline.ts'
 import type { Row } from './rows.ts'
@@ -11,7 +12,7 @@ let typed: { readonly text: string; readonly parent: string; readonly atMs: numb
 export function isExpandable({ path, child }: Row): boolean {
   if (path === undefined) return false
   const stat = (liveNodes.value?.get(path) ?? child)?.stat
-  return path === '/' || (stat?.numChildren ?? 0) > 0
+  return path === '/' || (stat?.numChildren ?? 0) > 0 || namesTowardsGrants(path).length > 0
 }
 
 /** @returns whether the key belongs to the tree */

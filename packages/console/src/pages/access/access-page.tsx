@@ -1,0 +1,73 @@
+/** Who may use which subtree, and whether that is enforced. */
+import type { Access, AccessChange, AccessMode, AccessReport } from '@quorate/admin/contract'
+import { useState } from 'preact/hooks'
+import { mayAdminister } from '../../api/identity.ts'
+import { useResource } from '../../api/use-resource.ts'
+import { Badge } from '../../components/badge.tsx'
+import { Button } from '../../components/button.tsx'
+import { Card } from '../../components/card.tsx'
+import { OwnSubtrees } from '../../components/own-subtrees.tsx'
+import { Page } from '../../components/page.tsx'
+import { Loaded } from '../../components/states.tsx'
+import { toast } from '../../components/toast.tsx'
+import { Report, Rules } from './access-lists.tsx'
+import { type Change, ChangeDialog, ResultDialog } from './change-dialog.tsx'
+import { modeEffects, setMode } from './changes.tsx'
+
+const refreshMs = 5_000
+const modes = ['off', 'report', 'enforce'] as const
+const tones = { off: 'neutral', report: 'info', enforce: 'good' } as const
+
+export function AccessPage() {
+  const [change, propose] = useState<Change>()
+  // It is kept here, so that a generated password appears even if its form was closed meanwhile.
+  const [result, setResult] = useState<AccessChange>()
+  const access = useResource<Access>('v1/access', { refreshMs })
+  const mode = access.data?.mode ?? 'off'
+  const report = useResource<AccessReport>(mode === 'off' ? undefined : 'v1/access/report', {
+    refreshMs,
+  })
+  const reload = (): void => [access, report].forEach((it) => it.reload())
+  const onClose = (): void => propose(undefined)
+  const onChanged = (answer: AccessChange): void => {
+    onClose()
+    if (answer.password === undefined && answer.warnings.length === 0) toast(answer.message)
+    else setResult(answer)
+  }
+  const switchTo = (next: AccessMode) =>
+    next !== mode && (
+      <Button onClick={() => propose(setMode(next, riskOf({ mode, next }, report.data)))}>
+        Switch to {next}
+      </Button>
+    )
+  return (
+    <Page title="Access" description="Users, and the subtrees that they may read or write.">
+      <OwnSubtrees page="tree" />
+      <Loaded resource={access}>
+        {(rules) => (
+          <>
+            <Card
+              title={['Mode ', <Badge tone={tones[mode]}>{mode}</Badge>]}
+              actions={mayAdminister.value && modes.map(switchTo)}
+            >
+              {modeEffects[mode]}
+            </Card>
+            <Rules {...rules} propose={propose} />
+          </>
+        )}
+      </Loaded>
+      {mode !== 'off' && (
+        <Loaded resource={report}>{(data) => <Report {...data} propose={propose} />}</Loaded>
+      )}
+      {change && <ChangeDialog {...{ change, reload, onChanged, onClose }} />}
+      {result && <ResultDialog {...result} onClose={() => setResult(undefined)} />}
+    </Page>
+  )
+}
+
+function riskOf({ mode, next }: Record<'mode' | 'next', AccessMode>, report?: AccessReport) {
+  if (next !== 'enforce') return mode === 'enforce' && 'Grants stop keeping applications apart.'
+  if (report === undefined) return 'There is no report yet. The mode report shows what would fail.'
+  if (report.refusals.length > 0) return 'The report lists requests that will fail from now on.'
+  return report.omittedCount + report.unaskedServerIds.length > 0 && 'The report is incomplete.'
+}

@@ -1,0 +1,163 @@
+/** The changes that the page offers, each with its form and its request. */
+import type { AccessMode, AccessUser, GrantKey, GrantProposal } from '@quorate/admin/contract'
+import { Field } from '../../components/field.tsx'
+import { Notice } from '../../components/states.tsx'
+import { UserText } from '../../components/user-text.tsx'
+import { visibleText } from '../../format/visible-text.ts'
+import type { Change } from './change-dialog.tsx'
+
+export const modeEffects: Readonly<Record<AccessMode, string>> = {
+  off: 'Grants are ignored, and only ACLs protect nodes. Passwords and revocations still apply.',
+  report: 'Requests without a grant succeed, and appear in the report.',
+  enforce: 'Requests without a grant fail with NoAuth. Administrators need no grant.',
+}
+
+const subjects = 'A user’s name, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone'
+const keepOldHours = { 'No longer': 0, 'For an hour': 1, 'For a day': 24, 'For a week': 168 }
+
+const textField = (name: string, hint: string, value = '', isRequired = true) => (
+  <Field label={name} hint={hint}>
+    <input name={name} class="mono" spellcheck={false} defaultValue={value} required={isRequired} />
+  </Field>
+)
+const choiceField = (name: string, choices: readonly string[]) => (
+  <Field label={name}>
+    <select name={name}>
+      {choices.map((it) => (
+        <option key={it}>{it}</option>
+      ))}
+    </select>
+  </Field>
+)
+const passwordField = (isInUse = false) => (
+  <Field
+    label="Password"
+    hint={isInUse ? 'The one that its clients use now' : 'Leave it empty to generate one.'}
+  >
+    <input name="Password" type="password" autocomplete="new-password" required={isInUse} />
+  </Field>
+)
+const endSessionsField = () => (
+  <label>
+    <input name="end" type="checkbox" /> Also end its sessions, which releases their locks
+  </label>
+)
+const rolesField = (roles: readonly string[] = []) =>
+  textField('Roles', 'Optional, and separated by spaces', roles.join(' '), false)
+const rolesIn = (text: string): string[] => [...new Set(text.match(/[^\s,]+/g))]
+
+export const setMode = (mode: AccessMode, warning: string | false): Change => ({
+  title: `Switch to the mode ${mode}?`,
+  action: 'Switch the mode',
+  isDangerous: warning !== false,
+  content: [<p>{modeEffects[mode]}</p>, warning && <Notice tone="warning">{warning}</Notice>],
+  route: 'mode',
+  request: () => ({ method: 'PUT', body: { mode } }),
+})
+
+/** @param name one that clients use already, so a generated password would lock them out */
+export const addUser = (name?: string): Change => ({
+  title: 'Add a user',
+  action: 'Add the user',
+  content: [
+    textField('Name', 'Letters, digits and _ . @ -', name),
+    passwordField(name !== undefined),
+    rolesField(),
+  ],
+  route: 'users',
+  request: (field) => {
+    const [password, roles] = [field('Password') || undefined, rolesIn(field('Roles'))]
+    return { method: 'POST', body: { name: field('Name').trim(), password, roles } }
+  },
+})
+
+export const rotate = ({ name }: AccessUser): Change => ({
+  title: `Rotate the password of ${name}`,
+  action: 'Rotate the password',
+  content: [
+    passwordField(),
+    choiceField('Keep the old one', Object.keys(keepOldHours)),
+    <p class="muted">When the old password ends, the connections that use it are closed.</p>,
+  ],
+  route: 'users',
+  request: (field) => {
+    const hours = keepOldHours[field('Keep the old one') as keyof typeof keepOldHours]
+    const rotation = { password: field('Password') || undefined, keepOldMs: hours * 3_600_000 }
+    return { method: 'PATCH', body: { name, rotation } }
+  },
+})
+
+export const setRoles = ({ name, roles }: AccessUser): Change => ({
+  title: `Change the roles of ${name}`,
+  action: 'Set the roles',
+  content: rolesField(roles),
+  route: 'users',
+  request: (field) => ({ method: 'PATCH', body: { name, roles: rolesIn(field('Roles')) } }),
+})
+
+export const removeUser = ({ name }: AccessUser): Change => ({
+  title: `Remove the user ${name}?`,
+  action: 'Remove the user',
+  isDangerous: true,
+  content: [
+    <p>This deletes its grants, revokes its name and closes its connections.</p>,
+    endSessionsField(),
+  ],
+  route: 'users',
+  request: (field) => ({ method: 'DELETE', query: { name, endSessions: field('end') !== '' } }),
+})
+
+export const addGrant = ({
+  subject,
+  path,
+  allow,
+  warning,
+}: Partial<GrantProposal> = {}): Change => ({
+  title: 'Add a grant',
+  action: 'Add the grant',
+  content: [
+    textField('Subject', subjects, subject),
+    textField('Path', 'The root of a subtree, such as /orders', path),
+    choiceField('Allow', allow === 'write' ? ['write', 'read'] : ['read', 'write']),
+    <p class="muted">Write includes read. A request also has to pass the node’s ACL.</p>,
+    warning && <Notice tone="warning">{visibleText(warning)}</Notice>,
+  ],
+  route: 'grants',
+  request: (field) => ({
+    method: 'PUT',
+    body: { subject: field('Subject'), path: field('Path'), allow: field('Allow') },
+  }),
+})
+
+export const removeGrant = ({ subject, path }: GrantKey): Change => ({
+  title: 'Remove this grant?',
+  action: 'Remove the grant',
+  isDangerous: true,
+  content: <UserText text={`${subject} loses its grant on ${path}, also on open connections.`} />,
+  route: 'grants',
+  request: () => ({ method: 'DELETE', query: { subject, path } }),
+})
+
+export const revoke = (): Change => ({
+  title: 'Revoke an identity',
+  action: 'Revoke the identity',
+  isDangerous: true,
+  content: [
+    <p>Its connections are closed, and it cannot log in, whatever the mode.</p>,
+    textField('Subject', 'A user’s name, x509:SUBJECT or sasl:PRINCIPAL'),
+    endSessionsField(),
+  ],
+  route: 'revocations',
+  request: (field) => ({
+    method: 'PUT',
+    body: { subject: field('Subject'), endSessions: field('end') !== '' },
+  }),
+})
+
+export const restore = (subject: string): Change => ({
+  title: 'Restore this identity?',
+  action: 'Restore the identity',
+  content: <UserText text={`${subject} can then log in again.`} />,
+  route: 'revocations',
+  request: () => ({ method: 'DELETE', query: { subject } }),
+})
