@@ -41,6 +41,7 @@ const regressions = [
 ]
 const short = '--duration-ms 8000'
 const stores = `${short} --storage mixed --clients 6 --load 60`
+const tenants = '--tenant-clients 3 --storage mixed --clients 2 --load 30 --duration-ms 3000'
 
 // prettier-ignore
 const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]>> = {
@@ -72,6 +73,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['seeds/stores', 70, 'light', fresh(rotation, 4, stores)],
     ['seeds/autopilot', 30, 'light', fresh(rotation, 4, '--autopilot')],
     ['seeds/partitions', 95, 'light', fresh(rotation, 4, '--partitions')],
+    ['seeds/grants', 25, 'light', fresh(rotation, 1, tenants, `${tenants} --partitions`)],
   ],
 
   rotating: () => [
@@ -161,9 +163,9 @@ function eachEngine(options: string): Check {
   return simulate(...consensusEngines.map((engine) => `--consensus ${engine} ${options}`))
 }
 
-/** `count` seeds for each engine. */
-function fresh(rotation: Rotation, count: number, options: string): Check {
-  const runs = consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`)
+/** `count` seeds for each engine and each set of options. */
+function fresh(rotation: Rotation, count: number, ...optionSets: readonly string[]): Check {
+  const runs = optionSets.flatMap((options) => consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`))
   return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
 }
 

@@ -41,6 +41,7 @@ export interface RunRequest {
   readonly memberClientCount?: number | undefined
   readonly streamClientCount?: number | undefined
   readonly floodClientCount?: number | undefined
+  readonly tenantClientCount?: number | undefined
   readonly loadPerSecond?: number | undefined
   /** The names of the faults to inject. All others are disabled. */
   readonly faultNames?: readonly string[] | undefined
@@ -135,6 +136,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
     ...option('member-clients', request.memberClientCount),
     ...option('stream-clients', request.streamClientCount),
     ...option('flood-clients', request.floodClientCount),
+    ...option('tenant-clients', request.tenantClientCount),
     ...option('load', request.loadPerSecond),
     ...option('workload', request.workload),
     ...(names === undefined ? [] : [`--faults ${names.length === 0 ? 'none' : names.join(',')}`]),

@@ -57,6 +57,7 @@ export class RunSummary {
       ...this.#countsOf('HOLD', 'held connections'),
       ...this.#countsOf('STREAM', 'change streams'),
       ...this.#countsOf('KEEPER', 'Keeper writes'),
+      ...this.#countsOf('GRANTS', 'grants'),
       ...this.#countsOf('OPERATOR', 'operator'),
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),

@@ -8,6 +8,8 @@
 import { type ConsensusName, parseMembership } from '@quorate/consensus'
 import { AutopilotEnsemble } from './autopilot/autopilot-ensemble.ts'
 import { AutopilotFleet } from './autopilot/autopilot-fleet.ts'
+import { changeOverlaps } from './checkers/access/change-overlaps.ts'
+import { Grants } from './checkers/access/grants.ts'
 import type { Checker } from './checkers/checker.ts'
 import { Starvation } from './checkers/starvation.ts'
 import { standardCheckers } from './checkers/standard-checkers.ts'
@@ -16,7 +18,7 @@ import {
   createApplications,
   noApplications,
 } from './client/applications.ts'
-import type { ClientProcess } from './client/client-process.ts'
+import type { ClientProcess, ClientSettings } from './client/client-process.ts'
 import { RealClient } from './client/real-client.ts'
 import { SimulatedClient } from './client/simulated-client.ts'
 import type { LineSink } from './event-log.ts'
@@ -39,6 +41,8 @@ import { drawTopology, type Topology, type TopologyOptions } from './topology.ts
 import { administratorSettings, Floods, floodSettings, LimitChanges } from './workload/floods.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
+import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
+import type { Workload } from './workload/workload.ts'
 import { usPerMs } from './world.ts'
 
 export type { SimulationResult, Violation }
@@ -62,6 +66,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly realClientCount: number | undefined
   /** Extra clients that flood the servers while an administrator changes the limits. Default: none. */
   readonly floodClientCount?: number | undefined
+  /** Extra clients whose grants and passwords an administrator keeps changing. Default: none. */
+  readonly tenantClientCount?: number | undefined
   /** Operations per virtual second from all clients together, provided that replies are prompt. */
   readonly loadPerSecond: number
   /** The name of one workload, or undefined for all of them. */
@@ -156,6 +162,7 @@ class Simulation extends Runner {
       ...(this.#fleet.clients ?? []),
       ...this.#createClients(),
       ...this.#createFloods(),
+      ...this.#createTenants(),
     ]
     const targets = faultTargets(this.#fleet, { world, network, clients: this.#clients })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
@@ -283,19 +290,40 @@ class Simulation extends Runner {
   }
 
   #createFloods(): readonly ClientProcess[] {
-    const { world, network } = this
+    const { world } = this
     const { floodClientCount = 0 } = this.#options
     if (floodClientCount === 0) return []
     this.checkers.add([new Starvation()])
     const floods = new Floods(world.random.fork('floods'))
-    return Array.from({ length: floodClientCount + 1 }, (_, at) => {
-      const host = new Host(at === 0 ? 'administrator' : `flood${at}`, this.scheduler)
-      const workload = at === 0 ? new LimitChanges(world.random.fork('limits')) : floods
-      const servers = this.#fleet.clientHosts
-      const settings = { ...(at === 0 ? administratorSettings : floodSettings), servers }
-      network.addHost(host)
-      return new SimulatedClient(host, { world, network, settings, workload })
-    })
+    const changes = new LimitChanges(world.random.fork('limits'))
+    return [
+      this.#createExtra('administrator', administratorSettings, changes),
+      ...Array.from({ length: floodClientCount }, (_, at) => this.#createExtra(`flood${at + 1}`, floodSettings, floods)),
+    ]
+  }
+
+  #createTenants(): readonly ClientProcess[] {
+    const { world } = this
+    const { tenantClientCount = 0 } = this.#options
+    if (tenantClientCount === 0) return []
+    const count = (what: string): void => world.reported(`GRANTS ${what}`)
+    const checkers = [new Grants(count), changeOverlaps(count)]
+    this.checkers.add(checkers)
+    this.#fleet.rootCheckers?.add(checkers)
+    const changes = new AccessChanges(world.random.fork('access'))
+    const tenants = new Tenants(world.random.fork('tenants'), changes)
+    return [
+      this.#createExtra('access-administrator', administratorSettings, changes),
+      ...Array.from({ length: tenantClientCount }, (_, at) => this.#createExtra(`tenant${at + 1}`, tenantSettings, tenants)),
+    ]
+  }
+
+  #createExtra(name: string, own: Omit<ClientSettings, 'servers'>, workload: Workload): ClientProcess {
+    const { world, network } = this
+    const host = new Host(name, this.scheduler)
+    const settings = { ...own, servers: this.#fleet.clientHosts }
+    network.addHost(host)
+    return new SimulatedClient(host, { world, network, settings, workload })
   }
 
   /** By default, two or three of every twelve clients. */

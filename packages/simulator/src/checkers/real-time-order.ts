@@ -3,6 +3,7 @@ import { isLinearizable, isWrite } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
 import { formatZxid } from '../history/txn-history.ts'
 import { isRefusedByLimit } from '../workload/floods.ts'
+import { isRefusedByGrants } from '../workload/tenants.ts'
 import type { Checker } from './checker.ts'
 
 interface Asked {
@@ -64,14 +65,16 @@ export class RealTimeOrder implements Checker {
     this.#asked.get(connection)?.set(xid, { isWrite: isWrite(operation), floor: this.#floor })
   }
 
-  #replied({ connection, xid, zxid, client, err, operation }: Replied): string | undefined {
+  #replied(reply: Replied): string | undefined {
+const { connection, xid, zxid, client, err, operation } = reply
     const open = this.#asked.get(connection)
     if (open === undefined) return undefined
     const before = open.get(xid)
     open.delete(xid)
     this.#show(zxid)
     // The zxid of a request that was rejected without being evaluated proves nothing.
-    if (before === undefined || refusals.has(err) || isRefusedByLimit(operation, err))
+    if (before === undefined || refusals.has(err)) return undefined
+if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply))
       return undefined
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight

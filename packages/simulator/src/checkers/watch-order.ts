@@ -13,6 +13,7 @@ import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Disconnected, Notified, Observation, Replied } from '../history/observation.ts'
 import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
 import { stepsOf, type Step } from '../history/txn-steps.ts'
+import { isTenant } from '../workload/guarded.ts'
 import type { Checker } from './checker.ts'
 import { WatchTables } from './watch-tables.ts'
 
@@ -51,8 +52,8 @@ export class WatchOrder implements Checker {
   observe(observation: Observation): string | undefined {
     switch (observation.type) {
       case 'connected':
-        // A read-only server may report changes that were never committed.
-        if (observation.isReadOnly === true) {
+        // A read-only server may report changes that were never committed, and grants withhold some of a tenant's events.
+        if (observation.isReadOnly === true || isTenant(observation.client)) {
           this.#left.delete(observation.client)
           return undefined
         }

@@ -230,12 +230,16 @@ export class SimulatedClient implements ClientProcess {
     })
     if (link.isReadOnly)
       this.#later(readOnlyStayMs, 'looks for another server', () => this.#leave(link))
+    const opening = this.#isStopping ? [] : [...(this.#workload.opening?.() ?? [])]
+    // Some stock clients log in before they restore their watches, and others afterwards.
+    if (opening.length > 0 && this.#random.chance(0.5)) this.#ask(link, opening.shift()!)
     const relativeZxid = this.#answeredZxid
     for (const watches of this.#watches.packets(this.#settings.splitsSetWatches === true))
       this.#send(link, Xid.setWatches, { type: 'setWatches', relativeZxid, watches })
     link.zxid = response.outcomes?.zxid ?? 0
     const query = response.outcomes && this.#lostWrites.query(this.#session)
     if (query !== undefined) this.#ask(link, query)
+    for (const operation of opening) this.#ask(link, operation)
     this.#think()
   }
 

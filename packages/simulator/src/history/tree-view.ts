@@ -1,5 +1,6 @@
 /** A tree as plain data, to compare with another or with a model. */
 import type { SessionId, Zxid } from '@quorate/protocol'
+import { accessPath } from '@quorate/replica/internal'
 import { rootNode, type Tree } from '@quorate/tree'
 
 export interface NodeView {
@@ -23,19 +24,24 @@ export interface TreeView {
   /** By path. Nodes below /zookeeper have special counters and are left out. */
   readonly nodes: ReadonlyMap<string, NodeView>
   readonly timeoutMsBySession: ReadonlyMap<SessionId, number>
+  /** The stored users and grants, if there are any. */
+  readonly accessRules?: string | undefined
 }
 
 export function viewTree(tree: Tree): TreeView {
   const nodes = new Map<string, NodeView>()
+  let accessRules: string | undefined
   for (const node of [rootNode, ...tree.znodes.descendants(rootNode)]) {
     const path = tree.znodes.pathText(node) || '/'
     if (!path.startsWith('/zookeeper')) nodes.set(path, viewNode(tree, node))
+    else if (path === accessPath) accessRules = charsOf(tree.znodes.dataCopy(node)) ?? undefined
   }
   return {
     lastZxid: tree.lastZxid,
     digest: digestOf(tree),
     nodes,
     timeoutMsBySession: new Map(tree.timeoutMsBySession),
+    accessRules,
   }
 }
 

@@ -6,6 +6,7 @@ import type { GroupId } from '@quorate/partition'
 import { ErrorCode } from '@quorate/protocol'
 import { superCredentials } from '../client/super-user.ts'
 import type { Prng } from '../prng.ts'
+import { tenantUnits } from '../workload/tenants.ts'
 import { usPerMs } from '../world.ts'
 import type { ScriptedClient } from './bed/scripted-client.ts'
 import { workloadUnits } from './model/units.ts'
@@ -98,6 +99,7 @@ export class PartitionOperator {
     if (busy === undefined) return
     // Keeper's writes create and remove the top nodes of the passing units.
     if (this.#ensemble.runner.world.hasKeeperApi === true) busy.push(...passingUnits)
+    busy.push(...tenantUnits.filter((unit) => this.#ensemble.history.tree.nodes.has(unit)))
     const unit = random.pick(random.chance(0.85) ? busy : [...lastingUnits, ...passingUnits])
     random.pick(this.#ensemble.machines).requestMove(unit, this.#pickGroup())
   }

@@ -5,6 +5,7 @@
  * 1. When the faults end, so do the bursts. Each scripted client completes a write, and closes its session or leaves it to expire.
  * 2. The fleet is settled when every move and close has finished, and only the sessions of the real clients remain.
  */
+import type { CheckerSet } from '../checkers/checker-set.ts'
 import { Liveness } from '../checkers/consensus/liveness.ts'
 import type { ClientProcess } from '../client/client-process.ts'
 import type { StreamPlan } from '../client/stream-client.ts'
@@ -119,6 +120,7 @@ class PartitionedFleet implements Fleet {
   readonly clientHosts: readonly string[]
   readonly clients: readonly ClientProcess[]
   readonly workload: Workload
+  readonly rootCheckers: CheckerSet
   readonly #runner: Runner
   readonly #groups: PartitionedEnsemble
   readonly #options: BedOptions
@@ -140,6 +142,7 @@ class PartitionedFleet implements Fleet {
     this.#random = random
     this.#bursts = new Bursts(runner, random.fork('bursts'))
     this.machines = groups.machines
+    this.rootCheckers = groups.checkers.root
     this.ensemble = options.isStandalone ? undefined : groups.root
     this.clientHosts = groups.machines.map(({ host }) => host.name)
     this.workload = new MixedWorkload(

@@ -1,4 +1,5 @@
 /** The servers of a run: a standalone server or an ensemble. Autopilot and partitioning extend it. */
+import type { CheckerSet } from '../checkers/checker-set.ts'
 import type { ClientProcess } from '../client/client-process.ts'
 import type { StreamPlan } from '../client/stream-client.ts'
 import type { Workload } from '../workload/workload.ts'
@@ -12,6 +13,8 @@ export interface Fleet {
   readonly clientHosts: readonly string[]
   /** Clients that the topology adds to those of the run. */
   readonly clients?: readonly ClientProcess[]
+  /** Gets the observations of the root group's replicas, which the checkers of a partitioned run do not. */
+  readonly rootCheckers?: CheckerSet
   /** Replaces the standard workloads. */
   readonly workload?: Workload
   /** What the readers of streams follow instead of the standard workloads. */

@@ -35,7 +35,7 @@ export function isRefusedByLimit(operation: Operation | undefined, err: number):
   return 'path' in operation && operation.path.startsWith(root)
 }
 
-/** Whether it writes the limits or their parent. The models of the tree leave out `/zookeeper`. */
+/** Whether it writes the limits, the access rules or their parent. The models of the tree leave out `/zookeeper`. */
 export function isLimitChange(operation: Operation): boolean {
   return 'path' in operation && operation.path.startsWith('/zookeeper/cluster')
 }

@@ -9,7 +9,7 @@ export const entryPath: string = `${guardedRoot}/entry`
 /** The name of each reader's host begins with this. */
 export const readerName = 'reader'
 
-const addresses = { reader: '127.0.0.2', other: '127.0.0.1' }
+export const addresses = { tenant: '127.0.0.3', reader: '127.0.0.2', other: '127.0.0.1' } as const
 const nodeCount = 2
 const burstLengthMax = 4
 
@@ -18,7 +18,13 @@ const privateAcl: readonly Acl[] = [
   { perms: Perms.read, id: { scheme: 'ip', id: addresses.other } },
 ]
 
+/** Whether the client is one of those whose grants change. */
+export function isTenant(hostName: string): boolean {
+  return hostName.startsWith('tenant')
+}
+
 export function addressOf(hostName: string): string {
+  if (isTenant(hostName)) return addresses.tenant
   return hostName.startsWith(readerName) ? addresses.reader : addresses.other
 }
 

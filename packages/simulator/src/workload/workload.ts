@@ -5,5 +5,7 @@ import type { Answer, Operation } from '../client/operation.ts'
 export interface Workload {
   /** The client's next operation, or undefined if there is none at the moment. */
   next(client: string): Operation | undefined
+  /** What a minimal client sends at once on each new connection, such as its credentials. */
+  opening?(): readonly Operation[]
   answered(operation: Operation, err: number, answer: Answer): void
 }

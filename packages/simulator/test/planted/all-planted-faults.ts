@@ -1,3 +1,4 @@
+import { accessFaults } from './faults/access.ts'
 import { admissionFaults } from './faults/admission.ts'
 import { autopilotFaults } from './faults/autopilot.ts'
 import { broadcastFaults } from './faults/broadcast.ts'
@@ -32,6 +33,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...sessionFaults,
   ...holdFaults,
   ...admissionFaults,
+  ...accessFaults,
   ...readFaults,
   ...watchFaults,
   ...treeFaults,

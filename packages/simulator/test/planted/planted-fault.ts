@@ -8,6 +8,7 @@ import type { StorageChoice } from '@quorate/simulator'
 import type { Race } from '../partitions/races.ts'
 import type { HoldScenario } from '../scenarios/hold-scenarios.ts'
 import type { LogScenario } from '../scenarios/log-scenarios.ts'
+import type { StreamScenario } from '../scenarios/stream-scenarios.ts'
 
 export interface SourceEdit {
   /** Relative to `packages/`. */
@@ -27,7 +28,7 @@ export interface PlantedFault {
   /** The engine that the runs use; by default Zab. */
   readonly consensus?: ConsensusName
   /** A scripted schedule that takes the place of the random faults. */
-  readonly scenario?: LogScenario | HoldScenario | undefined
+  readonly scenario?: LogScenario | HoldScenario | StreamScenario | undefined
   readonly edits: readonly SourceEdit[]
   /** Processes that use recipes are added to the default mix, the same for all of these faults. */
   readonly hasRecipes?: boolean
@@ -37,6 +38,8 @@ export interface PlantedFault {
   readonly hasStreams?: boolean
   /** Two clients flood the servers while an administrator changes the limits. */
   readonly hasFloods?: boolean
+  /** An administrator changes the grants and passwords of three clients. */
+  readonly hasTenants?: boolean
   /** Whether found-faults.slow.test.ts searches for it regardless of its budget. */
   readonly isAlwaysSearched?: boolean
   /** The runs are those of `--autopilot`. */

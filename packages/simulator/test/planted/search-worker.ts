@@ -2,6 +2,7 @@
 import { runRequest } from '@quorate/simulator'
 import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
+import { playReplayedTail } from '../scenarios/stream-scenarios.ts'
 import type { SearchRequest } from './seed-search.ts'
 
 process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
@@ -12,6 +13,7 @@ process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
     return
   }
   if (scenario === undefined) process.send?.(await runRequest(request))
+  else if (scenario === 'replayed-tail') process.send?.(await playReplayedTail({ seed, consensus }))
   else if (isHoldScenario(scenario)) process.send?.(playHoldScenario(scenario, { seed, consensus }))
   else process.send?.(playLogScenario(scenario, { seed, consensus }))
 })

@@ -46,6 +46,8 @@ const memberMix = { clientCount: 1, realClientCount: 0, memberClientCount: 3 }
 const streamMix = { streamClientCount: 4, clientCount: 4, loadPerSecond: 80, durationMs: 6_000 }
 /** See {@link PlantedFault.hasFloods}. */
 const floodMix = { floodClientCount: 2, clientCount: 4, loadPerSecond: 40, durationMs: 3_000 }
+/** See {@link PlantedFault.hasTenants}. */
+const tenantMix = { tenantClientCount: 3, clientCount: 2, loadPerSecond: 30, durationMs: 3_000 }
 /** A run that takes longer is given up. */
 const runWallMsMax = 120_000
 
@@ -141,6 +143,7 @@ export async function search(
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),
         ...(fault.hasFloods === true ? floodMix : {}),
+        ...(fault.hasTenants === true ? tenantMix : {}),
         ...(fault.hasStreams === true ? streamMix : { streamClientCount: 0 }),
       }
       const runStartMs = performance.now()

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusNames, reportRun } from '@quorate/simulator'
 import { type LogScenario, logScenarios, playLogScenario } from './log-scenarios.ts'
+import { playReplayedTail } from './stream-scenarios.ts'
 
 for (const consensus of consensusNames)
   for (const name of Object.keys(logScenarios) as LogScenario[])
@@ -10,3 +11,9 @@ for (const consensus of consensusNames)
       assert.equal(result.violation, undefined, reportRun(result))
       assert.ok(result.isComplete)
     })
+
+test('streams omit the transactions that a restarted leader replays and then truncates', async () => {
+  const result = await playReplayedTail({ seed: 1 })
+  assert.equal(result.violation, undefined, reportRun(result))
+  assert.ok(result.isComplete)
+})

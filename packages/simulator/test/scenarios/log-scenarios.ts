@@ -119,7 +119,7 @@ function refuseDials(
 }
 
 /** Partitions a leader from its followers, and waits until it has logged several entries alone. Returns the followers. */
-function* strand(
+export function* strand(
   targets: FaultTargets,
   leader: EnsembleServer,
 ): Generator<() => boolean, readonly EnsembleServer[]> {

@@ -2,6 +2,7 @@
 import {
   type FaultTargets,
   simulate,
+  simulateAsync,
   type SimulationOptions,
   type SimulationResult,
 } from '@quorate/simulator'
@@ -22,28 +23,37 @@ export type PlayOptions = Partial<SimulationOptions> & {
   readonly spareCount?: number
 }
 
-export function play({ spareCount = 0, ...options }: PlayOptions, script: Script): Played {
+export function play(options: PlayOptions, script: Script): Played {
+  const progress = { isComplete: false }
+  return { ...simulate(staged(options, script, progress)), ...progress }
+}
+
+/** The same with real clients. */
+export async function playAsync(options: PlayOptions, script: Script): Promise<Played> {
+  const progress = { isComplete: false }
+  return { ...(await simulateAsync(staged(options, script, progress))), ...progress }
+}
+
+function staged({ spareCount = 0, ...options }: PlayOptions, script: Script, progress: { isComplete: boolean }): PlayOptions {
   let hasBegun = false
-  let isComplete = false
   function* steps(targets: FaultTargets): Generator<() => boolean> {
     const ensemble = targets.ensemble!
     yield () => ensemble.servers.every(({ role, lastZxid }) => role !== undefined && lastZxid > 0)
     yield* script(targets, ensemble.leader!)
-    isComplete = true
+    progress.isComplete = true
   }
   const begin = (targets: FaultTargets): undefined => {
     if (!hasBegun) advance(targets, steps(targets), () => true)
     hasBegun = true
   }
-  const result = simulate({
+  return {
     topology: { voterCount: 3, observerCount: 0, spareCount },
     durationMs: 3_000,
     livenessBoundMs: 8_000,
     workload: 'registers',
     faults: [{ name: 'scenario', weight: 1, durationMostMs: 0, begin }],
     ...options,
-  })
-  return { ...result, isComplete }
+  }
 }
 
 function advance(

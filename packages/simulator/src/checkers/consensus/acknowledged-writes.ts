@@ -4,6 +4,7 @@ import type { Observation, Replied } from '../../history/observation.ts'
 import { formatZxid, isEpochStart, type TxnHistory } from '../../history/txn-history.ts'
 import { matchesReply } from '../write-transaction.ts'
 import { isRefusedByLimit } from '../../workload/floods.ts'
+import { isRefusedByGrants } from '../../workload/tenants.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -60,7 +61,7 @@ export class AcknowledgedWrites implements Checker {
     if (
       isWrite(operation) &&
       isFromHistory(operation.type, err) &&
-      !isRefusedByLimit(operation, err)
+      !isRefusedByLimit(operation, err) && !isRefusedByGrants(reply)
     ) {
       const txn = this.#history.entryOf(zxid)?.txn
       const header = txn?.header

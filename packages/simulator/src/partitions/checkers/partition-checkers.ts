@@ -53,6 +53,8 @@ interface CheckerOptions {
 export class PartitionCheckers {
   readonly history: CombinedHistory = new CombinedHistory()
   readonly singleLog: SingleLogView
+  /** Further checkers of the root group's replicas. */
+  readonly root: CheckerSet = new CheckerSet((name, text) => this.#runner.violate(name, text))
   readonly #runner: Runner
   readonly #options: CheckerOptions
   readonly #isolation = new GroupIsolation(this.history)
@@ -115,7 +117,10 @@ export class PartitionCheckers {
   }
 
   #observeReplica(group: GroupId, observation: Observation): void {
-    if (group === 0) this.singleLog.observeRoot(observation)
+    if (group === 0) {
+this.singleLog.observeRoot(observation)
+this.root.observe(observation, this.#runner.scheduler.nowUs)
+}
     const problem = this.#gateways.observeReplica(group, observation, this.#runner.scheduler.nowUs)
     if (problem !== undefined) this.#runner.violate(this.#gateways.name, problem)
   }

@@ -55,6 +55,7 @@ const faults: readonly PlantedFault[] = [
   {
     name: 'journal-kept-after-trunc',
     explanation: 'The change journal keeps the transactions that the log has dropped.',
+    scenario: 'replayed-tail',
     edits: [
       {
         file: 'replica/src/change-journal/change-journal.ts',

@@ -10,6 +10,7 @@ import {
 } from '../../../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
 import { isLimitChange, isRefusedByLimit } from '../../../workload/floods.ts'
+import { isRefusedByGrants } from '../../../workload/tenants.ts'
 import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 import { ancestors } from '../../workload/areas.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
@@ -95,7 +96,7 @@ export class CrossGroupOrder implements Checker {
         : undefined
     }
     if (isLimitChange(operation)) return undefined
-    if (isRefusedByLimit(operation, err)) {
+    if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply)) {
       const commit = this.#history.commitOf(session, reply.xid)
       this.#failedWrites.add(`${session} ${reply.xid}`)
       return commit && `${describeCommit(commit)} applied it`

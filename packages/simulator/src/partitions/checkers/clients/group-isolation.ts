@@ -2,6 +2,7 @@ import type { GroupId } from '@quorate/partition'
 import type { Checker } from '../../../checkers/checker.ts'
 import { writesIn } from '../../../client/operation.ts'
 import type { Invoked, Observation } from '../../../history/observation.ts'
+import { isTenant } from '../../../workload/guarded.ts'
 import { usPerMs } from '../../../world.ts'
 import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
 import { isAtOrBelow, unitOf } from '../../model/units.ts'
@@ -72,7 +73,8 @@ export class GroupIsolation implements Checker {
     if (observation.type !== 'disconnected') return undefined
     const connection = this.#connection(observation.connection)
     this.#connections.delete(observation.connection)
-    if (this.#realClients.has(observation.client)) return undefined
+    // A tenant also loses its connection with its password.
+    if (this.#realClients.has(observation.client) || isTenant(observation.client)) return undefined
     const reset = [...this.#resetAtUsByGroup]
       .filter(([, resetAtUs]) => atUs - resetAtUs < noticeUs)
       .map(([group]) => group)

@@ -3,6 +3,7 @@ import type { Checker } from '../../../checkers/checker.ts'
 import { watchKind } from '../../../client/client-watches.ts'
 import type { Operation, WatchLists } from '../../../client/operation.ts'
 import type { Invoked, Notified, Observation, Replied } from '../../../history/observation.ts'
+import { isTenant } from '../../../workload/guarded.ts'
 import type { CombinedHistory } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
 import type { SessionViews } from './session-views.ts'
@@ -41,6 +42,8 @@ export class WatchEvents implements Checker {
   }
 
   observe(observation: Observation): string | undefined {
+    // Grants withhold some of a tenant's events.
+    if ('client' in observation && isTenant(observation.client)) return undefined
     if (observation.type === 'connected') {
       const watcher = this.#watcher(observation.session)
       watcher.connection = observation.connection

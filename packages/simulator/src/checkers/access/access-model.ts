@@ -1,0 +1,49 @@
+/** What one version of the access rules allows a tenant. It shares no code with the servers' checks. */
+import { digestId, isSequential } from '@quorate/protocol'
+import type { AccessRules } from '@quorate/replica/internal'
+import type { Operation, WriteOperation } from '../../client/operation.ts'
+import { parentOf } from '../../history/txn-steps.ts'
+import { isAtOrBelow } from '../../partitions/model/units.ts'
+import { addresses } from '../../workload/guarded.ts'
+
+export interface Need {
+  readonly path: string
+  readonly isWrite?: boolean
+  /** Whether a grant further down is enough, as it is to check that a node exists or to create it empty. */
+  readonly isOnTheWay?: boolean
+}
+
+export function needsOf(operation: Operation | WriteOperation): readonly Need[] {
+  if (operation.type === 'multi') return operation.operations.flatMap((it) => needsOf(it))
+  if (operation.type === 'multiRead') return operation.paths.map((path) => ({ path }))
+  if (!('path' in operation)) return []
+  const { type, path } = operation
+  if (type === 'exists' || type === 'check') return [{ path, isOnTheWay: true }]
+  if (type !== 'create') return [{ path, isWrite: type === 'setData' || type === 'delete' }]
+  if (isSequential(operation.mode)) return [{ path: parentOf(path), isWrite: true }]
+  return [{ path, isWrite: true, isOnTheWay: operation.data === '' }]
+}
+
+/** Without needs, this is whether the credentials are accepted. */
+export function allows(
+  rules: AccessRules | undefined,
+  credentials: string | undefined,
+  needs: readonly Need[],
+): boolean {
+  if (rules === undefined) return true
+  const subjects = ['everyone', `ip:${addresses.tenant}`]
+  if (credentials !== undefined) {
+    const id = digestId(credentials)
+    const user = rules.users.find(({ passwords }) => passwords.some(({ digest }) => digest === id))
+    if (user === undefined || rules.revocations.includes(`user:${user.name}`)) return false
+    subjects.push(`user:${user.name}`, ...user.roles.map((role) => `role:${role}`))
+  }
+  const isMet = ({ path, isWrite = false, isOnTheWay = false }: Need): boolean =>
+    rules.grants.some(
+      (grant) =>
+        subjects.includes(grant.subject) &&
+        (grant.allow === 'write' || !isWrite) &&
+        (isAtOrBelow(path, grant.path) || (isOnTheWay && isAtOrBelow(grant.path, path))),
+    )
+  return rules.mode !== 'enforce' || needs.every(isMet)
+}

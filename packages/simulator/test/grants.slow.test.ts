@@ -1,0 +1,31 @@
+/** `quorate simulate --tenant-clients 3` runs more seeds. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { useSeedProcess } from './partitions/passes.ts'
+
+const passes = useSeedProcess()
+const load = { tenantClientCount: 3, clientCount: 2, loadPerSecond: 40, durationMs: 4_000 }
+const faultNames = ['process.kill-leader', 'network.election-storm']
+const counts = [
+  'changes during elections',
+  'requests served',
+  'requests refused',
+  'logins refused',
+  'events',
+  'watch restorations',
+]
+
+for (const [consensus, storage, partitions] of [
+  ['zab', 'memory', false],
+  ['paxos', 'mixed', false],
+  ['raft', 'mixed', true],
+] as const)
+  test(`${consensus}: grants hold while they change during elections${partitions ? ' and moves' : ''}`, async () => {
+    const missing = new Set(partitions ? [...counts, 'changes during moves'] : counts)
+    // Any change of the code changes what one seed reaches.
+    for (let seed = 1; seed <= 6 && missing.size > 0; seed++) {
+      const { reports } = await passes({ seed, consensus, storage, partitions, faultNames, ...load })
+      for (const what of missing) if (reports.has(`GRANTS ${what}`)) missing.delete(what)
+    }
+    assert.deepEqual([...missing], [])
+  })
