@@ -37,6 +37,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   },
   floods: { script: 'floods/main.ts', summary: 'a quiet client beside a flood' },
   large: { script: 'large/main.ts', summary: 'the loads of large installations' },
+  access: { script: 'access/main.ts', summary: 'the cost of grants, logins and revocations' },
   busy: { script: 'busy/main.ts', summary: 'write load on an overloaded machine' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },

@@ -2,13 +2,13 @@
 import { digestId } from '@quorate/protocol'
 import type { ServerProcess } from './server-process.ts'
 
-const login = 'super:harness'
+export const adminLogin = 'super:harness'
 
 /** The keys of zoo.cfg that `adminRequest` needs. */
 export const adminSettings: Readonly<Record<string, string>> = {
   'admin.enableServer': 'true',
   'admin.serverPort': '0',
-  'DigestAuthenticationProvider.superDigest': digestId(login),
+  'DigestAuthenticationProvider.superDigest': digestId(adminLogin),
 }
 
 /**
@@ -21,7 +21,7 @@ export async function adminRequest(
   body?: object,
 ): Promise<void> {
   const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
-  const headers = { authorization: `digest ${login}`, 'content-type': 'application/json' }
+  const headers = { authorization: `digest ${adminLogin}`, 'content-type': 'application/json' }
   const post = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) }
   const response = await fetch(origin + path, { headers, ...post })
   const text = await response.text()

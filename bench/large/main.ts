@@ -10,7 +10,8 @@ import { rates } from './rates.ts'
 import { scenarios } from './scenarios.ts'
 import { Trial } from './trial.ts'
 
-const names = [...Object.keys(rates), ...Object.keys(scenarios)]
+/** ZooKeeper has no users, so `logins` belongs to the benchmark `access`. */
+const names = Object.keys({ ...rates, ...scenarios }).filter((name) => name !== 'logins')
 const options = parseOptions({
   ...javaOptions,
   only: someOf(

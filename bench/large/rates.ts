@@ -18,8 +18,8 @@ export interface RatePlan {
 const pairCount = 5
 
 /** Reports the rates of each pair of turns, and their ratio. */
-async function compareRates(
-  { scale, limitSeconds }: RatePlan,
+export async function compareRates(
+  { scale, limitSeconds }: Pick<RatePlan, 'scale' | 'limitSeconds'>,
   [own, base]: readonly [Cluster, Cluster],
   load: Figures,
   report: (figures: Figures) => void,

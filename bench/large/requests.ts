@@ -13,6 +13,9 @@ export const ping: Buffer = frame(requestBytes(Xid.ping, OpCode.ping))
 export const closeSession: Buffer = frame(requestBytes(1, OpCode.closeSession))
 export const sync: Buffer = request(OpCode.sync, wire.pathRecord, { path: '/' })
 
+export const addAuth = (login: string): Buffer =>
+  request(OpCode.auth, wire.authPacket, { type: 0, scheme: 'digest', auth: Buffer.from(login) }, Xid.auth)
+
 export const exists = (path: string): Buffer =>
   request(OpCode.exists, wire.pathWatchRequest, { path, watch: false })
 

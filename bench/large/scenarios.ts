@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { CreateMode, openAcl } from '@quorate/protocol'
+import { logInAndRevoke } from '../access/access-load.ts'
 import { type Crowd, inBatches, inFlight, times } from './crowd.ts'
 import { type LightClient, sessionTimeoutMs } from './light-client.ts'
 import {
@@ -247,6 +248,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       await untilAllAreServed()
     },
   },
+  logins: { title: '10,000 clients log in and are revoked', load: logInAndRevoke },
   soak: {
     title: '10 new sessions per second, and an election every 2 minutes',
     // This load would take hours to reach the default limits of retention.
