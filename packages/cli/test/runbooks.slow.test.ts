@@ -86,10 +86,16 @@ async function start(...started: readonly number[]): Promise<void> {
   await run(blocks('deploy', 'until scp').replace('sleep 5', 'sleep 1'))
 }
 
+async function assertEnforced(): Promise<void> {
+  const get = 'quorate get --server zk3 --digest-user jobs --digest-password-file ~/jobs-password'
+  assert.match(await asAdministrator(`${get} /jobs; ! ${get} /app 2>&1`), /^x\n.*NoAuth/s)
+}
+
 describe('the runbook', { timeout: 600_000 }, () => {
   before(async () => {
     for (const name of ['bin', 'var-quorate']) mkdirSync(join(home, name))
     symlinkSync(quorate.prefix[0], join(home, 'bin/quorate'))
+    writeFileSync(join(home, 'jobs-password'), 'secret', { mode: 0o600 })
     await run('quorate certificates 127.0.0.1 --out ~/quorate')
     for (const host of hosts) configure(host)
     await start(...hosts)
@@ -119,6 +125,9 @@ describe('the runbook', { timeout: 600_000 }, () => {
   })
 
   it('takes a backup, and brings back a deleted subtree', async () => {
+    // Grants stay enforced in the remaining tests.
+    await asAdministrator(`quorate users add jobs --password-file ~/jobs-password
+      quorate grants add jobs /jobs --allow read; quorate grants mode enforce`)
     await run(blocks('backup', 'quorate backup before'))
     const rescue = blocks('backup', 'rescue').replace('/var/backups/quorate', 'before-upgrade.snap')
     await asAdministrator(`trap 'kill $!' EXIT; unset -f quorate; quorate delete /app\n${rescue}`)
@@ -130,6 +139,7 @@ describe('the runbook', { timeout: 600_000 }, () => {
     rmSync(dataDirOf(3), { recursive: true })
     await run(blocks('membership', 'version-2'), 3)
     await start(3)
+    await assertEnforced()
   })
 
   it('restores the ensemble', async () => {
@@ -140,6 +150,6 @@ describe('the runbook', { timeout: 600_000 }, () => {
     }
     await run(blocks('backup', 'runuser'))
     await start(...hosts)
-    assert.match(await asAdministrator('quorate get /jobs'), /x/)
+    await assertEnforced()
   })
 })
