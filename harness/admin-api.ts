@@ -2,13 +2,13 @@
 import { digestId } from '@quorate/protocol'
 import type { ServerProcess } from './server-process.ts'
 
-const login = 'super:harness'
+export const adminLogin = 'super:harness'
 
 /** The keys of zoo.cfg that `adminRequest` needs. */
 export const adminSettings: Readonly<Record<string, string>> = {
   'admin.enableServer': 'true',
   'admin.serverPort': '0',
-  'DigestAuthenticationProvider.superDigest': digestId(login),
+  'DigestAuthenticationProvider.superDigest': digestId(adminLogin),
 }
 
 /**
@@ -22,8 +22,8 @@ export async function adminRequest(
   method = 'POST',
 ): Promise<void> {
   const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
-  const headers = { authorization: `digest ${login}`, 'content-type': 'application/json' }
   const post = body === undefined ? {} : { method, body: JSON.stringify(body) }
+  const headers = { authorization: `digest ${adminLogin}`, 'content-type': 'application/json' }
   const response = await fetch(origin + path, { headers, ...post })
   const text = await response.text()
   if (!response.ok) throw new Error(`${path} on ${server.name}: ${response.status} ${text}`)
