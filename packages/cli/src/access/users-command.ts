@@ -134,7 +134,8 @@ async function setPassword(
   const { warn } = call.messages
   const password =
     file === undefined ? generatePassword() : readPassword('password-file', file, warn)
-  if (password === '') throw unusableFile(`The first line of ${file} (--password-file) is empty.`)
+  if (password === '')
+    throw unusableFile(`The first line of ${file} (--password-file) is empty.`, undefined)
   if (file !== undefined) return change(call, method, 'users', bodyOf(password))
   try {
     const answer = await sendChange(call, method, 'users', bodyOf(password))

@@ -31,10 +31,10 @@ export async function ensureCertificates(
   return createSecureContext(clientCredentials(folder))
 }
 
-export function clientCredentials(folder: string): Record<'ca' | 'cert' | 'key', Buffer> {
-  const read = (name: string): Buffer => readFileSync(join(directoryIn(folder), name))
+export function clientCredentials(folder: string): { ca: string[]; cert: string; key: string } {
+  const read = (name: string): string => readFileSync(join(directoryIn(folder), name), 'utf8')
   const keyStore = read(keyStoreName('client', clientName))
-  return { ca: read(trustStoreName), cert: keyStore, key: keyStore }
+  return { ca: [read(trustStoreName)], cert: keyStore, key: keyStore }
 }
 
 export function memberTlsLines(

@@ -16,11 +16,13 @@ export function sessionsOfSubject(
   subjectHash: unknown,
 ): string[] {
   if (subjectHash === undefined) return []
-  const subjects = new Set(subjectsBySession.values().flatMap((it) => it))
-  const subject = subjects.values().find((it) => subjectHashOf(it) === subjectHash)
+  const subjects = new Set([...subjectsBySession.values()].flat())
+  const subject = [...subjects].find((it) => subjectHashOf(it) === subjectHash)
   if (subject === undefined) return []
-  const ids = subjectsBySession.keys().filter((id) => subjectsBySession.get(id)!.includes(subject))
-  return ids.take(sessionsMax).map(String).toArray()
+  const ids = [...subjectsBySession.keys()].filter((id) =>
+    subjectsBySession.get(id)!.includes(subject),
+  )
+  return ids.slice(0, sessionsMax).map(String)
 }
 
 /** Keeps the most frequent refusals. */

@@ -103,10 +103,6 @@ export class ServerInspection implements InspectedServer {
     return this.#sources.driver.admitsClients
   }
 
-  get enforcesGrants(): boolean {
-    return this.#sources.driver.replica.inspection.access.policy.mode === 'enforce'
-  }
-
   get configuration(): ConfigurationView {
     const { config, clientPortNumber, serverId, port } = this.#sources
     return {

@@ -99,11 +99,10 @@ function otherSubjects(
   for (const { subject, path } of grants)
     for (const it of pathsOf(path))
       subjectsByPath.set(it, (subjectsByPath.get(it) ?? new Set<string>()).add(subject))
-  return (subject, path) =>
-    subjectsByPath
-      .get(path)
-      ?.values()
-      .find((it) => it !== subject)
+  return (subject, path) => {
+    const [first, second] = subjectsByPath.get(path) ?? []
+    return first === subject ? second : first
+  }
 }
 
 /** From the root down. */

@@ -30,8 +30,8 @@ export async function endSessions(
     lastCount = live.length
     const batches = Map.groupBy(live, (_, at) => Math.floor(at / batchSize)).values()
     await Promise.allSettled(
-      batches
-        .take(batchesMax)
+      [...batches]
+        .slice(0, batchesMax)
         .map(([id, ...more]) => endSession(operations, id!, tickTimeMs, more)),
     )
   }

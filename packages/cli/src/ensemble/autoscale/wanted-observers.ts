@@ -1,6 +1,6 @@
 /** Reads the number of observers that the leader has published. It uses the word `auto`, which needs neither a login nor a grant. */
-import type { TlsOptions } from '@quorate/client'
 import { askWord, type autopilotReport } from '@quorate/server'
+import type { LoadedTls } from '../../connection/security-options.ts'
 import { tlsConnectOptions } from '../../connection/tls-diagnosis.ts'
 import { loopback } from '../port-choice.ts'
 
@@ -12,7 +12,7 @@ export interface Wanted {
 /** @returns undefined until the leader has published the number, and while no member serves */
 export async function readWantedObservers(
   clientPorts: readonly number[],
-  tls: TlsOptions | undefined,
+  tls: LoadedTls | undefined,
 ): Promise<Wanted | undefined> {
   for (const port of clientPorts) {
     const address = { host: loopback, port }
