@@ -6,7 +6,7 @@ import { accessAcl, accessPath, type AccessRules, formatAccess, operationOf, Rea
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { WriteRequest } from '@quorate/tree'
 import { RawSession } from '../../../../harness/raw-session.ts'
-import { eventually } from '../../../../harness/wait.ts'
+import { until } from '../../../../harness/wait.ts'
 import { grant, password, user } from '../../../replica/test/access/rules-fixture.ts'
 import { codecsByNeed, linearizable, multiOf, rawRecord, recordOf } from './sample-requests.ts'
 
@@ -171,9 +171,7 @@ export async function checkGrants(t: TestContext, mode: Mode): Promise<void> {
   await root.create('/zookeeper/cluster', '')
   await root.create(accessPath, formatAccess(rules), { acl: accessAcl })
   for (const top of [mine, readable, theirs]) await root.create(`${top}/node`, '', { createParents: true })
-  if (mode.isPartitioned) await eventually(async () => {
-    assert.match(await root.partitionAdmin('{"type":"unit","unit":"/t/a"}'), /"group":1,"move":null/)
-  })
+  if (mode.isPartitioned) await until(async () => (await root.partitionAdmin('{"type":"unit","unit":"/t/a"}')).includes('"group":1,"move":null'))
   for (const [name, check] of Object.entries(cases)) {
     await change({})
     await t.test(name, () => check(scene))
