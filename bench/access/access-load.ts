@@ -11,9 +11,14 @@ const names = times(1_000, (i) => `app-${i}`)
 const password = 'secret'
 export const rootOf = (index: number): string => `/apps/${names[index % names.length]}`
 
+const passwordOf = (name: string) => ({
+  tag: 'a',
+  digest: digestId(`${name}:${password}`),
+  saslKey: saslKeyOf(name, password),
+})
+
 /** @param openPaths are granted to the loopback addresses, for clients that do not log in */
 export function enforcedRules(openPaths: readonly string[]): AccessRules {
-  const passwordOf = (name: string) => ({ tag: 'a', digest: digestId(`${name}:${password}`), saslKey: saslKeyOf(name, password) })
   const grants = [
     ...names.map((name, i) => ({ subject: `user:${name}`, path: rootOf(i) })),
     ...openPaths.map((path) => ({ subject: 'ip:127.0.0.0/8', path })),
@@ -40,17 +45,26 @@ export async function prepare(crowd: Crowd, rules?: AccessRules): Promise<void> 
   await send(crowd.writer, multi(create('/zookeeper/cluster'), node))
 }
 
-export async function* logInAndRevoke(crowd: Crowd): AsyncGenerator<{ readonly name: string }, void> {
+export async function* logInAndRevoke(
+  crowd: Crowd,
+): AsyncGenerator<{ readonly name: string }, void> {
   // The trial's bystanders use the root.
   const rules = enforcedRules(['/'])
   await prepare(crowd, rules)
   const clients = await crowd.open(10_000, { isOnLeader: true })
   const revoked = formatAccess({ ...rules, revocations: names.map((name) => `user:${name}`) })
   yield { name: 'log in' }
-  await Promise.all(clients.map((it, i) => send(it, addAuth(`${names[i % names.length]}:${password}`), watchData(rootOf(i)))))
+  await Promise.all(
+    clients.map((it, i) =>
+      send(it, addAuth(`${names[i % names.length]}:${password}`), watchData(rootOf(i))),
+    ),
+  )
   yield { name: 'revoke' }
   // A client that is abandoned first neither counts an error nor reconnects.
-  const closings = clients.map((it) => new Promise((resolve) => it.socket.prependOnceListener('close', () => resolve(it.abandon()))))
+  const closings = clients.map(
+    (it) =>
+      new Promise((resolve) => it.socket.prependOnceListener('close', () => resolve(it.abandon()))),
+  )
   await send(crowd.writer, setData(accessPath, Buffer.from(revoked)))
   await Promise.all(closings)
 }

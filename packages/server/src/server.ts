@@ -285,7 +285,7 @@ export class Server implements RunningServer {
   #newOperations(newAgent: AgentFactory | undefined): ServerOperations {
     const [ensemble, driver, log] = [this.#ensemble, this.#driver, this.#unlimitedLog]
     const [partitions, health, backups] = [this.#partitions, this.#health, this.#backups]
-    const { tickTimeMs, drainTimeoutMs } = this.#config
+    const [inspection, { tickTimeMs, drainTimeoutMs }] = [this.#inspection, this.#config]
     const shedding = new ConnectionShedding(this.#clientPort, {
       timeoutMs: drainTimeoutMs,
       enter: (event) => driver.enter(event),
@@ -297,9 +297,9 @@ export class Server implements RunningServer {
     const openConnection: ServerOperations['openConnection'] = (peer, listener) =>
       this.#clientPort.openConnection(peer, listener)
     const latencies = this.#partitions?.node.gateway.traffic.requestLatencies
-    const metrics = new ServerMetrics(driver.replica, this.#inspection, this.#security, latencies)
-    const loadHistory = new LoadHistory(this.#inspection, metrics)
-    const records = { diagnosis: this.#diagnosis, inspection: this.#inspection, loadHistory }
+    const metrics = new ServerMetrics(driver.replica, inspection, this.#security, latencies)
+    const loadHistory = new LoadHistory(inspection, metrics)
+    const records = { diagnosis: this.#diagnosis, inspection, loadHistory, partitions }
     return {
       ...(ensemble &&
         newAgent?.({ ensemble, driver, log, openConnection, shedding, partitions, health })),
@@ -314,12 +314,10 @@ export class Server implements RunningServer {
         areSessionPasswordsSecret: this.#security.sessionKeys?.passwords()?.areSecret === true,
         lagReported: () => this.#progress.lagReported(),
         driver,
-        partitions,
       }),
       audit: this.#security.audit?.record,
       memory: this.#memory,
       metrics,
-      partitions,
       shedding,
       superDigest: this.#config.superDigest,
       snapshots: this.#snapshots,

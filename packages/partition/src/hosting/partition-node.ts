@@ -9,6 +9,7 @@ import type { Dialling, DialListener, PeerLink, PeerLinkListener, Role } from '@
 import { progressLimitMs, rootHealthOf } from '@quorate/consensus/internal'
 import { assertInvariant } from '@quorate/protocol'
 import type { ServerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
+import type { AccessPolicy } from '@quorate/replica/internal'
 import type { Tree } from '@quorate/tree'
 import { partitionAdmin } from '../admin/partition-admin.ts'
 import { ChannelGroups } from '../channel/channel-groups.ts'
@@ -111,27 +112,15 @@ export class PartitionNode {
     this.groups = groups
     const { options } = root
     const tree = (): Tree => this.root.tree
-    const accessPolicy = () => this.root.inspection.access.policy
-    const admin = partitionAdmin({
-      environment,
-      groups,
-      placement,
-      settings,
-      tree,
-      options,
-      accessPolicy,
-    })
+    const accessPolicy = (): AccessPolicy => this.root.inspection.access.policy
+    const shared = { environment, groups, placement, options, accessPolicy }
     this.gateway = new Gateway({
-      admin,
+      ...shared,
+      admin: partitionAdmin({ ...shared, settings, tree }),
       rootService: root.ensemble && (() => this.#endpoint.service),
       storedLimits: () => this.root.inspection.storedLimits,
-      accessPolicy,
       requiresAdministrator: settings.requiresAdministrator,
-      environment,
-      groups,
-      placement,
       patterns,
-      options,
       observer: parts.observer,
     })
     this.#census = new GroupCensus({ environment, groups, placement })

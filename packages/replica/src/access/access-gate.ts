@@ -96,8 +96,8 @@ export class AccessGate {
     if (grant === 'ensemble')
       isGranted = this.#check(principal, Right.write, configPathBytes, 0, configPathBytes.length)
     else
-      while ((isGranted || mode === 'report') && view.next())
-        isGranted = this.#checkOperation(principal, view) && isGranted
+      while (isGranted && view.next())
+        isGranted = this.#checkOperation(principal, view) || mode === 'report'
     if (mode === 'report') return ErrorCode.Ok
     if (view.malformation !== undefined) return ErrorCode.MarshallingError
     return isGranted ? ErrorCode.Ok : ErrorCode.NoAuth

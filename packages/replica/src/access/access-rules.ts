@@ -109,15 +109,16 @@ const expectedName = 'at most 64 letters, digits, and the characters _ . @ -'
 const reservedNames: ReadonlySet<string> = new Set(['admin', 'super', 'everyone'])
 
 function checkedRules(fields: Record<string, unknown>): AccessRules {
-  const revocation = (it: unknown): string =>
-    checkedText('identity', it, isLogin, 'user:NAME, x509:SUBJECT or sasl:PRINCIPAL')
   return {
     mode: oneOf('mode', fields['mode'], accessModes),
     users: checkedList('users', fields, checkedUser, ({ name }) => name),
     grants: checkedList('grants', fields, checkedGrant, (it) => `${it.path}\0${it.subject}`),
-    revocations: checkedList('revocations', fields, revocation, String),
+    revocations: checkedList('revocations', fields, checkedRevocation, String),
   }
 }
+
+const checkedRevocation = (it: unknown): string =>
+  checkedText('identity', it, isLogin, 'user:NAME, x509:SUBJECT or sasl:PRINCIPAL')
 
 function checkedUser(value: unknown): User {
   const fields = fieldsOf(value)

@@ -2,14 +2,38 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { CreateMode, digestId, ErrorCode, OpCode, pathRecord, pathWatchRequest, Perms, utf8Encode } from '@quorate/protocol'
+import {
+  CreateMode,
+  digestId,
+  ErrorCode,
+  OpCode,
+  pathRecord,
+  pathWatchRequest,
+  Perms,
+  utf8Encode,
+} from '@quorate/protocol'
 import { ipIdentity } from '@quorate/tree'
 import { AccessPolicy, Principal } from '../../src/access/access-policy.ts'
-import { accessAcl, accessPath, type AccessRules, formatAccess, noRules, parseAccess } from '../../src/access/access-rules.ts'
+import {
+  accessAcl,
+  accessPath,
+  type AccessRules,
+  formatAccess,
+  noRules,
+  parseAccess,
+} from '../../src/access/access-rules.ts'
 import { Right } from '../../src/access/grant-tree.ts'
 import { Refusals } from '../../src/access/refusals.ts'
 import type { AuditEvent } from '../../src/audit/audit-event.ts'
-import { authenticate, create, exists, remove, setData, type TestClient, TestReplica } from '../replica-fixture.ts'
+import {
+  authenticate,
+  create,
+  exists,
+  remove,
+  setData,
+  type TestClient,
+  TestReplica,
+} from '../replica-fixture.ts'
 import { grant, password, user } from './rules-fixture.ts'
 
 const { Ok, NoAuth, NoNode, AuthFailed } = ErrorCode
@@ -18,7 +42,10 @@ const seeded = { seed: 53, numRuns: 200 }
 
 function scene(first: Partial<AccessRules>) {
   const audited: AuditEvent[] = []
-  const world = new TestReplica({ superDigest: digestId('root:secret'), audit: (it) => audited.push(...it) })
+  const world = new TestReplica({
+    superDigest: digestId('root:secret'),
+    audit: (it) => audited.push(...it),
+  })
   const connect = (address?: string) => {
     const client = world.client(address)
     client.connect()
@@ -33,20 +60,30 @@ function scene(first: Partial<AccessRules>) {
   create(root, '/zookeeper/cluster')
   create(root, accessPath, { ...empty, acl: accessAcl })
   let rules = noRules
-  const change = (more: Partial<AccessRules>) => setData(root, accessPath, formatAccess((rules = { ...rules, ...more })))
+  const change = (more: Partial<AccessRules>) =>
+    setData(root, accessPath, formatAccess((rules = { ...rules, ...more })))
   change(first)
   return { world, root, connect, login, change, audited }
 }
 
-const orders: Partial<AccessRules> = { mode: 'enforce', users: [user('orders')], grants: [grant('user:orders', '/apps/orders')] }
-const get = (client: TestClient, path: string) => client.ask(OpCode.getData, pathWatchRequest, { path, watch: false }).err
+const orders: Partial<AccessRules> = {
+  mode: 'enforce',
+  users: [user('orders')],
+  grants: [grant('user:orders', '/apps/orders')],
+}
+const get = (client: TestClient, path: string) =>
+  client.ask(OpCode.getData, pathWatchRequest, { path, watch: false }).err
 
 test('an application may find and create the parents of its root, and do nothing else to them', () => {
   const { login, audited } = scene(orders)
   const client = login('orders:first')
   assert.deepEqual([exists(client, '/').err, exists(client, '/apps').err], [Ok, NoNode])
   assert.equal(create(client, '/apps').err, NoAuth)
-  assert.partialDeepStrictEqual(audited.at(-1), { operation: 'create', znode: '/apps', result: 'failure' })
+  assert.partialDeepStrictEqual(audited.at(-1), {
+    operation: 'create',
+    znode: '/apps',
+    result: 'failure',
+  })
   assert.equal(create(client, '/apps', { ...empty, flags: CreateMode.ephemeral }).err, NoAuth)
   assert.equal(create(client, '/apps', empty).err, Ok)
   assert.deepEqual([get(client, '/apps'), remove(client, '/apps').err], [NoAuth, NoAuth])
@@ -57,7 +94,10 @@ test('an application may find and create the parents of its root, and do nothing
   assert.equal(create(client, '/apps/orders', sequential).err, NoAuth)
   assert.equal(create(client, '/apps/orders2', empty).err, NoAuth)
   assert.equal(get(client, '/zookeeper/config'), Ok)
-  assert.equal(client.ask(OpCode.getData, pathRecord, { path: '/apps' }).err, ErrorCode.MarshallingError)
+  assert.equal(
+    client.ask(OpCode.getData, pathRecord, { path: '/apps' }).err,
+    ErrorCode.MarshallingError,
+  )
 })
 
 test('a request also needs the ACL, and a grant on the root does not reach quotas', () => {
@@ -66,7 +106,10 @@ test('a request also needs the ACL, and a grant on the root does not reach quota
   create(root, '/zookeeper/quota/a')
   create(root, '/private', { acl: accessAcl })
   assert.deepEqual([create(client, '/a').err, get(client, '/zookeeper/quota/a')], [Ok, Ok])
-  assert.deepEqual([get(client, '/private'), remove(client, '/zookeeper/quota/a').err], [NoAuth, NoAuth])
+  assert.deepEqual(
+    [get(client, '/private'), remove(client, '/zookeeper/quota/a').err],
+    [NoAuth, NoAuth],
+  )
   assert.equal(get(connect('10.2.2.3'), '/a'), NoAuth)
 })
 
@@ -74,16 +117,26 @@ test('a user is added, and then enforced, without disconnecting the clients that
   const { login, change } = scene({ mode: 'report' })
   const [right, wrong] = [login('orders:first'), login('orders:other')]
   assert.equal(create(right, '/apps').err, Ok)
-  change({ mode: 'enforce', users: [user('orders', { roles: ['apps'] })], grants: [grant('role:apps', '/apps')] })
+  change({
+    mode: 'enforce',
+    users: [user('orders', { roles: ['apps'] })],
+    grants: [grant('role:apps', '/apps')],
+  })
   assert.deepEqual([get(right, '/apps'), wrong.isClosed], [Ok, true])
+})
+
+const only = (text: string) => ({
+  acl: [{ perms: Perms.all, id: { scheme: 'digest', id: digestId(text) } }],
 })
 
 test('a rotation keeps the ACLs of both passwords, and ends the connections of the old one in time', () => {
   const { world, connect, login, change } = scene({ users: [user('orders')] })
   const old = login('orders:first')
-  const only = (text: string) => ({ acl: [{ perms: Perms.all, id: { scheme: 'digest', id: digestId(text) } }] })
   create(old, '/old', only('orders:first'))
-  const passwords = [password('orders', 'second'), password('orders', 'first', world.wallMs + 1_500)]
+  const passwords = [
+    password('orders', 'second'),
+    password('orders', 'first', world.wallMs + 1_500),
+  ]
   change({ users: [user('orders', { passwords })] })
   const renewed = login('orders:second')
   create(renewed, '/new', only('orders:second'))
@@ -125,7 +178,11 @@ test('unreadable rules admit only superusers, until one deletes them', () => {
 
 test('version 1 of the rules opens', () => {
   const { root, login } = scene({})
-  setData(root, accessPath, readFileSync(new URL('../fixtures/access-1.json', import.meta.url), 'utf8'))
+  setData(
+    root,
+    accessPath,
+    readFileSync(new URL('../fixtures/access-1.json', import.meta.url), 'utf8'),
+  )
   const client = login('orders:first')
   assert.deepEqual([create(client, '/orders').err, create(client, '/other').err], [Ok, NoAuth])
 })
@@ -133,7 +190,11 @@ test('version 1 of the rules opens', () => {
 test('damaged rules are refused with a code, and without their secrets', () => {
   const text = formatAccess({ ...noRules, ...orders })
   const { saslKey, digest } = password('orders', 'first')
-  const edit = fc.tuple(fc.nat(text.length), fc.nat(8), fc.oneof(fc.string(), fc.json({ maxDepth: 1 })))
+  const edit = fc.tuple(
+    fc.nat(text.length),
+    fc.nat(8),
+    fc.oneof(fc.string(), fc.json({ maxDepth: 1 })),
+  )
   const property = fc.property(edit, ([at, count, inserted]) => {
     let rules
     try {
@@ -151,14 +212,28 @@ const within = (path: string, top: string) => top === '/' || `${path}/`.startsWi
 
 test('the index of grants agrees with a search of their list', () => {
   // The last two names have the same hash.
-  const paths = fc.array(fc.constantFrom('a', 'ab', 'Aa', 'BB'), { maxLength: 3 }).map((it) => `/${it.join('/')}`)
-  const grantLists = fc.array(fc.record({ subject: fc.constantFrom('everyone', 'user:other'), path: paths, allow: fc.constantFrom('read', 'write') }))
-  const requests = fc.array(fc.tuple(fc.constantFrom(...Object.values(Right)), paths), { minLength: 20 })
+  const paths = fc
+    .array(fc.constantFrom('a', 'ab', 'Aa', 'BB'), { maxLength: 3 })
+    .map((it) => `/${it.join('/')}`)
+  const grantLists = fc.array(
+    fc.record({
+      subject: fc.constantFrom('everyone', 'user:other'),
+      path: paths,
+      allow: fc.constantFrom('read', 'write'),
+    }),
+  )
+  const requests = fc.array(fc.tuple(fc.constantFrom(...Object.values(Right)), paths), {
+    minLength: 20,
+  })
   const property = fc.property(grantLists, requests, (grants, asked) => {
     const principal = new Principal(new AccessPolicy({ ...noRules, grants }, 1), [], 0)
     for (const [right, path] of asked) {
       const expected = [...grants, grant('everyone', '/zookeeper/config', 'read')]
-        .filter((it) => it.subject === 'everyone' && (it.allow === 'write' || right === Right.read || right === Right.probe))
+        .filter(
+          (it) =>
+            it.subject === 'everyone' &&
+            (it.allow === 'write' || right === Right.read || right === Right.probe),
+        )
         .some((it) => within(path, it.path) || (right < Right.read && within(it.path, path)))
       assert.equal(principal.has(right, utf8Encode(`x${path}/a`), 1, 1 + path.length), expected)
     }
@@ -174,7 +249,9 @@ test('the report stays small, counts every refusal, and forgets what has been gr
     const bytes = utf8Encode(`/apps/a/job-${i}/state`)
     refusals.add(principal, Right.parent, { bytes, start: 0, end: bytes.length }, i)
   }
-  assert.deepEqual(refusals.report(policy, 0).refusals, [{ subject: 'ip:10.0.0.1', path: '/apps/a', need: 'write', count: 1_000, lastAtMs: 999 }])
+  assert.deepEqual(refusals.report(policy, 0).refusals, [
+    { subject: 'ip:10.0.0.1', path: '/apps/a', need: 'write', count: 1_000, lastAtMs: 999 },
+  ])
   const granted = new AccessPolicy({ ...noRules, grants: [grant('ip:10.0.0.0/8', '/apps')] }, 2)
   assert.deepEqual(refusals.report(granted, 0), { refusals: [], omittedCount: 0 })
 })

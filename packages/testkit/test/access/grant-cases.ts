@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import * as p from '@quorate/protocol'
-import { accessAcl, accessPath, type AccessRules, formatAccess, operationOf, ReadRequest } from '@quorate/replica/internal'
+import {
+  accessAcl,
+  accessPath,
+  type AccessRules,
+  formatAccess,
+  operationOf,
+  ReadRequest,
+} from '@quorate/replica/internal'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { WriteRequest } from '@quorate/tree'
 import { RawSession } from '../../../../harness/raw-session.ts'
@@ -36,17 +43,22 @@ async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mod
     ...(skipsAcl && { skipACL: 'yes' }),
     ...(isPartitioned && { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 1 }),
   }
-  const servers = await (consensus ? startEnsemble({ consensus, settings, ...options }) : startServer({ settings, ...options }))
+  const servers = await (consensus
+    ? startEnsemble(3, { consensus, settings, ...options })
+    : startServer({ settings, ...options }))
   const root = await servers.client()
   const tls = options.tls ? await servers.certificate('raw') : undefined
   const port = Number(/:(\d+)/.exec(servers.connectString)![1])
-  const capabilities = Object.values(p.Capability).reduce((all: number, it) => all | it, 0) & ~(p.Capability.named | p.Capability.keeperReplies)
+  const capabilities =
+    Object.values(p.Capability).reduce((all: number, it) => all | it, 0) &
+    ~(p.Capability.named | p.Capability.keeperReplies)
   const open = async (login?: string) => {
     const session = await RawSession.open(port, { tls, capabilities })
     if (login !== undefined) await logIn(session, login)
     return session
   }
-  const change = (more: Partial<AccessRules>) => root.set(accessPath, formatAccess({ ...rules, ...more }))
+  const change = (more: Partial<AccessRules>) =>
+    root.set(accessPath, formatAccess({ ...rules, ...more }))
   return { servers, root, open, change }
 }
 type Scene = Awaited<ReturnType<typeof openScene>>
@@ -60,7 +72,8 @@ async function logIn(session: RawSession, login: string): Promise<void> {
 function* formsOf(name: p.OpName, path: string): Iterable<[p.OpCode, Uint8Array]> {
   const type = OpCode[name]
   if (name !== 'check') yield [type, recordOf(name, path)]
-  if (operationOf(type).isDataRead) yield [OpCode.linearizableRead, linearizable(type, recordOf(name, path))]
+  if (operationOf(type).isDataRead)
+    yield [OpCode.linearizableRead, linearizable(type, recordOf(name, path))]
   if (WriteRequest.isMultiOp(type)) yield [OpCode.multi, multiOf(['check', mine], [name, path])]
   if (!ReadRequest.isKnown(type)) return
   const reads = multiOf(['getData', mine], [name, path])
@@ -78,35 +91,57 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
             const { err } = await app.call(type, rawRecord, record)
             const isAllowed = top === mine || (top === readable && need === 'read')
             assert.equal(err !== NoAuth, isAllowed, `${name} in ${type} on ${top}`)
-            assert.ok(err !== MarshallingError && err !== Unimplemented, `${name} in ${type}: ${err}`)
+            assert.ok(
+              err !== MarshallingError && err !== Unimplemented,
+              `${name} in ${type}: ${err}`,
+            )
           }
     assert.equal(await app.reconfigure('server.9=127.0.0.1:1:2'), NoAuth)
     assert.equal((await app.call(OpCode.partitionAdmin, p.pathRecord, { path: '{}' })).err, NoAuth)
-    for (const top of [readable, theirs]) assert.equal((await root.exists(`${top}/node`))?.version, 0)
+    for (const top of [readable, theirs])
+      assert.equal((await root.exists(`${top}/node`))?.version, 0)
   },
 
-  async 'restored watches report only granted nodes, also if the login follows them'({ open, root }) {
+  async 'restored watches report only granted nodes, also if the login follows them'({
+    open,
+    root,
+  }) {
     for (const type of [OpCode.setWatches, OpCode.setWatches2]) {
       await using app = await open()
-      const watches = { dataWatches: [mine, theirs, `${theirs}/gone`], existWatches: [theirs], childWatches: [theirs, '/t/a'] }
+      const watches = {
+        dataWatches: [mine, theirs, `${theirs}/gone`],
+        existWatches: [theirs],
+        childWatches: [theirs, '/t/a'],
+      }
       const persistent = { persistentWatches: [theirs], persistentRecursiveWatches: ['/'] }
-      assert.equal((await app.call(type, p.setWatches2Request, { relativeZxid: 0, ...watches, ...persistent })).err, Ok)
+      assert.equal(
+        (await app.call(type, p.setWatches2Request, { relativeZxid: 0, ...watches, ...persistent }))
+          .err,
+        Ok,
+      )
       assert.equal(app.notifications.length, 0)
       await logIn(app, 'app:first')
       for (const path of [theirs, readable]) await root.set(path, 'changed')
       await app.sync(mine)
-      assert.deepEqual(app.notifications.map(({ path }) => path), type === OpCode.setWatches ? [mine] : [mine, readable])
+      assert.deepEqual(
+        app.notifications.map(({ path }) => path),
+        type === OpCode.setWatches ? [mine] : [mine, readable],
+      )
     }
   },
 
   async 'a lost grant silences watches, and hides ephemerals and outcomes'({ open, root, change }) {
     await using app = await open('app:first')
+    const { zxid: after } = await app.sync('/')
     const xid = app.sendCreate(`${mine}/lock`, '', p.CreateMode.ephemeral)
     await app.reply()
     await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 1 })
-    const query = { questions: [{ xid, after: 0 }], proofs: [p.createdPathsProof([`${mine}/lock`])] }
+    const query = { questions: [{ xid, after }], proofs: [p.createdPathsProof([`${mine}/lock`])] }
     const shown = async () =>
-      [await app.call(OpCode.getEphemerals, p.getEphemeralsRequest, { prefixPath: '/' }), await app.call(OpCode.outcomes, p.outcomesRequest, query)].map(({ body }) => Buffer.from(body).includes('lock'))
+      [
+        await app.call(OpCode.getEphemerals, p.getEphemeralsRequest, { prefixPath: '/' }),
+        await app.call(OpCode.outcomes, p.outcomesRequest, query),
+      ].map(({ body }) => Buffer.from(body).includes('lock'))
     assert.deepEqual(await shown(), [true, true])
     await change({ grants: [] })
     await app.sync('/')
@@ -142,15 +177,24 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     for (const name of Object.keys(codecsByNeed.read) as p.OpName[])
       for (const path of [accessPath, '/zookeeper/cluster'])
         for (const [type, record] of formsOf(name, path))
-          assert.ok(!Buffer.from((await raw.call(type, rawRecord, record)).body).includes(saslKey), name)
+          assert.ok(
+            !Buffer.from((await raw.call(type, rawRecord, record)).body).includes(saslKey),
+            name,
+          )
   },
 
-  async 'a revocation closes the connection, and the password stops working'({ servers, open, change }) {
+  async 'a revocation closes the connection, and the password stops working'({
+    servers,
+    open,
+    change,
+  }) {
     await using app = await open('app:first')
     await change({ revocations: ['user:app'] })
     assert.ok(await app.client.awaitClose())
     await assert.rejects(open('app:first'), { actual: p.ErrorCode.AuthFailed })
-    await assert.rejects(servers.client({ sasl: { username: 'app', password: 'first' } }), { code: 'AuthFailed' })
+    await assert.rejects(servers.client({ sasl: { username: 'app', password: 'first' } }), {
+      code: 'AuthFailed',
+    })
   },
 }
 
@@ -170,8 +214,14 @@ export async function checkGrants(t: TestContext, mode: Mode): Promise<void> {
   await root.addAuth('digest', 'root:secret')
   await root.create('/zookeeper/cluster', '')
   await root.create(accessPath, formatAccess(rules), { acl: accessAcl })
-  for (const top of [mine, readable, theirs]) await root.create(`${top}/node`, '', { createParents: true })
-  if (mode.isPartitioned) await until(async () => (await root.partitionAdmin('{"type":"unit","unit":"/t/a"}')).includes('"group":1,"move":null'))
+  for (const top of [mine, readable, theirs])
+    await root.create(`${top}/node`, '', { createParents: true })
+  if (mode.isPartitioned)
+    await until(async () =>
+      (await root.partitionAdmin('{"type":"unit","unit":"/t/a"}')).includes(
+        '"group":1,"move":null',
+      ),
+    )
   for (const [name, check] of Object.entries(cases)) {
     await change({})
     await t.test(name, () => check(scene))

@@ -58,15 +58,14 @@ function neededGrants(subject: string, needs: readonly Need[]): Grant[] {
   return grants
 }
 
+const common = (some: readonly Grant[]): Grant[] =>
+  some.slice(0, 1).map((first) => ({
+    ...first,
+    path: prefixesOf(first.path).findLast((top) => some.every(({ path }) => isWithin(path, top)))!,
+  }))
+
 /** One grant for the writes, and one for the reads unless the first covers them. */
 function merged(grants: readonly Grant[]): Grant[] {
-  const common = (some: readonly Grant[]): Grant[] =>
-    some.slice(0, 1).map((first) => ({
-      ...first,
-      path: prefixesOf(first.path).findLast((top) =>
-        some.every(({ path }) => isWithin(path, top)),
-      )!,
-    }))
   const writes = common(grants.filter(({ allow }) => allow === 'write'))
   const reads = grants.filter(({ path }) => !writes.some((it) => isWithin(path, it.path)))
   return [...writes, ...common(reads)]
