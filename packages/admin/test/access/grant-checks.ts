@@ -61,7 +61,9 @@ export class GrantChecks {
     await this.store()
     await this.superuser.create(
       limitsPath,
-      formatLimits([{ kind: 'path', subject: unit, requestsPerSecond: 100_000, isReportOnly: true }]),
+      formatLimits([
+        { kind: 'path', subject: unit, requestsPerSecond: 100_000, isReportOnly: true },
+      ]),
     )
     const zk = (this.owner = await this.#host.client())
     await zk.addAuth('digest', 'owner:pw')
@@ -210,6 +212,8 @@ export class GrantChecks {
     const open = url.protocol === 'https:' ? httpsRequest : httpRequest
     const request = open(url, {
       method,
+      // A pooled connection would outlive a restart of the server.
+      agent: false,
       signal: AbortSignal.timeout(30_000),
       ...this.callers[caller],
     })

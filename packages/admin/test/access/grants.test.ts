@@ -1,8 +1,11 @@
 /** Users and grants on the admin port of a standalone server. The slow test covers the other modes. */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
+import { authPacket, OpCode } from '@quorate/protocol'
 import { fourLetterWords } from '../../../config/src/admin/words.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { until } from '../../../../harness/wait.ts'
 import type { WhoAmI } from '../../src/v1/contract/identity.ts'
 import { administratorLogin, startAdminServer } from '../admin-fixture.ts'
 import { TreeClient } from '../v1/tree/tree-client.ts'
@@ -40,6 +43,22 @@ it('names the user of an ended session', async () => {
   await zk.addAuth('digest', 'other:pw')
   await zk.close()
   assert.match(await checks.ask('administrator', 'GET /v1/sessions?state=ended'), /"user:other"/)
+})
+
+it('names the revoked user of an expired session only to an administrator', async (t) => {
+  t.after(() => checks.store())
+  const session = await RawSession.open(server.port, { timeOut: 1_500 })
+  const login = { type: 0, scheme: 'digest', auth: Buffer.from('other:pw') }
+  await session.call(OpCode.auth, authPacket, login)
+  const route = `GET /v1/sessions/0x${session.sessionId.toString(16)}`
+  await checks.store({ revocations: ['user:other'] })
+  await until(async () => (await checks.ask('owner', route)).includes('explanation'))
+  for (const one of [route, 'GET /v1/sessions?state=expired']) {
+    const text = await checks.ask('owner', one)
+    assert.match(text, /ACCESS_REVOKED/)
+    assert.doesNotMatch(text, /user:other/)
+    assert.match(await checks.ask('administrator', one), /"user:other"/)
+  }
 })
 
 it('checks passwords, and lists the grants of the caller', async () => {

@@ -49,6 +49,8 @@ export interface Verdict {
 
 /** A session expires up to one tick after its timeout. Reporting a contact to the leader and checking for expiry take half a tick each. */
 const expiryMarginTicks = 3
+/** The reasons for these disconnects can name an identity, and every user may read an explanation. */
+const identifyingCodes: ReadonlySet<string> = new Set(['ACCESS_REVOKED', 'AUTH_FAILED'])
 
 /** The last contact with the client that this server knows of. */
 export function lastContactOf({ connection, holder }: EndFacts): number | undefined {
@@ -158,7 +160,8 @@ function closeText(closed: NonNullable<LastConnection['closed']>, endMs: number)
   const when = `${endMs - closed.atMs} ms before the end`
   if (closed.kind === 'lost') return `The client or the network closed the connection ${when}.`
   let why = 'it lost or changed its role'
-  if (closed.kind === 'dropped') why = `${closed.code}: ${closed.reason}`
+  if (closed.kind === 'dropped')
+    why = `${closed.code}: ${identifyingCodes.has(closed.code) ? 'see its log' : closed.reason}`
   else if (closed.reason !== undefined)
     why = `it could not be kept through a leader change, reason: ${closed.reason}`
   return `This server closed the connection ${when} (${why}).`

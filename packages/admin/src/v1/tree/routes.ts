@@ -106,6 +106,7 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   app.post('/v1/watch', watch, async (request, reply) => {
     checkStreamMemory(app, context)
     const paths = new Set(request.body.paths)
+    requireGrants(request, ...paths)
     await users.use(request, (zk) => stream(() => streamStates(zk, paths, reply)))
     return reply
   })
