@@ -17,11 +17,15 @@ const timeout = 300_000
 const released = await quorateAt('fc11eed2')
 const partitions = ['quorate.partitions=/tenants/*', 'quorate.partitions.groups=1']
 
-const setMode = (server: ServerProcess, mode: string): Promise<void> => adminRequest(server, '/v1/access/mode', { mode }, 'PUT')
+const setMode = (server: ServerProcess, mode: string): Promise<void> =>
+  adminRequest(server, '/v1/access/mode', { mode }, 'PUT')
 
 function write(server: ServerProcess, path: string, data = ''): Promise<void> {
-  const wait = { what: path, timeoutMs: 60_000, explain: () => server.logTail() }
-  return until(wait, async () => (await tryCreate(server, path, data)) || existsAt(server, path).catch(() => false))
+  const wait = { what: path, explain: () => server.logTail() }
+  return until(
+    async () => (await tryCreate(server, path, data)) || existsAt(server, path).catch(() => false),
+    wait,
+  )
 }
 
 /** Whether a transaction log of the server, or only one of a data group, has the text. */
@@ -37,49 +41,64 @@ for (const [kind, consensus, lines] of [
   [released, 'raft', partitions],
   [released, 'paxos', []],
 ] as const)
-  test(`${consensus}: ${kind.name} is a member only while grants are not enforced`, { timeout }, async () => {
-    const configuration = [consensusLine(consensus), 'preAllocSize=64', ...lines]
-    await using ensemble = await Ensemble.create({ voters: ['quorate', 'quorate', kind], configuration })
-    const [first, second, third] = ensemble.members
-    for (const [key, value] of Object.entries(adminSettings)) first.configure(key, value)
-    await ensemble.startInOrder([2, 3])
-    await adminRequest(first, '/v1/access/grants', { subject: 'everyone', path: '/', allow: 'write' }, 'PUT')
-    await setMode(first, 'report')
-    for (const path of ['/tenants', '/tenants/a']) await write(third, path)
-    await assert.rejects(setMode(first, 'enforce'), /409 .*Server 3 .*runs Apache ZooKeeper/)
+  test(
+    `${consensus}: ${kind.name} is a member only while grants are not enforced`,
+    { timeout },
+    async () => {
+      const configuration = [consensusLine(consensus), 'preAllocSize=64', ...lines]
+      await using ensemble = await Ensemble.create({
+        voters: ['quorate', 'quorate', kind],
+        configuration,
+      })
+      const [first, second, third] = ensemble.members
+      for (const [key, value] of Object.entries(adminSettings)) first.configure(key, value)
+      await ensemble.startInOrder([2, 3])
+      await adminRequest(
+        first,
+        '/v1/access/grants',
+        { subject: 'everyone', path: '/', allow: 'write' },
+        'PUT',
+      )
+      await setMode(first, 'report')
+      for (const path of ['/tenants', '/tenants/a']) await write(third, path)
+      await assert.rejects(setMode(first, 'enforce'), /409 .*Server 3 .*runs Apache ZooKeeper/)
 
-    await third.stop()
-    third.become('quorate')
-    await third.restart()
-    await write(first, '/tenants/a/upgraded')
-    await setMode(first, 'enforce')
-    await write(third, '/tenants/a/enforced')
-    await ensemble.awaitEqualZxids()
+      await third.stop()
+      third.become('quorate')
+      await third.restart()
+      await write(first, '/tenants/a/upgraded')
+      await setMode(first, 'enforce')
+      await write(third, '/tenants/a/enforced')
+      await ensemble.awaitEqualZxids()
 
-    await Promise.all([second.kill(), third.kill()])
-    third.become(kind)
-    await third.start()
-    await first.program.awaitOutput(/PEER_CANNOT_ENFORCE.*server 3/)
-    await second.restart()
-    for (const server of [first, second]) await write(server, `/tenants/a/${server.id}`, 'confidential')
-    assert.ok(hasLogged(first, 'confidential', lines.length > 0 ? 'groups' : ''))
-    assert.equal(await third.state(), undefined)
-    assert.equal(hasLogged(third, 'confidential'), false)
+      await Promise.all([second.kill(), third.kill()])
+      third.become(kind)
+      await third.start()
+      await first.program.awaitOutput(/PEER_CANNOT_ENFORCE.*server 3/)
+      await second.restart()
+      for (const server of [first, second])
+        await write(server, `/tenants/a/${server.id}`, 'confidential')
+      assert.ok(hasLogged(first, 'confidential', lines.length > 0 ? 'groups' : ''))
+      assert.equal(await third.state(), undefined)
+      assert.equal(hasLogged(third, 'confidential'), false)
 
-    await setMode(first, 'off')
-    await write(third, '/tenants/a/back')
-    assert.ok(await existsAt(third, '/tenants/a/2'))
-  })
+      await setMode(first, 'off')
+      await write(third, '/tenants/a/back')
+      assert.ok(await existsAt(third, '/tenants/a/2'))
+    },
+  )
 
 test('an earlier release cannot join while grants are enforced', { timeout }, async () => {
-  await using cluster = new JoinedCluster({ configuration: Object.entries(adminSettings).map((it) => it.join('=')) })
+  await using cluster = new JoinedCluster({
+    configuration: Object.entries(adminSettings).map((it) => it.join('=')),
+  })
   const first = await cluster.add()
   await first.awaitServing()
   await setMode(first, 'enforce')
   await (await cluster.add()).awaitServing()
   const old = await cluster.prepare(released)
   await old.start()
-  await until({ what: 'the refusal', timeoutMs: 60_000 }, () => !old.isRunning)
+  await until(() => !old.isRunning)
   assert.match(old.log(), /The ensemble enforces grants/)
   await setMode(first, 'off')
   await old.restart()

@@ -18,7 +18,12 @@ import { ca, client, Stores } from './credentials-fixture.ts'
 const host = '127.0.0.1'
 
 /** Returns the server's end. `begun` runs when the server has chosen its contexts, before the client's hello. */
-async function accept(t: TestContext, credentials: TlsCredentials, { key, cert }: IssuedCertificate, begun?: () => Promise<void>) {
+async function accept(
+  t: TestContext,
+  credentials: TlsCredentials,
+  { key, cert }: IssuedCertificate,
+  begun?: () => Promise<void>,
+) {
   const server = createServer().listen(0, host)
   await once(server, 'listening')
   const socket = createConnection((server.address() as AddressInfo).port, host)
@@ -33,7 +38,7 @@ async function accept(t: TestContext, credentials: TlsCredentials, { key, cert }
 
 function reload(stores: Stores, lists: string): Promise<void> {
   stores.write('crl', lists)
-  return until({ what: 'the revocation', timeoutMs: 10_000 }, () => stores.messages('TLS_CONNECTIONS_REVOKED').length > 0)
+  return until(() => stores.messages('TLS_CONNECTIONS_REVOKED').length > 0)
 }
 
 it('closes the connections and handshakes that a reloaded list names, and no others', async (t) => {
@@ -42,7 +47,10 @@ it('closes the connections and handshakes that a reloaded list names, and no oth
   const revoked = await accept(t, credentials, client)
   const renewed = await accept(t, credentials, await ca.issue({ name: 'client' }))
   const list = await ca.crl([client])
-  await assert.rejects(accept(t, credentials, client, () => reload(stores, list)), /is revoked/)
+  await assert.rejects(
+    accept(t, credentials, client, () => reload(stores, list)),
+    /is revoked/,
+  )
   assert.deepEqual([revoked.destroyed, renewed.destroyed], [true, false])
 })
 
@@ -50,8 +58,12 @@ it('closes a connection whose intermediate CA is revoked, whichever side has tha
   const root = await bare('top')
   const issuing = await bare('issuing', root, { extensions: [authority()] })
   const { key, cert } = await bare('leaf', issuing)
-  const lists = async (revokes: boolean) => (await bareList(root, revokes)) + (await bareList(issuing, false))
-  for (const [trusted, presented] of [[issuing.cert, ''], ['', issuing.cert]]) {
+  const lists = async (revokes: boolean) =>
+    (await bareList(root, revokes)) + (await bareList(issuing, false))
+  for (const [trusted, presented] of [
+    [issuing.cert, ''],
+    ['', issuing.cert],
+  ]) {
     const stores = new Stores(t)
     stores.write('trust', root.cert + trusted)
     const credentials = await stores.open({ crlFile: stores.write('crl', await lists(false)) })
@@ -65,8 +77,11 @@ it('closes many connections over several event-loop iterations', async () => {
   const clients = new RevocableClients()
   const certificate = new X509Certificate(client.cert)
   const sockets = Array.from({ length: 500 }, () => new PassThrough())
-  for (const socket of sockets) clients.add(socket, certificate, { anchors: [], allowsPartialChain: false })
-  const closing = clients.closeRevoked(readRevocationLists(Buffer.from(await ca.crl([client]))).lists)
+  for (const socket of sockets)
+    clients.add(socket, certificate, { anchors: [], allowsPartialChain: false })
+  const closing = clients.closeRevoked(
+    readRevocationLists(Buffer.from(await ca.crl([client]))).lists,
+  )
   await setImmediate()
   assert.deepEqual([sockets[0].destroyed, sockets[499].destroyed], [true, false])
   assert.equal(await closing, 500)

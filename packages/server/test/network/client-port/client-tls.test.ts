@@ -121,10 +121,13 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
 
   it('closes the connection of a certificate that a reloaded list revokes', async (t) => {
     const crlFile = temporaryFile('crl.pem', await ca.crl([]))
-    const { secure, log } = await start(t, `${securePort}quorate.ssl.crlFile=${crlFile}\nquorate.ssl.reloadIntervalMs=100`)
+    const { secure, log } = await start(
+      t,
+      `${securePort}quorate.ssl.crlFile=${crlFile}\nquorate.ssl.reloadIntervalMs=100`,
+    )
     const [revoked, other] = [await open(secure, alice), await open(secure, bob)]
     writeFileSync(crlFile, await ca.crl([alice]))
-    await until({ what: 'the revocation', timeoutMs: 10_000 }, () => log.lines.some(({ code }) => code === 'TLS_CONNECTIONS_REVOKED'))
+    await until(() => log.lines.some(({ code }) => code === 'TLS_CONNECTIONS_REVOKED'))
     await assert.rejects(revoked.ping())
     assert.equal((await other.ping()).err, 0)
   })
