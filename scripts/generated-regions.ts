@@ -4,6 +4,7 @@ import { changeTables } from '../bench/changes/changes-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
 import { floodTables } from '../bench/floods/flood-report.ts'
 import { renderFsyncTable } from '../bench/fsync/fsync-report.ts'
+import { renderLoads } from '../bench/large/large-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
 import {
   peerTables,
@@ -57,7 +58,7 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     render: renderFigures('scaling', renderScalingTable, ''),
   },
   ...Object.entries(partitionTables).map(([part, render]) => ({
-    page: 'docs/performance.md',
+    page: part === 'simulation' ? 'docs/internals/partitioning.md' : 'docs/performance.md',
     name: `partitions ${part}`,
     render: renderFigures(`partitions-${part}`, render, ''),
   })),
@@ -80,6 +81,11 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     page: 'docs/performance.md',
     name: 'writes',
     render: renderFigures('writes', renderWriteTable),
+  },
+  {
+    page: 'docs/reference/limits.md',
+    name: 'large loads',
+    render: renderFigures('large', (it) => `${it.conditions}\n\n${renderLoads(it)}`),
   },
   { page: 'docs/performance.md', name: 'fsync', render: renderFigures('fsync', renderFsyncTable) },
   { page: 'docs/performance.md', name: 'TLS', render: renderFigures('tls', renderTlsTables) },

@@ -15,7 +15,7 @@ export interface RatePlan {
   readonly limitSeconds: number
 }
 
-const pairCount = 5
+const pairCount = 6
 
 /** Reports the rates of each pair of turns, and their ratio. */
 export async function compareRates(
@@ -30,7 +30,8 @@ export async function compareRates(
     (await zkbench(cluster, 'load', { ...common, ...more }, signal))['ops_s']!
   for (const cluster of [own, base]) await rate(cluster, { secs: Math.ceil(5 * scale) })
   for (let pair = 0; pair < pairCount; pair++) {
-    const [perSecond, basePerSecond] = [await rate(own), await rate(base)]
+    const early = pair % 2 === 0 ? undefined : await rate(base)
+    const [perSecond, basePerSecond] = [await rate(own), early ?? (await rate(base))]
     report({ perSecond, basePerSecond, ratio: perSecond / basePerSecond })
   }
 }
