@@ -79,6 +79,18 @@ export class AccessPolicy {
     )
   }
 
+  /** What a client gets now for the `digest` identities with this name that it presented before the name was a user's. */
+  lateLogin(
+    name: string,
+    identities: readonly Identity[],
+    wallMs: number,
+  ): readonly Identity[] | undefined {
+    return identities
+      .filter((it) => it.scheme === 'digest' && identityName(it) === name)
+      .map(({ id }) => this.digestLogin(id, wallMs))
+      .find((it) => it !== undefined)
+  }
+
   /** All `digest` identities that a user has had. */
   digestsOf(name: string): readonly Identity[] {
     const { passwords, digests } = this.#usersByName.get(name)!
@@ -134,6 +146,10 @@ export function userIdentity(name: string, { tag }: Password): Identity {
   return { scheme: userScheme, id: `${name}:${tag}` }
 }
 
+export function namesIn(identities: readonly Identity[], scheme: string): ReadonlySet<string> {
+  return new Set(identities.filter((it) => it.scheme === scheme).map(identityName))
+}
+
 export function subjectOf(identity: Identity): string {
   return `${identity.scheme}:${identityName(identity)}`
 }
@@ -153,8 +169,14 @@ export class Principal {
     this.policy = policy
     this.identities = identities
     this.isSuper = isSuper(identities)
-    this.isRevoked = policy.revokedAmong(identities, wallMs).length > 0
-    this.#subjects = this.isRevoked ? [] : policy.subjectsOf(identities)
+    // Open connections are reviewed some time after the rules change, and their requests do not wait for that.
+    const users = namesIn(identities, userScheme)
+    const logins = [...namesIn(identities, 'digest')]
+      .filter((name) => !this.isSuper && !users.has(name))
+      .map((name) => policy.lateLogin(name, identities, wallMs))
+    const all = [...identities, ...logins.flatMap((it) => it ?? [])]
+    this.isRevoked = logins.includes(undefined) || policy.revokedAmong(all, wallMs).length > 0
+    this.#subjects = this.isRevoked ? [] : policy.subjectsOf(all)
   }
 
   /** A shortcut: if true, it may read, or write, the path's parent and everything below that. */

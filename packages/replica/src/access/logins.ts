@@ -11,7 +11,7 @@ import { identityName, userScheme } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
-import { type AccessPolicy, noPolicy } from './access-policy.ts'
+import { type AccessPolicy, namesIn, noPolicy } from './access-policy.ts'
 import type { Password } from './access-rules.ts'
 import type { AccessState } from './access-state.ts'
 import { isAccessPath, readAccessPolicy } from './stored-access.ts'
@@ -149,20 +149,16 @@ export class Logins {
     if (connection.isClosed || connection.isSuper || this.dropIfRevoked(connection)) return
     const { policy } = this
     const { identities } = connection
-    const users = identities.filter(({ scheme }) => scheme === userScheme).map(identityName)
+    const users = namesIn(identities, userScheme)
     // The password of a JAAS user is not known here, so its client has to log in again.
-    if (users.length === 0 && this.#options.sasl?.usesKerberos !== true)
+    if (users.size === 0 && this.#options.sasl?.usesKerberos !== true)
       for (const { scheme, id } of identities)
         if (scheme === 'sasl' && policy.passwordsOf(id, this.#host.wallMs) !== undefined)
           return this.#drop(connection, [`user:${id}`])
-    const digests = identities.filter(({ scheme }) => scheme === 'digest')
-    for (const name of new Set(digests.map(identityName))) {
-      const gained = users.includes(name)
+    for (const name of namesIn(identities, 'digest')) {
+      const gained = users.has(name)
         ? policy.digestsOf(name)
-        : digests
-            .filter((it) => identityName(it) === name)
-            .map(({ id }) => policy.digestLogin(id, this.#host.wallMs))
-            .find((it) => it !== undefined)
+        : policy.lateLogin(name, identities, this.#host.wallMs)
       if (gained === undefined) return this.#drop(connection, [`user:${name}`])
       for (const identity of gained) connection.addIdentity(identity)
     }

@@ -125,6 +125,16 @@ test('a user is added, and then enforced, without disconnecting the clients that
   assert.deepEqual([get(right, '/apps'), wrong.isClosed], [Ok, true])
 })
 
+test('a login that precedes its user is judged by its password before the connection is reviewed', () => {
+  const policy = new AccessPolicy({ ...noRules, ...orders }, 1)
+  const path = utf8Encode('/apps/orders')
+  const verdicts = ['orders:first', 'orders:other', 'stranger:first'].map((text) => {
+    const principal = new Principal(policy, [{ scheme: 'digest', id: digestId(text) }], 0)
+    return principal.isRevoked ? 'revoked' : principal.has(Right.write, path, 0, path.length)
+  })
+  assert.deepEqual(verdicts, [true, 'revoked', false])
+})
+
 const only = (text: string) => ({
   acl: [{ perms: Perms.all, id: { scheme: 'digest', id: digestId(text) } }],
 })
