@@ -144,6 +144,7 @@ class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
   readonly #fleet: Fleet
+  readonly #tenants: readonly ClientProcess[]
   readonly #clients: readonly ClientProcess[]
   readonly #nemesis: Nemesis
   readonly #overdue: OverdueClients
@@ -158,12 +159,13 @@ class Simulation extends Runner {
     this.checkers.add([this.#overdue, ...options.createCheckers({ ...options, consensus })])
     this.#topology = drawTopology(world.random.fork('topology'), options.topology)
     this.#fleet = options.createFleet?.(this) ?? this.#createFleet(consensus)
-    this.#clients = [
+    const others = [
       ...(this.#fleet.clients ?? []),
       ...this.#createClients(),
       ...this.#createFloods(),
-      ...this.#createTenants(),
     ]
+    this.#tenants = this.#createTenants()
+    this.#clients = [...others, ...this.#tenants]
     const targets = faultTargets(this.#fleet, { world, network, clients: this.#clients })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
     if (faults.some(({ name }) => name === 'clock.drift')) letClocksDrift(targets)
@@ -215,6 +217,7 @@ class Simulation extends Runner {
     // The checkers of expiry need the rest of the time, but not the load, which would be half the cost of a run.
     for (const [at, client] of this.#clients.slice(0, clientCount).entries())
       client.isResting = at > 0
+    for (const client of this.#tenants) client.isResting = true
     yield* this.runUntil(endUs, () => false)
   }
 
@@ -298,7 +301,9 @@ class Simulation extends Runner {
     const changes = new LimitChanges(world.random.fork('limits'))
     return [
       this.#createExtra('administrator', administratorSettings, changes),
-      ...Array.from({ length: floodClientCount }, (_, at) => this.#createExtra(`flood${at + 1}`, floodSettings, floods)),
+      ...Array.from({ length: floodClientCount }, (_, at) =>
+        this.#createExtra(`flood${at + 1}`, floodSettings, floods),
+      ),
     ]
   }
 
@@ -314,11 +319,17 @@ class Simulation extends Runner {
     const tenants = new Tenants(world.random.fork('tenants'), changes)
     return [
       this.#createExtra('access-administrator', administratorSettings, changes),
-      ...Array.from({ length: tenantClientCount }, (_, at) => this.#createExtra(`tenant${at + 1}`, tenantSettings, tenants)),
+      ...Array.from({ length: tenantClientCount }, (_, at) =>
+        this.#createExtra(`tenant${at + 1}`, tenantSettings, tenants),
+      ),
     ]
   }
 
-  #createExtra(name: string, own: Omit<ClientSettings, 'servers'>, workload: Workload): ClientProcess {
+  #createExtra(
+    name: string,
+    own: Omit<ClientSettings, 'servers'>,
+    workload: Workload,
+  ): ClientProcess {
     const { world, network } = this
     const host = new Host(name, this.scheduler)
     const settings = { ...own, servers: this.#fleet.clientHosts }

@@ -7,7 +7,7 @@ const faults: readonly PlantedFault[] = [
   {
     name: 'multi-checked-in-part',
     explanation: 'Only the first operation of a multi needs a grant.',
-    edits: [{ file: gate, original: 'while ((isGranted ||', planted: 'if ((isGranted ||' }],
+    edits: [{ file: gate, original: 'while (isGranted &&', planted: 'if (isGranted &&' }],
   },
   {
     name: 'events-ignore-grants',
@@ -24,7 +24,11 @@ const faults: readonly PlantedFault[] = [
     name: 'connection-keeps-grants',
     explanation: 'An open connection keeps the grants that it had when it logged in.',
     edits: [
-      { file: gate, original: 'principal?.policy === this.#policy', planted: 'principal !== undefined' },
+      {
+        file: gate,
+        original: 'principal?.policy === this.#policy',
+        planted: 'principal !== undefined',
+      },
     ],
   },
   {
@@ -45,8 +49,8 @@ const faults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'partition/src/hosting/partition-node.ts',
-        original: 'accessPolicy: () => ',
-        planted: "accessPolicy: () => this.kept = this.kept?.mode === 'enforce' ? this.kept : ",
+        original: 'accessPolicy = (): AccessPolicy => ',
+        planted: "accessPolicy = () => this.kept = this.kept?.mode === 'enforce' ? this.kept : ",
       },
     ],
   },
