@@ -88,7 +88,7 @@ async function start(...started: readonly number[]): Promise<void> {
 
 async function assertEnforced(): Promise<void> {
   const get = 'quorate get --server zk3 --digest-user jobs --digest-password-file ~/jobs-password'
-  assert.match(await asAdministrator(`${get} /jobs; ! ${get} /app 2>&1`), /^x\n.*NoAuth/s)
+  assert.match(await asAdministrator(`${get} /jobs; echo; ! ${get} /app 2>&1`), /^x\n.*NoAuth/s)
 }
 
 describe('the runbook', { timeout: 600_000 }, () => {
