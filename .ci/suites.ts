@@ -166,7 +166,9 @@ function eachEngine(options: string): Check {
 
 /** `count` seeds for each engine and each set of options. */
 function fresh(rotation: Rotation, count: number, ...optionSets: readonly string[]): Check {
-  const runs = optionSets.flatMap((options) => consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`))
+  const runs = optionSets.flatMap((options) =>
+    consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`),
+  )
   return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
 }
 

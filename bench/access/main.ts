@@ -27,7 +27,11 @@ const loads = {
 }
 
 /** @param clusters in the order in which they start */
-async function measureRates(clusters: readonly Cluster[], enforcing: Cluster, report: Report): Promise<void> {
+async function measureRates(
+  clusters: readonly Cluster[],
+  enforcing: Cluster,
+  report: Report,
+): Promise<void> {
   for (const cluster of clusters) {
     await timedStart(cluster)
     const crowd = new Crowd({ ...plan, ports: [cluster.first.port] })
@@ -36,7 +40,9 @@ async function measureRates(clusters: readonly Cluster[], enforcing: Cluster, re
   }
   const pair = [enforcing, clusters.find((it) => it !== enforcing)!] as const
   for (const [name, load] of Object.entries(loads))
-    await compareRates(plan, pair, { roots: roots.join(), keys: 50, ...load }, (it) => report(name, it))
+    await compareRates(plan, pair, { roots: roots.join(), keys: 50, ...load }, (it) =>
+      report(name, it),
+    )
 }
 
 await record(options, { folder: 'access' }, async (reporter) => {

@@ -14,7 +14,12 @@ export const closeSession: Buffer = frame(requestBytes(1, OpCode.closeSession))
 export const sync: Buffer = request(OpCode.sync, wire.pathRecord, { path: '/' })
 
 export const addAuth = (login: string): Buffer =>
-  request(OpCode.auth, wire.authPacket, { type: 0, scheme: 'digest', auth: Buffer.from(login) }, Xid.auth)
+  request(
+    OpCode.auth,
+    wire.authPacket,
+    { type: 0, scheme: 'digest', auth: Buffer.from(login) },
+    Xid.auth,
+  )
 
 export const exists = (path: string): Buffer =>
   request(OpCode.exists, wire.pathWatchRequest, { path, watch: false })

@@ -26,7 +26,10 @@ export const adminLines: readonly string[] = [
 /** Splits `words` at spaces, asserts that the command succeeds, and returns its output. */
 export type Administer = (words: string, ...more: readonly string[]) => Promise<string>
 
-export function administrator(servers: string, variables: Readonly<Record<string, string>> = {}): Administer {
+export function administrator(
+  servers: string,
+  variables: Readonly<Record<string, string>> = {},
+): Administer {
   const environment = {
     QUORATE_SERVERS: servers,
     QUORATE_DIGEST_USER: 'admin',
@@ -34,14 +37,20 @@ export function administrator(servers: string, variables: Readonly<Record<string
     ...variables,
   }
   return async (words, ...more) => {
-    const { status, output, errors } = await quorate.run([...words.split(' '), ...more], { environment })
+    const { status, output, errors } = await quorate.run([...words.split(' '), ...more], {
+      environment,
+    })
     assert.equal(status, 0, `${words}: ${errors}${output}`)
     return output
   }
 }
 
 /** @param login `NAME:PASSWORD` */
-export async function logIn(address: string, login: string, options: Pick<ZooKeeperOptions, 'tls' | 'timeout'> = {}): Promise<ZooKeeper> {
+export async function logIn(
+  address: string,
+  login: string,
+  options: Pick<ZooKeeperOptions, 'tls' | 'timeout'> = {},
+): Promise<ZooKeeper> {
   const zk = new ZooKeeper(address, options)
   try {
     await zk.addAuth('digest', login)

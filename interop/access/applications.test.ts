@@ -4,7 +4,14 @@ import { after, before, describe, test } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { until } from '../../harness/wait.ts'
-import { type Administer, adminLines, adminLogin, administrator, logIn, passwordFile } from './administrator.ts'
+import {
+  type Administer,
+  adminLines,
+  adminLogin,
+  administrator,
+  logIn,
+  passwordFile,
+} from './administrator.ts'
 import { Application } from './application.ts'
 
 const resources = new AsyncDisposableStack()

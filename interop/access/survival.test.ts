@@ -7,7 +7,14 @@ import { Ensemble, startAll, threeServers } from '../../harness/ensemble.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
-import { type Administer, adminLines, adminLogin, administrator, logIn, passwordFile } from './administrator.ts'
+import {
+  type Administer,
+  adminLines,
+  adminLogin,
+  administrator,
+  logIn,
+  passwordFile,
+} from './administrator.ts'
 
 const limits = { timeout: 240_000 }
 
@@ -32,14 +39,23 @@ async function assertSeparated({ address }: ServerProcess): Promise<void> {
 
 const linesByLayout = {
   plain: [],
-  partitioned: ['quorate.partitions=/apps/*', 'quorate.partitions.groups=1', 'quorate.storage=rocksdb'],
+  partitioned: [
+    'quorate.partitions=/apps/*',
+    'quorate.partitions.groups=1',
+    'quorate.storage=rocksdb',
+  ],
 }
 
 for (const [layout, lines] of Object.entries(linesByLayout))
   test(`the rules survive each kind of restore of a ${layout} server`, limits, async () => {
-    const [scheduled, file] = [scratchDirectory('scheduled'), join(scratchDirectory('manual'), 'backup')]
+    const [scheduled, file] = [
+      scratchDirectory('scheduled'),
+      join(scratchDirectory('manual'), 'backup'),
+    ]
     const configuration = [...adminLines, ...lines]
-    await using source = await startQuorate({ configuration: [...configuration, `quorate.backup.dir=${scheduled}`] })
+    await using source = await startQuorate({
+      configuration: [...configuration, `quorate.backup.dir=${scheduled}`],
+    })
     // The scheduled backup then has the rules only in its logs.
     await source.program.awaitLogRecord('BACKUP_SAVED')
     const quorate = await separate(source)
@@ -48,7 +64,11 @@ for (const [layout, lines] of Object.entries(linesByLayout))
     await quorate('grants mode off')
     await source.stop(60_000)
 
-    for (const [from, ...options] of [[file], [scheduled, ...point], [source.dataDirectory, ...point]]) {
+    for (const [from, ...options] of [
+      [file],
+      [scheduled, ...point],
+      [source.dataDirectory, ...point],
+    ]) {
       const dataDirectory = scratchDirectory('restored')
       await quorate('restore', from!, dataDirectory, ...options)
       await using restored = await startQuorate({ configuration, dataDirectory })
@@ -57,8 +77,15 @@ for (const [layout, lines] of Object.entries(linesByLayout))
 
     await using running = await startQuorate({ configuration: adminLines })
     const [origin] = await running.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
-    const headers = { authorization: `digest ${adminLogin}`, 'content-type': 'application/octet-stream' }
-    const upload = await fetch(`${origin}/commands/restore`, { method: 'POST', headers, body: readFileSync(file) })
+    const headers = {
+      authorization: `digest ${adminLogin}`,
+      'content-type': 'application/octet-stream',
+    }
+    const upload = await fetch(`${origin}/commands/restore`, {
+      method: 'POST',
+      headers,
+      body: readFileSync(file),
+    })
     assert.equal(upload.status, 200, await upload.text())
     await assertSeparated(running)
     assert.match(await administrator(running.address)('users'), /orders/)
