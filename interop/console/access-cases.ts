@@ -58,7 +58,7 @@ async function users({ ui }: Shared): Promise<void> {
   await row(page, 'Limits', 'user:orders').waitFor()
   await zk.close()
 
-  await page.getByRole('link', { name: 'Access' }).click()
+  await page.getByRole('link', { name: 'Access', exact: true }).click()
   await button(page, 'Set the roles').click()
   await submit(page, { Roles: 'shop, readers' })
   await button(row(page, 'Users', 'shop'), 'Rotate the password').click()
@@ -71,9 +71,11 @@ async function users({ ui }: Shared): Promise<void> {
   await button(page, 'Restore').click()
   await submit(page)
   await page.getByText('No revocations.').waitFor()
+  await using second = new ZooKeeper(server.connectString)
+  await second.addAuth('digest', 'orders:the second password')
   await button(page, 'Remove the user').click()
   await page.getByLabel('Also end its sessions').check()
-  await submit(page)
+  await Promise.all([page.getByText('Ended 1 session.').waitFor(), submit(page)])
   await page.getByText('No users.').waitFor()
   await page.close()
 }
@@ -94,16 +96,17 @@ async function grants({ ui }: Shared): Promise<void> {
   await assertAccessible(page)
   await assertFitsNarrowWindow(page, 'access')
 
-  const json = { code: 'CONFLICT', message: 'Server 3 cannot enforce grants.' }
+  const json = { code: 'MEMBERS_CANNOT_ENFORCE', message: 'Server 3 cannot enforce grants.' }
   await page.route('**/v1/access/mode', (it) => it.fulfill({ status: 409, json }), { times: 1 })
   await button(page, 'Switch to enforce').click()
+  await page.getByText('every application will lose its access').waitFor()
   await page.getByText('The report lists requests that will fail').waitFor()
   await button(page, 'Switch the mode').click()
   await page.getByRole('alert').getByText(json.message).waitFor()
   await screenshot(page, 'access-enforce')
   await button(page, 'Switch the mode').click()
   await page
-    .getByRole('dialog', { name: 'The change is made' })
+    .getByRole('dialog', { name: 'The change was made' })
     .getByRole('alert')
     .first()
     .waitFor()
@@ -153,6 +156,7 @@ async function confined({ ui }: Shared): Promise<void> {
     .waitFor()
   await submit(page, { Password: 'right' })
   await page.getByText('Access denied').waitFor()
+  await page.getByText('/apps/orders,').waitFor()
   await screenshot(page, 'access-denied')
 
   await page.getByRole('link', { name: 'Tree' }).click()
@@ -177,6 +181,10 @@ async function confined({ ui }: Shared): Promise<void> {
   await assertFitsNarrowWindow(page, 'access-locks')
   await page.getByRole('link', { name: 'Usage' }).click()
   await page.getByRole('row', { name: 'config' }).waitFor()
+  await page.request.delete(`${server.adminUrl}/v1/access/users?name=orders`, { headers })
+  await page.getByText('Grants are enforced, and you have none.').waitFor()
+  await page.getByRole('row', { name: 'config' }).waitFor({ state: 'detached' })
+  await screenshot(page, 'access-revoked')
   await page.close()
 }
 

@@ -13,10 +13,13 @@ export function OwnSubtrees({ page }: { readonly page: string }) {
     <Notice>
       <div class="row">
         {paths.length === 0 ? 'Grants are enforced, and you have none.' : 'Your grants cover:'}
-        {paths.slice(0, shownMax).map((path) => (
-          <a key={path} class="mono" href={href(page, { path })}>
-            <UserText text={path} isPath />
-          </a>
+        {paths.slice(0, shownMax).map((path, index) => (
+          <span key={path}>
+            <a class="mono" href={href(page, { path })}>
+              <UserText text={path} isPath />
+            </a>
+            {index < paths.length - 1 && ','}
+          </span>
         ))}
         {paths.length > shownMax && <a href={href('tree')}>and more</a>}
       </div>

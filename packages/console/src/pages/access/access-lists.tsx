@@ -110,7 +110,7 @@ export function Report({ propose, ...report }: AccessReport & { readonly propose
       {gaps.some(Boolean) && <Notice tone="warning">The report is incomplete. {gaps}</Notice>}
       <ListCard
         title="Proposed grants"
-        columns={proposalColumns}
+        columns={proposals.some(({ warning }) => warning) ? proposalColumns : grantColumns}
         rows={proposals}
         textOf={grantText}
         actions={accept}

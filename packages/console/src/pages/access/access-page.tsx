@@ -10,6 +10,7 @@ import { OwnSubtrees } from '../../components/own-subtrees.tsx'
 import { Page } from '../../components/page.tsx'
 import { Loaded } from '../../components/states.tsx'
 import { toast } from '../../components/toast.tsx'
+import { formatPlural } from '../../format/format.ts'
 import { Report, Rules } from './access-lists.tsx'
 import { type Change, ChangeDialog, ResultDialog } from './change-dialog.tsx'
 import { modeEffects, setMode } from './changes.tsx'
@@ -31,12 +32,13 @@ export function AccessPage() {
   const onClose = (): void => propose(undefined)
   const onChanged = (answer: AccessChange): void => {
     onClose()
-    if (answer.password === undefined && answer.warnings.length === 0) toast(answer.message)
-    else setResult(answer)
+    const message = messageOf(answer)
+    if (answer.password === undefined && answer.warnings.length === 0) toast(message)
+    else setResult({ ...answer, message })
   }
-  const switchTo = (next: AccessMode) =>
+  const switchTo = (next: AccessMode, rules: Access) =>
     next !== mode && (
-      <Button onClick={() => propose(setMode(next, riskOf({ mode, next }, report.data)))}>
+      <Button onClick={() => propose(setMode(next, risksOf(next, rules, report.data)))}>
         Switch to {next}
       </Button>
     )
@@ -48,7 +50,7 @@ export function AccessPage() {
           <>
             <Card
               title={['Mode ', <Badge tone={tones[mode]}>{mode}</Badge>]}
-              actions={mayAdminister.value && modes.map(switchTo)}
+              actions={mayAdminister.value && modes.map((it) => switchTo(it, rules))}
             >
               {modeEffects[mode]}
             </Card>
@@ -65,9 +67,19 @@ export function AccessPage() {
   )
 }
 
-function riskOf({ mode, next }: Record<'mode' | 'next', AccessMode>, report?: AccessReport) {
-  if (next !== 'enforce') return mode === 'enforce' && 'Grants stop keeping applications apart.'
-  if (report === undefined) return 'There is no report yet. The mode report shows what would fail.'
-  if (report.refusals.length > 0) return 'The report lists requests that will fail from now on.'
-  return report.omittedCount + report.unaskedServerIds.length > 0 && 'The report is incomplete.'
+function messageOf({ message, endedSessionCount: count }: AccessChange): string {
+  return count === undefined ? message : `${message} Ended ${formatPlural(count, 'session')}.`
+}
+
+function risksOf(next: AccessMode, { mode, grants }: Access, report?: AccessReport): string[] {
+  if (next !== 'enforce')
+    return mode === 'enforce' ? ['Grants stop keeping applications apart.'] : []
+  return [
+    grants.length === 0 && 'There are no grants, so every application will lose its access.',
+    !report && 'There is no report yet. Use the “report” mode first, to see what would fail.',
+    report && report.refusals.length > 0 && 'The report lists requests that will fail from now on.',
+    report &&
+      report.omittedCount + report.unaskedServerIds.length > 0 &&
+      'The report is incomplete.',
+  ].filter((it) => typeof it === 'string')
 }

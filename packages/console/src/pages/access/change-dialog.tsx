@@ -58,7 +58,7 @@ export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialo
 export function ResultDialog(props: AccessChange & { readonly onClose: () => void }) {
   const { message, password, warnings, onClose } = props
   return (
-    <Dialog title="The change is made" onClose={onClose}>
+    <Dialog title="The change was made" onClose={onClose}>
       <div class="stack">
         <UserText text={message} />
         {password !== undefined && (

@@ -13,7 +13,7 @@ export const modeEffects: Readonly<Record<AccessMode, string>> = {
 }
 
 const subjects = 'A user’s name, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone'
-const keepOldHours = { 'No longer': 0, 'For an hour': 1, 'For a day': 24, 'For a week': 168 }
+const keepOldHours = { No: 0, 'For an hour': 1, 'For a day': 24, 'For a week': 168 }
 
 const textField = (name: string, hint: string, value = '', isRequired = true) => (
   <Field label={name} hint={hint}>
@@ -46,11 +46,18 @@ const rolesField = (roles: readonly string[] = []) =>
   textField('Roles', 'Optional, and separated by spaces', roles.join(' '), false)
 const rolesIn = (text: string): string[] => [...new Set(text.match(/[^\s,]+/g))]
 
-export const setMode = (mode: AccessMode, warning: string | false): Change => ({
-  title: `Switch to the mode ${mode}?`,
+export const setMode = (mode: AccessMode, warnings: readonly string[]): Change => ({
+  title: `Switch the mode to “${mode}”?`,
   action: 'Switch the mode',
-  isDangerous: warning !== false,
-  content: [<p>{modeEffects[mode]}</p>, warning && <Notice tone="warning">{warning}</Notice>],
+  isDangerous: warnings.length > 0,
+  content: [
+    <p>{modeEffects[mode]}</p>,
+    warnings.map((it) => (
+      <Notice key={it} tone="warning">
+        {it}
+      </Notice>
+    )),
+  ],
   route: 'mode',
   request: () => ({ method: 'PUT', body: { mode } }),
 })
