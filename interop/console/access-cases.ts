@@ -184,7 +184,6 @@ async function confined({ ui }: Shared): Promise<void> {
   await page.request.delete(`${server.adminUrl}/v1/access/users?name=orders`, { headers })
   await page.getByText('Grants are enforced, and you have none.').waitFor()
   await page.getByRole('row', { name: 'config' }).waitFor({ state: 'detached' })
-  await screenshot(page, 'access-revoked')
   await page.close()
 }
 

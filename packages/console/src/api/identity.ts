@@ -2,7 +2,7 @@
 import { batch, computed, effect, signal } from '@preact/signals'
 import type { WhoAmI } from '@quorate/admin/contract'
 import { generation, invalidate } from './connection.ts'
-import { basicAuthorization, setAuthorization } from './credentials.ts'
+import { authorization as signedIn, basicAuthorization, setAuthorization } from './credentials.ts'
 import { poll } from './poll.ts'
 import { ApiError, request } from './request.ts'
 
@@ -45,14 +45,14 @@ export function signOut(): void {
   })
 }
 
-/** Reads the identity after each reconnection, sign-in and sign-out. It asks again until the server has answered, and while grants apply. */
+/** Reads the identity after each reconnection, sign-in and sign-out. It asks again until the server has answered, and while grants or a revocation can change the answer. */
 export function trackIdentity(): () => void {
   return effect(() => {
     void generation.value
     const stop = poll(async (aborted) => {
       try {
         const answer = await request<WhoAmI>('v1/whoami', { signal: aborted })
-        if (answer.grants === undefined) stop()
+        if (answer.isAdministrator || (answer.grants ?? signedIn.peek()) === undefined) stop()
         // The administrator's password has been replaced since the sign-in.
         if (answer.isPasswordWrong) signOut()
         else if (JSON.stringify(answer) !== JSON.stringify(identity.peek())) identity.value = answer
@@ -60,6 +60,8 @@ export function trackIdentity(): () => void {
         if (!(error instanceof ApiError) || error.status !== 401) return
         identity.value = undefined
         stop()
+        // The user is revoked, or its password has ended.
+        if (signedIn.peek() !== undefined) signOut()
       }
     }, retryMs)
     return stop
