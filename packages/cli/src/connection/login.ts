@@ -9,10 +9,10 @@ export function causeWithCode(error: unknown, code: string): ZooKeeperError | un
   return deeper ?? (error instanceof ZooKeeperError && error.code === code ? error : undefined)
 }
 
-/** A server accepts any digest password, so a wrong one first shows as a missing permission. */
+/** A server checks only the digest passwords of stored users. Another wrong one first shows as a missing permission. */
 export function denialAdvice({ digest, sasl, tls }: ConnectionSecurity): string {
   if (digest !== undefined)
-    return `The password of the user "${digest.split(':')[0]}" is wrong, or that user lacks the permission.`
+    return `The user "${digest.split(':')[0]}" lacks the permission or a grant. Unless it is a stored user, its password may be wrong.`
   if ((sasl ?? tls?.cert) !== undefined) return 'The user who is logged in lacks the permission.'
   return 'No login was given: pass --digest-user, --sasl-user, --kerberos or --tls-cert.'
 }

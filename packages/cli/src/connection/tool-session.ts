@@ -133,10 +133,14 @@ function unreachable(servers: string, reason: string, cause: unknown): DataToolE
 async function sessionFailure(
   zk: Client,
   servers: string,
-  { tls }: ConnectionSecurity,
+  { digest, sasl, tls }: ConnectionSecurity,
   cause: unknown,
 ): Promise<DataToolError> {
   const refused = causeWithCode(cause, 'AuthFailed')
+  if (refused !== undefined && digest !== undefined && sasl === undefined) {
+    const message = `Cannot log in as "${digest.split(':')[0]}": the password is wrong, or the user has been revoked. Check the password, or ask an administrator.`
+    return new DataToolError('LOGIN_FAILED', message, cause)
+  }
   if (refused !== undefined)
     return new DataToolError('LOGIN_FAILED', `Cannot log in: ${reasonOf(refused)}.`, cause)
   if (causeWithCode(cause, 'SessionClosedRequireSaslAuth')) {

@@ -127,6 +127,14 @@ it('explains mistakes', async () => {
   assert.match(await outcome('grants mode on'), /^2 .*off, report or enforce/)
 })
 
+it("explains a stored user's wrong password", async () => {
+  const wrong = administrator.with(3, 'app')
+  const overClientPort = await runTool(quorate, ['ls', '/', ...wrong])
+  assert.match(overClientPort.notices.join(), /"app": the password is wrong.*LOGIN_FAILED/)
+  const overHttp = await runTool(quorate, ['users', ...wrong])
+  assert.match(overHttp.notices.join(), /password is wrong.*AUTHENTICATION_FAILED/)
+})
+
 it('prints a generated password although the reply is lost', async () => {
   let body: unknown
   await using server = createServer((request) => {

@@ -136,7 +136,7 @@ it('logs in with the digest scheme from variables, and suspects the password aft
   const [right, wrong] = await Promise.all([get('right'), get('wrong')])
   assert.deepEqual([right.code, right.stdout, wrong.code], [0, 'value\n', 1])
   assert.match(right.stderr, /^The watch ends with this command/)
-  const denied = /password of the user "bob" is wrong/
+  const denied = /user "bob" lacks the permission.*password may be wrong/
   assert.match(wrong.stderr, denied)
   const login = ['--server', plain.connectString, ...digestFlags('bob:wrong')]
   assert.match(await tool('export', '/private', ...login), denied)

@@ -19,6 +19,7 @@ import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 import { awaitReview } from './member-review.ts'
 import { type Edit, invalid } from './rule-edits.ts'
+import { createParent } from './shared-parents.ts'
 
 interface ChangeOptions {
   /** A password that the server has generated, for the reply. */
@@ -66,11 +67,13 @@ export class AccessStore {
   ): Promise<AccessChange> {
     const operations = this.#context.requireOperations()
     const edit = await this.#store(request, editOf, generated !== undefined)
+    const { message, warning } = await this.#createParents(request, edit)
     const review = await awaitReview(operations, ending)
     const { sessionIds } = review
     const leftCount = await endSessions(operations, sessionIds, this.#context.config.tickTimeMs)
     const warnings = [
       ...(edit.warnings ?? []),
+      warning,
       ...review.warnings,
       edit.mode === 'enforce' &&
         review.areSessionPasswordsComputable &&
@@ -79,7 +82,24 @@ export class AccessStore {
         `${leftCount} of the sessions have not ended. Run "quorate status", and then "quorate users revoke" with --end-sessions.`,
     ].filter((it) => typeof it === 'string')
     const endedSessionCount = ending === undefined ? undefined : sessionIds.length - leftCount
-    return { message: edit.message, warnings, password: generated, endedSessionCount }
+    return { message, warnings, password: generated, endedSessionCount }
+  }
+
+  async #createParents(
+    request: FastifyRequest,
+    edit: Edit,
+  ): Promise<{ readonly message: string; readonly warning?: string }> {
+    let { message } = edit
+    for (const path of edit.parents ?? []) {
+      try {
+        if (await this.#users.useAsSuperuser(request, (zk) => createParent(zk, path)))
+          message += ` Created the shared parent ${path} with an open ACL.`
+      } catch (error) {
+        const warning = `Cannot create the shared parent ${path}, so create it yourself, with an open ACL. ${(error as Error).message}`
+        return { message, warning }
+      }
+    }
+    return { message }
   }
 
   /** A refused change is not recorded, because it may have a password in place of a name. */

@@ -29,17 +29,23 @@ export function proposeGrants(refusals: readonly Need[], rules: AccessRules): Gr
     uncovered([...Map.groupBy(grants, ownSubtreeOf).values()].flatMap(merged)),
   )
   const otherBelow = otherSubjects([...granted, ...proposals], ancestorsOf)
+  const otherOwner = otherSubjects(
+    rules.grants.filter(({ allow }) => allow === 'write'),
+    (path) => [path],
+  )
   const names = new Set(rules.users.map(({ name }) => name))
   return proposals.map((grant) => {
     const name = grant.subject.startsWith('user:') ? grant.subject.slice(5) : undefined
     if (name !== undefined && !isUserName(name))
       return { ...grant, warning: 'No user can have this name. Give the client another login.' }
     const missingUser = name === undefined || names.has(name) ? undefined : name
-    return {
-      ...grant,
-      missingUser,
-      warning: warningOf(grant, otherBelow(grant.subject, grant.path)),
-    }
+    const other =
+      otherBelow(grant.subject, grant.path) ??
+      prefixesOf(grant.path)
+        .slice(1)
+        .map((it) => otherOwner(grant.subject, it))
+        .findLast(Boolean)
+    return { ...grant, missingUser, warning: warningOf(grant, other) }
   })
 }
 
@@ -105,7 +111,7 @@ function otherSubjects(
 }
 
 /** From the root down. */
-function ancestorsOf(path: string): string[] {
+export function ancestorsOf(path: string): string[] {
   return Array.from(path.matchAll(/\/(?!$)/g), ({ index }) => path.slice(0, index || 1))
 }
 
@@ -113,6 +119,6 @@ function prefixesOf(path: string): string[] {
   return [...ancestorsOf(path), path]
 }
 
-function isWithin(path: string, top: string): boolean {
+export function isWithin(path: string, top: string): boolean {
   return top === '/' || path === top || path.startsWith(`${top}/`)
 }

@@ -9,11 +9,15 @@ import {
 import { HttpError } from '../../http-error.ts'
 import type { GrantKey } from '../contract/access.ts'
 import { spellingWarning } from '../traffic/subject-check.ts'
+import { isWithin } from './proposals.ts'
+import { sharedParentsOf } from './shared-parents.ts'
 
 export interface Edit extends Partial<AccessRules> {
   /** For the reply and the logs. */
   readonly message: string
   readonly warnings?: readonly (string | false | undefined)[]
+  /** Created after the change, if they are missing. */
+  readonly parents?: readonly string[]
 }
 
 export interface Rotation {
@@ -152,10 +156,14 @@ export function addGrant(rules: AccessRules, grant: Grant): Edit {
   return {
     grants: [...otherGrants(rules, grant), grant],
     message: `Granted ${allow} on ${path} to ${subject}.`,
+    parents: sharedParentsOf(grant, rules.grants),
     warnings: [
       spellingWarning(subject),
       revokedWarning(rules, subject),
       isUnusedRole && `No user has the role ${subject.slice(5)}.`,
+      allow === 'write' &&
+        isWithin(path, '/zookeeper') &&
+        'Write access in /zookeeper can allow reconfig (/zookeeper/config) and changes to quotas (/zookeeper/quota). Give it only to operators.',
       path.includes('*') &&
         `${path} is matched literally. A grant covers its subtree without wildcards.`,
     ],

@@ -37,6 +37,14 @@ it('does not merge where another subject has a grant', () => {
     assert.equal(proposed(refusals, [{ subject: 'b', path, allow: 'read' }]), refusals)
 })
 
+it("flags a grant on or within another subject's write grant", () => {
+  for (const path of ['/x', '/x/y'])
+    assert.equal(
+      proposed('a parent /x/y', [{ subject: 'b', path, allow: 'write' }]),
+      'a write /x/y!',
+    )
+})
+
 it('allows every refusal, with distinct grants, and proposes the root only if it was used', () => {
   const subject = fc.constantFrom('a', 'b', 'c')
   const path = fc

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, it } from 'node:test'
-import { readAcl } from '@quorate/client'
+import { openAcl, readAcl } from '@quorate/client'
 import { accessAcl, accessPath } from '@quorate/replica/internal'
 import { startServer } from '@quorate/testkit'
 import { scratchDirectory } from '../../../../../harness/scratch.ts'
@@ -126,4 +126,36 @@ it('refuses rules that would exceed jute.maxbuffer', async () => {
     allow: 'read',
   }
   assert.match((await call('PUT', '/grants', grant)).text, /ACCESS_INVALID.*jute\.maxbuffer/)
+})
+
+async function granted(name: string, path: string, allow = 'write'): Promise<string> {
+  return (await call('PUT', '/grants', { subject: `sasl:${name}`, path, allow })).text
+}
+
+it("creates the missing parents that two subjects' write grants share", async () => {
+  const zk = await login('root:hush')
+  await zk.create('/p', '', { acl: readAcl })
+  await granted('r', '/p/q/r', 'read')
+  await granted('a', '/p/q/a')
+  await granted('a', '/p/q/other')
+  await granted('r', '/p/q/r', 'read')
+  assert.deepEqual(await zk.children('/p'), [])
+  assert.match(await granted('b', '/p/q/b/c'), /sasl:b\. Created the shared parent \/p\/q with/)
+  assert.deepEqual((await zk.getAcl('/p')).acl, readAcl)
+  assert.deepEqual((await zk.getAcl('/p/q')).acl, openAcl)
+  assert.deepEqual(await zk.children('/p/q'), [])
+  await granted('a', '/t/u/a')
+  await granted('b', '/t/u/b')
+  assert.deepEqual((await zk.getAcl('/t/u')).acl, openAcl)
+})
+
+it('keeps a grant whose shared parent cannot be created, and warns', async () => {
+  await (await login('root:hush')).create('/e', '', { ephemeral: true })
+  await granted('a', '/e/f/a')
+  assert.match(await granted('b', '/e/f/b'), /Granted.*Cannot create the shared parent \/e\/f,/)
+})
+
+it('warns of a write grant in /zookeeper', async () => {
+  assert.doesNotMatch(await granted('a', '/zookeeper', 'read'), /reconfig/)
+  assert.match(await granted('a', '/zookeeper'), /reconfig.*quotas/)
 })
