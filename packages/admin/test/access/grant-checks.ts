@@ -214,7 +214,8 @@ export class GrantChecks {
       method,
       // A pooled connection would outlive a restart of the server.
       agent: false,
-      signal: AbortSignal.timeout(30_000),
+      // The first request loads the application, which is slow on a busy machine.
+      signal: AbortSignal.timeout(90_000),
       ...this.callers[caller],
     })
     const text = typeof body === 'object' ? JSON.stringify(body) : (body as string | undefined)

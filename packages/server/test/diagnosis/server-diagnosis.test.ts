@@ -155,6 +155,7 @@ describe('the records', () => {
       const connection = {
         sessionId,
         remoteAddress: '::1',
+        identities: [],
         session: { isLocal: true },
         flow: { isHeld },
       }
