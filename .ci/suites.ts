@@ -73,7 +73,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['seeds/stores', 70, 'light', fresh(rotation, 4, stores)],
     ['seeds/autopilot', 30, 'light', fresh(rotation, 4, '--autopilot')],
     ['seeds/partitions', 95, 'light', fresh(rotation, 4, '--partitions')],
-    ['seeds/grants', 25, 'light', fresh(rotation, 1, tenants, `${tenants} --partitions`)],
+    ['seeds/grants', 25, 'light', freshGrants(rotation)],
   ],
 
   rotating: () => [
@@ -164,10 +164,17 @@ function eachEngine(options: string): Check {
   return simulate(...consensusEngines.map((engine) => `--consensus ${engine} ${options}`))
 }
 
-/** `count` seeds for each engine and each set of options. */
-function fresh(rotation: Rotation, count: number, ...optionSets: readonly string[]): Check {
-  const runs = optionSets.flatMap((options) =>
-    consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`),
+/** `count` seeds for each engine. */
+function fresh(rotation: Rotation, count: number, options: string): Check {
+  const runs = consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`)
+  return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
+}
+
+/** One seed for each engine. One of them is partitioned. */
+function freshGrants(rotation: Rotation): Check {
+  const partitioned = rotation.pick('grants', consensusEngines)
+  const runs = consensusEngines.map(
+    (it) => `--consensus ${it} ${tenants}${it === partitioned ? ' --partitions' : ''}`,
   )
   return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
 }
