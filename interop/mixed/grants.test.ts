@@ -37,7 +37,7 @@ function hasLogged({ dataDirectory }: ServerProcess, text: string, folder = ''):
 
 for (const [kind, consensus, lines] of [
   [apache, 'zab', []],
-  [released, 'zab', partitions],
+  [released, 'zab', [...partitions, 'quorate.storage=rocksdb']],
   [released, 'raft', partitions],
   [released, 'paxos', []],
 ] as const)
