@@ -16,3 +16,7 @@ export function denialAdvice({ digest, sasl, tls }: ConnectionSecurity): string 
   if ((sasl ?? tls?.cert) !== undefined) return 'The user who is logged in lacks the permission.'
   return 'No login was given: pass --digest-user, --sasl-user, --kerberos or --tls-cert.'
 }
+
+export function rejectedDigestText(digest: string): string {
+  return `Cannot log in as "${digest.split(':')[0]}": the password is wrong, or the user has been revoked. Check the password, or ask an administrator.`
+}

@@ -15,7 +15,7 @@ import {
   serverOption,
 } from './connection-flags.ts'
 import { loadConnectionSecurity } from './connection-security.ts'
-import { causeWithCode, denialAdvice } from './login.ts'
+import { causeWithCode, denialAdvice, rejectedDigestText } from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
 export type Client = ZooKeeper<'bytes'>
@@ -137,10 +137,8 @@ async function sessionFailure(
   cause: unknown,
 ): Promise<DataToolError> {
   const refused = causeWithCode(cause, 'AuthFailed')
-  if (refused !== undefined && digest !== undefined && sasl === undefined) {
-    const message = `Cannot log in as "${digest.split(':')[0]}": the password is wrong, or the user has been revoked. Check the password, or ask an administrator.`
-    return new DataToolError('LOGIN_FAILED', message, cause)
-  }
+  if (refused !== undefined && digest !== undefined && sasl === undefined)
+    return new DataToolError('LOGIN_FAILED', rejectedDigestText(digest), cause)
   if (refused !== undefined)
     return new DataToolError('LOGIN_FAILED', `Cannot log in: ${reasonOf(refused)}.`, cause)
   if (causeWithCode(cause, 'SessionClosedRequireSaslAuth')) {

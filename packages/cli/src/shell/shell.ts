@@ -1,7 +1,7 @@
 /** The shell: holds one connection at a time and the command history, and runs commands. line-reading.ts reads the input. */
 import { parseConnectString, ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { printableText } from '@quorate/log'
-import { causeWithCode, denialAdvice } from '../connection/login.ts'
+import { causeWithCode, denialAdvice, rejectedDigestText } from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import type { Client, Command, CommandContext, ShellControl, ShellOutput } from './command.ts'
 import { CommandError } from './command-error.ts'
@@ -72,8 +72,7 @@ export class Shell implements ShellControl, CommandContext {
   client(): Client {
     const { state } = this.#client
     if (state === 'closed' || state === 'expired') throw new CommandError('Not connected')
-    // The request that follows reports any failure of the connection.
-    if (this.#unsentDigest) this.#client.addAuth('digest', this.#unsentDigest).catch(() => {})
+    if (this.#unsentDigest) void this.#logIn(this.#client, this.#unsentDigest)
     this.#unsentDigest = undefined
     return this.#client
   }
@@ -163,10 +162,7 @@ export class Shell implements ShellControl, CommandContext {
       if (error instanceof ZooKeeperError && error.code === 'ConnectionLoss')
         await this.#explainTlsFailure()
       const hasGivenUp =
-        error instanceof ZooKeeperError &&
-        error.code === 'Closed' &&
-        this.#diagnosis !== undefined &&
-        !this.#isAbandoned
+        error instanceof ZooKeeperError && error.code === 'Closed' && !this.#isAbandoned
       this.output.notice(hasGivenUp ? 'Not connected' : errorText(error) + sizeHint(error, words))
       const { security } = this.#options
       if (security?.digest !== undefined && causeWithCode(error, 'NoAuth'))
@@ -211,6 +207,18 @@ export class Shell implements ShellControl, CommandContext {
       if (text !== undefined) this.#tell(text)
     })
     return client
+  }
+
+  async #logIn(client: Client, digest: string): Promise<void> {
+    try {
+      await client.addAuth('digest', digest)
+    } catch (error) {
+      // The request that follows reports any other failure.
+      if (!causeWithCode(error, 'AuthFailed') || loginFailureOf(error)) return
+      this.output.notice(printableText(rejectedDigestText(digest)))
+      // The client would otherwise reconnect, and run the commands without a login.
+      await client.close({ deadlineMs: 0 })
+    }
   }
 
   async #reportUnreachable(message: string): Promise<void> {

@@ -12,6 +12,7 @@ import { digestId } from '@quorate/protocol'
 import { startEnsemble } from '@quorate/testkit'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
 import { quorate } from '../../src/commands.ts'
+import { runCommand } from '../command-run.ts'
 import { runTool } from '../tool-run.ts'
 
 const directory = scratchDirectory('access')
@@ -133,6 +134,18 @@ it("explains a stored user's wrong password", async () => {
   assert.match(overClientPort.notices.join(), /"app": the password is wrong.*LOGIN_FAILED/)
   const overHttp = await runTool(quorate, ['users', ...wrong])
   assert.match(overHttp.notices.join(), /password is wrong.*AUTHENTICATION_FAILED/)
+})
+
+it('runs no shell command after a rejected login', async () => {
+  await outcome('grants mode off')
+  const { code, stdout, stderr } = await runCommand([
+    'shell',
+    ...administrator.with(3, 'app'),
+    'ls',
+    '/',
+  ])
+  assert.deepEqual([code, stdout], [1, ''])
+  assert.match(stderr, /"app": the password is wrong/)
 })
 
 it('prints a generated password although the reply is lost', async () => {
