@@ -38,6 +38,7 @@ const regressions = [
   '--seed 912601019 --faults drill.graceful-stops',
   '--seed 912601019 --clients 6 --load 60 --duration-ms 5000',
   '--seed 5 --storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
+  '--seed 440797722 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
 ]
 const short = '--duration-ms 8000'
 const stores = `${short} --storage mixed --clients 6 --load 60`

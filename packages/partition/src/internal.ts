@@ -2,3 +2,4 @@
 export * from './restore/point-in-time.ts'
 export * from './recovery/group-outline.ts'
 export * from './recovery/repair-plan.ts'
+export { Answer as PreambleAnswer } from './hosting/links/preamble.ts'

@@ -3,6 +3,7 @@
  * replica's transactions, and passes the bytes after the handshake to the group's own tap.
  */
 import { decodePreamble, type GroupId } from '@quorate/partition'
+import { PreambleAnswer } from '@quorate/partition/internal'
 import type { Endpoint, WireTap } from '../../network/endpoint.ts'
 import type { PeerMessageTap } from '../../network/peer-message-tap.ts'
 
@@ -30,6 +31,11 @@ export class PeerTraffic implements WireTap {
     const route = this.#routeBySender.get(sender)
     if (route !== undefined) return this.#tapOf(route.group)?.sent(sender, bytes, route.kind)
     // The first message is the preamble in one direction, and its answer in the other.
+    if (!sender.isDialler && bytes[0] === PreambleAnswer.grantsNeeded) {
+      // The handshake starts again.
+      if (sender.peer !== undefined) this.#routeBySender.delete(sender.peer)
+      return
+    }
     const preamble = sender.isDialler
       ? decodePreamble(bytes)
       : sender.peer && this.#routeBySender.get(sender.peer)
