@@ -91,7 +91,7 @@ function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): str
     case 'expiredByServer':
       return isOverdue(evidence)
         ? `${server} expired the session: no request was answered for ${seconds(evidence.unansweredMs)} (${timeout})`
-        : `${server} expired the session ${heard}: the leader received no heartbeat in time (${timeout}). Either this machine was suspended, or that server was partitioned from the leader`
+        : `${server} expired the session ${heard}: the leader received no heartbeat in time (${timeout}). Either this machine was suspended, or that server was partitioned from the leader. An administrator can also end a session`
     case 'closedElsewhere':
       return refusal === SessionRefusal.closed
         ? `${server} reports that another client with the session's password closed it`
