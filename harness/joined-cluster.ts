@@ -34,7 +34,9 @@ export class JoinedCluster extends ServerGroup<ServerProcess> {
   }
 
   /** Adds a server without starting it. The first one bootstraps the cluster, and the others join through all other members. */
-  async prepare(program: QuorateProgram = this.#options.program ?? quorate): Promise<ServerProcess> {
+  async prepare(
+    program: QuorateProgram = this.#options.program ?? quorate,
+  ): Promise<ServerProcess> {
     const [port = 0, quorumPort, electionPort] = await freePorts(3)
     const { configuration, hasLogDirectory = false } = this.#options
     const commandLine = (): string[] => {

@@ -24,7 +24,14 @@ for (const [consensus, storage, partitions] of [
     const missing = new Set(partitions ? [...counts, 'changes during moves'] : counts)
     // Any change of the code changes what one seed reaches.
     for (let seed = 1; seed <= 6 && missing.size > 0; seed++) {
-      const { reports } = await passes({ seed, consensus, storage, partitions, faultNames, ...load })
+      const { reports } = await passes({
+        seed,
+        consensus,
+        storage,
+        partitions,
+        faultNames,
+        ...load,
+      })
       for (const what of missing) if (reports.has(`GRANTS ${what}`)) missing.delete(what)
     }
     assert.deepEqual([...missing], [])

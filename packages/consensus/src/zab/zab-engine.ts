@@ -108,7 +108,8 @@ export class ZabEngine {
         },
         membershipSeen: (text) => this.#adoptMembership(text),
         mayLead: (id) => this.#mayLead(id),
-        capabilities: () => grants.capability | (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
+        capabilities: () =>
+          grants.capability | (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
       },
     })
   }
@@ -258,7 +259,8 @@ export class ZabEngine {
 
   #dropRefusedPeers(): void {
     for (const handler of this.#role?.handlers ?? [])
-      if (handler.phase !== 'connected' && this.#grants.refuses(handler.serverId, handler)) handler.dismiss(cannotEnforceReason)
+      if (handler.phase !== 'connected' && this.#grants.refuses(handler.serverId, handler))
+        handler.dismiss(cannotEnforceReason)
     if (this.#role instanceof Learner) this.#role.leavesRefusedPeer()
   }
 

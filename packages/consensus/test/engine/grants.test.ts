@@ -18,7 +18,9 @@ for (const engine of consensusNames) {
   const roles: Record<string, EnsembleOptions> = {
     follower: {},
     observer: { observers: [4] },
-    ...(engine === 'zab' && { 'observer of a master': { observers: [4], hasObserverMasters: true } }),
+    ...(engine === 'zab' && {
+      'observer of a master': { observers: [4], hasObserverMasters: true },
+    }),
   }
   for (const [role, options] of Object.entries(roles))
     test(`${engine}: an earlier ${role} is dropped, and gets nothing until the mode is off`, () => {
@@ -69,13 +71,17 @@ for (const engine of consensusNames) {
     const { ensemble, world, mode, able } = mixed(engine, { reconfigEnabled: true })
     mode.isEnforced = true
     ensemble.serve(able).write(able)
-    const [old, current] = world.addAll([8, 9], membershipOf({ voters: [1, 2, 3], observers: [8, 9] }))
+    const [old, current] = world.addAll(
+      [8, 9],
+      membershipOf({ voters: [1, 2, 3], observers: [8, 9] }),
+    )
     current.enforcesGrants = () => false
     old.start()
     world.serve([current])
     world.run(1_000)
     assert.deepEqual([old.term, old.history.applied], [undefined, []])
-    const add = (id: number) => ensemble.leader.reconfigure({ joining: `server.${id}=new${id}:1:2:observer;3` })
+    const add = (id: number) =>
+      ensemble.leader.reconfigure({ joining: `server.${id}=new${id}:1:2:observer;3` })
     assert.equal(add(8), ErrorCode.NewConfigNoQuorum)
     assert.ok(add(9) > 0)
   })

@@ -13,7 +13,10 @@ export function writeCapabilities(writer: JuteWriter, capabilities: number | und
 }
 
 /** Other bytes at this offset are another implementation's extension. They are ignored, as Apache ZooKeeper ignores Quorate's. */
-export function readCapabilities(reader: Pick<JuteReader, 'bytes' | 'end'>, at: number): number | undefined {
+export function readCapabilities(
+  reader: Pick<JuteReader, 'bytes' | 'end'>,
+  at: number,
+): number | undefined {
   if (reader.end - at < 8 || readInt32(reader.bytes, at) !== capabilityMagic) return undefined
   return readInt32(reader.bytes, at + 4)
 }

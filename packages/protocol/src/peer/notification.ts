@@ -52,9 +52,9 @@ export function encodeNotification(notification: Notification): Uint8Array {
   writer.writeLong(notification.peerEpoch)
   writer.writeInt(notification.version)
   if (notification.version >= versionWithConfig) {
-writer.writeString(notification.config ?? '')
-writeCapabilities(writer, notification.capabilities)
-}
+    writer.writeString(notification.config ?? '')
+    writeCapabilities(writer, notification.capabilities)
+  }
   return writer.copy()
 }
 

@@ -150,10 +150,18 @@ test('no bytes make it throw', () => {
 })
 
 test('capabilities follow the configuration, and are ignored if they are incomplete', () => {
-  const property = fc.property(fc.string(), fc.integer(), fc.nat(8), (config, capabilities, cut) => {
-    const plain = { ...vote, version: 2, config }
-    const payload = encodeNotification({ ...plain, capabilities })
-    assert.deepEqual(decodeNotification(payload, 0, payload.length - cut), cut === 0 ? { ...plain, capabilities } : plain)
-  })
+  const property = fc.property(
+    fc.string(),
+    fc.integer(),
+    fc.nat(8),
+    (config, capabilities, cut) => {
+      const plain = { ...vote, version: 2, config }
+      const payload = encodeNotification({ ...plain, capabilities })
+      assert.deepEqual(
+        decodeNotification(payload, 0, payload.length - cut),
+        cut === 0 ? { ...plain, capabilities } : plain,
+      )
+    },
+  )
   fc.assert(property, { seed: 1 })
 })

@@ -120,6 +120,7 @@ export class ClientInput {
     const problem = connection.splitter.take(bytes, start, end, (frame, from, to) =>
       this.#frame(connection, frame, from, to),
     )
+    this.#front.endRun()
     if (problem !== undefined) this.#host.drop(connection, 'FRAME_LENGTH', problem)
     this.#finishInput(connection)
   }

@@ -10,6 +10,7 @@
 import { type EventType, OpCode, type Platform, readInt32, type Zxid } from '@quorate/protocol'
 import { AccessGate, type GatePorts } from '../access/access-gate.ts'
 import { Admission, type AdmissionPorts, type Verdict } from '../admission/admission.ts'
+import { largeBytes } from '../admission/traffic-meter.ts'
 import { Queue } from '../collections/queue.ts'
 import { TransientMap } from '../collections/transient-map.ts'
 import { BatchReads } from '../keeper/batch-reads.ts'
@@ -83,6 +84,10 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   #dirty: Connection[] = []
   /** Those whose events wait for a later iteration. */
   readonly #postponed = new Queue<Connection>()
+  /** The reads that {@link readAnswered} has yet to record. */
+  #runConnection: Connection | undefined
+  #runLatencyMs = 0
+  #runCount = 0
 
   constructor(backend: Backend<Connection>, options: FrontOptions, stats: FrontStats) {
     this.#backend = backend
@@ -214,6 +219,45 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
         this.#backend.sendEvent(connection, kind, path)
     if (latencyMs >= this.#slowRequestMs)
       this.#options.observer!.requestSlow(connection, request, nowMs)
+  }
+
+  /**
+   * Like {@link answered}, for a read that was answered as it arrived. Such reads of one chunk of input have the same latency, so they are
+   * recorded together, by {@link endRun}.
+   */
+  readAnswered(
+    connection: Connection,
+    zxid: Zxid,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
+    const xid = readInt32(bytes, start)
+    const type = readInt32(bytes, start + 4)
+    if (this.#runConnection !== connection) {
+      this.endRun()
+      const receivedAtMs = connection.requestedAtMs
+      this.answered(connection, { type, xid, receivedAtMs }, zxid, { bytes, start, end })
+      this.#runLatencyMs = connection.lastLatencyMs
+      if (this.#runLatencyMs < this.#slowRequestMs) this.#runConnection = connection
+      return
+    }
+    const { admitted } = connection
+    const lengthBytes = connection.takeReplyBytes()
+    const isSmall = lengthBytes < largeBytes && admitted.visitCount === 0
+    this.#runCount++
+    connection.lastOperation = type
+    if (xid >= 0) connection.lastCxid = xid
+    this.admission.replied(admitted, type, lengthBytes, isSmall ? undefined : { bytes, start, end })
+  }
+
+  endRun(): void {
+    if (this.#runCount > 0) {
+      this.stats.readsAnswered(this.#runLatencyMs, this.#runCount)
+      this.#runConnection!.latency.record(this.#runLatencyMs, this.#runCount)
+    }
+    this.#runConnection = undefined
+    this.#runCount = 0
   }
 
   // Output.

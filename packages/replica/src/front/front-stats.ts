@@ -52,6 +52,12 @@ export class FrontStats {
     this.requestLatencies.record(type, latencyMs)
   }
 
+  readsAnswered(latencyMs: number, count: number): void {
+    this.answeredCount += count
+    this.latency.record(latencyMs, count)
+    this.requestLatencies.read.record(latencyMs, count)
+  }
+
   replied(lengthBytes: number): void {
     this.replyBytes += lengthBytes
     this.lastReplyBytes = lengthBytes

@@ -1,6 +1,13 @@
 /** Whether grants are enforced at the end of the log. A member without a term decides by this which peers it admits (ADR 61). */
 import type { Proposal } from '@quorate/consensus'
-import { JuteReader, OpCode, readInt32, txnHeaderLength, txnType, utf8Encode } from '@quorate/protocol'
+import {
+  JuteReader,
+  OpCode,
+  readInt32,
+  txnHeaderLength,
+  txnType,
+  utf8Encode,
+} from '@quorate/protocol'
 import { absent, isCreate, type Tree } from '@quorate/tree'
 import { accessPath } from '../access/access-rules.ts'
 import { accessPolicyOf, isAccessPath } from '../access/stored-access.ts'
@@ -22,7 +29,8 @@ export class LoggedMode {
   isEnforced(tree: Tree, tail: readonly Proposal[]): boolean {
     for (const { zxid, bytes } of tail.toReversed()) {
       const at = rulesOffsetIn(bytes)
-      if (at >= 0) return this.#read(zxid, () => new JuteReader(bytes, at, bytes.length).readBuffer())
+      if (at >= 0)
+        return this.#read(zxid, () => new JuteReader(bytes, at, bytes.length).readBuffer())
     }
     if (this.#closed.has(tree) || tree.lastZxid <= 0) return this.#isEnforced
     const { znodes } = tree
@@ -32,7 +40,8 @@ export class LoggedMode {
   }
 
   #read(zxid: number, value: () => Uint8Array | null): boolean {
-    if (zxid !== this.#zxid) this.#isEnforced = accessPolicyOf(value(), zxid).policy.mode === 'enforce'
+    if (zxid !== this.#zxid)
+      this.#isEnforced = accessPolicyOf(value(), zxid).policy.mode === 'enforce'
     this.#zxid = zxid
     return this.#isEnforced
   }

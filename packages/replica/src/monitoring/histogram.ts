@@ -28,11 +28,11 @@ export class Histogram implements HistogramView {
     return this.#sumMs[0]!
   }
 
-  record(durationMs: number): void {
+  record(durationMs: number, count = 1): void {
     const { boundsMs } = this
     let bucket = 0
     while (bucket < boundsMs.length && durationMs > boundsMs[bucket]!) bucket++
-    this.counts[bucket]!++
-    this.#sumMs[0]! += durationMs
+    this.counts[bucket]! += count
+    this.#sumMs[0]! += count * durationMs
   }
 }

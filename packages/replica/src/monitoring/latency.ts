@@ -11,11 +11,11 @@ export class Latency implements LatencyView {
     return this.count === 0 ? 0 : this.#totalMs / this.count
   }
 
-  record(ms: number): void {
+  record(ms: number, count = 1): void {
     if (this.count === 0 || ms < this.minMs) this.minMs = ms
     if (ms > this.maxMs) this.maxMs = ms
-    this.count++
-    this.#totalMs += ms
+    this.count += count
+    this.#totalMs += count * ms
   }
 
   reset(): void {

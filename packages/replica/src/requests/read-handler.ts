@@ -13,6 +13,7 @@ import {
   nodeTypeNames,
   OpCode,
   Perms,
+  readInt32,
   statLength,
   WatcherType,
   Xid,
@@ -84,14 +85,27 @@ export class ReadHandler {
       connection.reply(xid, this.#tree.lastZxid, err)
       return true
     }
-    const replyXid = type === OpCode.ping ? Xid.ping : xid
-    const out = connection.beginReply(replyXid, this.#tree.lastZxid, ErrorCode.Ok)
+    this.#reply(connection, type === OpCode.ping ? Xid.ping : xid, type, reader)
+    return true
+  }
+
+  #reply(connection: ClientConnection, xid: number, type: number, reader: JuteReader): void {
+    const out = connection.beginReply(xid, this.#tree.lastZxid, ErrorCode.Ok)
     const err = this.#body(connection, type, reader, out)
     const { bodyBytes } = connection
     if (err !== ErrorCode.Ok) connection.failReply(err)
     else if (bodyBytes > this.#options.queuedReplyBytesMax) connection.flow.addLargeReply(bodyBytes)
     connection.endReply()
-    return true
+  }
+
+  /** Answers and records one of the commonest reads, as it arrives. @param reader positioned after the header */
+  answerPlain(connection: ClientConnection, reader: JuteReader): void {
+    const { bytes, position, end } = reader
+    const xid = readInt32(bytes, position - 8)
+    const type = readInt32(bytes, position - 4)
+    if (connection.lane === undefined) this.#reply(connection, xid, type, reader)
+    else this.answer(connection, xid, type, reader)
+    this.#front.readAnswered(connection, this.#tree.lastZxid, bytes, position - 8, end)
   }
 
   /** Writes the body of a reply and returns its error code, which is MarshallingError if the request cannot be decoded. */

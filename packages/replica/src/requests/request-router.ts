@@ -48,6 +48,8 @@ export class RequestRouter {
   readonly #order: ReplyOrder
   readonly #options: ReplicaOptions
   readonly #throttledOpWaitMs: number
+  /** Whether only earlier requests can delay a plain read, and only its handler can refuse it. */
+  readonly #takesShortcut: boolean
   readonly #reader: JuteReader
   readonly #cold: ColdRequests | undefined
   readonly #unanswered: UnansweredRequests | undefined
@@ -74,7 +76,9 @@ export class RequestRouter {
     this.#order = parts.order
     this.#options = parts.options
     this.#throttledOpWaitMs = parts.options.throttledOpWaitMs
-    const { platform, juteMaxBuffer } = parts.options
+    const { platform, juteMaxBuffer, enforceAuthSchemes } = parts.options
+    this.#takesShortcut =
+      parts.cold === undefined && this.#throttledOpWaitMs <= 0 && enforceAuthSchemes.length === 0
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
       platform,
       lengthMax: 2 * juteMaxBuffer,
@@ -84,6 +88,12 @@ export class RequestRouter {
   /** Routes a complete frame, without its length prefix, from a connection that has a session. */
   route(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.phase === 'refused') return
+    if (
+      this.#takesShortcut &&
+      !connection.requests.hasInFlight &&
+      isPlainRead(readInt32(bytes, start + 4))
+    )
+      return this.#reads.answerPlain(connection, this.#reader.reset(bytes, start + 8, end))
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
     if (isCold || operationIn(bytes, start, end).isLong)
       connection.flow.park(bytes.slice(start, end))
@@ -493,6 +503,11 @@ export class RequestRouter {
 /** The error with which all requests on a connection from a gateway are currently refused, if any. */
 function refusalOf({ lane }: ClientConnection): number | undefined {
   return lane === undefined || lane.refusal === ErrorCode.Ok ? undefined : lane.refusal
+}
+
+function isPlainRead(type: number): boolean {
+  const { paths, isKeeper } = operationOf(type)
+  return paths === 'read' && !isKeeper
 }
 
 /** Whether the type is a Quorate extension that stays in flight like a write. */

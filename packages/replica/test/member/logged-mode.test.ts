@@ -2,7 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ConsensusName, consensusNames } from '@quorate/consensus'
 import { digestId, OpCode, setDataRequest, utf8Encode } from '@quorate/protocol'
-import { type AccessMode, accessPath, formatAccess, noRules } from '../../src/access/access-rules.ts'
+import {
+  type AccessMode,
+  accessPath,
+  formatAccess,
+  noRules,
+} from '../../src/access/access-rules.ts'
 import { authenticate, create } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
 
@@ -23,7 +28,8 @@ function mixed(consensus: ConsensusName, storedIds: readonly number[] = []) {
     client.send(OpCode.setData, setDataRequest, { path: accessPath, data, version: -1 })
     world.run(20)
   }
-  for (const path of ['/zookeeper/cluster', accessPath]) assert.equal(create(superuser(), path).err, 0)
+  for (const path of ['/zookeeper/cluster', accessPath])
+    assert.equal(create(superuser(), path).err, 0)
   setMode('report')
   old.canEnforce = false
   old.start()

@@ -27,7 +27,8 @@ export class RevocableClients {
     const chain = new Set([certificate])
     for (const each of chain) {
       if (each.issuerCertificate !== undefined) chain.add(each.issuerCertificate)
-      for (const anchor of anchors) if (each.checkIssued(anchor.certificate)) chain.add(anchor.certificate)
+      for (const anchor of anchors)
+        if (each.checkIssued(anchor.certificate)) chain.add(anchor.certificate)
     }
     this.#chainBySocket.set(socket, Array.from(chain, idOf))
     socket.once('close', () => this.#chainBySocket.delete(socket))

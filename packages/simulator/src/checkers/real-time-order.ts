@@ -66,7 +66,7 @@ export class RealTimeOrder implements Checker {
   }
 
   #replied(reply: Replied): string | undefined {
-const { connection, xid, zxid, client, err, operation } = reply
+    const { connection, xid, zxid, client, err, operation } = reply
     const open = this.#asked.get(connection)
     if (open === undefined) return undefined
     const before = open.get(xid)
@@ -74,8 +74,7 @@ const { connection, xid, zxid, client, err, operation } = reply
     this.#show(zxid)
     // The zxid of a request that was rejected without being evaluated proves nothing.
     if (before === undefined || refusals.has(err)) return undefined
-if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply))
-      return undefined
+    if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply)) return undefined
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight
       ? undefined

@@ -96,7 +96,11 @@ export class AccessChanges implements Workload {
     if (random.chance(0.06)) this.#serials[at]!++
     const serial = this.#serials[at]!
     const passwords = (serial > 0 && random.chance(0.8) ? [serial, serial - 1] : [serial]).map(
-      (it): Password => ({ tag: `${it}`, digest: digestId(`${name}:${it}`), saslKey: '0'.repeat(32) }),
+      (it): Password => ({
+        tag: `${it}`,
+        digest: digestId(`${name}:${it}`),
+        saslKey: '0'.repeat(32),
+      }),
     )
     return { name, roles: random.chance(0.5) ? ['staff'] : [], passwords, digests: [] }
   }

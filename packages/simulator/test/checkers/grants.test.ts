@@ -4,7 +4,18 @@ import { ErrorCode, EventType, utf8Encode } from '@quorate/protocol'
 import { accessPath, formatAccess, noRules } from '@quorate/replica/internal'
 import { Grants } from '../../src/checkers/access/grants.ts'
 import type { Observation } from '../../src/history/observation.ts'
-import { applied, client, connected, invoked, ping, replied, setBody, setX, txnOf, verdict } from './wrong-history.ts'
+import {
+  applied,
+  client,
+  connected,
+  invoked,
+  ping,
+  replied,
+  setBody,
+  setX,
+  txnOf,
+  verdict,
+} from './wrong-history.ts'
 
 function grant(path: string, server = 'server1'): Observation {
   const grants = [{ subject: 'everyone', path, allow: 'write' } as const]
@@ -23,7 +34,8 @@ const success = replied(1, 1, setX)
 const refusal = replied(1, 1, setX, { err: ErrorCode.NoAuth })
 
 test('a request that overlaps the loss of its grant may have either result', () => {
-  for (const reply of [success, refusal]) assert.equal(judge(request, grant('/y'), reply), undefined)
+  for (const reply of [success, refusal])
+    assert.equal(judge(request, grant('/y'), reply), undefined)
 })
 
 test('a request that is sent after the loss of its grant must be refused', () => {
@@ -36,7 +48,13 @@ test('the rules of another server justify no refusal', () => {
 })
 
 test('an event may follow the loss of its grant, but not the reply to a later request', () => {
-  const event: Observation = { type: 'notified', ...client, event: EventType.nodeDataChanged, path: '/x', zxid: 1 }
+  const event: Observation = {
+    type: 'notified',
+    ...client,
+    event: EventType.nodeDataChanged,
+    path: '/x',
+    zxid: 1,
+  }
   assert.equal(judge(grant('/y'), event), undefined)
   assert.match(judge(grant('/y'), invoked(1, ping), replied(1, 1, ping), event)!, /rules forbid/)
 })

@@ -34,7 +34,11 @@ export async function playAsync(options: PlayOptions, script: Script): Promise<P
   return { ...(await simulateAsync(staged(options, script, progress))), ...progress }
 }
 
-function staged({ spareCount = 0, ...options }: PlayOptions, script: Script, progress: { isComplete: boolean }): PlayOptions {
+function staged(
+  { spareCount = 0, ...options }: PlayOptions,
+  script: Script,
+  progress: { isComplete: boolean },
+): PlayOptions {
   let hasBegun = false
   function* steps(targets: FaultTargets): Generator<() => boolean> {
     const ensemble = targets.ensemble!

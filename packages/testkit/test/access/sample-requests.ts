@@ -3,11 +3,36 @@ import * as p from '@quorate/protocol'
 
 const { OpCode, encode, concatBytes, int } = p
 const zxids = { czxid: -1, mzxid: -1, pzxid: -1, ctime: -1, mtime: -1 }
-const stat = { ...zxids, version: -1, cversion: -1, aversion: -1, ephemeralOwner: -1n, dataLength: -1, numChildren: -1 }
+const stat = {
+  ...zxids,
+  version: -1,
+  cversion: -1,
+  aversion: -1,
+  ephemeralOwner: -1n,
+  dataLength: -1,
+  numChildren: -1,
+}
 /** Each codec takes the fields that it knows. */
 export const fieldsOn = (path: string) => ({
-  path, data: p.utf8Encode('x'), acl: p.openAcl, flags: 0, ttl: 0, version: -1, watch: false, stat, filter: 0, limit: 100,
-  withStats: true, withData: true, after: '', before: null, cursor: null, streamId: 1, scope: 0, mode: 0, type: 3,
+  path,
+  data: p.utf8Encode('x'),
+  acl: p.openAcl,
+  flags: 0,
+  ttl: 0,
+  version: -1,
+  watch: false,
+  stat,
+  filter: 0,
+  limit: 100,
+  withStats: true,
+  withData: true,
+  after: '',
+  before: null,
+  cursor: null,
+  streamId: 1,
+  scope: 0,
+  mode: 0,
+  type: 3,
 })
 type Fields = ReturnType<typeof fieldsOn>
 type Encoder = { encode: (writer: p.JuteWriter, fields: Fields) => void }
@@ -15,17 +40,38 @@ type Encoder = { encode: (writer: p.JuteWriter, fields: Fields) => void }
 /** The operations on one node, by the grant that they need. */
 export const codecsByNeed: Record<'read' | 'write', Partial<Record<p.OpName, Encoder>>> = {
   read: {
-    exists: p.pathWatchRequest, getData: p.pathWatchRequest, getChildren: p.pathWatchRequest, getChildren2: p.pathWatchRequest,
-    getACL: p.pathRecord, getAllChildrenNumber: p.pathRecord, getNodeType: p.pathRecord, getChildrenPage: p.childrenPageRequest,
-    addWatch: p.addWatchRequest, checkWatches: p.watchTypeRequest, removeWatches: p.watchTypeRequest,
-    filteredList: p.filteredListRequest, listWithData: p.listWithDataRequest, listRecursive: p.pathLimitRequest,
-    check: p.pathVersionRequest, checkNotExists: p.pathVersionRequest, checkStat: p.checkStatRequest,
-    getHistory: p.historyRequest, readChanges: p.changesRequest,
+    exists: p.pathWatchRequest,
+    getData: p.pathWatchRequest,
+    getChildren: p.pathWatchRequest,
+    getChildren2: p.pathWatchRequest,
+    getACL: p.pathRecord,
+    getAllChildrenNumber: p.pathRecord,
+    getNodeType: p.pathRecord,
+    getChildrenPage: p.childrenPageRequest,
+    addWatch: p.addWatchRequest,
+    checkWatches: p.watchTypeRequest,
+    removeWatches: p.watchTypeRequest,
+    filteredList: p.filteredListRequest,
+    listWithData: p.listWithDataRequest,
+    listRecursive: p.pathLimitRequest,
+    check: p.pathVersionRequest,
+    checkNotExists: p.pathVersionRequest,
+    checkStat: p.checkStatRequest,
+    getHistory: p.historyRequest,
+    readChanges: p.changesRequest,
   },
   write: {
-    create: p.createRequest, create2: p.createRequest, createContainer: p.createRequest, createTTL: p.createTtlRequest,
-    createIfNotExists: p.createRequest, setData: p.setDataRequest, setACL: p.setAclRequest, delete: p.pathVersionRequest,
-    tryRemove: p.pathVersionRequest, removeRecursive: p.pathLimitRequest, deleteSubtree: p.deleteSubtreeRequest,
+    create: p.createRequest,
+    create2: p.createRequest,
+    createContainer: p.createRequest,
+    createTTL: p.createTtlRequest,
+    createIfNotExists: p.createRequest,
+    setData: p.setDataRequest,
+    setACL: p.setAclRequest,
+    delete: p.pathVersionRequest,
+    tryRemove: p.pathVersionRequest,
+    removeRecursive: p.pathLimitRequest,
+    deleteSubtree: p.deleteSubtreeRequest,
   },
 }
 
@@ -34,10 +80,25 @@ export const namesByRule: Record<string, readonly p.OpName[]> = {
   each: ['multi', 'multiRead', 'linearizableRead'],
   ensemble: ['reconfig', 'partitionAdmin'],
   results: ['setWatches', 'setWatches2', 'getEphemerals', 'outcomes'],
-  none: ['ping', 'auth', 'sasl', 'whoAmI', 'sync', 'closeSession', 'createSession', 'deleteContainer', 'notification', 'partition', 'error'],
+  none: [
+    'ping',
+    'auth',
+    'sasl',
+    'whoAmI',
+    'sync',
+    'closeSession',
+    'createSession',
+    'deleteContainer',
+    'notification',
+    'partition',
+    'error',
+  ],
 }
 
-export const rawRecord: p.Codec<Uint8Array> = { encode: (out, bytes) => out.writeBytes(bytes), decode: () => new Uint8Array(0) }
+export const rawRecord: p.Codec<Uint8Array> = {
+  encode: (out, bytes) => out.writeBytes(bytes),
+  decode: () => new Uint8Array(0),
+}
 
 export function recordOf(name: p.OpName, path: string): Uint8Array {
   const out = new p.JuteWriter()

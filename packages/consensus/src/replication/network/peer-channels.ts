@@ -121,7 +121,11 @@ export class PeerChannels implements ChannelManager {
   }
 
   hello(): Hello {
-    return { serverId: this.#options.serverId, ...this.#state.identity, capabilities: this.grants.capability }
+    return {
+      serverId: this.#options.serverId,
+      ...this.#state.identity,
+      capabilities: this.grants.capability,
+    }
   }
 
   check(packet: ReceivedPacket, dialledId: number | undefined): Hello | string {

@@ -74,7 +74,8 @@ export class ServedLearners {
       handler.dismiss('its configuration is newer than this server’s')
     else if (handler.serverId === options.serverId)
       handler.dismiss('it has the same ID as this server; give each server a unique myid')
-    else if (this.#parts.grants.refuses(handler.serverId, handler)) handler.dismiss(cannotEnforceReason)
+    else if (this.#parts.grants.refuses(handler.serverId, handler))
+      handler.dismiss(cannotEnforceReason)
     else {
       const serverId = serverOfLearner(handler.serverId)
       for (const other of this.#handlers)
@@ -91,7 +92,8 @@ export class ServedLearners {
     const heartbeats = offersHeartbeats(this.#parts.options) ? PeerCapability.heartbeats : 0
     const data = encodeLeaderInfo({
       protocolVersion: learnerProtocolVersion,
-      capabilities: capabilities | heartbeats | PeerCapability.unrequestedPings | this.#parts.grants.capability,
+      capabilities:
+        capabilities | heartbeats | PeerCapability.unrequestedPings | this.#parts.grants.capability,
     })
     handler.beginPhase('has-epoch')
     handler.channel.send(PacketType.leaderInfo, makeZxid(epoch, 0), data)

@@ -52,7 +52,8 @@ export class LinkDial implements Dialling, PeerLinkListener {
     if (this.#isSettled || start === end) return
     const { gate, preamble, peerId } = this.#parts
     if (bytes[start] === Answer.grantsNeeded) return this.#send({ ...preamble, needsGrants: true })
-    if (bytes[start] === Answer.versionUnknown && preamble.needsGrants === true) gate.refused(peerId)
+    if (bytes[start] === Answer.versionUnknown && preamble.needsGrants === true)
+      gate.refused(peerId)
     if (bytes[start] === Answer.groupAbsent)
       return this.#fail(`it does not run group ${preamble.group}`)
     if (bytes[start] !== Answer.accepted)

@@ -30,7 +30,8 @@ export class LinkGate {
 
   /** @param peer the link's preamble, with the ID of the other server */
   opened(link: PeerLink, peer: Preamble): void {
-    if (peer.needsGrants !== true && !isRootEngine(peer)) this.#serverIdByLink.set(link, peer.serverId)
+    if (peer.needsGrants !== true && !isRootEngine(peer))
+      this.#serverIdByLink.set(link, peer.serverId)
   }
 
   closed(link: PeerLink): void {

@@ -33,7 +33,13 @@ const kinds: readonly LinkKind[] = ['quorum', 'election', 'channel', 'changes']
 
 export const preambleLength: number = signature.length + 21
 
-export function encodePreamble({ kind, group, serverId, layoutId, needsGrants }: Preamble): Uint8Array {
+export function encodePreamble({
+  kind,
+  group,
+  serverId,
+  layoutId,
+  needsGrants,
+}: Preamble): Uint8Array {
   const bytes = new Uint8Array(preambleLength)
   bytes.set(signature)
   if (needsGrants === true) bytes[versionOffset] = version2
@@ -54,7 +60,8 @@ export function decodePreamble(
 ): Preamble | 'incomplete' | 'foreign' | 'versionUnknown' {
   const difference = signature.findIndex((byte, i) => i < bytes.length && bytes[i] !== byte)
   const needsGrants = difference === versionOffset && bytes[versionOffset] === version2
-  if (difference >= 0 && !needsGrants) return difference === versionOffset ? 'versionUnknown' : 'foreign'
+  if (difference >= 0 && !needsGrants)
+    return difference === versionOffset ? 'versionUnknown' : 'foreign'
   if (bytes.length < preambleLength) return 'incomplete'
   const view = new DataView(bytes.buffer, bytes.byteOffset + signature.length)
   const kind = kinds[view.getUint8(0)]

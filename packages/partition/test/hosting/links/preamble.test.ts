@@ -23,7 +23,11 @@ const preambles = fc.record(
 )
 
 /** Sends the chunks to an acceptor that runs every group but 9. */
-function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true, mode = { isEnforced: false }) {
+function offer(
+  chunks: readonly Uint8Array[],
+  mayClaim = (_id: number) => true,
+  mode = { isEnforced: false },
+) {
   const seen = {
     answers: [] as number[],
     codes: [] as string[],
@@ -43,7 +47,10 @@ function offer(chunks: readonly Uint8Array[], mayClaim = (_id: number) => true, 
     seen.expire = run
     return { cancel: () => (seen.expire = () => {}) }
   }
-  const environment = { clock: { nowMs: 0, after }, report: ({ code }: { code: string }) => seen.codes.push(code) }
+  const environment = {
+    clock: { nowMs: 0, after },
+    report: ({ code }: { code: string }) => seen.codes.push(code),
+  }
   const gate = new LinkGate(environment, () => mode.isEnforced)
   const acceptor = new LinkAcceptor({ environment, timeoutMs: 1, gate })
   const listener = acceptor.accept(link, (preamble) => {
@@ -113,7 +120,9 @@ describe('the preamble of a link', () => {
       const seen = offer([valid], undefined, mode)
       seen.gate.review(() => assert.fail('the mode is off'))
       mode.isEnforced = true
-      seen.gate.review((_id, probe) => (accepts ? probe.opened(offer([valid]).admitted!.link) : probe.failed('')))
+      seen.gate.review((_id, probe) =>
+        accepts ? probe.opened(offer([valid]).admitted!.link) : probe.failed(''),
+      )
       assert.equal(seen.isClosed, !accepts)
       seen.gate.review(() => assert.fail('a server is asked once'))
     }

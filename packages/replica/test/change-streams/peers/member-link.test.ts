@@ -41,9 +41,13 @@ describe('a link for questions about changes', () => {
 
   it('answers no earlier release while grants are enforced', (t) => {
     const { world, leader, followers } = peerWorld()
-    for (const { member } of world.machines) t.mock.method(member['terms'], 'enforcesGrants', () => true)
+    for (const { member } of world.machines)
+      t.mock.method(member['terms'], 'enforcesGrants', () => true)
     const end = encode(chunksBefore.question, leader.member.changeJournal!.end)
-    assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end)), { answerBytes: 0, isClosed: true })
+    assert.deepEqual(ask(leader, frame(2, chunksBefore.id, end)), {
+      answerBytes: 0,
+      isClosed: true,
+    })
     assert.match(new PeerClient(followers[0]).writers()[0], /127\.0\.0\.1/)
   })
 

@@ -13,7 +13,8 @@ export function changeOverlaps(count: (what: string) => void): Checker {
     if (it.type === 'invoked' && it.operation.type === 'setData') {
       if (it.operation.path === accessPath) labelsByChange.set(it.operation, new Set(['changes']))
     } else if (it.type === 'replied') {
-      if (it.err === ErrorCode.Ok) for (const what of labelsByChange.get(it.operation) ?? []) count(what)
+      if (it.err === ErrorCode.Ok)
+        for (const what of labelsByChange.get(it.operation) ?? []) count(what)
       labelsByChange.delete(it.operation)
     } else if (it.type === 'termStarted' && it.role === 'leading') label('changes during elections')
     else if (it.type === 'committing')

@@ -56,10 +56,10 @@ export class Grants implements Checker {
     const connection = this.#connections.get(observation.connection)
     if (connection === undefined) return undefined
     if (observation.type === 'invoked') {
-const { operation } = observation
-connection.sentIndexes.push(indexInUse(connection.server))
-if (operation.type === 'auth') connection.offeredCredentials = operation.credentials
-}
+      const { operation } = observation
+      connection.sentIndexes.push(indexInUse(connection.server))
+      if (operation.type === 'auth') connection.offeredCredentials = operation.credentials
+    }
     if (observation.type === 'notified') return this.#notified(connection, observation)
     return observation.type === 'replied' ? this.#replied(connection, observation) : undefined
   }
@@ -69,7 +69,8 @@ if (operation.type === 'auth') connection.offeredCredentials = operation.credent
     if (type === 'termStarted') this.#server(observation.server).keptIndex = undefined
     else if (type === 'loaded' || type === 'recovered') {
       const server = this.#server(observation.server)
-      if (type === 'loaded' && observation.cause !== 'recovered') server.keptIndex = indexInUse(server)
+      if (type === 'loaded' && observation.cause !== 'recovered')
+        server.keptIndex = indexInUse(server)
       server.versions.push(rulesIn(observation.view.accessRules))
     } else if (type === 'applied' && !observation.isReplay) {
       const { body } = observation.txn
@@ -81,7 +82,8 @@ if (operation.type === 'auth') connection.offeredCredentials = operation.credent
   #replied(connection: Connection, { client, xid, operation, err }: Replied): string | undefined {
     connection.fromIndex = connection.sentIndexes.shift()!
     const isServed = served.has(err)
-    if (operation === undefined || !(isServed || err === NoAuth || err === AuthFailed)) return undefined
+    if (operation === undefined || !(isServed || err === NoAuth || err === AuthFailed))
+      return undefined
     const needs = needsOf(operation)
     if (operation.type === 'setWatches') this.#count('watch restorations')
     if (operation.type === 'auth') connection.credentials = operation.credentials
@@ -94,7 +96,9 @@ if (operation.type === 'auth') connection.offeredCredentials = operation.credent
   #notified(connection: Connection, { client, event, path }: Notified): string | undefined {
     this.#count('events')
     const needs = [{ path, isOnTheWay: event !== EventType.nodeChildrenChanged }]
-    const problem = objection(connection, needs, true) && objection({ ...connection, credentials: connection.offeredCredentials }, needs, true)
+    const problem =
+      objection(connection, needs, true) &&
+      objection({ ...connection, credentials: connection.offeredCredentials }, needs, true)
     return problem && `${client} got event ${event} for ${path} ${problem}`
   }
 

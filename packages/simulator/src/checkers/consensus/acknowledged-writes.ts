@@ -61,7 +61,8 @@ export class AcknowledgedWrites implements Checker {
     if (
       isWrite(operation) &&
       isFromHistory(operation.type, err) &&
-      !isRefusedByLimit(operation, err) && !isRefusedByGrants(reply)
+      !isRefusedByLimit(operation, err) &&
+      !isRefusedByGrants(reply)
     ) {
       const txn = this.#history.entryOf(zxid)?.txn
       const header = txn?.header

@@ -118,9 +118,9 @@ export class PartitionCheckers {
 
   #observeReplica(group: GroupId, observation: Observation): void {
     if (group === 0) {
-this.singleLog.observeRoot(observation)
-this.root.observe(observation, this.#runner.scheduler.nowUs)
-}
+      this.singleLog.observeRoot(observation)
+      this.root.observe(observation, this.#runner.scheduler.nowUs)
+    }
     const problem = this.#gateways.observeReplica(group, observation, this.#runner.scheduler.nowUs)
     if (problem !== undefined) this.#runner.violate(this.#gateways.name, problem)
   }
