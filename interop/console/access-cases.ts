@@ -28,7 +28,7 @@ export function accessCases(shared: () => Shared): void {
 
 async function users({ ui }: Shared): Promise<void> {
   await using server = await startServer({ admin: true, settings })
-  const page = await ui.open(server.adminUrl!)
+  const page = await ui.open(server.adminUrl)
   await signIn(page, 'admin', 'secret')
   await page.keyboard.press('0')
   await button(page, 'Add a user').press('Enter')

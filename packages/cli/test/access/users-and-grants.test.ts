@@ -159,5 +159,5 @@ it('prints a generated password although the reply is lost', async () => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const { code, output, notices } = await runTool(quorate, ['users', 'add', 'a', '--server', url])
   assert.deepEqual([code, body], [1, { name: 'a', password: output.trim(), roles: [] }])
-  assert.match(notices[0]!, /may have been set/)
+  assert.match(notices[0], /may have been set/)
 })

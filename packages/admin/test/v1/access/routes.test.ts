@@ -70,7 +70,7 @@ it('refuses bad input without storing or repeating it', async () => {
 it('keeps and records each of several concurrent changes, without secrets', async () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const answers = await Promise.all(names.map((name) => call('POST', '/users', { name })))
-  const password = answers[0]!.json['password'] as string
+  const password = answers[0].json['password'] as string
   await login(`a:${password}`)
   assert.equal((await call('POST', '/users', { name: 'a' })).json['code'], 'USER_EXISTS')
   assert.deepEqual((await call('POST', '/users', { name: 'a', password })).json, {

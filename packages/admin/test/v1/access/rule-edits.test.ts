@@ -10,10 +10,10 @@ function rotated(keepOldMs: number, numbers: readonly number[]) {
     digest: `a:${number}`,
     saslKey: '',
   }))
-  let edit = addUser(noRules, { name: 'a', roles: [] }, first!)
+  let edit = addUser(noRules, { name: 'a', roles: [] }, first)
   for (const password of rest)
     edit = changeUser({ ...noRules, ...edit }, 'a', undefined, { password, keepOldMs, wallMs: 0 })
-  const { passwords, digests } = edit.users![0]!
+  const { passwords, digests } = edit.users![0]
   const ends = passwords.map(({ tag, untilMs }) => `${tag} ${untilMs ?? 'never'}`)
   return { ends, digests, warnings: edit.warnings!.filter(Boolean).join(' ') }
 }
