@@ -19,8 +19,6 @@ import {
 import { GrantTree, Right } from './grant-tree.ts'
 
 export const configPath = '/zookeeper/config'
-/** A longer prefix is not worth the memory in each connection. */
-const rememberedBytesMax = 256
 
 export class AccessPolicy {
   readonly rules: AccessRules
@@ -117,7 +115,9 @@ export class AccessPolicy {
   /** Whether a grant gives these identities the right, whatever the mode and the revocations. */
   allows(identities: readonly Identity[], right: Right, path: string): boolean {
     const bytes = utf8Encode(path)
-    return this.grants.find(this.subjectsOf(identities), right, bytes, 0, bytes.length) >= 0
+    return (
+      this.grants.find(this.subjectsOf(identities), right, bytes, 0, bytes.length) !== undefined
+    )
   }
 
   /** The subjects whose grants apply to these identities. */
@@ -190,12 +190,11 @@ export class Principal {
   has(right: Right, bytes: Uint8Array, start: number, end: number): boolean {
     const isWrite = right === Right.write || right === Right.parent
     if (this.isSuper || this.isKnownToHave(isWrite, bytes, start, end)) return true
-    const length = this.policy.grants.find(this.#subjects, right, bytes, start, end)
-    if (length > 0 && length <= rememberedBytesMax && start + length < end) {
-      const top = new Uint8Array(bytes.subarray(start, start + length))
+    const top = this.policy.grants.find(this.#subjects, right, bytes, start, end)
+    if (top !== undefined && top.length > 0) {
       if (isWrite) this.#writable = top
       else this.#readable = top
     }
-    return length >= 0
+    return top !== undefined
   }
 }

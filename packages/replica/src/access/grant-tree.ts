@@ -16,8 +16,12 @@ export type Right = (typeof Right)[keyof typeof Right]
 const readRights = Right.probe | Right.read
 const allRights = readRights | Right.parent | Right.write
 
+const noPath = new Uint8Array(0)
+
 class GrantNode {
   readonly name: Uint8Array
+  /** Set if a grant names this node. */
+  path: Uint8Array = noPath
   /** What the grants at this node allow in its whole subtree, and what those below it allow on this node alone. */
   readonly subtreeRights = new Map<string, number>()
   readonly ownRights = new Map<string, number>()
@@ -55,12 +59,13 @@ export class GrantTree {
       addRights(node.ownRights, subject, rights & (Right.probe | Right.parent))
       node = node.ensureChild(utf8Encode(name))
     }
+    node.path = utf8Encode(path)
     addRights(node.subtreeRights, subject, rights)
   }
 
   /**
    * Whether one of the subjects has the right on the path `bytes[start, end)`, which may be invalid. The empty path is the root.
-   * @returns −1 if not; otherwise the length of a prefix in whose whole subtree it has the right, or 0 if none is known
+   * @returns undefined if not; otherwise the root of a subtree in all of which it has the right, which is empty if none is known
    */
   find(
     subjects: readonly string[],
@@ -68,10 +73,10 @@ export class GrantTree {
     bytes: Uint8Array,
     start: number,
     end: number,
-  ): number {
+  ): Uint8Array | undefined {
     let node: GrantNode | undefined = this.#root
     let rights = rightsIn(node.subtreeRights, subjects)
-    if (end > start && bytes[start] !== slash) return (rights & right) === 0 ? -1 : 0
+    if (end > start && bytes[start] !== slash) return (rights & right) === 0 ? undefined : noPath
     for (let at = end - start === 1 ? end : start; at < end;) {
       const nameStart = ++at
       while (at < end && bytes[at] !== slash) at++
@@ -79,10 +84,10 @@ export class GrantTree {
       // A grant on the root does not let an application change its quota or the ensemble.
       if (node === this.#system) rights &= readRights
       if (node !== undefined) rights |= rightsIn(node.subtreeRights, subjects)
-      if ((rights & right) !== 0) return at - start
-      if (node === undefined) return -1
+      if ((rights & right) !== 0) return node?.path ?? noPath
+      if (node === undefined) return undefined
     }
-    return ((rights | rightsIn(node.ownRights, subjects)) & right) === 0 ? -1 : 0
+    return ((rights | rightsIn(node.ownRights, subjects)) & right) === 0 ? undefined : noPath
   }
 }
 

@@ -31,7 +31,7 @@ import { auditRefusal } from '../audit/auditor.ts'
 import { isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
-import { heavyCostMin, readCost, replyCost, writeCost } from './costs.ts'
+import { heavyCostMin, loginCost, readCost, replyCost, writeCost } from './costs.ts'
 import { LightClients } from './light-clients.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
 import type { Frame } from '../front/request-view.ts'
@@ -185,7 +185,10 @@ export class Admission implements AdmissionView {
     // Otherwise the reads of a herd would wait for their writes, and then all run at once.
     if (expected > 0 && outstandingCount > 0 && this.#reads.hasHeavyWaiters)
       return this.#awaitReplies(client, 'replies', 1)
-    const cost = isLogged ? writeCost(end - start) : readCost(end - start)
+    const isLogin = gate.isActive && (type === OpCode.auth || type === OpCode.sasl)
+    const cost = isLogged
+      ? writeCost(end - start)
+      : readCost(end - start) + (isLogin ? loginCost : 0)
     if (
       !(isLogged ? this.#takeWrite(client, cost, log) : this.#reads.take(client, cost + expected))
     ) {

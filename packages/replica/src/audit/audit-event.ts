@@ -7,7 +7,6 @@ export type AuditOperation =
   | 'setAcl'
   | 'multiOperation'
   | 'reconfig'
-  | 'changeAccess'
   | 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
 
 /** Clients choose most of this text, and it is not escaped. It contains no password and no digest. */
@@ -20,8 +19,6 @@ export interface AuditEvent {
   readonly znode?: string | undefined
   readonly znodeType?: string | undefined
   readonly acl?: string | undefined
-  /** For `changeAccess`, which only Quorate has: what an administrator has done to the users and grants. */
-  readonly change?: string | undefined
   /** `invoked`: the server stopped serving before it learned the outcome. */
   readonly result: 'success' | 'failure' | 'invoked'
 }

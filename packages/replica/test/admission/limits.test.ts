@@ -194,3 +194,11 @@ test('any stored text is read or refused with a code, and any frame has paths wi
   const body = fc.array(fc.constantFrom(0, 0, 0, 0, 1, 4, 255), { size: 'medium' })
   fc.assert(fc.property(fc.nat(22), body, hasPathsWithin), seeded)
 })
+
+test('each read of a pipeline is counted', () => {
+  const { world, client } = limited()
+  const counts = () => [world.replica.view().latency.count, client.connection.latency.count]
+  const expected = counts().map((count) => count + 50)
+  sendReads(client, '/a', 50)
+  assert.deepEqual([counts(), client.connection.lastCxid], [expected, 50])
+})

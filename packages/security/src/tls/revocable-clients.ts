@@ -36,7 +36,10 @@ export class RevocableClients {
 
   isRevoked(socket: Duplex, lists: readonly RevocationList[]): boolean {
     return (this.#chainBySocket.get(socket) ?? []).some(({ issuer, serialNumber }) =>
-      lists.some((list) => list.names(serialNumber) && foldedName(list.issuer) === issuer),
+      lists.some(
+        (list) =>
+          list.names(serialNumber) && foldedName(list.issuer) === issuer && isInForce(list, lists),
+      ),
     )
   }
 
@@ -51,6 +54,18 @@ export class RevocableClients {
     }
     return closedCount
   }
+}
+
+/** A later list can lift a hold. */
+function isInForce(
+  { issuer, issuedAtMs }: RevocationList,
+  lists: readonly RevocationList[],
+): boolean {
+  const supersedes = (it: RevocationList): boolean =>
+    it.issuedAtMs > issuedAtMs &&
+    it.issuedAtMs <= Date.now() &&
+    foldedName(it.issuer) === foldedName(issuer)
+  return !lists.some(supersedes)
 }
 
 function idOf({ raw }: X509Certificate): CertificateId {

@@ -2,11 +2,17 @@
 import { userInfo } from 'node:os'
 import type { AuditConfig } from '@quorate/config/internal'
 import { printableText } from '@quorate/log'
-import type { AuditEvent, AuditSink } from '@quorate/replica'
+import type { AuditEvent } from '@quorate/replica'
 import type { LogSink } from '../logging/server-log.ts'
 import { AuditFile } from './audit-file.ts'
 
 type Fields = Readonly<Record<string, string | undefined>>
+
+export interface AuditEntry extends Omit<AuditEvent, 'operation'> {
+  readonly operation: AuditEvent['operation'] | 'changeAccess'
+  /** For `changeAccess`, which only Quorate has: what an administrator has done to the users and grants. */
+  readonly change?: string | undefined
+}
 
 export class AuditLog {
   readonly #file: AuditFile
@@ -20,7 +26,7 @@ export class AuditLog {
     )
   }
 
-  readonly record: AuditSink = (events) => {
+  readonly record: (events: readonly AuditEntry[]) => void = (events) => {
     for (const event of events) this.#file.add(entry(this.#fieldsOf(event)))
     this.#file.flush()
   }
@@ -46,7 +52,7 @@ export class AuditLog {
     return entry({ user: this.#serverUser, ...fields })
   }
 
-  #fieldsOf(event: AuditEvent): Fields {
+  #fieldsOf(event: AuditEntry): Fields {
     const { session, users, ip, operation, znode, znodeType, acl, change, result } = event
     return {
       session,

@@ -1,7 +1,7 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
-import type { AuditSink } from '@quorate/replica'
 import type { AdmissionView } from '@quorate/replica/internal'
+import type { AuditLog } from '../audit/audit-log.ts'
 import type { ScheduledBackups } from '../backup/backup-status.ts'
 import type { LoadHistory } from '../diagnosis/load-history.ts'
 import type { MemberReports } from '../diagnosis/member-reports.ts'
@@ -35,7 +35,7 @@ export interface ServerOperations {
   /** How many requests have waited or were refused. */
   readonly admission: Pick<AdmissionView, 'counters'>
   /** Undefined unless the audit log is on. */
-  readonly audit?: AuditSink | undefined
+  readonly audit?: AuditLog['record'] | undefined
   /** The memory budget, and how much of it is used. */
   readonly memory?: Readonly<Pick<MemoryMonitor, 'budgetBytes' | 'usedBytes' | 'pressure'>>
   /** Histograms, follower lag and certificate expiry. */

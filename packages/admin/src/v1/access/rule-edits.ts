@@ -85,12 +85,14 @@ function rotate(
 ): Edit & { readonly user: User } {
   const { name } = user
   const [current, previous] = user.passwords.filter(({ untilMs = Infinity }) => untilMs > wallMs)
-  if (current?.digest === password.digest)
+  const isSame = current?.digest === password.digest
+  if (isSame && (previous === undefined || keepOldMs > 0))
     return { user, message: `The user ${name} already has this password.` }
   // The connections of a password stay open as long as it keeps its tag.
   const isRollback = previous?.digest === password.digest
   const untilMs = wallMs + keepOldMs
-  const passwords = [isRollback ? { ...password, tag: previous.tag } : password]
+  const { tag } = [current, previous].find((it) => it?.digest === password.digest) ?? password
+  const passwords = [{ ...password, tag }]
   if (current && keepOldMs > 0) passwords.push({ ...current, untilMs })
   const all = new Set([...user.digests, ...user.passwords.map(({ digest }) => digest).toReversed()])
   const digests = [...all].filter((it) => !passwords.some(({ digest }) => digest === it))
@@ -99,9 +101,12 @@ function rotate(
   const end = keepOldMs > 0 ? `is valid until ${new Date(untilMs).toISOString()}` : 'has ended'
   return {
     user: { ...user, passwords, digests },
-    message: `Changed the password of ${name}. The old one ${end}.`,
+    message: `${isSame ? 'Kept' : 'Changed'} the password of ${name}. The old one ${end}.`,
     warnings: [
-      previous && !isRollback && 'The password that the previous rotation kept has ended early.',
+      previous &&
+        !isRollback &&
+        !isSame &&
+        'The password that the previous rotation kept has ended early.',
       forgotten.length > 0 &&
         `Digest ACLs match only the first and the last ${accessCountsMax.digests - 1} of the ended passwords of ${name}. Set the ACLs that name another one again.`,
     ],
@@ -109,10 +114,11 @@ function rotate(
 }
 
 export function removeUser(rules: AccessRules, name: string): Edit {
-  const user = requireUser(rules, name)
+  // A removal can be repeated, as after a lost reply.
+  if (!rules.revocations.includes(`user:${name}`)) requireUser(rules, name)
   return {
     ...revoke(rules, `user:${name}`),
-    users: rules.users.filter((it) => it !== user),
+    users: rules.users.filter((it) => it.name !== name),
     grants: rules.grants.filter(({ subject }) => subject !== `user:${name}`),
     message: `Removed the user ${name} and its grants, and revoked the name.`,
   }

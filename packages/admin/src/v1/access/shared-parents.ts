@@ -5,14 +5,16 @@ import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { ancestorsOf, isWithin } from './proposals.ts'
 
-/** The nodes above both this write grant and one of another subject, from the top down. */
+/** The nodes above both this write grant and one of another subject, from the top down. An application creates its own subtree itself. */
 export function sharedParentsOf(
   { subject, path, allow }: Grant,
   grants: readonly Grant[],
 ): string[] {
   if (allow !== 'write' || isWithin(path, '/zookeeper')) return []
   const others = grants.filter((it) => it.allow === 'write' && it.subject !== subject)
-  return ancestorsOf(path).filter((parent) => others.some((it) => it.path.startsWith(`${parent}/`)))
+  return ancestorsOf(path)
+    .filter((parent) => others.some((it) => it.path.startsWith(`${parent}/`)))
+    .filter((parent) => !others.some((it) => it.path !== '/' && isWithin(parent, it.path)))
 }
 
 /** Leaves an existing node as it is. @returns whether it was missing */

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { noRules } from '@quorate/replica/internal'
-import { addUser, changeUser } from '../../../src/v1/access/rule-edits.ts'
+import { addUser, changeUser, removeUser } from '../../../src/v1/access/rule-edits.ts'
+import { sharedParentsOf } from '../../../src/v1/access/shared-parents.ts'
+import * as fixture from '../../../../replica/test/access/rules-fixture.ts'
 
 /** Adds a user with the password 0, and rotates to each of the others. A password's tag is its position. */
 function rotated(keepOldMs: number, numbers: readonly number[]) {
@@ -41,4 +43,21 @@ it('keeps the first and the newest digests at the limit, and warns', () => {
     [0, ...numbers.slice(2, -1)].map((number) => `a:${number}`),
   )
   assert.match(warnings, /first and the last 63/)
+})
+
+it('ends the old password early when it rotates to the current one and keeps nothing', () => {
+  const passwords = [fixture.password('a', 'new'), fixture.password('a', 'old', 9)]
+  const rules = { ...noRules, users: [fixture.user('a', { passwords })] }
+  const rotation = { password: { ...passwords[0], tag: 'other' }, keepOldMs: 0, wallMs: 0 }
+  assert.deepEqual(changeUser(rules, 'a', undefined, rotation).users![0].passwords, [passwords[0]])
+})
+
+it('repeats a removal', () => {
+  const first = removeUser({ ...noRules, users: [fixture.user('a')] }, 'a')
+  assert.deepEqual(removeUser({ ...noRules, ...first }, 'a').revocations, ['user:a'])
+})
+
+it("creates no shared parent in an application's own subtree", () => {
+  const grants = [fixture.grant('user:k', '/apps/k'), fixture.grant('user:a', '/apps/k/a')]
+  assert.deepEqual(sharedParentsOf(fixture.grant('user:b', '/apps/k/b'), grants), ['/apps'])
 })
