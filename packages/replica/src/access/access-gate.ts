@@ -8,7 +8,7 @@
  */
 import { CreateMode, ErrorCode, EventType, readInt32, slash, utf8Encode } from '@quorate/protocol'
 import { isCreate } from '@quorate/tree'
-import type { AdmittedClient } from '../admission/admitted-client.ts'
+import type { AdmittedClient, EarlyEvents } from '../admission/admitted-client.ts'
 import type { WindowClock } from '../admission/write-window.ts'
 import { type Operation, operationOf } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'
@@ -22,13 +22,6 @@ export interface GatePorts {
   readonly clock: WindowClock
   /** A group of a partitioned ensemble has none, because the gateways check its clients. */
   readonly accessPolicy: (() => AccessPolicy) | undefined
-}
-
-/** The events that a client may not see yet. It has restored its watches, and may send its credentials next. */
-export interface EarlyEvents {
-  readonly untilMs: number
-  bytes: number
-  events: { readonly type: EventType; readonly path: Uint8Array }[]
 }
 
 const configPathBytes = utf8Encode(configPath)
@@ -79,19 +72,19 @@ export class AccessGate {
     end: number,
   ): ErrorCode {
     const principal = this.#principalOf(client)
+    if (principal.isSuper || (this.#policy.mode === 'off' && !principal.isRevoked))
+      return ErrorCode.Ok
     if (operation.isPathFirst && end - start >= 12) {
       const pathEnd = start + 12 + readInt32(bytes, start + 8)
-      if (pathEnd <= end && principal.isKnownToHave(operation.isWrite, bytes, start + 12, pathEnd))
+      if (pathEnd <= end && principal.hasParentOf(operation.isWrite, bytes, start + 12, pathEnd))
         return ErrorCode.Ok
     }
     const view = this.#view.openFrame(bytes, start, end)
     const { grant, paths } = operationOf(view.type)
     const { mode } = this.#policy
-    if (principal.isSuper) return ErrorCode.Ok
-    if (paths === 'watches' && mode !== 'off') this.#beginWithholding(client)
+    if (paths === 'watches') this.#beginWithholding(client)
     if (grant === 'none' || grant === 'results') return ErrorCode.Ok
     if (principal.isRevoked) return ErrorCode.NoAuth
-    if (mode === 'off') return ErrorCode.Ok
     let isGranted = true
     if (grant === 'ensemble')
       isGranted = this.#check(principal, Right.write, configPathBytes, 0, configPathBytes.length)

@@ -176,25 +176,34 @@ export class Principal {
       .map((name) => policy.lateLogin(name, identities, wallMs))
     const all = [...identities, ...logins.flatMap((it) => it ?? [])]
     this.isRevoked = logins.includes(undefined) || policy.revokedAmong(all, wallMs).length > 0
-    this.#subjects = this.isRevoked ? [] : policy.subjectsOf(all)
+    this.#subjects = this.isRevoked ? [] : policy.grants.known(policy.subjectsOf(all))
   }
 
   /** A shortcut: if true, it may read, or write, the path's parent and everything below that. */
-  isKnownToHave(isWrite: boolean, bytes: Uint8Array, start: number, end: number): boolean {
-    const top = isWrite ? this.#writable : this.#readable
-    if (top === undefined) return false
-    const topEnd = start + top.length
-    return topEnd < end && bytes[topEnd] === slash && spanEquals(top, bytes, start, topEnd)
+  hasParentOf(isWrite: boolean, bytes: Uint8Array, start: number, end: number): boolean {
+    const last = isWrite ? this.#writable : this.#readable
+    if (last !== undefined) {
+      const lastEnd = start + last.length
+      if (lastEnd < end && bytes[lastEnd] === slash && spanEquals(last, bytes, start, lastEnd))
+        return true
+    }
+    const top = this.policy.grants.find(
+      this.#subjects,
+      isWrite ? Right.write : Right.read,
+      bytes,
+      start,
+      end,
+    )
+    if (top === undefined || top.length === 0) return false
+    if (isWrite) this.#writable = top
+    else this.#readable = top
+    return start + top.length < end
   }
 
   has(right: Right, bytes: Uint8Array, start: number, end: number): boolean {
-    const isWrite = right === Right.write || right === Right.parent
-    if (this.isSuper || this.isKnownToHave(isWrite, bytes, start, end)) return true
-    const top = this.policy.grants.find(this.#subjects, right, bytes, start, end)
-    if (top !== undefined && top.length > 0) {
-      if (isWrite) this.#writable = top
-      else this.#readable = top
-    }
-    return top !== undefined
+    return (
+      this.isSuper ||
+      this.policy.grants.find(this.#subjects, right, bytes, start, end) !== undefined
+    )
   }
 }

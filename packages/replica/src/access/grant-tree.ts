@@ -52,7 +52,17 @@ export class GrantTree {
   readonly #root = new GrantNode(new Uint8Array(0))
   readonly #system = this.#root.ensureChild(utf8Encode('zookeeper'))
 
-  add({ subject, path, allow }: Grant): void {
+  /** Equal strings that are one object are compared at once. */
+  readonly #subjects = new Map<string, string>()
+
+  /** Those of the subjects that have any grant, in the form that {@link find} looks up fastest. */
+  known(subjects: readonly string[]): readonly string[] {
+    return subjects.flatMap((it) => this.#subjects.get(it) ?? [])
+  }
+
+  add({ subject: named, path, allow }: Grant): void {
+    const subject = this.#subjects.get(named) ?? named
+    this.#subjects.set(subject, subject)
     const rights = allow === 'write' ? allRights : readRights
     let node = this.#root
     for (const name of path.split('/').filter(Boolean)) {

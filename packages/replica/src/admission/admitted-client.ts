@@ -1,8 +1,7 @@
 /** What admission knows about one client connection. */
-import { ErrorCode } from '@quorate/protocol'
+import { ErrorCode, type EventType } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import { isAuthenticated, shownIdentities, userScheme } from '@quorate/tree/internal'
-import type { EarlyEvents } from '../access/access-gate.ts'
 import type { Principal } from '../access/access-policy.ts'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
@@ -141,4 +140,11 @@ export interface Second {
   readonly countsByLimit: Map<EnforcedLimit, LimitCounts>
   /** The messages that its samples of each kind were begun for. */
   readonly messageCounts: { small: number; large: number; event: number }
+}
+
+/** The events that a client may not see yet. It has restored its watches, and may send its credentials next. */
+export interface EarlyEvents {
+  readonly untilMs: number
+  bytes: number
+  events: { readonly type: EventType; readonly path: Uint8Array }[]
 }

@@ -246,6 +246,10 @@ test('the index of grants agrees with a search of their list', () => {
         )
         .some((it) => within(path, it.path) || (right < Right.read && within(it.path, path)))
       assert.equal(principal.has(right, utf8Encode(`x${path}/a`), 1, 1 + path.length), expected)
+      const isWrite = right === Right.write || right === Right.parent
+      assert.ok(
+        !principal.hasParentOf(isWrite, utf8Encode(`x${path}/a`), 1, 1 + path.length) || expected,
+      )
     }
   })
   fc.assert(property, seeded)

@@ -61,7 +61,8 @@ it('allows every refusal, with distinct grants, and proposes the root only if it
     for (const grant of proposals) tree.add(grant)
     for (const one of refusals)
       assert.ok(
-        tree.find([one.subject], Right[one.need], Buffer.from(one.path), 0, one.path.length) >= 0,
+        tree.find([one.subject], Right[one.need], Buffer.from(one.path), 0, one.path.length) !==
+          undefined,
       )
     assert.equal(new Set(proposals.map((one) => one.subject + one.path)).size, proposals.length)
     for (const root of proposals.filter((one) => one.path === '/'))

@@ -22,7 +22,7 @@ const server = await startServer({
     'quorate.partitions': '/t/*',
     'quorate.partitions.groups': 1,
     'jute.maxbuffer': 4_096,
-    'audit.enable': true,
+    'audit.enable': 'true',
     'quorate.audit.file': auditFile,
     tickTime: 200,
   },
