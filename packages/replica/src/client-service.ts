@@ -140,9 +140,10 @@ export class ClientService
     this.#changeRequests =
       this.changes &&
       new ChangeRequests(this.changes, this, options, (it) => this.input.considerParked(it))
+    const reads = new ReadHandler(tree, options, this, this.front)
     this.router = new RequestRouter({
       host: this,
-      reads: new ReadHandler(tree, options, this, this.front),
+      reads,
       outcomes: new OutcomeHandler({ tree, host: this, order: this.order, options }),
       order: this.order,
       options,
@@ -158,6 +159,7 @@ export class ClientService
       host: this,
       front: this.front,
       router: this.router,
+      estimates: reads.estimates,
       cold,
     })
   }

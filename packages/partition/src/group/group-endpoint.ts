@@ -158,7 +158,7 @@ class EndpointCore implements GroupMode, ChannelHost {
       journalLimits,
       newToken: () => this.#tokenPrefix + (++this.#tokenCount).toString(36),
       later: (run) => this.later(run),
-      laneCongested: ({ remoteAddress, remotePort }) =>
+      laneOverflowed: ({ remoteAddress, remotePort }) =>
         parts.driver.report({
           level: 'warn',
           code: 'PEER_DOES_NOT_READ',

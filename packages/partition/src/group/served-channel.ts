@@ -3,7 +3,7 @@
  *
  * 1. An ordinary channel is ready once the replica has applied everything that was committed before its `hello`.
  * 2. A position is sent only after the output that all lanes have gathered up to it.
- * 3. A congested channel refuses long output, which drops its lane. So a burst of large replies does not close the other lanes.
+ * 3. Heavy reads wait while the channel is congested. If other output fills it, it refuses long output, which drops only that lane.
  * 4. Between terms, a channel stays open as long as the replica holds one of its lanes. It then sends no position and refuses calls. Its
  *    other input waits in order until the next term.
  * 5. A data group's held channel is abandoned when a new lane can wait no longer, because the gateway opens all lanes on one channel.
@@ -22,7 +22,9 @@ const helloMsMax = 10_000
 /** A channel with more unsent output is closed. */
 const queuedBytesMax = 1_024 * 1_048_576
 /** Leaves room below {@link queuedBytesMax} for the longest message, and for short ones. */
-const congestedBytesMax = 512 * 1_048_576
+const fullBytesMax = 512 * 1_048_576
+/** A channel with more unsent output is congested. Small replies wait behind this much. */
+const uncongestedBytesMax = 1_048_576
 const shortOutputBytesMax = 65_536
 /** More gathered output is written before the rest of the input is answered, while it is still in the processor's cache. */
 const earlyWriteBytesMin = 65_536
@@ -57,6 +59,11 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
   readonly #writer: MessageWriter
   readonly #calls: ChannelCalls
   readonly #lanesById = new Map<number, ServedLane>()
+  /** The lanes that wait for the end of congestion, oldest first. */
+  readonly #retriesByLane = new Map<number, () => void>()
+  #isRetryScheduled = false
+  /** The link's `queuedBytes` when it was last written or drained. */
+  #queuedBytes = 0
   #state: 'new' | 'greeted' | 'direct' | 'ready' | 'ended' = 'new'
   #sentPosition = 0
   #silentMs = 0
@@ -109,7 +116,10 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
     this.#receive(() => messages.forEach((message) => this.#handle(message)))
   }
 
-  drained(): void {}
+  drained(): void {
+    this.#queuedBytes = this.#link.queuedBytes
+    this.#scheduleRetry()
+  }
 
   closed(): void {
     this.#end()
@@ -118,21 +128,29 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
   send(message: Message): boolean {
     if (this.#state === 'ended') return true
     if (this.#writer.gatheredBytes === 0 && !this.#isReceiving) this.#host.outputAppeared()
-    if (this.#isReceiving && this.#writer.gatheredBytes > earlyWriteBytesMin)
-      this.#writer.flush(this.#link)
+    if (this.#isReceiving && this.#writer.gatheredBytes > earlyWriteBytesMin) this.#write()
     return this.#writer.write(message)
   }
 
-  isCongestedFor(outputBytes: number): boolean {
+  get isCongested(): boolean {
+    return this.#writer.gatheredBytes + this.#queuedBytes > uncongestedBytesMax
+  }
+
+  awaitRoom(lane: number, retry: () => void): void {
+    this.#retriesByLane.set(lane, retry)
+  }
+
+  isFullFor(outputBytes: number): boolean {
     if (outputBytes <= shortOutputBytesMax) return false
     const unsentBytes = this.#writer.gatheredBytes + this.#link.queuedBytes
-    return unsentBytes > Math.min(congestedBytesMax, this.#host.queuedBytesTotalMax)
+    return unsentBytes > Math.min(fullBytesMax, this.#host.queuedBytesTotalMax)
   }
 
   forget(lane: number): void {
     if (this.#backlog !== undefined && this.#lanesById.get(lane)?.hasTimedOut === true)
       this.#backlog.heldMs = Infinity
     this.#lanesById.delete(lane)
+    this.#retriesByLane.delete(lane)
     // Without a lane to keep, the gateway is better served by another replica.
     if (this.#backlog !== undefined && this.#lanesById.size === 0) this.close()
   }
@@ -141,8 +159,8 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
   flush(): void {
     if (this.#writer.gatheredBytes === 0 || this.#state === 'ended') return
     this.sendPosition()
-    this.#writer.flush(this.#link)
-    if (this.#link.queuedBytes > queuedBytesMax)
+    this.#write()
+    if (this.#queuedBytes > queuedBytesMax)
       this.#fail(`more than ${queuedBytesMax} bytes are waiting to be sent`)
   }
 
@@ -170,6 +188,29 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
     this.#writer.flush(this.#link)
     this.#end()
     this.#link.close()
+  }
+
+  #write(): void {
+    this.#writer.flush(this.#link)
+    this.#queuedBytes = this.#link.queuedBytes
+    this.#scheduleRetry()
+  }
+
+  #scheduleRetry(): void {
+    if (this.#retriesByLane.size === 0 || this.#isRetryScheduled || this.isCongested) return
+    this.#isRetryScheduled = true
+    this.#host.later(this.#retryOldest)
+  }
+
+  /** One lane per event-loop iteration, because a whole herd would only have to wait again. */
+  readonly #retryOldest = (): void => {
+    this.#isRetryScheduled = false
+    const [oldest] = this.#retriesByLane
+    if (oldest === undefined || this.isCongested) return
+    const [lane, retry] = oldest
+    this.#retriesByLane.delete(lane)
+    retry()
+    this.#scheduleRetry()
   }
 
   #receive(handleInput: () => void): void {

@@ -38,14 +38,17 @@ export interface LaneHost {
   /** The replica is about to answer this read. */
   readAdmitted(lane: ServedLane, type: number, reader: JuteReader): void
   laneEnded(lane: ServedLane): void
-  laneCongested(lane: ServedLane): void
+  laneOverflowed(lane: ServedLane): void
 }
 
 export interface LaneOutlet {
+  readonly isCongested: boolean
+  /** See `LanePort.awaitRoom`. */
+  awaitRoom(lane: number, retry: () => void): void
   /** @returns false if the message is too long */
   send(message: Message): boolean
   /** Whether so much is waiting to be sent that output of this length must not be added. */
-  isCongestedFor(outputBytes: number): boolean
+  isFullFor(outputBytes: number): boolean
   forget(lane: number): void
 }
 
@@ -161,9 +164,17 @@ export class ServedLane implements ClientLink, LanePort {
     return this.#askedBytes === 0 ? 0 : this.#unreadBytes
   }
 
+  get isCongested(): boolean {
+    return this.#outlet.isCongested
+  }
+
+  awaitRoom(retry: () => void): void {
+    if (!this.isEnded) this.#outlet.awaitRoom(this.id, retry)
+  }
+
   write(bytes: Uint8Array, start: number, end: number): boolean {
-    if (!this.isEnded && this.#outlet.isCongestedFor(end - start)) {
-      this.#host.laneCongested(this)
+    if (!this.isEnded && this.#outlet.isFullFor(end - start)) {
+      this.#host.laneOverflowed(this)
       this.close()
     }
     const rest = this.#withheldNotices.length === 0 ? start : this.#sendWithNotices(bytes, start)

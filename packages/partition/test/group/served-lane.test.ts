@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { PeerLink } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
 import { LaneError } from '@quorate/partition'
 import {
@@ -16,6 +17,7 @@ import {
   readInt32,
   utf8Encode,
 } from '@quorate/protocol'
+import { absent } from '@quorate/tree'
 import { GroupWorld } from './group-world.ts'
 import { noRecord, TestLane } from './test-lane.ts'
 
@@ -181,6 +183,32 @@ test('a burst of large replies drops the lanes beyond the limit, and no other', 
     [[Ok], [Ok], [Ok], 'dropped', 'dropped'],
   )
   assert.equal(world.reports.filter(({ code }) => code === 'PEER_DOES_NOT_READ').length, 2)
+})
+
+test('heavy reads wait in order while the channel is congested, and other requests do not', (t) => {
+  const world = new GroupWorld({ queuedBytesTotalMax: 3_000_000 })
+  const accept = t.mock.method(world.start(0), 'accept')
+  const dial = world.dial.bind(world)
+  let gateway!: PeerLink
+  world.dial = (group, serverId, listener) =>
+    dial(group, serverId, { ...listener, opened: (link) => listener.opened((gateway = link)) })
+  const [bystander, leaver, ...readers] = Array.from({ length: 14 }, () => world.connect())
+  bystander.create('/large')
+  bystander.set('/large', new Uint8Array(500_000))
+  gateway.pause()
+  for (const reader of readers.toSpliced(6, 0, leaver)) {
+    reader.send(OpCode.getData, pathWatchRequest, { path: '/large', watch: false })
+    reader.send(OpCode.exists, pathWatchRequest, { path: '/none', watch: false })
+  }
+  world.run()
+  leaver.lane.close()
+  bystander.exists('/large')
+  bystander.create('/small')
+  assert.ok(world.endpoints.get(0)!.replica.tree.znodes.find(utf8Encode('/small'), 0, 6) !== absent)
+  assert.ok(accept.mock.calls[0].arguments[0].queuedBytes < 2_000_000)
+  gateway.resume()
+  for (const it of readers)
+    assert.deepEqual([it.errors(), it.closure], [[Ok, ErrorCode.NoNode], undefined])
 })
 
 test('output that only awaits its receipt does not count against the total', () => {

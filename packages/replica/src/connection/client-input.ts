@@ -3,12 +3,14 @@
  *
  * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
+ * 3. A heavy read is neither admitted nor unparked while its lane is congested.
  */
 import { shortFrame } from '../front/frame-splitter.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { operationIn } from '../front/request-view.ts'
-import { iterationCostMax } from '../admission/costs.ts'
+import { heavyCostMin, iterationCostMax } from '../admission/costs.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
+import type { ReadEstimates } from '../requests/read-estimates.ts'
 import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
@@ -24,6 +26,7 @@ export interface InputParts {
   readonly handshakes: Handshakes
   readonly front: FrontEnd<ClientConnection>
   readonly router: RequestRouter
+  readonly estimates: ReadEstimates
   readonly cold: ColdRequests | undefined
 }
 
@@ -32,6 +35,7 @@ export class ClientInput {
   readonly #host: InputHost
   readonly #handshakes: Handshakes
   readonly #router: RequestRouter
+  readonly #estimates: ReadEstimates
   readonly #cold: ColdRequests | undefined
   /** Connections whose input may continue. */
   #resumable: ClientConnection[] = []
@@ -40,6 +44,7 @@ export class ClientInput {
     this.#host = parts.host
     this.#handshakes = parts.handshakes
     this.#router = parts.router
+    this.#estimates = parts.estimates
     this.#cold = parts.cold
     this.#front = parts.front
   }
@@ -138,6 +143,10 @@ export class ClientInput {
       return false
     }
     if (session !== undefined && !connection.admitted.isInRun) this.#touch(connection)
+    if (session !== undefined && this.#lacksRoom(connection, bytes, start, end)) {
+      this.#throttleUntilRoom(connection)
+      return 'later'
+    }
     const verdict = this.#front.admit(connection, bytes, start, end)
     if (verdict === 'waits') {
       connection.flow.throttle()
@@ -151,6 +160,20 @@ export class ClientInput {
     else this.#router.route(connection, bytes, start, end)
     if (connection.isClosed || connection.flow.isBacklogged) return false
     return !this.#isParked(connection)
+  }
+
+  #lacksRoom({ lane }: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
+    return lane?.isCongested === true && this.#estimates.costOf(bytes, start, end) >= heavyCostMin
+  }
+
+  #throttleUntilRoom(connection: ClientConnection): void {
+    connection.flow.throttle()
+    connection.lane!.awaitRoom!(() => {
+      connection.flow.unthrottle()
+      // The session's heartbeats were not read meanwhile, and a tick may come before its input is.
+      if (!connection.isClosed && !connection.flow.isHeld) this.#touch(connection)
+      this.waitEnded(connection)
+    })
   }
 
   #touch(connection: ClientConnection): void {
@@ -193,6 +216,10 @@ export class ClientInput {
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
     if (this.#cold?.isHeld(connection) === true || this.#router.isPreparing(connection))
       return false
+    if (this.#lacksRoom(connection, parkedRequest, 0, parkedRequest.length)) {
+      connection.lane!.awaitRoom!(this.considerParked.bind(this, connection))
+      return false
+    }
     if (operationIn(parkedRequest, 0, parkedRequest.length).isLong)
       return connection.outstandingCount === 0
     return connection.requests.barrierCount === 0 && connection.requests.answerBytes === 0

@@ -8,6 +8,10 @@ export interface LanePort {
   readonly claim: LaneClaim
   /** Ok, or the error with which every request except a ping is refused for now. */
   readonly refusal: number
+  /** Whether so much output is waiting for the gateway that heavy reads must wait. */
+  readonly isCongested?: boolean
+  /** Calls `retry` once, when the lane may have room again. It replaces an earlier `retry` that is still waiting. */
+  awaitRoom?(retry: () => void): void
   /**
    * Decides whether this group may serve a read.
    * @param reader positioned at the request's record, and not advanced

@@ -97,6 +97,29 @@ test('a session does not expire while its read is held', () => {
   assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
 })
 
+test('a heavy read that has been loaded waits for its congested lane, and keeps its session', () => {
+  const { world, release } = coldServer((it) =>
+    createAll(it, ['/a'], { data: new Uint8Array(100_000) }),
+  )
+  const client = world.connectedClient()
+  let retry!: () => void
+  const lane = {
+    refusal: ErrorCode.Ok,
+    isCongested: true,
+    admitRead: () => ErrorCode.Ok,
+    awaitRoom: (it: () => void) => (retry = it),
+  }
+  Object.assign(client.connection, { lane })
+  client.sendRaw(get(client, '/a'))
+  release()
+  for (let i = 0; i < 60; i++) world.advance(1_000)
+  assert.deepEqual(client.takeErrors(), [])
+  lane.isCongested = false
+  retry()
+  world.endTurn()
+  assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
+})
+
 test('pipelined cold reads share one prefetch', () => {
   const paths = numbered('/n', 50)
   const { world, store, release } = coldServer((it) => createAll(it, paths))
