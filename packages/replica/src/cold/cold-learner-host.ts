@@ -33,14 +33,16 @@ export class ColdLearnerHost implements LearnerHost {
   }
 
   deliver(proposal: Proposal): void {
-    if (this.#queue.isEmpty && (this.#cold.isStopped || this.#isCached(proposal.bytes))) {
+    const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes)
+    if (this.#queue.isEmpty && this.#areCached(paths)) {
       this.#host.deliver(proposal)
       return
     }
     const { zxid } = proposal
     const bytes = new Uint8Array(proposal.bytes)
     const deliver = (): void => this.#host.deliver({ zxid, bytes })
-    this.#queue.push(this.#cold.pathsOf(bytes), bytes.length, deliver)
+    const copies = paths.map((path) => new Uint8Array(path))
+    this.#queue.push(copies, bytes.length, deliver)
   }
 
   syncAnswered(): void {
@@ -60,8 +62,8 @@ export class ColdLearnerHost implements LearnerHost {
     this.#host.takeTouches(touch)
   }
 
-  #isCached(txn: Uint8Array): boolean {
+  #areCached(paths: readonly Uint8Array[]): boolean {
     const cold = this.#cold
-    return cold.pathsOf(txn).every((path) => cold.isCachedForWrite(path, 0, path.length))
+    return paths.every((path) => cold.isCachedForWrite(path, 0, path.length))
   }
 }

@@ -5,7 +5,14 @@
  * 1. A load that fails stops the server and never completes.
  * 2. No callback runs, and no node stays pinned, after {@link ColdReads.stop}.
  */
-import { lastSlash, OpCode, type Platform, type SessionId } from '@quorate/protocol'
+import {
+  lastSlash,
+  OpCode,
+  type Platform,
+  type SessionId,
+  txnSession,
+  txnType,
+} from '@quorate/protocol'
 import { absent, type Pin, Tree, type TreeStorage } from '@quorate/tree'
 import { Queue } from '../collections/queue.ts'
 import { RequestPaths } from './request-paths.ts'
@@ -71,9 +78,16 @@ export class ColdReads {
 
   readonly requestTurnEnd = (): void => this.#ports.requestTurnEnd()
 
-  /** The paths that a transaction changes, as views of it. */
+  /** The paths that a transaction changes. They may be views of it. */
   pathsOf(txn: Uint8Array): Uint8Array[] {
-    return Tree.pathsOf(txn, 0, txn.length)
+    const listed = Tree.pathsOf(txn, 0, txn.length)
+    if (txnType(txn) !== OpCode.closeSession) return listed
+    // The end of a large session lists only some of its ephemerals.
+    const { znodes } = this.tree
+    const session = txnSession(txn)
+    return znodes.ephemeralCountOf(session) > listed.length
+      ? znodes.ephemeralPaths(session)
+      : listed
   }
 
   /** Keeps the nodes that the leader has read to prepare a transaction cached, until the matching call of {@link delivered}. */

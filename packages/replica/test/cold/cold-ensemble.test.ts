@@ -1,10 +1,10 @@
 /** Three members that keep their trees in stores and cache nothing, while the reads of one store are held. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode } from '@quorate/protocol'
+import { CreateMode, ErrorCode } from '@quorate/protocol'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
 import { exists, sendSetData, sendSync, setData } from '../replica-fixture.ts'
-import { createAll, HeldStore } from './held-store.ts'
+import { createAll, HeldStore, numbered } from './held-store.ts'
 
 const session = { timeOut: 40_000 }
 
@@ -49,6 +49,20 @@ test('a follower whose reads are held keeps following, and then applies in log o
   assert.deepEqual([reply.xid, reply.zxid], [sync, leader.member.lastZxid])
   assert.deepEqual(follower.member.tree.digest, leader.member.tree.digest)
   assert.equal(storeOf(follower).blockingGetCount, 0)
+})
+
+test('each member reads the index of a large session once, and loads its unlisted ephemerals ahead', () => {
+  const { world, leader, storeOf } = coldEnsemble()
+  const owner = leader.connectedClient({ timeOut: 4_000 })
+  for (const path of numbered(`/a/${'n'.repeat(50_000)}`, 24))
+    createAll(owner, [path], { flags: CreateMode.ephemeral })
+  world.run(500)
+  const stores = world.machines.map(storeOf)
+  for (const store of stores) store.blockingGetCount = store.scanCount = 0
+  world.run(8_000)
+  for (const { member } of world.machines)
+    assert.deepEqual([...member.tree.znodes.ephemeralOwners()], [])
+  for (const store of stores) assert.deepEqual([store.blockingGetCount, store.scanCount], [0, 1])
 })
 
 test('transactions that are waiting are applied when the term ends', () => {

@@ -19,10 +19,12 @@ export class HeldStore {
     },
     fault: (operation) => {
       if (operation === 'get') this.blockingGetCount++
+      if (operation === 'scan') this.scanCount++
       return operation === this.failing ? new Error('EIO') : undefined
     },
   })
   blockingGetCount = 0
+  scanCount = 0
   readonly #steps: (() => void)[] = []
 
   get heldCount(): number {

@@ -27,6 +27,8 @@ import { storeCorruption } from '../../tree-error.ts'
 type Group = SessionId | CleanableKind
 
 const countNames = { container: 'containerCount', ttl: 'ttlCount' } as const
+/** Checking this many cached records takes less time than reading one entry of the store's index. */
+const slotsPerEntry = 64
 
 export class StoredOwnerIndex implements OwnerIndex {
   readonly #counts: StoredCounts
@@ -88,10 +90,37 @@ export class StoredOwnerIndex implements OwnerIndex {
 
   ephemeralsOf(session: SessionId): number[] {
     const czxid = (node: number): number => this.#cache.long(node, LongField.czxid)
-    return this.#load(this.ephemeralPaths(session)).toSorted((a, b) => czxid(a) - czxid(b))
+    const nodes = this.#cachedEphemerals(session) ?? this.#load(this.#indexedPaths(session))
+    return nodes.toSorted((a, b) => czxid(a) - czxid(b))
   }
 
   ephemeralPaths(session: SessionId): Uint8Array[] {
+    const cached = this.#cachedEphemerals(session)
+    return cached?.map((node) => this.#cache.pathCopy(node)) ?? this.#indexedPaths(session)
+  }
+
+  /** Undefined unless all of the session's ephemerals are cached, and are numerous enough to be worth a pass over the cache. */
+  #cachedEphemerals(session: SessionId): number[] | undefined {
+    const cache = this.#cache
+    const { states } = cache
+    const count = this.ephemeralCountOf(session)
+    if (count * slotsPerEntry < states.end) return undefined
+    this.#store.requireHealthy()
+    const [high, low] = [sessionIdHigh(session) | 0, sessionIdLow(session) | 0]
+    const nodes: number[] = []
+    for (let slot = 0; slot < states.end; slot++) {
+      if (slot % slotsPerEntry === 0) cache.progressed()
+      if (
+        states.has(slot, SlotFlag.ephemeral) &&
+        cache.int(slot, IntField.ownerLow) === low &&
+        cache.int(slot, IntField.ownerHigh) === high
+      )
+        nodes.push(slot)
+    }
+    return nodes.length === count ? nodes : undefined
+  }
+
+  #indexedPaths(session: SessionId): Uint8Array[] {
     const unstored = this.#unstoredPaths(session)
     if (unstored.length === this.ephemeralCountOf(session)) return unstored
     const paths: Uint8Array[] = []
