@@ -202,8 +202,13 @@ test('heavy reads wait in order while the channel is congested, and other reques
   }
   world.run()
   leaver.lane.close()
-  bystander.exists('/large')
-  bystander.create('/small')
+  bystander.send(OpCode.exists, pathWatchRequest, { path: '/large', watch: false })
+  bystander.ask(OpCode.create, createRequest, {
+    path: '/small',
+    data: null,
+    acl: openAcl,
+    flags: 0,
+  })
   assert.ok(world.endpoints.get(0)!.replica.tree.znodes.find(utf8Encode('/small'), 0, 6) !== absent)
   assert.ok(accept.mock.calls[0].arguments[0].queuedBytes < 2_000_000)
   gateway.resume()

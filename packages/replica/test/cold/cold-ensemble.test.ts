@@ -54,7 +54,8 @@ test('a follower whose reads are held keeps following, and then applies in log o
 test('each member reads the index of a large session once, and loads its unlisted ephemerals ahead', () => {
   const { world, leader, storeOf } = coldEnsemble()
   const owner = leader.connectedClient({ timeOut: 4_000 })
-  for (const path of numbered(`/a/${'n'.repeat(50_000)}`, 24))
+  // With one parent, the server would also keep measuring its large child list.
+  for (const path of ['/', '/a/'].flatMap((it) => numbered(it + 'n'.repeat(50_000), 12)))
     createAll(owner, [path], { flags: CreateMode.ephemeral })
   world.run(500)
   const stores = world.machines.map(storeOf)
