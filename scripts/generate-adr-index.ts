@@ -24,8 +24,9 @@ export function decisionRecord(file: string, text: string): DecisionRecord {
 }
 
 export function renderDecisionIndex(): string {
-  const rows = decisionRecords().map(
-    ({ file, title, status }) => `| [${title}](${file.replace('docs/adr/', '')}) | ${status} |`,
-  )
-  return ['| decision | status |', '|---|---|', ...rows].join('\n')
+  const items = decisionRecords().map(({ file, title, status }) => {
+    const item = `- [${title}](${file.replace('docs/adr/', '')})`
+    return status.startsWith('accepted') ? item : `${item}, ${status}`
+  })
+  return items.join('\n')
 }

@@ -1,6 +1,5 @@
-/** The results of the seed searches: results.json, and the table generated from it. */
+/** The results of the seed searches, in results.json. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { replaceRegion } from '../../../../scripts/generated-region.ts'
 import { allPlantedFaults } from './all-planted-faults.ts'
 import type { Search } from './seed-search.ts'
 import type { PlantedFault } from './planted-fault.ts'
@@ -15,7 +14,6 @@ interface Result {
 }
 
 const resultsUrl = new URL('./results.json', import.meta.url)
-const pageUrl = new URL('../../../../docs/internals/planted-faults.md', import.meta.url)
 
 export function readResults(): Readonly<Record<string, Result>> {
   return JSON.parse(readFileSync(resultsUrl, 'utf8')) as Record<string, Result>
@@ -37,16 +35,4 @@ export function writeResults(
   const present = allPlantedFaults.filter(({ name }) => results[name] !== undefined)
   const sorted = Object.fromEntries(present.map(({ name }) => [name, results[name]]))
   writeFileSync(resultsUrl, `${JSON.stringify(sorted, undefined, 2)}\n`)
-  const page = readFileSync(pageUrl, 'utf8')
-  writeFileSync(pageUrl, replaceRegion(page, 'planted faults', renderTable(sorted)))
-}
-
-export function renderTable(results: Readonly<Record<string, Result>>): string {
-  const rows = allPlantedFaults.map((fault) => {
-    const result = results[fault.name]
-    const checker = result === undefined ? '' : (result.checker ?? '**not found**')
-    const jira = fault.jira === undefined ? '' : ` (${fault.jira})`
-    return `| \`${fault.name}\` | ${fault.explanation}${jira} | ${checker} |`
-  })
-  return ['| Mutant | Bug | Detected by |', '|---|---|---|', ...rows].join('\n')
 }

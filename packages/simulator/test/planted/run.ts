@@ -3,8 +3,7 @@
  *
  *     npm run planted -- [--fault a,b,...] [--partitions] [--seeds N] [--first-seed N] [--minutes M] [--jobs J] [--write]
  *
- * `--partitions` selects the bugs in partitioning. `--write` puts what came out into results.json and into the table of docs/internals/planted-faults.md. Exits with 1 when a fault was
- * not found.
+ * `--partitions` selects the bugs in partitioning. `--write` updates results.json. Exits with 1 when a fault was not found.
  */
 import { parseArgs } from 'node:util'
 import { allPlantedFaults } from './all-planted-faults.ts'
