@@ -89,14 +89,13 @@ for (const [mode, settings] of Object.entries(modes))
     await ordinary[0]!.create('/floods', '')
     const work = () => Promise.all(ordinary.map((zk, at) => zk.set(`/ordinary-${at}`, 'x')))
 
-    for (const [kind, { depth, prepare, send }] of Object.entries(floods))
+    for (const [index, [kind, { depth, prepare, send }]] of Object.entries(floods).entries())
       await context.test(kind, async () => {
         const [path, name] = [`/floods/${kind}`, `noisy-${kind}`]
         await ordinary[1]!.create(path, '')
         await prepare?.(ordinary[1]!, path)
         const noisy = watched(name, 1)
         const stopped = new AbortController()
-        const beganMs = performance.now()
         let count = 0
         const loops = Array.from({ length: depth }, async () => {
           for (; !stopped.signal.aborted; count++) await send(noisy, path, () => connect(name, 1))
@@ -105,6 +104,9 @@ for (const [mode, settings] of Object.entries(modes))
           while (!stopped.signal.aborted) await Promise.all([work(), sleep(200)])
         })()
         try {
+          // The first call loads the admin application, which takes as long as the machine needs. The bound is on the traffic window.
+          if (index === 0) await command('top', '--once')
+          const beganMs = performance.now()
           await eventually({ what: `top to name ${name}`, timeoutMs: 5_000 }, async () => {
             const { clients: rows, paths } = JSON.parse(
               await command('top', '--once', '--json'),

@@ -11,9 +11,6 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 
 /** A few milliseconds of work. */
 const sliceBytes = 16_384
-/** On a busy server, a slice lasts this many times as long as the work before it, or the first `quorate top` in a flood would take seconds. */
-const busyShare = 4
-const busySliceMsMax = 40
 /** Finding and opening a file takes about as long as compiling this much code. */
 const fileCostBytes = 4_096
 
@@ -39,7 +36,6 @@ class Preloader {
   /** The visited modules that are not loaded yet, in the order of their visits. */
   readonly #waitingPaths: string[] = []
   #spentBytes = 0
-  #sliceEndMs = 0
 
   /**
    * Loads a module after its imports. The modules of a cycle depend on their order, so they are left to the one that was visited first,
@@ -74,12 +70,8 @@ class Preloader {
   async #spend(bytes: number): Promise<void> {
     this.#spentBytes += bytes
     if (this.#spentBytes <= sliceBytes) return
-    const pausedAtMs = performance.now()
-    if (pausedAtMs < this.#sliceEndMs) return
     this.#spentBytes = bytes
     await nextIteration()
-    const nowMs = performance.now()
-    this.#sliceEndMs = nowMs + Math.min(busyShare * (nowMs - pausedAtMs), busySliceMsMax)
   }
 }
 
