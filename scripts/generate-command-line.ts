@@ -1,54 +1,127 @@
 /**
  * The generated parts of docs/reference/command-line.md, from the declarations of the commands. A command that needs no further text
- * has no region of its own, and appears in the region "other commands".
+ * has no region of its own, and appears in the region "other commands". What commands share is described once.
  */
 import type { Command } from '../packages/cli/src/arguments/command.ts'
 import {
   exitCodesOf,
-  type OptionSpecs,
+  type OptionSpec,
   type Syntax,
   termOf,
 } from '../packages/cli/src/arguments/syntax.ts'
 import { quorate } from '../packages/cli/src/commands.ts'
 import { securityGroup, securityOptions } from '../packages/cli/src/connection/connection-flags.ts'
+import { exitCodesWith } from '../packages/cli/src/scripting/script-error.ts'
 import type { GeneratedRegion } from './generated-region.ts'
+import { slugOf } from './markdown-links.ts'
 import { readText } from './repository.ts'
 
 const page = 'docs/reference/command-line.md'
+
+interface Option {
+  readonly term: string
+  /** The option's list item. Two options are the same if their items are. */
+  readonly item: string
+}
+
+/** The introduction of the page explains these. */
+const plainExit = /^(?:success|it failed|a(?:nother)? failure|invalid arguments)$/
+const plainJson = /^- `--json`: Print (?:one JSON object|JSON, one object per line)$/
+const scriptExits = exitCodesWith(101, 103, 110, 111, 121, 122, 124, 125, 126, 127)
 
 function subcommandsOf({ syntax }: Command) {
   const entries = 'commands' in syntax ? Object.entries(syntax.commands) : []
   return Promise.all(
     entries.map(async ([name, entry]) => {
       const { run } = await entry.load()
-      return { ...entry, name, text: await render(run) }
+      return { ...entry, name, syntaxes: await syntaxesOf(run) }
     }),
   )
 }
 
-async function render(command: Command): Promise<string> {
-  const { syntax } = command
-  if (!('commands' in syntax)) return renderSyntax(syntax)
-  const parts = await subcommandsOf(command)
-  return parts.map(({ name, text }) => `### quorate ${syntax.name} ${name}\n\n${text}`).join('\n\n')
+async function syntaxesOf(command: Command): Promise<readonly Syntax<unknown>[]> {
+  if (!('commands' in command.syntax)) return [command.syntax]
+  return (await subcommandsOf(command)).flatMap(({ syntaxes }) => syntaxes)
+}
+
+const commands = await subcommandsOf(quorate)
+export const allSyntaxes: readonly Syntax<unknown>[] = commands.flatMap(({ syntaxes }) => syntaxes)
+
+/** `--server` and `--timeout`, as most commands declare them for each port. */
+const addressOptions = { client: addressOptionsOf('get'), admin: addressOptionsOf('backup') }
+
+function addressOptionsOf(command: string): readonly string[] {
+  return ownOptions(allSyntaxes.find(({ name }) => name === command)!)
+    .filter(({ term }) => /^--(?:server|timeout) /.test(term))
+    .map(({ item }) => item)
+}
+
+function render({ name, syntaxes }: (typeof commands)[number]): string {
+  return syntaxes
+    .map((one) => (one.name === name ? '' : `### quorate ${one.name}\n\n`) + renderSyntax(one))
+    .join('\n\n')
 }
 
 function renderSyntax(syntax: Syntax<unknown>): string {
-  const code = (lines: readonly string[]): string =>
-    fenced(lines.map((line) => `quorate ${syntax.name} ${line}`).join('\n'))
-  const all = Object.entries(syntax.options).filter(([, { isHidden }]) => isHidden !== true)
-  const own = all.filter(([, { group }]) => group !== securityGroup)
-  const exitCodes = exitCodesOf(syntax).map(([number, meaning]) => [number, sentence(meaning)])
+  const options = ownOptions(syntax)
+  const port = options.some(({ item }) => item === addressOptions.admin[0]) ? 'admin' : 'client'
+  const connects = Object.values(syntax.options).some(({ group }) => group === securityGroup)
+  const listed = options.filter(
+    ({ item }) => !plainJson.test(item) && !(connects && addressOptions[port].includes(item)),
+  )
+  const placeholders = [
+    listed.length > 0 && '[options]',
+    options.some(({ item }) => plainJson.test(item)) && '[--json]',
+    connects && `[${port.toUpperCase()}]`,
+  ].filter(Boolean)
+  const usage = syntax.usage.map((line) => line.replace('[options]', placeholders.join(' ')))
   return [
-    code(syntax.usage),
+    fenced(usage.map((line) => `quorate ${syntax.name} ${line}`).join('\n')),
     ...syntax.description.split('\n\n').map(paragraph),
-    code(syntax.examples),
-    own.length > 0 && optionTable(Object.fromEntries(own)),
-    own.length < all.length && 'The [connection options](#connection-options) apply.',
-    table(['Exit code', 'Meaning'], exitCodes),
+    optionList(listed, syntax),
+    exitCodeLine(syntax),
   ]
     .filter(Boolean)
     .join('\n\n')
+}
+
+function ownOptions({ options }: Syntax<unknown>): readonly Option[] {
+  return Object.entries(options)
+    .filter(([, { isHidden, group }]) => isHidden !== true && group !== securityGroup)
+    .map(optionOf)
+}
+
+function optionOf([name, option]: readonly [string, OptionSpec]): Option {
+  const term = termOf(name, option)
+  const fallback = option.default === undefined ? '' : ` (default \`${option.default}\`)`
+  return { term, item: `- \`${term}\`: ${sentence(option.help)}${fallback}` }
+}
+
+/** The first command that has an option describes it, and the others link to that command. */
+function optionList(options: readonly Option[], syntax: Syntax<unknown>): string {
+  const owners = options.map(({ item }) =>
+    allSyntaxes.find((one) => ownOptions(one).some((it) => it.item === item))!,
+  )
+  return [...new Set([syntax, ...owners])]
+    .flatMap((owner) => {
+      const owned = options.filter((_, at) => owners[at] === owner)
+      if (owner === syntax) return owned.map(({ item }) => item)
+      return [`- ${owned.map(({ term }) => `\`${term}\``).join(', ')}: As for ${link(owner.name)}`]
+    })
+    .join('\n')
+}
+
+function exitCodeLine(syntax: Syntax<unknown>): string {
+  const codes = exitCodesOf(syntax)
+    .filter(([, meaning]) => !plainExit.test(meaning))
+    .map(([code, meaning]) =>
+      scriptExits[Number(code)] === meaning ? code : `${code} (${marked(meaning)})`,
+    )
+  return codes.length === 0 ? '' : `[Exit codes](#exit-codes): ${codes.join(', ')}.`
+}
+
+function link(command: string): string {
+  return `[\`${command}\`](#quorate-${slugOf(command)})`
 }
 
 function fenced(text: string): string {
@@ -60,26 +133,9 @@ function paragraph(text: string): string {
   return /^ {2}/m.test(text) ? fenced(text) : marked(text.replaceAll('\n', ' '))
 }
 
-function optionTable(options: OptionSpecs): string {
-  const rows = Object.entries(options).map(([name, option]) => [
-    `\`${termOf(name, option)}\``,
-    sentence(option.help) +
-      (option.default === undefined ? '' : ` (default \`${option.default}\`)`),
-  ])
-  return table(['Option', 'Meaning'], rows)
-}
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [row(head), `|${'---|'.repeat(head.length)}`, ...rows.map(row)].join('\n')
-}
-
-function row(cells: readonly string[]): string {
-  return `| ${cells.map((cell) => cell.replaceAll('|', String.raw`\|`)).join(' | ')} |`
-}
-
 /** A list of values, such as "zab, raft or paxos", keeps its case. */
 function sentence(text: string): string {
-  const isList = /^(?:zab|memory|trace|load:|watch:|pauses:|probe:)/.test(text)
+  const isList = /^(?:zab|memory|rocksdb|read, |trace|load:|watch:|pauses:|probe:)/.test(text)
   return marked(isList ? text : text.replace(/^./, (first) => first.toUpperCase()))
 }
 
@@ -91,42 +147,52 @@ function marked(text: string): string {
   )
 }
 
-const commands = await subcommandsOf(quorate)
 const hasRegion = ({ name }: { readonly name: string }): boolean =>
   readText(page).includes(`<!-- generated: quorate ${name} -->`)
 
 function renderIndex(): string {
-  const rows = commands.map(({ name, summary, group = '' }, at) => [
-    group === commands[at - 1]?.group ? '' : group,
-    `[\`${name}\`](#quorate-${name})`,
-    sentence(summary),
-  ])
-  return table(['Task', 'Command', 'Purpose'], rows)
+  return [...new Set(commands.map(({ group }) => group))]
+    .map((group) => {
+      const links = commands.filter((one) => one.group === group).map(({ name }) => link(name))
+      return `- **${group}:** ${links.join(', ')}`
+    })
+    .join('\n')
+}
+
+function renderExitCodes(): string {
+  return Object.entries(scriptExits)
+    .filter(([, meaning]) => !plainExit.test(meaning))
+    .map(([code, meaning]) => `- ${code}: ${sentence(meaning)}`)
+    .join('\n')
 }
 
 function renderConnectionOptions(): string {
-  const options: OptionSpecs = securityOptions()
-  const rows = Object.entries(options).map(([name, option]) => [
-    `\`${termOf(name, option)}\``,
-    `\`${option.variable}\``,
-    sentence(option.help),
-  ])
-  return table(['Option', 'Variable', 'Meaning'], rows)
+  return [
+    '`[CLIENT]` stands for these options, unless the command describes its own:',
+    addressOptions.client.join('\n'),
+    '`[ADMIN]` marks a command that uses the [admin server](#finding-the-admin-server):',
+    addressOptions.admin.join('\n'),
+    'Both include the options for login and TLS:',
+    Object.entries<OptionSpec>(securityOptions())
+      .map((entry) => optionOf(entry).item.replace('`:', `\`, \`${entry[1].variable}\`:`))
+      .join('\n'),
+  ].join('\n\n')
 }
 
 export const commandLineRegions: readonly GeneratedRegion[] = [
   { page, name: 'commands', render: renderIndex },
+  { page, name: 'exit codes', render: renderExitCodes },
   { page, name: 'connection options', render: renderConnectionOptions },
   ...commands
     .filter(hasRegion)
-    .map(({ name, text }) => ({ page, name: `quorate ${name}`, render: () => text })),
+    .map((one) => ({ page, name: `quorate ${one.name}`, render: () => render(one) })),
   {
     page,
     name: 'other commands',
     render: () =>
       commands
         .filter((command) => !hasRegion(command))
-        .map(({ name, text }) => `## quorate ${name}\n\n${text}`)
+        .map((command) => `## quorate ${command.name}\n\n${render(command)}`)
         .join('\n\n'),
   },
 ]

@@ -1,9 +1,10 @@
 /**
- * The tables of docs/reference/errors.md.
+ * The lists of docs/reference/errors.md.
  *
  * A package that throws errors with stable codes exports their union as `type …ErrorCode` or `…ErrorName`; each member is on its own
  * line under a comment that says when it is thrown.
  */
+import { logCodes } from '@quorate/consensus'
 import { readText, sourceFiles } from './repository.ts'
 
 export interface ErrorCodeEntry {
@@ -32,19 +33,27 @@ export function allErrorCodeFamilies(): readonly ErrorCodeFamily[] {
   return sourceFiles().flatMap((file) => errorCodeFamilies(file, readText(file)))
 }
 
+/** A code that is also a fatal log event is only named, because the log event reference has its meaning and remedy. */
 export function renderErrors(): string {
+  const fatal = new Set(
+    Object.entries(logCodes).flatMap(([code, { level }]) => (level === 'fatal' ? [code] : [])),
+  )
   return allErrorCodeFamilies()
-    .map(({ name, file, entries }) =>
-      [
-        `### ${name.replace(/(Code|Name)$/, '')}`,
+    .map(({ name, file, entries }) => {
+      const logged = entries.filter(({ code }) => fatal.has(code)).map(({ code }) => `\`${code}\``)
+      return [
+        `### [${name.replace(/(Code|Name)$/, '')}](../../${file})`,
         '',
-        `Defined in [\`${file}\`](../../${file}).`,
-        '',
-        '| code | meaning |',
-        '|---|---|',
-        ...entries.map(({ code, meaning }) => `| \`${code}\` | ${meaning} |`),
-      ].join('\n'),
-    )
+        ...entries
+          .filter(({ code }) => !fatal.has(code))
+          .map(
+            ({ code, meaning }) => `- \`${code}\`${/^\d{3}:/.test(meaning) ? ',' : ':'} ${meaning}`,
+          ),
+        ...(logged.length > 0
+          ? [`- See [log events](log-events.md) for ${logged.join(', ')}.`]
+          : []),
+      ].join('\n')
+    })
     .join('\n\n')
 }
 
@@ -62,7 +71,6 @@ function plainText(comment: string): string {
   return comment
     .replaceAll(/\n\s*\*/g, ' ')
     .replaceAll(/\{@link ([^}]*)\}/g, '`$1`')
-    .replaceAll('|', String.raw`\|`)
     .replaceAll(/\s+/g, ' ')
     .trim()
 }

@@ -1,5 +1,5 @@
-/** The tables of docs/reference/log-events.md: one for each area of the log code table. */
-import { type LogArea, logCodes } from '@quorate/consensus'
+/** The lists of docs/reference/log-events.md: one for each area of the log code table and each level. */
+import { type LogArea, type LogCodeDescription, logCodes } from '@quorate/consensus'
 
 const sections: Readonly<Record<LogArea, { readonly title: string; readonly intro?: string }>> = {
   process: { title: 'Startup and shutdown' },
@@ -21,25 +21,45 @@ const sections: Readonly<Record<LogArea, { readonly title: string; readonly intr
   membership: { title: 'Membership and peer ports' },
 }
 
+/** The most severe level comes first. */
+const titlesByLevel: Readonly<Record<LogCodeDescription['level'], string>> = {
+  fatal: 'Fatal',
+  error: 'Error',
+  warn: 'Warn',
+  'info, warn': 'Info or warn',
+  info: 'Info',
+  debug: 'Debug',
+}
+
+type LogEvent = LogCodeDescription & { readonly code: string }
+
 export function renderLogEvents(): string {
+  const events = Object.entries(logCodes).map(([code, description]) => ({ code, ...description }))
   return Object.entries(sections)
-    .map(([area, { title, intro }]) =>
-      [
-        `## ${title}`,
-        '',
-        ...(intro === undefined ? [] : [intro, '']),
-        '| Code | Level | Meaning | What to do |',
-        '|---|---|---|---|',
-        ...Object.entries(logCodes)
-          .filter(([, description]) => description.area === area)
-          .map(([code, { level, meaning, action = '–' }]) =>
-            tableRow([`\`${code}\``, level, meaning, action]),
-          ),
-      ].join('\n'),
-    )
+    .flatMap(([area, { title, intro }]) => [
+      `## ${title}`,
+      ...(intro === undefined ? [] : [intro]),
+      ...Object.entries(titlesByLevel).flatMap(([level, heading]) => {
+        const listed = events.filter((event) => event.area === area && event.level === level)
+        return listed.length === 0 ? [] : [`### ${heading}`, eventList(listed)]
+      }),
+    ])
     .join('\n\n')
 }
 
-function tableRow(cells: readonly string[]): string {
-  return `| ${cells.map((cell) => cell.replaceAll('|', String.raw`\|`)).join(' | ')} |`
+/** Three or more events with the same remedy are nested under it. */
+function eventList(events: readonly LogEvent[]): string {
+  return events
+    .flatMap((event) => {
+      if (event.action === undefined) return [item(event)]
+      const alike = events.filter(({ action }) => action === event.action)
+      if (alike.length < 3) return [`${item(event)} ${event.action}`]
+      if (event !== alike[0]) return []
+      return [`- ${event.action.replace(/\.$/, ':')}`, ...alike.map((one) => `  ${item(one)}`)]
+    })
+    .join('\n')
+}
+
+function item({ code, meaning }: LogEvent): string {
+  return `- \`${code}\`: ${meaning}`
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logCodes } from '@quorate/consensus'
 import { ErrorCode } from '@quorate/protocol'
+import { allSyntaxes } from '../generate-command-line.ts'
 import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
 import { generatedRegions } from '../generated-regions.ts'
@@ -68,6 +69,30 @@ for (const { page, name, render } of generatedRegions) {
     assert.equal(text, replaceRegion(text, name, render()), 'run `npm run generate`')
   })
 }
+
+test('every option is in the section of its command, or among the connection options', () => {
+  const sections = readText('docs/reference/command-line.md').split(/^#+ /m)
+  const section = (title: string): string => sections.find((it) => it.startsWith(`${title}\n`))!
+  const missing = allSyntaxes.flatMap(({ name, options }) => {
+    const own = section(`quorate ${name}`)
+    const text = /\[(?:CLIENT|ADMIN)\]/.test(own) ? own + section('Connection options') : own
+    const flags = new Set(text.match(/(?<=--)[\w-]+/g))
+    return Object.entries(options)
+      .filter(([flag, { isHidden }]) => isHidden !== true && !flags.has(flag))
+      .map(([flag]) => `${name} --${flag}`)
+  })
+  assert.deepEqual(missing, [])
+})
+
+test('every error code and log code is explained in one of the two references', () => {
+  const text = readText('docs/reference/errors.md') + readText('docs/reference/log-events.md')
+  const explained = new Set(text.match(/(?<=^ *- `)[\w-]+/gm))
+  const errorCodes = allErrorCodeFamilies().flatMap(({ entries }) => entries.map((it) => it.code))
+  assert.deepEqual(
+    [...errorCodes, ...Object.keys(logCodes)].filter((code) => !explained.has(code)),
+    [],
+  )
+})
 
 test('every error code has a comment that the reference can show', () => {
   const bare = allErrorCodeFamilies().flatMap(({ name, entries }) =>
