@@ -20,6 +20,7 @@ export function assembleLibraries(): void {
   const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
   // No module imports the entry point of a thread or a process.
   modules.add('packages/server/dist/backup/backup-worker.js')
+  modules.add('packages/config/dist/reload/config-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')
   for (const module of modules) {
     for (const file of [module, module.replace(/\.js$/, '.d.ts')]) {

@@ -27,6 +27,7 @@ const { metafile } = await build({
     // The admin server finds this chunk by its name, to load its imports in slices.
     'create-app': join(rootDirectory, 'packages/admin/src/app/create-app.ts'),
     'backup-worker': join(rootDirectory, 'packages/server/src/backup/backup-worker.ts'),
+    'config-worker': join(rootDirectory, 'packages/config/src/reload/config-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),

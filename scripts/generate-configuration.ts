@@ -10,6 +10,8 @@ const titles: Readonly<Record<ConfigArea, string>> = {
   operation: 'Operation',
 }
 
+const int32Max = 2_147_483_647
+
 export function renderConfiguration(): string {
   const active = configKeys.filter(({ acts }) => acts)
   const inert = configKeys.filter(({ acts }) => !acts)
@@ -25,43 +27,71 @@ export function renderConfiguration(): string {
     '',
     'Quorate accepts these keys so that an existing `zoo.cfg` can be used unchanged. A value other than the default is logged at info level (*note*) or as a warning (*warn*). On a standalone server, keys that apply to ensembles are only noted.',
     '',
-    '| key | default | other values | reason |',
-    '|---|---|---|---|',
-    ...inert.map(
-      (key) =>
-        `| \`${key.name}\` | ${defaultOf(key)} | ${key.whenInert} | ${cell(key.reason ?? '')} |`,
+    '| keys and their defaults | other values | reason |',
+    '|---|---|---|',
+    ...Array.from(
+      Map.groupBy(inert, ({ whenInert, reason }) => `${whenInert} | ${cell(reason ?? '')}`),
+      ([rest, keys]) =>
+        `| ${keys.map((key) => `\`${key.name}${key.default ? `=${key.default}` : ''}\``).join(', ')} | ${rest} |`,
     ),
   ].join('\n')
 }
 
 function section(title: string, keys: readonly ConfigKey[]): readonly string[] {
-  if (keys.length === 0) return []
+  const twins = new Set(keys.map(peerTwinOf))
+  const rows = keys.filter((key) => !twins.has(key))
+  const [general, ofEnsembles] = [false, true].map((is) =>
+    rows.filter((key) => key.isOfEnsembles === is),
+  )
   return [
     `## ${title}`,
     '',
-    '| key | default | allowed | meaning |',
-    '|---|---|---|---|',
-    ...keys.map(
-      (key) =>
-        `| \`${key.name}\` | ${defaultOf(key)} | ${cell(describeKind(key.kind))} | ${cell(key.doc + ensembleNote(key) + propertyNote(key))} |`,
-    ),
-    '',
+    ...table(general!),
+    ...(ofEnsembles!.length > 0
+      ? ['These keys apply only to ensembles:', '', ...table(ofEnsembles!)]
+      : []),
   ]
+}
+
+function table(keys: readonly ConfigKey[]): readonly string[] {
+  return ['| key | default | allowed | meaning |', '|---|---|---|---|', ...keys.map(row), '']
+}
+
+function row(key: ConfigKey): string {
+  const keys = [key, peerTwinOf(key)].filter((each) => each !== undefined)
+  const names = keys.map(({ name, property }) => `\`${name}\`${property === undefined ? '†' : ''}`)
+  const defaults = [...new Set(keys.map(defaultOf))].join('; for peers, ')
+  const doc = keys.length === 1 ? key.doc : key.doc.replace('clients', 'clients or peers')
+  const notes = propertyNote(key) + (key.isReloadable === true ? ' **Reloadable.**' : '')
+  return `| ${names.join(', ')} | ${defaults} | ${cell(allowedOf(key))} | ${cell(doc + notes)} |`
+}
+
+/** The `ssl.quorum.*` key that means for peers what this key means for clients. */
+function peerTwinOf(key: ConfigKey): ConfigKey | undefined {
+  const name = key.name.replace('ssl.', 'ssl.quorum.')
+  return name === key.name ? undefined : configKeys.find((each) => each.name === name)
+}
+
+/** The page explains these short forms once. */
+function allowedOf({ kind }: ConfigKey): string {
+  if (kind.type === 'switch' || kind.type === 'interval') return kind.type
+  if (kind.type !== 'integer') return describeKind(kind).replace('one of ', '')
+  const [least, unit] = [
+    kind.min === -int32Max ? 'integer' : `from ${kind.min}`,
+    kind.unit && ` (${kind.unit})`,
+  ]
+  return (kind.max === int32Max ? least : `${kind.min} to ${kind.max}`) + unit
 }
 
 function defaultOf(key: ConfigKey): string {
   return key.default === undefined || key.default === '' ? '–' : `\`${cell(key.default)}\``
 }
 
-/** A standalone server writes an info line for such a key. */
-function ensembleNote({ isOfEnsembles }: ConfigKey): string {
-  return isOfEnsembles ? ' Ensembles only.' : ''
-}
-
-/** Only where the rule (`zookeeper.` and the key) does not give the property. */
+/** Only where the page's rule does not give the property. */
 function propertyNote({ name, property }: ConfigKey): string {
-  if (property === `zookeeper.${name}`) return ''
-  return property === undefined ? ' No system property.' : ` System property: \`${property}\`.`
+  const usual = name.startsWith('quorate.') ? name : `zookeeper.${name}`
+  if (property === undefined || property === usual) return ''
+  return ` System property: \`${property}\`.`
 }
 
 function cell(text: string): string {

@@ -9,6 +9,7 @@ import type {
   ServerConfig,
   ServerOperations,
 } from '@quorate/server'
+import type { ConfigReloader } from '@quorate/server/internal'
 import type {
   FastifyBaseLogger,
   FastifyInstance,
@@ -21,8 +22,10 @@ import type { ZodTypeProvider } from 'fastify-type-provider-zod'
 export interface AdminContext {
   readonly config: ServerConfig
   readonly admin: AdminConfig
-  /** The settings as `--check` shows them, with secrets hidden. */
+  /** The settings at the start, as `--check` shows them, with secrets hidden. */
   readonly settings: readonly EffectiveSetting[]
+  /** Undefined on an embedded server. */
+  readonly reloader?: ConfigReloader | undefined
   /** Rate-limited per code. */
   readonly log: LogSink<LogCode>
   /** For the lines that only an administrator can cause, and of which none may be dropped. */

@@ -13,7 +13,7 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
-import { Administrator } from '@quorate/server/internal'
+import { Administrator, assignLive, type ConfigReloader } from '@quorate/server/internal'
 import { Histogram, type HistogramView } from '@quorate/replica'
 import type { AdminContext } from './admin-context.ts'
 import { HttpError } from './http-error.ts'
@@ -28,6 +28,8 @@ export interface AdminOptions {
   readonly log: LogSink
   /** The server to expose. To answer probes while it loads its data, omit it and call `attach` later. */
   readonly server?: RunningServer
+  /** For `quorate server`. Default: the server cannot reload its configuration. */
+  readonly reloader?: ConfigReloader | undefined
 }
 
 export interface RunningAdmin {
@@ -50,7 +52,8 @@ type SharedContext = Omit<AdminContext, 'admin' | 'httpsExpiresAtMs'>
  * @throws ServerError if a configured port cannot be bound or a key store or password file cannot be used; nothing is left open
  */
 export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
-  const { config } = options
+  const config = { ...options.config }
+  options.reloader?.follow((live) => assignLive(config, live))
   let { server } = options
   const { superDigest } = new Administrator(config)
   const closing = new AbortController()
@@ -58,6 +61,7 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
   const shared: SharedContext = {
     config,
     settings: options.settings ?? [],
+    reloader: options.reloader,
     log: new RateLimitedLog(options.log, () => performance.now()),
     unlimitedLog: options.log,
     closing: closing.signal,

@@ -43,6 +43,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
     ['limits', 'list, set or remove limits on identities, addresses and subtrees', () => import('./traffic/limits-command.ts')],
     ['users', 'add users, rotate their passwords, or revoke identities', () => import('./access/users-command.ts')],
     ['grants', 'give subtrees to applications, and keep others out', () => import('./access/grants-command.ts')],
+    ['reload', 'apply changed settings without a restart', () => import('./maintenance/reload-command.ts')],
     ['transfer-leader', 'make another voter the leader', () => import('./maintenance/transfer-leader-command.ts')],
     ['drain', 'move leaderships and clients off a server, or undo that', () => import('./maintenance/drain-command.ts')],
     ['leave', 'drain a member and remove it from its ensemble', () => import('./leave/leave-command.ts')],

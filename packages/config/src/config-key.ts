@@ -34,6 +34,8 @@ export interface ConfigKey {
   readonly reason: string | undefined
   /** Whether the key applies only to ensemble members. A standalone server logs that it has no effect. */
   readonly isOfEnsembles: boolean
+  /** Whether `quorate reload` applies a change. `liveConfigOf` must read such a key. Default false. */
+  readonly isReloadable?: boolean
   /**
    * What happens if a key without effect has a non-default value. `note` logs at info level, and `warn` logs a warning. No key has
    * `refuse`.
@@ -54,6 +56,7 @@ export interface KeyRow {
   /** Like `inert`, for a key that Quorate has no need of. A value is only noted. */
   readonly unneeded?: string
   readonly isOfEnsembles?: boolean
+  readonly isReloadable?: boolean
 }
 
 /** @param shared the fields of the rows that do not set them */
@@ -76,6 +79,7 @@ export function keysOf(
       acts: reason === undefined,
       reason,
       isOfEnsembles: row.isOfEnsembles ?? false,
+      isReloadable: row.isReloadable ?? false,
       whenInert: row.unneeded === undefined ? 'warn' : 'note',
     }
   })

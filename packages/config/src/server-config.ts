@@ -12,7 +12,7 @@ import {
   sessionSecretOf,
 } from './security/security-config.ts'
 import { autoscaleOf } from './scaling/autoscale-config.ts'
-import { type BackupConfig, backupOf } from './backup-config.ts'
+import type { BackupConfig } from './backup-config.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
 import { clientPortsOf, type ClientTlsConfig } from './security/client-tls-config.ts'
 import { type AutopilotConfig, autopilotOf } from './scaling/autopilot-config.ts'
@@ -41,7 +41,8 @@ import {
   readTextFile,
 } from './sources/config-text.ts'
 import { type Environment, findJavaOptions } from './sources/java-options.ts'
-import { whitelistOf } from './admin/whitelist.ts'
+import { liveConfigOf } from './reload/live-config.ts'
+import type { ConfigState } from './reload/reload-plan.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 
 export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSecretConfig {
@@ -172,6 +173,15 @@ const embeddedZooCfg = 'tickTime=2000\nclientPort=2181\nclientPortAddress=127.0.
  * @throws ConfigError
  */
 export function resolveConfig(sources: ConfigSources): ResolvedConfig {
+  const { config, state } = resolveState(sources)
+  return { config, notices: state.notices, settings: state.settings }
+}
+
+/** Like {@link resolveConfig}, with what a reload compares. */
+export function resolveState(sources: ConfigSources): {
+  readonly config: ServerConfig
+  readonly state: ConfigState
+} {
   const settings = new Settings()
   try {
     const file = sources.file ?? { path: 'built-in default', text: embeddedZooCfg }
@@ -183,14 +193,22 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     }
     gather(settings, sources, { ...reading, text: file.text })
     const { config, found } = configOf(settings, reading)
-    return {
-      config,
+    const files = config.ensemble?.membershipFiles
+    const { text, version } = found.membership
+    const assignments = settings.keys.flatMap(({ name }) => settings.raw(name))
+    const state: ConfigState = {
+      live: liveConfigOf(settings),
       notices: settings.notices,
       settings: [
         ...settings.effective(found.isEnsemble),
         ...membershipRows(settings, config, found),
       ],
+      assignmentByName: new Map(
+        assignments.map((it) => [it.key.name.endsWith('.*') ? it.name : it.key.name, it]),
+      ),
+      membership: files && { text, version, isKept: files.areKept },
     }
+    return { config, state }
   } catch (error) {
     if (error instanceof ConfigError) error.notices = settings.notices
     throw error
@@ -236,7 +254,7 @@ function configOf(settings: Settings, reading: ConfigReading) {
     ...directories,
     ...auditOf(settings, directories.dataDir),
     ...autoscaleOf(settings),
-    ...backupOf(settings),
+    ...liveConfigOf(settings),
     ...partitionsOf(settings, found),
     ...connectionsOf(settings),
     ...sessionTimesOf(settings),
@@ -246,9 +264,6 @@ function configOf(settings: Settings, reading: ConfigReading) {
     jaas: jaasSourceOf(settings),
     clientSasl: clientSaslConfigOf(settings),
     kerberos: kerberosConfigOf(settings),
-    ...whitelistOf(settings),
-    logLevel: settings.text('quorate.logLevel'),
-    drainTimeoutMs: settings.integer('quorate.drainTimeout'),
     ...(found.isEnsemble && { autopilot: autopilotOf(settings, found) }),
   }
   const consensus = consensusOf(settings, found)
@@ -320,8 +335,6 @@ function missing(key: string, file: string, example: string): ConfigError {
 
 function connectionsOf(settings: Settings) {
   return {
-    maxClientCnxns: Math.max(0, settings.integer('maxClientCnxns')),
-    maxCnxns: Math.max(0, settings.integer('maxCnxns')),
     listenBacklog: settings.integer('clientPortListenBacklog'),
     clientTcpKeepAlive: settings.switch('clientTcpKeepAlive'),
     sessionlessTimeoutMs: settings.integer('nio.sessionlessCnxnTimeout'),
@@ -354,7 +367,6 @@ function requestsOf(settings: Settings) {
   return {
     juteMaxBuffer: settings.integer('jute.maxbuffer'),
     globalOutstandingLimit: settings.integer('globalOutstandingLimit'),
-    slowRequestMs: settings.integer('quorate.slowRequestMs'),
     memoryBytesMax: settings.optional('quorate.memoryBytesMax') as number | undefined,
     longWatchPathBytesMax: settings.integer('quorate.longWatchPathBytes'),
     outstandingBytesMax: settings.integer('quorate.globalOutstandingBytes'),

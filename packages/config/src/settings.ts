@@ -43,6 +43,13 @@ export class Settings {
   readonly #problems = new Set<string>()
   readonly #messages = new Set<string>()
 
+  /** The assignments may come from another thread, which has its own table of keys. */
+  static of(assignments: Iterable<RawSetting>): Settings {
+    const settings = new Settings()
+    for (const each of assignments) settings.#put({ ...each, key: keyNamed(each.key.name) })
+    return settings
+  }
+
   addProperties(properties: readonly FoundProperty[]): void {
     for (const { name: property, value, origin, isDirect, apacheIgnores } of properties) {
       this.systemProperties.set(property, value)

@@ -39,8 +39,13 @@ export interface StorageSettings {
   readonly trustsEmptySnapshot: boolean
 }
 
-export function storageOf(settings: Settings): StorageSettings {
-  const compression = settings.text('snapshot.compression.method') as '' | 'gz' | 'snappy'
+export type RetentionSettings = Pick<
+  StorageSettings,
+  'history' | 'purgeIntervalMs' | 'purgeSizeBytes' | 'snapRetainCount'
+>
+
+/** @throws ConfigError */
+export function retentionOf(settings: Settings): RetentionSettings {
   const retained = settings.integer('autopurge.snapRetainCount')
   if (retained < 3) {
     settings.settle('autopurge.snapRetainCount', 3)
@@ -49,22 +54,29 @@ export function storageOf(settings: Settings): StorageSettings {
       `autopurge.snapRetainCount=${retained} is raised to the minimum of 3, so that recovery can fall back to an older snapshot.`,
     )
   }
+  return {
+    history: historyOf(settings),
+    purgeIntervalMs: settings.integer('autopurge.purgeInterval'),
+    purgeSizeBytes: settings.integer('quorate.purgeSizeMb') * 2 ** 20,
+    snapRetainCount: Math.max(3, retained),
+  }
+}
+
+export function storageOf(
+  settings: Settings,
+): Omit<StorageSettings, keyof RetentionSettings | 'fsyncWarningMs'> {
+  const compression = settings.text('snapshot.compression.method') as '' | 'gz' | 'snappy'
   const forceSync = !settings.givesUp('forceSync', 'no')
   if (!forceSync)
     noticeIfInferred(settings, 'forceSync', 'a power failure can lose acknowledged writes')
   return {
     storage: treeStorageOf(settings),
-    history: historyOf(settings),
     snapCount: settings.integer('snapCount'),
     snapSizeLimitBytes: settings.integer('snapSizeLimitInKb') * 1_024,
     preAllocBytes: settings.integer('preAllocSize') * 1_024,
     txnLogSizeLimitBytes: Math.max(0, settings.integer('txnLogSizeLimitInKb')) * 1_024,
     forceSync,
     isLogDirect: settings.switch('quorate.directLog'),
-    fsyncWarningMs: settings.integer('fsync.warningthresholdms'),
-    purgeIntervalMs: settings.integer('autopurge.purgeInterval'),
-    purgeSizeBytes: settings.integer('quorate.purgeSizeMb') * 2 ** 20,
-    snapRetainCount: Math.max(3, retained),
     digestEnabled: settings.switch('digest.enabled'),
     compressesSnapshots: compression === 'gz',
     snapshotCompression: compression === '' ? ('none' as const) : compression,

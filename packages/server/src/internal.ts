@@ -22,3 +22,5 @@ export { callInBackground, openReadable, type ReadableFile } from './disk/backgr
 export { revealingWords } from './four-letter-words/answer.ts'
 export { memoryBudgetOf } from './memory/memory-budget.ts'
 export { saslKeyOf } from '@quorate/security/internal'
+export { assignLive, ConfigReader, resolveState } from '@quorate/config/internal'
+export { ConfigReloader, failedReload, type ReloadOutcome } from './lifecycle/config-reloader.ts'

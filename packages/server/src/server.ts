@@ -2,12 +2,12 @@
  * One running server, standalone or an ensemble member: its lock, disk, replica and ports. They are opened in that order and closed in
  * reverse.
  */
-import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import { isKeeperWord } from '@quorate/config/internal'
+import type { ServerConfig } from '@quorate/config'
+import { assignLive, isKeeperWord, type LiveConfig } from '@quorate/config/internal'
 import type { LogCode, Membership } from '@quorate/consensus'
 import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate/replica'
-import { type AgentFactory, agentFactoryOf } from './autopilot/agent-factory.ts'
-import type { BackupSchedule } from './backup/backup-schedule.ts'
+import type { AgentFactory } from './autopilot/agent-factory.ts'
+import { BackupSwitch } from './backup/backup-switch.ts'
 import { LoadHistory } from './diagnosis/load-history.ts'
 import { MemberReports } from './diagnosis/member-reports.ts'
 import { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
@@ -20,6 +20,7 @@ import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { KeeperWords } from './four-letter-words/keeper-words.ts'
 import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
+import { loadModules, type OptionalModules, type ServerOptions } from './lifecycle/server-inputs.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
 import {
   clientPortOptionsOf,
@@ -56,39 +57,12 @@ import { claimDirectory } from './storage/engine-check.ts'
 import { recoveryFailed } from './storage/recovered-tree.ts'
 import { ReplicaFiles } from './storage/replica-files.ts'
 import { RequestedSnapshots } from './storage/requested-snapshots.ts'
-import type { AcceptJoin } from './network/client-port/socket-link.ts'
-
-/** The options of {@link Server.start}. */
-export interface ServerOptions {
-  readonly config: ServerConfig
-  /** Makes the server a member of this ensemble, normally `config.ensemble`. Default: the server is standalone. */
-  readonly ensemble?: EnsembleConfig | undefined
-  readonly log: LogSink
-  /** Default: the real machine. */
-  readonly machine?: Machine
-  /** Whether the caller has already locked the directories and checked their engine. Default false. */
-  readonly isLocked?: boolean
-  /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
-  readonly isDiskless?: boolean
-  /** Credentials that the caller has opened and will close. Default: the server opens and closes its own. */
-  readonly security?: ServerSecurity
-  /** Answers requests to join and leave. Default: they are refused. */
-  readonly acceptJoin?: AcceptJoin | undefined
-  /** Called after a member's configuration has changed. */
-  readonly membershipChanged?: (() => void) | undefined
-}
-
-/** The code that only some servers need, and that is loaded only for them. */
-interface OptionalModules {
-  readonly newAgent: AgentFactory | undefined
-  readonly Partitions: typeof PartitionHost | undefined
-  readonly Backups: typeof BackupSchedule | undefined
-}
 
 export class Server implements RunningServer {
   /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
   readonly operations: ServerOperations
+  /** The server's own copy, which a reload changes in place. */
   readonly #config: ServerConfig
   /** Undefined if the caller holds the lock. */
   readonly #lock: Releasable | undefined
@@ -112,11 +86,12 @@ export class Server implements RunningServer {
   readonly #inspection: ServerInspection
   readonly #snapshots: RequestedSnapshots
   readonly #keeperWords: KeeperWords
-  readonly #backups: BackupSchedule | undefined
+  readonly #backups: BackupSwitch
   /** Undefined unless the server is partitioned. It is created together with the replica. */
   #partitions: PartitionHost | undefined
   #bound: BoundAddress = { address: '', port: 0 }
   #ticker: Ticker | undefined
+  #stopFollowing: (() => void) | undefined
   #isRecovered = false
   #stopping: Promise<void> | undefined
   #reportFailure: (error: ServerError) => void = () => {}
@@ -139,13 +114,9 @@ export class Server implements RunningServer {
         await claimDirectory(disk, { ...config, ensemble: options.ensemble }, machine.directoryTree)
       }
       const { superDigest } = security.administrator ?? config
-      server = new Server({ ...options, config: { ...config, superDigest } }, lock, security, {
-        newAgent: await agentFactoryOf(options),
-        Partitions:
-          config.partitions && (await import('./partitions/partition-host.ts')).PartitionHost,
-        Backups: config.backup && (await import('./backup/backup-schedule.ts')).BackupSchedule,
-      })
-      await server.#open()
+      const own = { ...options, config: { ...config, superDigest } }
+      server = new Server(own, lock, security, await loadModules(options))
+      await server.#open(options.reloader)
       security.audit?.serverStarted()
       return server
     } catch (error) {
@@ -161,7 +132,7 @@ export class Server implements RunningServer {
     options: ServerOptions,
     lock: Releasable | undefined,
     security: ServerSecurity,
-    { newAgent, Partitions, Backups }: OptionalModules,
+    { newAgent, Partitions }: OptionalModules,
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
     const log = (this.#log = new RateLimitedLog(options.log, monotonicMs))
@@ -172,7 +143,7 @@ export class Server implements RunningServer {
     this.#ownsSecurity = options.security === undefined
     this.#unlimitedLog = options.log
     this.#memory = new MemoryMonitor({ config, log, gauge: machine.memory })
-    this.#reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
+    this.#reports = new ServerReports({ log, meters, config })
     this.#diagnosis = new ServerDiagnosis({
       config,
       serverId: options.ensemble?.serverId ?? 0,
@@ -198,7 +169,8 @@ export class Server implements RunningServer {
         answer: async (question) =>
           this.operations.members.answer(question) ??
           (await this.operations.maintenance.answer(question)) ??
-          this.#backups?.answer(question),
+          options.reloader?.answer(question) ??
+          this.#backups.schedule?.answer(question),
       })
     this.#ensemble = ensemble
     this.#files = new ReplicaFiles({
@@ -222,18 +194,27 @@ export class Server implements RunningServer {
     this.#progress = this.#newProgress()
     this.#health = this.#newHealth(isDiskless)
     this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
-    this.#backups = Backups && this.#newBackups(Backups)
+    this.#backups = this.#newBackups()
     this.#inspection = this.#newInspection(isDiskless)
     this.operations = this.#newOperations(newAgent)
     this.#keeperWords = new KeeperWords({ ...this.operations, config, log, driver: this.#driver })
   }
 
-  #newBackups(Backups: typeof BackupSchedule): BackupSchedule {
+  #newBackups(): BackupSwitch {
     const [ensemble, driver, partitions] = [this.#ensemble, this.#driver, this.#partitions]
     const [snapshots, health, log] = [this.#snapshots, this.#health, this.#unlimitedLog]
-    const { backup, dataDir, dataLogDir } = this.#config
-    const parts = { ensemble, driver, partitions, snapshots, health, log }
-    return new Backups({ ...parts, settings: backup!, dataDir, dataLogDir })
+    return new BackupSwitch(this.#config, { ensemble, driver, partitions, snapshots, health, log })
+  }
+
+  /** The parts that are not called here read the shared configuration whenever they need a value. */
+  #reload(live: LiveConfig): Promise<void> {
+    assignLive(this.#config, live)
+    this.operations.shedding.timeoutMs = live.drainTimeoutMs!
+    this.#clientPort.reloaded(clientPortOptionsOf(this.#config))
+    this.#diagnosis.reloaded()
+    this.#files.reloaded(this.#config, this.#driver.replica)
+    this.#partitions?.reload(live)
+    return this.#backups.reloaded()
   }
 
   #newProgress(): ServerProgress {
@@ -321,7 +302,9 @@ export class Server implements RunningServer {
       shedding,
       superDigest: this.#config.superDigest,
       snapshots: this.#snapshots,
-      backups,
+      get backups() {
+        return backups.schedule
+      },
     }
   }
 
@@ -465,16 +448,17 @@ export class Server implements RunningServer {
   }
 
   /** A member opens its ports before it loads its data, and a standalone server afterwards, as in Apache ZooKeeper. */
-  async #open(): Promise<void> {
+  async #open(reloader: ServerOptions['reloader']): Promise<void> {
     await this.#ensemble?.openPorts(this.#clientPort)
     await this.#recover()
     if (this.#ensemble === undefined) this.#bound = await this.#clientPort.listen()
     // The first write may have failed already.
     if (this.#stopping !== undefined) return this.#closePorts()
+    const backupsStarted = this.#backups.schedule?.start()
+    this.#stopFollowing = reloader?.follow((live) => this.#reload(live))
     // Also on a full disk: purging may free the space that the server is waiting for.
     this.#files.snapshots.purger.start(this.#driver.replica.changeJournal)
-    for (const agent of [this.operations.autopilot, this.operations.load, this.#backups])
-      agent?.start()
+    for (const agent of [this.operations.autopilot, this.operations.load]) agent?.start()
     for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.start()
     this.#ticker = new Ticker({
       intervalMs: tickerIntervalMs(this.#config),
@@ -491,6 +475,7 @@ export class Server implements RunningServer {
         this.#reports.stalled(lateMs)
       },
     })
+    await backupsStarted
   }
 
   async #recover(): Promise<void> {
@@ -547,10 +532,11 @@ export class Server implements RunningServer {
 
   async #shutDown(): Promise<void> {
     this.#ticker?.stop()
+    this.#stopFollowing?.()
     for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.stop()
     this.operations.maintenance.close()
     this.operations.load?.stop()
-    const backupsStopped = this.#backups?.stop()
+    const backupsStopped = this.#backups.stop()
     const agentStopped = this.operations.autopilot?.stop()
     this.#closePorts()
     const groupsStopped = this.#partitions?.stop()

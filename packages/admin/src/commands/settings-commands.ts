@@ -22,12 +22,12 @@ export function initialConfiguration({ config, settings }: AdminContext): Comman
 
 export function systemProperties(
   server: InspectedServer,
-  { settings }: AdminContext,
+  { settings, reloader }: AdminContext,
 ): CommandFields {
   const properties = [...server.environment()].filter(([name]) =>
     /^(?:os\.|user\.|node\.version$)/.test(name),
   )
-  for (const { name, value, origin } of settings) {
+  for (const { name, value, origin } of reloader?.state.settings ?? settings) {
     const property = origin === undefined ? undefined : propertyOf(name)
     if (property !== undefined) properties.push([property, value])
   }

@@ -7,6 +7,7 @@ import { registerChanges } from './changes/routes.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
 import { registerOpenApi } from './open-api.ts'
 import { registerBackups } from './maintenance/backup-routes.ts'
+import { registerReload } from './maintenance/reload-routes.ts'
 import { registerMaintenance } from './maintenance/routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
@@ -31,6 +32,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   registerEnsemble(app, context)
   registerMaintenance(app, context)
   registerBackups(app, context)
+  registerReload(app, context)
   registerSessions(app, context, users)
   await nextIteration()
   registerTraffic(app, context, users)

@@ -61,7 +61,7 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
     'openapi.json ensemble timeline series autopilot drain backups sessions',
   ),
   ...each('administrator', 'GET /v1/', 'access access/report'),
-  ...each('administrator', 'POST /v1/', 'leader/transfer drain backups access/users'),
+  ...each('administrator', 'POST /v1/', 'leader/transfer drain backups reload access/users'),
   ...each('administrator', 'PUT /v1/', 'limits access/mode access/grants access/revocations'),
   ...each('administrator', 'PATCH /v1/', 'access/users'),
   ...each(

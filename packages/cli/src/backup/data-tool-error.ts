@@ -34,7 +34,7 @@ export type DataToolErrorCode =
   | 'PARTITION_MOVE_TIMEOUT'
   /** The servers abandoned the move, for example because the unit was deleted or got a quota. */
   | 'PARTITION_MOVE_ABANDONED'
-  /** The admin server did not accept a transfer or a drain, for example without an administrator's credentials. The message has its status and reason. */
+  /** The admin server did not accept a transfer, a drain or a reload, for example without an administrator's credentials. The message has its status and reason. */
   | 'MAINTENANCE_DENIED'
   /** The server still has clients or leads a group. It stays in the drain until `quorate drain --undo` or a restart. */
   | 'DRAIN_INCOMPLETE'

@@ -1,4 +1,4 @@
-/** The requests of `quorate transfer-leader` and `quorate drain`. */
+/** The requests of `quorate transfer-leader`, `quorate drain` and `quorate reload`. */
 import type { MaintenanceErrorCode } from '@quorate/server'
 import {
   addressAdvice,
@@ -24,7 +24,7 @@ const adviceByStatus: Readonly<Record<number, string>> = {
   400: addressAdvice,
   401: loginAdvice,
   403: denialAdvice,
-  404: 'Apache ZooKeeper and Quorate 0.3.0 do not have this command.',
+  404: 'Apache ZooKeeper and earlier Quorate releases do not have this command.',
 }
 
 /**
@@ -34,8 +34,9 @@ const adviceByStatus: Readonly<Record<number, string>> = {
 export async function askForMaintenance<Result>(
   request: AdminRequest,
   field: keyof Result & string,
+  lengthMax?: number,
 ): Promise<Result> {
-  const answer = await ask(request)
+  const answer = await ask(request, lengthMax)
   const { status, json } = answer
   if (status === 200 && typeof json[field] === 'number') return json as Result
   const reason = errorIn(answer)

@@ -7,18 +7,17 @@ import {
   ExitCode,
   type LogCode,
   readConfigFile,
-  type ResolvedConfig,
-  resolveConfig,
   type RunningServer,
   ServerError,
   ServerLog,
   startServer,
   usesHttp,
 } from '@quorate/server'
-import { buildVersion } from '@quorate/server/internal'
+import { buildVersion, ConfigReader, ConfigReloader, resolveState } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { checkReport, warningLines } from './check-report.ts'
+import { serveLocalReloads } from './local-reload.ts'
 import { type ServerArguments, serverSyntax } from './server-arguments.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
@@ -34,12 +33,13 @@ export const run: Command = defineCommand(serverSyntax, work, (error) =>
 /** @returns the exit code, after the server has stopped */
 async function work(options: ServerArguments, messages: Messages): Promise<number> {
   const { configFile, flags } = options
-  let resolved: ResolvedConfig
+  const environment = { ...process.env }
+  let resolved: ReturnType<typeof resolveState>
   try {
     const file = configFile === undefined ? undefined : readConfigFile(configFile)
-    resolved = resolveConfig({ file, environment: process.env, flags })
+    resolved = resolveState({ file, environment, flags })
     if (options.isCheck) {
-      const { text, exitCode } = await checkReport(resolved)
+      const { text, exitCode } = await checkReport({ ...resolved.state, config: resolved.config })
       process.stdout.write(text)
       return exitCode
     }
@@ -47,21 +47,27 @@ async function work(options: ServerArguments, messages: Messages): Promise<numbe
     if (error instanceof ConfigError) process.stderr.write(warningLines(error.notices))
     throw error
   }
-  return await serve(resolved, stopRequest(options.stopsWithStdin), messages)
+  const reader = new ConfigReader({ configFile, environment, flags })
+  return await serve(resolved, reader, stopRequest(options.stopsWithStdin), messages)
 }
 
 async function serve(
-  { config, notices, settings }: ResolvedConfig,
+  { config, state }: ReturnType<typeof resolveState>,
+  reader: ConfigReader,
   asked: Promise<string>,
   { warn }: Messages,
 ): Promise<number> {
+  const { notices, settings } = state
   const output = new ServerLog(config.logLevel)
   const log: ServerLog<LogCode> = output
+  const reloader = new ConfigReloader(state, reader, log)
+  reloader.follow(({ logLevel }) => log.setLevel(logLevel))
+  serveLocalReloads(reloader)
   process.on('SIGQUIT', () => reportQuit(log))
   for (const { level, code, message } of notices) output.write({ level, code, message })
   let running: Running
   try {
-    const started = await Promise.race([start({ config, settings, log }), asked])
+    const started = await Promise.race([start({ config, settings, log, reloader }), asked])
     if (typeof started === 'string') return await exitDuringStartup(started, log)
     running = started
   } catch (error) {
@@ -110,13 +116,13 @@ interface Running {
 
 /** The HTTP ports open first, so that probes are answered while the data loads. */
 async function start(options: AdminOptions): Promise<Running> {
-  const { config, log } = options
+  const { config, log, reloader } = options
   const admin = usesHttp(config)
     ? await (await import('@quorate/admin')).startAdmin(options)
     : undefined
   try {
     const bound = config.admin && { ...config.admin, boundPort: admin?.port }
-    const server = await startServer({ config: { ...config, admin: bound }, log })
+    const server = await startServer({ config: { ...config, admin: bound }, log, reloader })
     admin?.attach(server)
     return { server, admin }
   } catch (error) {

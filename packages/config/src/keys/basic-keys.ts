@@ -67,12 +67,14 @@ export const basicKeys: readonly ConfigKey[] = keysOf(
     },
     {
       name: 'maxClientCnxns',
+      isReloadable: true,
       kind: optionalInteger(),
       default: '60',
       doc: 'Maximum number of concurrent connections from one IP address. 0 or -1 means no limit.',
     },
     {
       name: 'maxCnxns',
+      isReloadable: true,
       kind: optionalInteger(),
       default: '0',
       property: 'zookeeper.maxCnxns',

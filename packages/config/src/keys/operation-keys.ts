@@ -18,18 +18,21 @@ const pauses = 'Quorate always logs long pauses'
 export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
   {
     name: '4lw.commands.whitelist',
+    isReloadable: true,
     kind: list('comma-separated four-letter commands, or *'),
     default: 'srvr',
     doc: 'Four-letter commands that the server answers. `srvr` is always enabled, `auto` is enabled with autopilot or autoscaling, and `*` enables all except `csnp`, `rqld` and `ydld`, which [must be named](diagnostics.md#words-of-clickhouse-keeper).',
   },
   {
     name: 'quorate.logLevel',
+    isReloadable: true,
     kind: choice('trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'),
     default: 'info',
     doc: 'Minimum level of log messages. `--log-level` also sets it.',
   },
   {
     name: 'quorate.drainTimeout',
+    isReloadable: true,
     kind: milliseconds(0),
     default: String(drainTimeoutMsDefault),
     doc: 'Longest time that a drain or a stop signal may take to hand over leaderships and move clients. With 0, a stop signal stops the server at once.',

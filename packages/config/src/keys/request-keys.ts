@@ -43,6 +43,7 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
   },
   {
     name: 'quorate.slowRequestMs',
+    isReloadable: true,
     kind: milliseconds(0),
     default: '1000',
     doc: 'A request that takes at least this long is logged as `REQUEST_SLOW`, with the stage that was slow. 0 turns this off.',

@@ -33,29 +33,34 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   },
   {
     name: 'quorate.history.maxAge',
+    isReloadable: true,
     kind: { type: 'interval', bareUnitMs: hourMs },
     default: '7d',
-    doc: 'How long [changes are retained](../operations/storage.md#retained-changes) for change streams and the history of nodes, at least `1s`. A number without a unit means hours.',
+    doc: 'How long [changes are retained](../operations/storage.md#retained-changes) for change streams and the history of nodes, at least `1s`.',
   },
   {
     name: 'quorate.history.maxSizeMb',
+    isReloadable: true,
     kind: integer(0, 16_384, 'MiB'),
     default: '256',
-    doc: 'Disk space for retained changes, for each group on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained.',
+    doc: 'Disk space for retained changes, for each group on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained. A change to or from 0 needs a restart.',
   },
   {
     name: 'quorate.backup.dir',
+    isReloadable: true,
     kind: text('a directory'),
     doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory, with the transaction logs that follow them. The members may share it, or each have their own.',
   },
   {
     name: 'quorate.backup.interval',
+    isReloadable: true,
     kind: { type: 'interval', bareUnitMs: hourMs },
     default: '6h',
-    doc: 'Interval between scheduled backups, at least `1s`. A number without a unit means hours. Logs are archived every 10 seconds, or 30 times per interval if that is more often.',
+    doc: 'Interval between scheduled backups, at least `1s`. Logs are archived every 10 seconds, or 30 times per interval if that is more often.',
   },
   {
     name: 'quorate.backup.retainCount',
+    isReloadable: true,
     kind: integer(1, 10_000),
     default: '12',
     doc: 'Number of scheduled backups to keep, each with its logs.',
@@ -98,6 +103,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   },
   {
     name: 'fsync.warningthresholdms',
+    isReloadable: true,
     kind: milliseconds(0),
     default: '1000',
     doc: 'An fsync of the log that takes longer than this is logged as a warning.',
@@ -106,13 +112,15 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   // autopurge.purgeInterval is set; the value 0 restores that behaviour.
   {
     name: 'autopurge.purgeInterval',
+    isReloadable: true,
     kind: { type: 'interval', bareUnitMs: hourMs },
     default: '1',
     property: 'none',
-    doc: 'Interval between purges of old snapshots and logs. A number without a unit means hours. 0 disables purging.',
+    doc: 'Interval between purges of old snapshots and logs. 0 disables purging.',
   },
   {
     name: 'autopurge.snapRetainCount',
+    isReloadable: true,
     kind: integer(-int32Max),
     default: '3',
     property: 'none',
@@ -120,6 +128,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   },
   {
     name: 'quorate.purgeSizeMb',
+    isReloadable: true,
     kind: integer(0, int32Max, 'MiB'),
     default: '1024',
     doc: 'A purge runs early when the files that it would remove reach this size. It keeps what `autopurge.snapRetainCount` requires, and never runs if `autopurge.purgeInterval` is 0. 0 disables early purges.',

@@ -99,6 +99,8 @@ const table = {
   CONFIG_VOTER_COUNT: { area: 'configuration', level: 'warn', meaning: 'The ensemble tolerates no failure, or no more than with one voter fewer.', action: 'Use an odd number of voters, at least three.' },
   CONFIG_PEER_TYPE_OVERRIDDEN: { area: 'configuration', level: 'warn', meaning: 'The role in this server’s `server.N` line overrides `peerType`.', action: 'Remove `peerType`.' },
   CONFIG_SERVER_ID_LARGE: { area: 'configuration', level: 'warn', meaning: 'The server ID is above 255, but a session ID holds only one byte of it.', action: 'Use an ID from 1 to 254.' },
+  CONFIG_RELOADED: { area: 'configuration', level: 'info', meaning: 'A reload has succeeded. The message lists what was applied and what needs a restart.' },
+  CONFIG_RELOAD_FAILED: { area: 'configuration', level: 'error', meaning: 'A reload was refused, and changed nothing.', action: 'Correct the file before the next restart.' },
   CONFIG_SERVER_ID_RESERVED: { area: 'configuration', level: 'warn', meaning: 'The server ID is 255 (modulo 256), which collides with the marker of TTL nodes.', action: 'Use an ID from 1 to 254.' },
 
   RECOVERY_PROGRESS: { area: 'storage', level: 'info', meaning: 'A snapshot or log file is being loaded (`file`, `doneBytes`, `totalBytes`). Logged at most every 2 seconds.' },

@@ -23,6 +23,7 @@ import type { ChunkList } from './chunk-list.ts'
 import { ChunkWriter } from './chunk-writer.ts'
 import type { JournalHooks } from './journal-hooks.ts'
 import { JournalQueries } from './journal-queries.ts'
+import { type JournalSettings, journalSettingsOf } from './journal-settings.ts'
 import type { LendingLog } from './log-loans.ts'
 import { ReplayCheck } from './replay-check.ts'
 
@@ -52,7 +53,7 @@ export class ChangeJournal extends JournalQueries {
   protected readonly keeper: ChunkKeeper
   protected readonly chunks: ChunkList
   readonly #writer: ChunkWriter
-  readonly #chunkBytes: number
+  #chunkBytes: number
   #tree: Tree | undefined
   #replay: ReplayCheck | undefined
   #isTreeExact = false
@@ -127,6 +128,14 @@ export class ChangeJournal extends JournalQueries {
   /** Gives up the {@link gap}, and drops the changes before it. */
   closeGap(): void {
     if (this.open !== undefined) this.keeper.closeGap()
+  }
+
+  /** The next tick removes what exceeds the new limits. */
+  setRetention(limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax'>): void {
+    const { chunkBytes, heavyBytesPerSecond } = journalSettingsOf(limits)
+    Object.assign(this.parts.settings, limits, { chunkBytes, heavyBytesPerSecond })
+    this.#chunkBytes = chunkBytes
+    this.keeper.measureDisk()
   }
 
   status(): JournalStatus {

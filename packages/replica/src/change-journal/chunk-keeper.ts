@@ -86,11 +86,12 @@ export class ChunkKeeper {
       stopBorrowing,
       files: this.files,
       platform,
-      cacheBytes: Math.min(settings.cacheBytes, settings.bytesMax),
-      unwrittenBytesMax: Math.min(
-        Math.max(settings.bytesMax / 4, unwrittenBytesMin),
-        unwrittenBytesMax,
-      ),
+      get cacheBytes() {
+        return Math.min(settings.cacheBytes, settings.bytesMax)
+      },
+      get unwrittenBytesMax() {
+        return Math.min(Math.max(settings.bytesMax / 4, unwrittenBytesMin), unwrittenBytesMax)
+      },
       lost: (chunk, reason) => {
         this.isGapOpen = true
         this.#reportDropped(chunk, reason)

@@ -75,7 +75,8 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly juteMaxBuffer: number
   readonly #backend: Backend<Connection>
   readonly #options: FrontOptions
-  readonly #slowRequestMs: number
+  /** A reload changes the value. */
+  readonly #threshold: { readonly slowRequestMs: number }
   readonly #connections = new TransientMap<number, Connection>()
   readonly #unread: UnreadOutput<Connection>
   readonly #silent: SilentConnections<Connection>
@@ -96,7 +97,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.platform = backend.platform
     this.juteMaxBuffer = options.juteMaxBuffer
     // A gateway meters the clients of lanes, and reports their slow requests.
-    this.#slowRequestMs = (backend.storedLimits && options.observer?.slowRequestMs) ?? Infinity
+    this.#threshold = (backend.storedLimits && options.observer) ?? { slowRequestMs: Infinity }
     this.gate = new AccessGate(backend, stats.refusals)
     this.admission = new Admission({
       ...backend,
@@ -217,7 +218,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (type === OpCode.auth || type === OpCode.sasl)
       for (const { type: kind, path } of this.gate.takeEvents(connection.admitted))
         this.#backend.sendEvent(connection, kind, path)
-    if (latencyMs >= this.#slowRequestMs)
+    if (latencyMs >= this.#threshold.slowRequestMs)
       this.#options.observer!.requestSlow(connection, request, nowMs)
   }
 
@@ -239,7 +240,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
       const receivedAtMs = connection.requestedAtMs
       this.answered(connection, { type, xid, receivedAtMs }, zxid, { bytes, start, end })
       this.#runLatencyMs = connection.lastLatencyMs
-      if (this.#runLatencyMs < this.#slowRequestMs) this.#runConnection = connection
+      if (this.#runLatencyMs < this.#threshold.slowRequestMs) this.#runConnection = connection
       return
     }
     const { admitted } = connection

@@ -9,8 +9,8 @@ import { AuditFile } from './audit-file.ts'
 type Fields = Readonly<Record<string, string | undefined>>
 
 export interface AuditEntry extends Omit<AuditEvent, 'operation'> {
-  readonly operation: AuditEvent['operation'] | 'changeAccess'
-  /** For `changeAccess`, which only Quorate has: what an administrator has done to the users and grants. */
+  readonly operation: AuditEvent['operation'] | 'changeAccess' | 'reloadConfig'
+  /** For `changeAccess` and `reloadConfig`, which only Quorate has: what has changed. */
   readonly change?: string | undefined
 }
 

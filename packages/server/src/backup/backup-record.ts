@@ -13,6 +13,7 @@ import {
   type StoredBackup,
 } from '@quorate/log/internal'
 import type { LogCursor } from '@quorate/replica/internal'
+import { readInBackground } from '../disk/background-files.ts'
 import { whenDone } from '../disk/node-disk.ts'
 import { readSmallFile } from '../storage/data-engine.ts'
 import type { LastBackup } from './backup-status.ts'
@@ -70,10 +71,12 @@ export class BackupRecord {
   }
 
   /** @returns `copied` if the file was written in another place, and is therefore ignored */
-  load(serverId: number): 'copied' | undefined {
+  async load(serverId: number): Promise<'copied' | undefined> {
     try {
-      this.#location = locationOf(this.#directory)
-      const text = readSmallFile(this.#disk, this.#directory, backupRecordName, fileBytesMax)
+      this.#location = await locationOf(this.#directory)
+      const text = await readInBackground(this.#disk, (disk) =>
+        readSmallFile(disk, this.#directory, backupRecordName, fileBytesMax),
+      )
       const stored = JSON.parse(text ?? 'null') as StoredRecord
       const record = recordOf(stored)
       if (record === undefined) return undefined

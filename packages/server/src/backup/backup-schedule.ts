@@ -53,9 +53,8 @@ const historySurveysMax = 5
 type Failure = MemberReport['failure']
 
 export class BackupSchedule implements ScheduledBackups {
-  readonly #parts: ScheduleParts
+  #parts: ScheduleParts
   readonly #serverId: number
-  readonly #periodMs: number
   readonly #startedAtMs = Date.now()
   readonly #stopping = new AbortController()
   readonly #source: BackupSource
@@ -64,6 +63,7 @@ export class BackupSchedule implements ScheduledBackups {
   readonly #peers: BackupPeers
   readonly #lineage: BackupLineage
   readonly #volume: BackupVolume
+  #isLoaded = false
   #isActive = false
   #writer: BackupWriter | undefined
   #taking: Promise<void> | undefined
@@ -76,12 +76,13 @@ export class BackupSchedule implements ScheduledBackups {
   #endedEarlyCount = 0
   /** On the monotonic clock. */
   #nextAttemptAtMs = 0
+  /** Ends the pause between two rounds. */
+  #wake: () => void = () => {}
 
   constructor(parts: ScheduleParts) {
     const { settings, dataDir, dataLogDir, ensemble, driver } = parts
     this.#parts = parts
     this.#serverId = ensemble?.config.serverId ?? 0
-    this.#periodMs = Math.min(Math.max(settings.intervalMs / 30, periodMsMin), periodMsMax)
     this.#source = new BackupSource(parts, this.#stopping.signal)
     this.#directory = new DirectoryProcess({
       directory: settings.directory,
@@ -117,12 +118,21 @@ export class BackupSchedule implements ScheduledBackups {
     }
   }
 
-  start(): void {
-    if (this.#record.load(this.#serverId) === 'copied')
+  async start(): Promise<void> {
+    if ((await this.#record.load(this.#serverId)) === 'copied')
       this.#warnEnded(
         `${this.#parts.dataDir} has been copied or moved, and must not write into the backups of the original. Those are kept, and a new history begins unless another member continues them.`,
       )
+    this.#isLoaded = true
     void this.#run()
+  }
+
+  /** Changes the interval and the retention. The directory must be the same. */
+  adjust(settings: BackupConfig): void {
+    if (settings.intervalMs < this.#parts.settings.intervalMs) this.#wake()
+    this.#parts = { ...this.#parts, settings }
+    this.#nextAttemptAtMs = Math.min(this.#nextAttemptAtMs, performance.now() + settings.intervalMs)
+    if (this.#writer !== undefined) this.#writer.retainCount = settings.retainCount
   }
 
   /** Resolves when the server's own directories no longer change. */
@@ -170,8 +180,12 @@ export class BackupSchedule implements ScheduledBackups {
     return this.#report
   }
 
+  get #periodMs(): number {
+    return Math.min(Math.max(this.#parts.settings.intervalMs / 30, periodMsMin), periodMsMax)
+  }
+
   get #isReady(): boolean {
-    return !this.#stopping.signal.aborted && this.#parts.health.canBackUp
+    return this.#isLoaded && !this.#stopping.signal.aborted && this.#parts.health.canBackUp
   }
 
   /** A new member must not begin a second history only because the members that know the first are slow to answer. */
@@ -202,7 +216,10 @@ export class BackupSchedule implements ScheduledBackups {
       if (isReady) await this.#checkpoint()
       const isHurried = !isReady || bytes >= busyBytes
       const pauseMs = Math.min(this.#periodMs, isHurried ? busyPeriodMs : Infinity)
-      await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+        delay(pauseMs, undefined, { signal, ref: false }).then(resolve, resolve)
+      })
     }
   }
 

@@ -43,6 +43,7 @@ const clockErrorMsMax = 1_000
 
 export class BackupWriter {
   readonly history: string
+  retainCount: number
   readonly #parts: WriterParts
   /** Oldest first. Undefined until the directory has been read. */
   #open: readonly OpenBackup[] | undefined
@@ -53,6 +54,7 @@ export class BackupWriter {
 
   constructor(parts: WriterParts) {
     this.history = parts.history
+    this.retainCount = parts.retainCount
     this.#parts = parts
   }
 
@@ -69,7 +71,7 @@ export class BackupWriter {
   }
 
   async take(): Promise<StoredBackup> {
-    const { history, retainCount } = this.#parts
+    const { history } = this.#parts
     await this.#readNewest()
     // The folder comes first, so that an unusable directory costs no snapshot.
     const path = await this.#call('begin', history)
@@ -97,7 +99,7 @@ export class BackupWriter {
     // The schedule reports a failure, because it archives again soon.
     await this.archive().catch(() => {})
     const keptPaths = [path, ...this.#open.map((each) => each.path)]
-    await this.#call('prune', history, retainCount, keptPaths)
+    await this.#call('prune', history, this.retainCount, keptPaths)
     return backup
   }
 

@@ -95,6 +95,8 @@ interface Asking {
 
 const answerMsMax = 2_000
 const endAnswerMsMax = 4_000
+/** Longer than a member waits for its files. */
+const reloadAnswerMsMax = 30_000
 /** For each member. A further question counts as unanswered. */
 const inFlightMax = 16
 /** A server that does not know a question may log an error each time, so the pause before the next one grows up to this. */
@@ -131,6 +133,11 @@ export class MemberReports {
     // An earlier release answers this as `srvr`. An unknown type would pause the questions that it does know.
     const compatible = { type: 'srvr', prefers: 'refusals' } as const
     return await this.#poll(serverId, question.type === 'refusals' ? compatible : question)
+  }
+
+  /** Has another member reload its configuration. The caller must check the answer. Never rejects. */
+  reload(serverId: number): Promise<object | NoAnswer> {
+    return this.#parts.questions!.ask(serverId, { type: 'reload' }, reloadAnswerMsMax)
   }
 
   /** Notifies a member that it lags behind this one. An earlier release closes the connection. */

@@ -49,7 +49,7 @@ const joinMs = 1_000
 
 export class ServerDiagnosis implements ServiceObserver {
   readonly serverId: number
-  readonly slowRequestMs: number
+  slowRequestMs: number = Infinity
   /** On the monotonic clock. */
   readonly startedAtMs: number = monotonicMs()
   readonly events: ServerEvents = new ServerEvents()
@@ -70,10 +70,9 @@ export class ServerDiagnosis implements ServiceObserver {
   #logTimer: NodeJS.Timeout | undefined
 
   constructor(options: ServerDiagnosisOptions) {
-    const { slowRequestMs = 1_000 } = options.config
     this.#options = options
     this.serverId = options.serverId
-    this.slowRequestMs = slowRequestMs === 0 ? Infinity : slowRequestMs
+    this.reloaded()
     this.#setRole('looking')
   }
 
@@ -112,6 +111,11 @@ export class ServerDiagnosis implements ServiceObserver {
   }
 
   // Events of the server.
+
+  reloaded(): void {
+    const { slowRequestMs = 1_000 } = this.#options.config
+    this.slowRequestMs = slowRequestMs === 0 ? Infinity : slowRequestMs
+  }
 
   termStarted(role: Role, epoch: number, leaderId: number): void {
     if (this.membership === undefined) return this.#setRole('standalone')

@@ -1,14 +1,19 @@
 /** Starts a server that keeps running on a full disk. */
+import { assignLive } from '@quorate/config/internal'
 import type { ServerJoin } from '../join/server-join.ts'
 import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervisor.ts'
 import type { RunningServer } from './running-server.ts'
 import { checkBeforeChange } from './start-checks.ts'
 import { thisMachine } from '../machine.ts'
 import { openSecurity } from './server-security.ts'
-import { Server, type ServerOptions } from '../server.ts'
+import { Server } from '../server.ts'
+import type { ServerOptions } from './server-inputs.ts'
 
 /** {@link DiskFullSupervisor} locks the directories of a server that is started this way. */
-export interface StartOptions extends Pick<ServerOptions, 'config' | 'log' | 'machine'> {
+export interface StartOptions extends Pick<
+  ServerOptions,
+  'config' | 'log' | 'machine' | 'reloader'
+> {
   /** Ends the wait of a server that has not joined yet. The start then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }
@@ -44,8 +49,11 @@ export async function startStandaloneServer(
 export async function startServer(options: StartOptions): Promise<RunningServer> {
   // Load the credentials once, so that a key store that is damaged later cannot prevent a restart after a full disk.
   const security = await openSecurity(options.config, options.log)
+  const { reloader } = options
+  if (reloader !== undefined) reloader.audit = security.audit?.record
   let join: ServerJoin | undefined
   const close = (): void => {
+    if (reloader !== undefined) reloader.audit = undefined
     join?.close()
     security.close()
   }
@@ -63,16 +71,20 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
       untilRemoved: join?.untilRemoved.bind(join),
       messages: options.config.ensemble === undefined ? standaloneMessages : memberMessages,
       begin: async (how) => {
+        const config = { ...how.config }
+        if (reloader !== undefined) assignLive(config, reloader.state.live)
         const server = await Server.start({
           ...options,
           ...how,
-          ensemble: how.config.ensemble,
+          config,
+          ensemble: config.ensemble,
           isLocked: true,
           security,
           acceptJoin: join?.acceptJoin,
           membershipChanged: () => join?.membershipChanged(),
         })
         if (join !== undefined) join.server = server
+        if (reloader !== undefined) reloader.server = server
         return server
       },
       stopped: close,

@@ -23,7 +23,7 @@ const opensAfterMs = 1_000
 const require = createRequire(import.meta.url)
 
 export class ServerLog<Code extends string = string> implements LogSink<Code> {
-  readonly #level: string
+  #level: string
   readonly #isTerminal = isatty(1)
   #logger: Logger | undefined
   #kept: (LogLine & { readonly time: number })[] = []
@@ -31,6 +31,13 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
   /** @param level the least severe level that is written, or `silent` */
   constructor(level: string) {
     this.#level = level
+  }
+
+  /** Applies to the lines that are written from now on. */
+  setLevel(level: string): void {
+    if (level === this.#level) return
+    this.open()
+    this.#logger!.level = this.#level = level
   }
 
   write(line: LogLine<Code>): void {

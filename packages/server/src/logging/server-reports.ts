@@ -1,4 +1,5 @@
 /** Logs and counts events about the machine and the tree, for standalone servers and ensemble members. */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import type { TreeOptions } from '@quorate/tree'
 import type { LogSink } from './server-log.ts'
@@ -11,18 +12,17 @@ type TreeNotice<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Paramet
 export class ServerReports {
   readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
-  readonly #fsyncWarningMs: number
+  readonly #config: Pick<ServerConfig, 'fsyncWarningMs'>
   #wasDirectRefused = false
 
   constructor(parts: {
     readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
-    /** An fsync that takes at least this long is logged. */
-    readonly fsyncWarningMs: number
+    readonly config: Pick<ServerConfig, 'fsyncWarningMs'>
   }) {
     this.#log = parts.log
     this.#meters = parts.meters
-    this.#fsyncWarningMs = parts.fsyncWarningMs
+    this.#config = parts.config
   }
 
   stalled(lateMs: number): void {
@@ -33,7 +33,7 @@ export class ServerReports {
   synced(durationMs: number): void {
     this.#meters.syncTime.record(durationMs)
     this.#meters.syncDurations.record(durationMs)
-    if (durationMs < this.#fsyncWarningMs) return
+    if (durationMs < this.#config.fsyncWarningMs) return
     this.#meters.slowSyncCount++
     const message = `An fsync of the transaction log took ${Math.round(durationMs)} ms, which delays writes. Put the log on a dedicated device (dataLogDir).`
     this.#log.write({ level: 'warn', code: 'FSYNC_SLOW', message })

@@ -40,7 +40,7 @@ export interface MaintenanceParts {
   readonly health: ServerHealth
   readonly shedding: ConnectionShedding
   /** Undefined unless backups are scheduled. */
-  readonly backups?: { flush(): Promise<void> } | undefined
+  readonly backups?: { flush(): Promise<void> | undefined } | undefined
   readonly log: LogSink<LogCode>
 }
 
@@ -145,7 +145,7 @@ export class Maintenance {
    */
   drainForStop(): Promise<void> {
     const drain = (): Promise<void> => this.#drainForStop()
-    return (this.#stopping ??= this.#parts.backups?.flush().then(drain) ?? drain())
+    return (this.#stopping ??= this.#parts.backups?.flush()?.then(drain) ?? drain())
   }
 
   /** Whether this or another member drains. Also true if the member is too slow to answer. */

@@ -61,7 +61,7 @@ export interface InspectionSources {
   readonly health: ServerHealth
   /** Absent unless the server is partitioned. */
   readonly partitions?: PartitionHost | undefined
-  readonly backups?: { readonly status: BackupStatus } | undefined
+  readonly backups?: { readonly status: BackupStatus | undefined } | undefined
 }
 
 export class ServerInspection implements InspectedServer {

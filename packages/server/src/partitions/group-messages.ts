@@ -1,5 +1,6 @@
 /** The messages between the main thread and a data group's thread. Links opened by the main thread have odd IDs. */
 import type { ServerConfig } from '@quorate/config'
+import type { LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { GroupId, LinkKind } from '@quorate/partition'
 import type { AuditEvent, EnsembleParts } from '@quorate/replica'
@@ -35,6 +36,7 @@ export type ToGroup =
   | { readonly type: 'opened'; readonly linkId: number }
   | { readonly type: 'unreachable'; readonly linkId: number; readonly reason: string }
   | { readonly type: 'stop' }
+  | { readonly type: 'reload'; readonly live: LiveConfig }
   /** The main thread is not reading its sockets. It repeats `busy` until it has read them again. */
   | { readonly type: 'busy' }
   | { readonly type: 'caught-up' }

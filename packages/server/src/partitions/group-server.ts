@@ -1,5 +1,6 @@
 /** Runs one replica of a data group with the same driver and files as the root group's. Its owner provides all links. */
 import { isMainThread } from 'node:worker_threads'
+import { assignLive, type LiveConfig } from '@quorate/config/internal'
 import type {
   Dialling,
   DialListener,
@@ -83,7 +84,7 @@ export class GroupServer {
       { write: (line) => owner.report({ type: 'log', line }) },
       monotonicMs,
     )
-    const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
+    const reports = new ServerReports({ log, meters, config })
     this.#log = log
     this.#memory = new MemoryMonitor({ config, log, slots: setup.memorySlots })
     this.#reports = reports
@@ -117,6 +118,11 @@ export class GroupServer {
   /** Call it within {@link enter}. */
   accept(kind: LinkKind, link: PeerLink): PeerLinkListener {
     return this.#group.accept(kind, link)
+  }
+
+  reload(live: LiveConfig): void {
+    assignLive(this.#setup.config, live)
+    this.#files.reloaded(this.#setup.config, this.#driver.replica)
   }
 
   #newDriver(): ReplicaDriver {

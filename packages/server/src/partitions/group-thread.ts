@@ -1,5 +1,6 @@
 /** A data group on a thread of its own. The main thread connects the group's links to sockets. */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import type { LiveConfig } from '@quorate/config/internal'
 import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
 import { startSharingPool } from '../disk/pool-shares.ts'
@@ -51,6 +52,10 @@ export class GroupThread extends HostedGroup implements LocalReplica {
       link.offer(() => listener.opened(link))
     })
     return { cancel: () => clearImmediate(immediate) }
+  }
+
+  reload(live: LiveConfig): void {
+    this.#pipe.send({ type: 'reload', live })
   }
 
   protected requestStop(): void {

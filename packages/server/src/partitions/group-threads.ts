@@ -1,6 +1,7 @@
 /** Runs each of this server's data groups in a directory of its own, and on a thread of its own if there are cores for it. */
 import { availableParallelism } from 'node:os'
 import type { ServerConfig } from '@quorate/config'
+import type { LiveConfig } from '@quorate/config/internal'
 import type { GroupId, LocalReplica, LocalReplicas, ReplicaStart } from '@quorate/partition'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -8,7 +9,7 @@ import { thisMachine } from '../machine.ts'
 import { GroupDirectories } from '../storage/group-directories.ts'
 import type { GroupSetup } from './group-messages.ts'
 import { GroupThread } from './group-thread.ts'
-import type { GroupHost } from './hosted-group.ts'
+import type { GroupHost, HostedGroup } from './hosted-group.ts'
 import { MainThreadGroup } from './main-thread-group.ts'
 
 /** The hop between threads costs more than a second core adds, because that core also runs the kernel, the fsyncs and the collector. */
@@ -26,6 +27,7 @@ export class GroupThreads implements LocalReplicas {
   readonly #options: GroupThreadsOptions
   readonly #isThreaded: boolean
   readonly #loading = new Set<Promise<void>>()
+  readonly #replicaByGroup = new Map<GroupId, HostedGroup>()
 
   constructor(options: GroupThreadsOptions) {
     const { machine, config } = options
@@ -66,12 +68,19 @@ export class GroupThreads implements LocalReplicas {
       isAudited: audit !== undefined,
     })
     const { loaded } = replica
+    this.#replicaByGroup.set(group, replica)
     this.#loading.add(loaded)
     void loaded.then(() => this.#loading.delete(loaded))
     return replica
   }
 
+  /** A group that starts later copies the server's configuration, which has changed too. */
+  reload(live: LiveConfig): void {
+    for (const replica of this.#replicaByGroup.values()) if (!replica.isEnded) replica.reload(live)
+  }
+
   delete(group: GroupId, done: () => void): void {
+    this.#replicaByGroup.delete(group)
     void this.#delete(group, done)
   }
 

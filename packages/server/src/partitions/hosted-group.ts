@@ -1,4 +1,5 @@
 /** The server's handle on one running data group, on whichever thread. It relays the group's reports. */
+import type { LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { GroupId } from '@quorate/partition'
 import type { AuditSink } from '@quorate/replica'
@@ -22,7 +23,7 @@ export interface GroupHost {
 export abstract class HostedGroup {
   /** Resolves when the group has loaded its data or has ended. */
   readonly loaded: Promise<void>
-  protected isEnded = false
+  isEnded = false
   readonly #host: GroupHost
   readonly #group: GroupId
   readonly #loading = Promise.withResolvers<void>()
@@ -56,6 +57,8 @@ export abstract class HostedGroup {
         return this.release()
     }
   }
+
+  abstract reload(live: LiveConfig): void
 
   protected abstract requestStop(): void
 

@@ -4,6 +4,7 @@
  *
  * 1. An event of the group may run within an event of the root group's driver, but never the other way round.
  */
+import type { LiveConfig } from '@quorate/config/internal'
 import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import {
   connectPipe,
@@ -78,6 +79,10 @@ export class MainThreadGroup extends HostedGroup implements LocalReplica, GroupO
     if (report.type === 'failed' || report.type === 'stopped')
       queueMicrotask(() => super.report(report))
     else super.report(report)
+  }
+
+  reload(live: LiveConfig): void {
+    void this.#opening.then(() => this.#server?.reload(live))
   }
 
   protected requestStop(): void {

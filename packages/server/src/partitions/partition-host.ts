@@ -1,7 +1,7 @@
 /** The parts that only a partitioned server has. This module is loaded only for such a server. */
 import type { RegistryState } from '@quorate/cluster'
 import type { PartitionConfig } from '@quorate/config'
-import type { FourLetterWord } from '@quorate/config/internal'
+import type { FourLetterWord, LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import {
   type CallName,
@@ -103,6 +103,10 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
   async stop(): Promise<void> {
     this.#isStopped = true
     await new Promise<void>((resolve) => this.node.stop(resolve))
+  }
+
+  reload(live: LiveConfig): void {
+    this.#threads.reload(live)
   }
 
   ticked(): void {

@@ -20,6 +20,8 @@ export class Purger {
   #mayPurgeEarly = false
   #journal: { readonly neededLogZxid: number } | undefined
   #isRunning = false
+  /** The settings of the last `start`. Undefined before it, and after `stop`. */
+  #startedWith: string | undefined
   /** The next purge acts if it frees this much. */
   #dueBytes = Infinity
 
@@ -32,6 +34,7 @@ export class Purger {
   /** Does nothing unless purging is enabled. The first purge is immediate because the server may not run for a whole interval. */
   start(journal?: { readonly neededLogZxid: number }): void {
     this.#journal = journal
+    this.#startedWith = this.#settings
     if (this.#config.purgeIntervalMs === 0) return
     const purge = (): void => {
       this.#mayPurgeEarly = true
@@ -42,6 +45,19 @@ export class Purger {
     this.#timers.push(setInterval(purge, Math.min(this.#config.purgeIntervalMs, 0x7fff_ffff)))
     if (isStoredMode(this.#config))
       this.#timers.push(setInterval(() => this.purgeIfLarge(), sizeCheckIntervalMs))
+  }
+
+  /** Starts again if the settings have changed. */
+  reloaded(): void {
+    if (this.#startedWith === undefined || this.#startedWith === this.#settings) return
+    this.stop()
+    this.#mayPurgeEarly = false
+    this.#dueBytes = Infinity
+    this.start(this.#journal)
+  }
+
+  get #settings(): string {
+    return `${this.#config.purgeIntervalMs} ${this.#config.snapRetainCount}`
   }
 
   purgeIfLarge(): void {
@@ -58,7 +74,8 @@ export class Purger {
   }
 
   stop(): void {
-    for (const timer of this.#timers) clearInterval(timer)
+    this.#startedWith = undefined
+    for (const timer of this.#timers.splice(0)) clearInterval(timer)
   }
 
   reportFailure({ message: cause }: Error): void {

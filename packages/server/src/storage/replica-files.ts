@@ -85,6 +85,12 @@ export class ReplicaFiles {
     }
   }
 
+  /** Call this after the configuration has been changed in place. */
+  reloaded({ history }: ServerConfig, replica: ServerReplica): void {
+    if (history !== undefined) replica.changeJournal?.setRetention(history)
+    this.snapshots.purger.reloaded()
+  }
+
   /** Call this after the replica has stopped or failed. It resolves when the files no longer change. */
   async close(replica: ServerReplica): Promise<void> {
     await new Promise<void>((resolve) => replica.whenLogIdle(resolve))

@@ -1,4 +1,4 @@
-/** `/v1/leader/transfer` and `/v1/drain`: planned maintenance. */
+/** `/v1/leader/transfer`, `/v1/drain` and `/v1/reload`: planned maintenance. */
 import { z } from 'zod'
 
 export const transferBodySchema = z
@@ -38,3 +38,22 @@ export const drainSchema = z.object({
   warning: z.string().nullable().describe('The warning that `force` overrode.'),
 })
 export type Drain = z.infer<typeof drainSchema>
+
+const settingChangesSchema = z
+  .array(z.object({ key: z.string(), from: z.string().nullable(), to: z.string().nullable() }))
+  .readonly()
+
+export const reloadOutcomeSchema = z.object({
+  applied: settingChangesSchema,
+  needsRestart: settingChangesSchema,
+  warnings: z.array(z.string()).readonly(),
+  error: z.object({ code: z.string(), message: z.string() }).nullable(),
+})
+
+export const reloadSchema = z.object({
+  serverId: drainSchema.shape.serverId,
+  servers: z.array(
+    z.object({ id: z.number(), address: drainSchema.shape.address, ...reloadOutcomeSchema.shape }),
+  ),
+})
+export type Reload = z.infer<typeof reloadSchema>

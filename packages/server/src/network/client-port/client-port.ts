@@ -106,9 +106,9 @@ export class ClientPort<C> implements LinkOwner<C> {
   receivedBytes = 0
   /** While true, clients from the network are refused. Four-letter words and clients in this process are still served. */
   isDraining = false
-  readonly #options: ClientPortOptions
+  #options: ClientPortOptions
   readonly #handler: ClientPortHandler<C>
-  readonly #limits: ConnectionLimits
+  readonly #limits = new ConnectionLimits()
   readonly #throttle: ConnectionThrottle
   readonly #mode: ClientTlsConfig['clientPortMode']
   readonly #listener: ClientListener
@@ -129,8 +129,12 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#mode = options.tls?.config.clientPortMode ?? 'plaintext'
     this.#listener = this.#newListener(this.#mode)
     this.#secureListener = this.#newListener('tls')
-    this.#limits = new ConnectionLimits(options)
     this.#throttle = new ConnectionThrottle(options.throttle, performance.now(), Math.random)
+  }
+
+  /** Takes the new limits and whitelist. Open connections stay, even above a limit. */
+  reloaded({ maxByAddress, maxTotal, fourLetterWords = 'all' }: ClientPortOptions): void {
+    this.#options = { ...this.#options, maxByAddress, maxTotal, fourLetterWords }
   }
 
   isWhitelisted(word: FourLetterWord): boolean {
@@ -204,7 +208,7 @@ export class ClientPort<C> implements LinkOwner<C> {
     }
     const { peer } = socket
     const address = plainAddress(peer.address)
-    const admission = address === '' ? 'gone' : this.#limits.admit(address)
+    const admission = address === '' ? 'gone' : this.#limits.admit(address, this.#options)
     if (admission !== 'admitted') {
       if (admission !== 'gone') this.#reject(address, admission)
       releaseDescriptor()
@@ -349,25 +353,20 @@ export class ClientPort<C> implements LinkOwner<C> {
 /** Counts connections, in total and per address, and enforces their limits. */
 class ConnectionLimits {
   readonly #countsByAddress = new Map<string, number>()
-  readonly #maxByAddress: number
-  readonly #maxTotal: number
   #total = 0
-
-  /** @param options the limits; 0 means unlimited */
-  constructor(options: { readonly maxByAddress: number; readonly maxTotal: number }) {
-    this.#maxByAddress = options.maxByAddress
-    this.#maxTotal = options.maxTotal
-  }
 
   get total(): number {
     return this.#total
   }
 
-  /** Counts a connection, or names the key whose limit it would exceed. */
-  admit(address: string): 'admitted' | 'maxClientCnxns' | 'maxCnxns' {
+  /** Counts a connection, or names the key whose limit it would exceed. A limit of 0 means none. */
+  admit(
+    address: string,
+    { maxByAddress, maxTotal }: ClientPortOptions,
+  ): 'admitted' | 'maxClientCnxns' | 'maxCnxns' {
     const count = this.#countsByAddress.get(address) ?? 0
-    if (this.#maxTotal > 0 && this.#total >= this.#maxTotal) return 'maxCnxns'
-    if (this.#maxByAddress > 0 && count >= this.#maxByAddress) return 'maxClientCnxns'
+    if (maxTotal > 0 && this.#total >= maxTotal) return 'maxCnxns'
+    if (maxByAddress > 0 && count >= maxByAddress) return 'maxClientCnxns'
     this.#countsByAddress.set(address, count + 1)
     this.#total++
     return 'admitted'

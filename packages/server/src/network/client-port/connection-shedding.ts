@@ -60,7 +60,7 @@ export class ConnectionShedding {
   /** Connections that were closed or have left on request since the server started. */
   shedCount = 0
   /** The limit for a drain: `quorate.drainTimeout`. */
-  readonly timeoutMs: number
+  timeoutMs: number
   readonly #port: SheddingPort
   readonly #host: SheddingHost
   readonly #causes = new Set<DrainCause>()

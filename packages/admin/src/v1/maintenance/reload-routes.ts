@@ -1,0 +1,56 @@
+/** `/v1/reload`. Any member passes the request on to the others, through their quorum ports. It needs no quorum. */
+import { auditUsersOf } from '@quorate/replica/internal'
+import {
+  failedReload,
+  type NoAnswer,
+  type ReloadOutcome,
+  shownAddressOf,
+} from '@quorate/server/internal'
+import { authenticate } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { reloadOutcomeSchema, reloadSchema } from '../contract/maintenance.ts'
+import { logRequest } from './routes.ts'
+
+const outcomeByNoAnswer: Readonly<Record<NoAnswer, ReloadOutcome>> = {
+  unreachable: failedReload(
+    'RELOAD_UNANSWERED',
+    'Its quorum port is unreachable. The server is down, or is Apache ZooKeeper, which needs a restart instead.',
+  ),
+  silent: failedReload(
+    'RELOAD_UNANSWERED',
+    'It did not answer, and may still reload. Check its log.',
+  ),
+  unsupported: failedReload(
+    'RELOAD_UNSUPPORTED',
+    'Apache ZooKeeper, Quorate before 0.6.0 and embedded servers cannot reload. Restart the server instead.',
+  ),
+}
+
+const schema = {
+  summary: 'Make every member read its configuration again',
+  response: { 200: reloadSchema },
+}
+
+export function registerReload(app: AdminApp, context: AdminContext): void {
+  app.post('/v1/reload', { config: { access: 'administrator' }, schema }, async (request) => {
+    const { diagnosis, members, audit } = context.requireOperations()
+    const { serverId, membership } = diagnosis
+    const { address: ip, identities } = authenticate(request)
+    const users = auditUsersOf(identities)
+    logRequest(context, request, 'reload the configuration')
+    audit?.([{ session: '0x0', users, ip, operation: 'reloadConfig', result: 'invoked' }])
+    // The wait for a silent member is longer than a connection may be idle.
+    request.raw.socket.setTimeout(0)
+    const ids = [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])]
+    const servers = ids
+      .toSorted((a, b) => a - b)
+      .map(async (id) => {
+        const answer = await (id === serverId ? context.reloader?.reload() : members.reload(id))
+        const outcome =
+          reloadOutcomeSchema.safeParse(answer).data ??
+          outcomeByNoAnswer[typeof answer === 'string' ? answer : 'unsupported']
+        return { id, address: shownAddressOf(membership?.memberById.get(id)), ...outcome }
+      })
+    return { serverId, servers: await Promise.all(servers) }
+  })
+}

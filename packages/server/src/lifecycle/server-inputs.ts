@@ -1,0 +1,47 @@
+/** What a server is built from: its caller's options, and the modules that those need. */
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
+import { type AgentFactory, agentFactoryOf } from '../autopilot/agent-factory.ts'
+import { loadBackupSchedule } from '../backup/backup-switch.ts'
+import type { LogSink } from '../logging/server-log.ts'
+import type { Machine } from '../machine.ts'
+import type { AcceptJoin } from '../network/client-port/socket-link.ts'
+import type { PartitionHost } from '../partitions/partition-host.ts'
+import type { ConfigReloader } from './config-reloader.ts'
+import type { ServerSecurity } from './server-security.ts'
+
+/** The options of `Server.start`. */
+export interface ServerOptions {
+  readonly config: ServerConfig
+  /** Makes the server a member of this ensemble, normally `config.ensemble`. Default: the server is standalone. */
+  readonly ensemble?: EnsembleConfig | undefined
+  readonly log: LogSink
+  /** Default: the real machine. */
+  readonly machine?: Machine
+  /** Whether the caller has already locked the directories and checked their engine. Default false. */
+  readonly isLocked?: boolean
+  /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
+  readonly isDiskless?: boolean
+  /** Credentials that the caller has opened and will close. Default: the server opens and closes its own. */
+  readonly security?: ServerSecurity
+  /** Answers requests to join and leave. Default: they are refused. */
+  readonly acceptJoin?: AcceptJoin | undefined
+  /** Called after a member's configuration has changed. */
+  readonly membershipChanged?: (() => void) | undefined
+  /** For `quorate server`. Default: the server cannot reload its configuration. */
+  readonly reloader?: ConfigReloader | undefined
+}
+
+/** The code that only some servers need, and that is loaded only for them. */
+export interface OptionalModules {
+  readonly newAgent: AgentFactory | undefined
+  readonly Partitions: typeof PartitionHost | undefined
+}
+
+export async function loadModules(options: ServerOptions): Promise<OptionalModules> {
+  const { backup, partitions } = options.config
+  if (backup !== undefined) await loadBackupSchedule()
+  return {
+    newAgent: await agentFactoryOf(options),
+    Partitions: partitions && (await import('../partitions/partition-host.ts')).PartitionHost,
+  }
+}
