@@ -93,8 +93,10 @@ function ownOptions({ options }: Syntax<unknown>): readonly Option[] {
 
 function optionOf([name, option]: readonly [string, OptionSpec]): Option {
   const term = termOf(name, option)
+  const { choices = [], help } = option
+  const values = choices.every((choice) => help.includes(choice)) ? '' : `: ${choices.join(', ')}`
   const fallback = option.default === undefined ? '' : ` (default \`${option.default}\`)`
-  return { term, item: `- \`${term}\`: ${sentence(option.help)}${fallback}` }
+  return { term, item: `- \`${term}\`: ${sentence(help)}${values}${fallback}` }
 }
 
 /** The first command that has an option describes it, and the others link to that command. */
@@ -111,13 +113,16 @@ function optionList(options: readonly Option[], syntax: Syntax<unknown>): string
     .join('\n')
 }
 
+/** Empty if the command only succeeds or fails. */
 function exitCodeLine(syntax: Syntax<unknown>): string {
   const codes = exitCodesOf(syntax)
     .filter(([, meaning]) => !plainExit.test(meaning))
     .map(([code, meaning]) =>
       scriptExits[Number(code)] === meaning ? code : `${code} (${marked(meaning)})`,
     )
-  return codes.length === 0 ? '' : `[Exit codes](#exit-codes): ${codes.join(', ')}.`
+  return codes.every((code) => code.startsWith('0'))
+    ? ''
+    : `[Exit codes](#exit-codes): ${codes.join(', ')}.`
 }
 
 function link(command: string): string {

@@ -2,19 +2,19 @@ import type { LogCode, LogSink } from '@quorate/server'
 
 /** The errors that any endpoint can return. */
 export type HttpErrorCode =
-  /** 400: the URL, a header, a parameter or the body is malformed. */
+  /** 400: the request is malformed. */
   | 'INVALID_REQUEST'
   /** 401: the `Authorization` header is malformed or names an unavailable scheme, a stored user's password is wrong, or the identity has been revoked. */
   | 'AUTHENTICATION_FAILED'
-  /** 401: the endpoint needs credentials, and the request has none that qualify. */
+  /** 401: the request lacks suitable credentials. */
   | 'AUTHENTICATION_REQUIRED'
-  /** 403: the credentials are not those of an administrator. */
+  /** 403: the user is not an administrator. */
   | 'ADMINISTRATOR_REQUIRED'
-  /** 403: the request would change something, and `quorate.admin.readOnly` is set. */
+  /** 403: `quorate.admin.readOnly` forbids changes. */
   | 'ADMIN_READ_ONLY'
   /** 403: a page of another site made the request. */
   | 'CROSS_SITE_REQUEST'
-  /** 403: the server is not known under the name in the `Host` header. Add it to `quorate.admin.allowedHosts`. */
+  /** 403: the `Host` name is unknown. Add it to `quorate.admin.allowedHosts`. */
   | 'HOST_NOT_ALLOWED'
   /** 404: there is no such endpoint. */
   | 'NOT_FOUND'

@@ -9,7 +9,7 @@ export type ClientErrorName =
   | 'Closed'
   /** The changes after the cursor are no longer retained, or the ensemble was restored. Start again without a cursor, with `initial`. */
   | 'CursorExpired'
-  /** The cursor is from another ensemble, or names changes that a restore or a recovery has undone. Start again without a cursor, with `initial`. */
+  /** The cursor is from another ensemble, or a restore or recovery undid its changes. Proceed as for `CursorExpired`. */
   | 'CursorForeign'
   /** The text is not a cursor, or the cursor does not cover the requested nodes. */
   | 'CursorInvalid'

@@ -1,7 +1,7 @@
 /** The errors of the registry and of the agent. */
 
 export type ClusterErrorCode =
-  /** The registry's znode is damaged, or has a format that this release does not know. */
+  /** The registry's znode is damaged or has an unknown format. */
   | 'REGISTRY_UNREADABLE'
   /** The registry has not been created yet. */
   | 'REGISTRY_MISSING'

@@ -10,7 +10,7 @@ export interface ValueSource {
 }
 
 export type ConfigErrorCode =
-  /** A configuration file cannot be read or is not a valid properties file. */
+  /** A configuration file cannot be read or parsed. */
   | 'CONFIG_UNREADABLE'
   /** A value is invalid, and no default can safely replace it. */
   | 'CONFIG_VALUE_INVALID'
@@ -18,7 +18,7 @@ export type ConfigErrorCode =
   | 'CONFIG_KEY_MISSING'
   /** Two settings contradict each other. */
   | 'CONFIG_CONTRADICTION'
-  /** The configuration requires a feature that Quorate lacks, and starting without it would be unsafe. */
+  /** An unsupported setting cannot safely be ignored. */
   | 'CONFIG_UNSUPPORTED'
   /** The `server`, `group` and `weight` lines do not form a valid ensemble. */
   | 'CONFIG_MEMBERSHIP_INVALID'
@@ -26,7 +26,7 @@ export type ConfigErrorCode =
   | 'MYID_MISSING'
   /** The `myid` file does not contain a server id. */
   | 'MYID_INVALID'
-  /** No `server.N` line has the id that is in the `myid` file. */
+  /** No `server.N` line matches `myid`. */
   | 'MYID_NOT_A_MEMBER'
 
 /** The server cannot start with this configuration. `code` is stable. The message has one line per problem. */

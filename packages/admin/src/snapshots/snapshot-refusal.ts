@@ -7,7 +7,7 @@ export type SnapshotCommandErrorCode =
   | 'UPLOAD_UNUSABLE'
   /** 405: `snapshot` takes GET, and the other commands take POST. */
   | 'WRONG_METHOD'
-  /** 409: the server is partitioned, or a member of an ensemble. Stop all members, and use `quorate restore`. */
+  /** 409: the server is partitioned or in an ensemble. Stop all members, and use `quorate restore`. */
   | 'RESTORE_OFFLINE_ONLY'
   /** 409: `merge` and `cancel_merge` need a server with `quorate.partitions`. */
   | 'NOT_PARTITIONED'
@@ -15,7 +15,7 @@ export type SnapshotCommandErrorCode =
   | 'UPLOAD_TOO_LARGE'
   /** 429: the command is running, or has succeeded within `admin.rateLimiterIntervalInMS`. */
   | 'COMMAND_TOO_SOON'
-  /** 500: the snapshot could not be written. The message has the cause. */
+  /** 500: the snapshot could not be written. */
   | 'SNAPSHOT_NOT_WRITTEN'
   /** 503: `admin.snapshot.enabled` or `admin.restore.enabled` is false. */
   | 'COMMAND_DISABLED'

@@ -2,7 +2,7 @@ import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why a command cannot use its arguments. */
 export type UsageErrorCode =
-  /** A command or an option is unknown, a value is invalid, or options contradict each other. The exit code is 2. */
+  /** Arguments are unknown, invalid or contradictory. The exit code is 2. */
   'COMMAND_LINE_INVALID'
 
 export class UsageError extends CodedError<UsageErrorCode> {

@@ -4,7 +4,7 @@ import type { MaintenanceErrorCode } from '@quorate/server'
 
 /** Why `quorate backup`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed. */
 export type DataToolErrorCode =
-  /** The output file exists. It is never overwritten: choose another name. */
+  /** The output file exists. Choose another name. */
   | 'OUTPUT_EXISTS'
   /** The output file cannot be written. Check its directory and the free disk space. */
   | 'OUTPUT_UNWRITABLE'
@@ -12,23 +12,23 @@ export type DataToolErrorCode =
   | 'SERVER_UNREACHABLE'
   /** The server rejected the login, or requires one. */
   | 'LOGIN_FAILED'
-  /** The server answers on its client port, but has no admin server that this machine can use. The message has the remedy. */
+  /** This machine cannot use the server's admin port. The message has the remedy. */
   | 'ADMIN_PORT_UNKNOWN'
-  /** The admin server refused the snapshot. The message has its status and reason. */
+  /** The admin server refused the snapshot. */
   | 'SNAPSHOT_DENIED'
   /** A node is missing, or it or its ACL cannot be read with the given credentials. */
   | 'EXPORT_UNREADABLE'
-  /** The subtree has more nodes than an export file may hold. Export it in parts, or take a backup. */
+  /** The subtree has too many nodes. Export it in parts, or take a backup. */
   | 'EXPORT_TOO_LARGE'
   /** The file is not a valid export. Nothing was written. */
   | 'IMPORT_FILE_INVALID'
   /** A node exists already. Choose another path with `--to`, or use `--existing`. */
   | 'IMPORT_NODE_EXISTS'
-  /** The server refused a write or the connection was lost. Earlier nodes stay; repeat with `--existing overwrite`, or with `--existing skip` to keep existing values. */
+  /** A write or the connection failed, and earlier nodes stay. Repeat with `--existing overwrite` or `--existing skip`. */
   | 'IMPORT_INCOMPLETE'
-  /** The ensemble does not have `quorate.partitions` set. */
+  /** `quorate.partitions` is not set. */
   | 'PARTITION_NOT_ENABLED'
-  /** The user lacks the READ permission on a node above the units for a list, or the ADMIN permission for a move. */
+  /** A list needs READ on the nodes above the units, and a move needs ADMIN. */
   | 'PARTITION_DENIED'
   /** The move has not finished within `--wait`. If it has begun, it continues. */
   | 'PARTITION_MOVE_TIMEOUT'
@@ -36,11 +36,11 @@ export type DataToolErrorCode =
   | 'PARTITION_MOVE_ABANDONED'
   /** The admin server did not accept a transfer, a drain or a reload, for example without an administrator's credentials. The message has its status and reason. */
   | 'MAINTENANCE_DENIED'
-  /** The server still has clients or leads a group. It stays in the drain until `quorate drain --undo` or a restart. */
+  /** The server still has clients or leads a group, and keeps draining. */
   | 'DRAIN_INCOMPLETE'
-  /** The drain was undone, or the server was restarted, while the command waited. */
+  /** `--undo` or a restart ended the drain early. */
   | 'DRAIN_CANCELLED'
-  /** The admin server did not accept a request of `top`, `du` or `limits`, and gave no code of its own. Check `--server`, and upgrade the server if it is older than the command. */
+  /** The admin server refused a request without a code. Check `--server`, or upgrade an older server. */
   | 'ADMIN_REQUEST_UNSUPPORTED'
   | AdminErrorCode
   | MaintenanceErrorCode

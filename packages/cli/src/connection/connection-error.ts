@@ -2,7 +2,7 @@ import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why a command cannot use its login or TLS options. */
 export type ConnectionOptionErrorCode =
-  /** The connection options contradict each other, lack a value, or ask for something that is not supported. */
+  /** The connection options are contradictory, incomplete or unsupported. */
   | 'CONNECTION_OPTIONS_INVALID'
   /** A key store, trust store, password file, JAAS file or client configuration cannot be used. */
   | 'CONNECTION_FILE_UNUSABLE'

@@ -6,13 +6,13 @@ import { CodedError } from '@quorate/data-tools/reporting'
 export type ScriptErrorCode =
   /** Standard input cannot be read, or is too large for a value. Nothing was written. */
   | 'VALUE_UNREADABLE'
-  /** The node's retained history has no value for the zxid of `--restore`. `quorate history` lists those that it has. */
+  /** No value is retained for that zxid. Choose one from `quorate history`. */
   | 'VALUE_NOT_RETAINED'
-  /** The reply to a write was lost, so the write may have been applied. Read the node before retrying. */
+  /** An unanswered write may have been applied. Read the node before retrying. */
   | 'OUTCOME_UNKNOWN'
-  /** The lock or the leadership was not granted within `--wait`. The command was not run. */
+  /** `--wait` has passed, and the command was not run. */
   | 'LOCK_TIMEOUT'
-  /** The lock or the leadership was lost, or could not be renewed in time. The command was stopped. */
+  /** The lock or leadership was lost or not renewed in time. The command was stopped. */
   | 'LOCK_LOST'
   /** The command after `--` was not found. */
   | 'COMMAND_NOT_FOUND'

@@ -1,7 +1,7 @@
 export type MembershipErrorCode =
   /** A line or a server specification is malformed. */
   | 'MEMBERSHIP_SYNTAX'
-  /** A server ID, group number, weight or version is not a valid number, or is out of range. */
+  /** A server ID, group number, weight or version is invalid. */
   | 'MEMBERSHIP_NUMBER'
   /** The groups and weights do not match the voters. */
   | 'MEMBERSHIP_GROUPS'

@@ -4,15 +4,15 @@ import { CodedError } from '../reporting.ts'
 export type RecoverErrorCode =
   /** A survivor's files cannot be read, or its configuration is invalid. */
   | 'RECOVER_SURVIVOR_UNREADABLE'
-  /** A running server has locked a survivor's data directory. Stop it first. */
+  /** A survivor is running. Stop it first. */
   | 'RECOVER_SERVER_RUNS'
-  /** The list of survivors is inconsistent: a server appears twice, or is not a member of the ensemble. */
+  /** A survivor is listed twice, or is not a member. */
   | 'RECOVER_CONTRADICTION'
-  /** The data does not record the ensemble's members. Give the zoo.cfg of at least one survivor. */
+  /** The data does not record the members. Give a survivor's zoo.cfg. */
   | 'RECOVER_MEMBERSHIP_UNKNOWN'
   /** A survivor's snapshots or logs are damaged. Omit that server, or repair its files. */
   | 'RECOVER_HISTORY_DAMAGED'
-  /** Some survivors have partitioned data, and others have unpartitioned data. List only the survivors of one ensemble. */
+  /** Only some survivors are partitioned. List those of one ensemble. */
   | 'RECOVER_PARTITIONED'
   /** Replicas of a group are too far behind, or were stopped while they caught up. Start the servers as the message says, and stop them again. */
   | 'RECOVER_GROUP_NOT_IN_SYNC'
@@ -22,7 +22,7 @@ export type RecoverErrorCode =
   | 'RECOVER_LOST_SERVER_ANSWERS'
   /** The epoch is too close to its maximum. Copy the data into a new ensemble. */
   | 'RECOVER_EPOCH_LIMIT'
-  /** A file could not be written. Fix the disk error and run the same command again. */
+  /** A write failed. Fix the disk and repeat the command. */
   | 'RECOVER_WRITE_FAILED'
 
 export class RecoverError extends CodedError<RecoverErrorCode> {

@@ -10,7 +10,7 @@ export type RestoreErrorCode =
   | 'RESTORE_DATA_EXISTS'
   /** `--epoch` is required, or is not above the epochs that the files show. */
   | 'RESTORE_EPOCH_NEEDED'
-  /** A file could not be written. Fix the error and run the same command again. */
+  /** A write failed. Fix the disk and repeat the command. */
   | 'RESTORE_WRITE_FAILED'
 
 export class RestoreError extends CodedError<RestoreErrorCode> {

@@ -1,8 +1,8 @@
 /** Why a backup cannot be restored as requested. */
 export type BackupErrorCode =
-  /** The file cannot be read, is not a snapshot, or does not match its checksums or its digest. Use another backup. */
+  /** The file is unreadable, corrupt or not a snapshot. Use another backup. */
   | 'BACKUP_DAMAGED'
-  /** Apache ZooKeeper wrote the snapshot while the tree was changing. It is usable only with the transaction logs that follow it. */
+  /** Apache ZooKeeper wrote the snapshot during changes, so it needs the logs that follow it. */
   | 'BACKUP_INCONSISTENT'
   /** The logs do not continue the backup: a file is missing or damaged, or belongs to another history. */
   | 'BACKUP_LOG_GAP'
@@ -10,7 +10,7 @@ export type BackupErrorCode =
   | 'BACKUP_POINT_UNREACHABLE'
   /** The directory holds the scheduled backups of several ensembles. Name the `history-*` folder of one. */
   | 'BACKUP_AMBIGUOUS'
-  /** The restored state would need an epoch above the supported maximum. Move the data with `quorate export` and `import`. */
+  /** The restored epoch would exceed the maximum. Use `quorate export` and `import`. */
   | 'BACKUP_EPOCH_EXHAUSTED'
 
 export class BackupError extends Error {

@@ -24,9 +24,9 @@ export type AdminErrorCode =
   | 'PARTITION_NOT_A_UNIT'
   /** There is no group with that number. */
   | 'PARTITION_NO_GROUP'
-  /** The unit does not exist or cannot move. The message says why. */
+  /** The unit does not exist or cannot move. */
   | 'PARTITION_MOVE_REFUSED'
-  /** The unit is being moved elsewhere, or the target group is less durable than its present one. Repeat the request later. */
+  /** The unit is moving elsewhere, or the target group is less durable. Retry later. */
   | 'PARTITION_BUSY'
   /** The root group has no leader. Repeat the request. */
   | 'PARTITION_UNAVAILABLE'

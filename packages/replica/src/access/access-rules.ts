@@ -67,7 +67,7 @@ export interface Grant {
 export const noRules: AccessRules = { mode: 'off', users: [], grants: [], revocations: [] }
 
 export type AccessErrorCode =
-  /** A user, grant or revocation is invalid, or there are too many. Correct what the message names. */
+  /** A user, grant or revocation is invalid, or there are too many. */
   | 'ACCESS_INVALID'
   /** The stored users and grants are damaged, or a later release wrote them. Upgrade, or delete `/zookeeper/cluster/access` as a superuser. */
   | 'ACCESS_UNREADABLE'

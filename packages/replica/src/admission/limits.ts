@@ -45,7 +45,7 @@ export interface Limit {
 }
 
 export type LimitsErrorCode =
-  /** A limit has an invalid subject or value, or there are too many limits. Correct what the message names. */
+  /** A limit has an invalid subject or value, or there are too many limits. */
   | 'LIMIT_INVALID'
   /** The stored limits are damaged, or a later release wrote them. Upgrade, or delete `/zookeeper/cluster/limits` as a superuser. */
   | 'LIMITS_UNREADABLE'

@@ -9,7 +9,7 @@ import { logRequest } from './routes.ts'
 export type BackupRequestErrorCode =
   /** 409: the server has no `quorate.backup.dir`. */
   | 'BACKUP_NOT_CONFIGURED'
-  /** 503: the backup could not be taken. The message has the cause. */
+  /** 503: the backup could not be taken. */
   | 'BACKUP_FAILED'
 
 const response = { 200: backupsSchema }
