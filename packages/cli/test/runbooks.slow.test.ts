@@ -41,7 +41,6 @@ function localized(text: string, host: number): string {
   const local = text
     .replaceAll(/zk(\d):8080/g, (_, n) => `127.0.0.1:${portsOf(Number(n))[1]}`)
     .replaceAll(/(?<!@)zk(\d)(?::2281|(?!:))/g, (_, n) => `127.0.0.1:${portsOf(Number(n))[0]}`)
-    .replaceAll(/\b2199\b/g, `${ports[0]}`)
     .replaceAll('/var/lib/quorate', dataDirOf(host))
     .replaceAll(/\/var\/(?:backups|tmp)\//g, `${home}/var-`)
     .replaceAll(/ -o quorate| --to-time \S+/g, '')
@@ -129,8 +128,11 @@ describe('the runbook', { timeout: 600_000 }, () => {
     await asAdministrator(`quorate users add jobs --password-file ~/jobs-password
       quorate grants add jobs /jobs --allow read; quorate grants mode enforce`)
     await run(blocks('backup', 'quorate backup before'))
-    const rescue = blocks('backup', 'rescue').replace('/var/backups/quorate', 'before-upgrade.snap')
-    await asAdministrator(`trap 'kill $!' EXIT; unset -f quorate; quorate delete /app\n${rescue}`)
+    const undo = blocks('backup', 'quorate undo').replaceAll(
+      /--to-time \S+/g,
+      `--to-time=${Date.now()}`,
+    )
+    await asAdministrator(`quorate delete /app\n${undo}`)
     assert.match(await asAdministrator('quorate get /app'), /kept/)
   })
 

@@ -13,7 +13,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { CallOptions } from './calls/call.ts'
-import { Caller } from './calls/caller.ts'
+import { Caller, callerByClient } from './calls/caller.ts'
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 import type { Change } from './watches/change.ts'
@@ -117,6 +117,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
       ? origin
       : newSession(origin, options, this.#rebuild(options), world)
     this.#caller = new Caller(shared, chroot, options.deadlineMs, options.defaultAcl ?? openAcl)
+    callerByClient.set(this, this.#caller)
     this.#codecs = new PathCodecs(options.codec ?? 'utf8', world.platform)
     this.#creates = new CreateCalls(this.#caller, this.#codecs)
     this.#watchCalls = new WatchCalls(this.#caller, (change) =>

@@ -22,6 +22,7 @@ export { recoverServers, type Recovery, type RecoveryRequest } from './recover/r
 export { epochGap, type RecoveryPlan } from './recover/recovery-plan.ts'
 export type { Survivor, SurvivorName } from './recover/survivor.ts'
 export type { UniqueTransactions } from './recover/unique-transactions.ts'
+export { loadSource } from './restore/load-source.ts'
 export type { RestoreRequest } from './restore/restoration.ts'
 export { restoreServers } from './restore/restore-servers.ts'
 export { type ServerList, ServerRuns } from './servers/stopped-servers.ts'

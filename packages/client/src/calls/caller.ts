@@ -8,6 +8,9 @@ import type { ReadOptions } from '../options.ts'
 import type { SharedSession } from '../session/shared-session.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
+/** For the calls that are not part of the public API. */
+export const callerByClient: WeakMap<object, Caller> = new WeakMap()
+
 export class Caller {
   readonly shared: SharedSession
   readonly chroot: Chroot

@@ -50,6 +50,10 @@ import {
   setAclRequest,
   setDataRequest,
   type Stat,
+  type SubtreeHistoryRequest,
+  subtreeHistoryRequest,
+  type SubtreePage,
+  subtreePage,
   statResponse,
   type WatcherType,
   watchTypeRequest,
@@ -217,6 +221,15 @@ export function getHistory(
   return { ...read(OpCode.getHistory, path, request, historyPage), capability: Capability.changes }
 }
 
+export function getSubtreeHistory(
+  path: NodePath,
+  fields: SubtreeHistoryRequest,
+): Operation<SubtreePage> {
+  const request = [subtreeHistoryRequest, { ...fields, path: path.server }] as const
+  const base = read(OpCode.getSubtreeHistory, path, request, subtreePage)
+  return { ...base, capability: Capability.subtreeHistory }
+}
+
 /** Errors name the operation `multi`, as they do when the client deletes the subtree itself. The server also runs it as a multi. */
 export function deleteSubtree(
   path: NodePath,
@@ -290,7 +303,9 @@ export function checkWatches(path: NodePath, type: WatcherType): Operation<void>
 export function multi(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {
   const base = write(OpCode.multi, undefined, [multiRequest, ops], multiResults)
   const hasKeeperWrite = ops.some(({ type }) => type >= OpCode.checkNotExists)
-  return hasKeeperWrite ? { ...base, capability: Capability.keeperApi } : base
+  if (!hasKeeperWrite) return base
+  const checksStats = ops.some(({ type }) => type === OpCode.checkStat)
+  return { ...base, capability: checksStats ? Capability.statChecks : Capability.keeperApi }
 }
 
 export function multiRead(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {

@@ -27,6 +27,8 @@ const ownCapabilities =
   Capability.moves |
   Capability.partitioned |
   Capability.changes |
+  Capability.subtreeHistory |
+  Capability.statChecks |
   Capability.keeperApi |
   Capability.keeperScans
 

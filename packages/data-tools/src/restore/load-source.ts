@@ -43,8 +43,10 @@ export interface Source {
   readonly sourceZxid: Zxid
 }
 
+type SourceRequest = Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'>
+
 /** A snapshot file or a data directory, and the logs to replay on it. */
-interface Input extends Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'> {
+interface Input extends SourceRequest {
   /** For archived logs: how far each group's log must reach. */
   readonly completeZxids?: GroupZxids
   /** Whether a manifest says that the snapshot has a cut section. */
@@ -57,7 +59,7 @@ export interface Loading extends Reporter {
 }
 
 /** @throws BackupError, or the error of the scratch store */
-export async function loadSource(options: RestoreRequest, loading: Loading): Promise<Source> {
+export async function loadSource(options: SourceRequest, loading: Loading): Promise<Source> {
   const { backup, logs } = options
   if (!existsSync(`${backup}/.`)) return await load(options, loading)
   const { backups, problems } = findBackups(backupPorts.disk, resolve(backup))
@@ -75,7 +77,7 @@ export async function loadSource(options: RestoreRequest, loading: Loading): Pro
 
 async function loadScheduled(
   backups: readonly StoredBackup[],
-  options: RestoreRequest,
+  options: SourceRequest,
   loading: Loading,
 ): Promise<Source> {
   if (options.logs.length > 0)

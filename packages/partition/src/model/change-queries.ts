@@ -1,5 +1,5 @@
 /** The queries from which a gateway assembles change streams and histories. A replica without a journal refuses them as `invalid`. */
-import type { Acl } from '@quorate/protocol'
+import type { Acl, SubtreePage } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { GroupId, StatZxid } from './records.ts'
 
@@ -116,6 +116,11 @@ export interface ChangeQueries {
   readHistory: {
     args: ReaderArgs & { before: readonly number[] | null; limit: number; stateBefore: StatZxid }
     result: { departed: readonly DepartedNodes[]; stop?: Placed | undefined }
+  }
+  /** The payload is a `SubtreePage` without its `groups`, which are those from which a part of the subtree has arrived since. */
+  readSubtreeHistory: {
+    args: ReaderArgs & { before: readonly number[] | null; sinceMs: number }
+    result: { departed: readonly DepartedNodes[]; groups: SubtreePage['groups'] }
   }
   /**
    * The markers of the unit and of recoveries after `after`, and those of the nodes' ACLs that this group knows to have changed. The replica

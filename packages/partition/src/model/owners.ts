@@ -32,3 +32,8 @@ export function isAtOrBelow(path: string, ancestor: string): boolean {
   if (ancestor === '/' || path === ancestor) return true
   return path.startsWith(ancestor) && path[ancestor.length] === '/'
 }
+
+/** Whether two subtrees have a node in common. */
+export function overlaps(a: string, b: string): boolean {
+  return isAtOrBelow(a, b) || isAtOrBelow(b, a)
+}

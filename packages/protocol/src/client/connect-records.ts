@@ -49,6 +49,10 @@ export const Capability = {
   keeperReplies: 4_096,
   /** OpCode.listWithData does not make the server wait for its disk. */
   keeperScans: 8_192,
+  /** OpCode.getSubtreeHistory. */
+  subtreeHistory: 16_384,
+  /** A multi may contain OpCode.checkStat without `keeperApi`. It fails with Unimplemented while the leader does not know that. */
+  statChecks: 32_768,
 } as const
 
 /**

@@ -63,6 +63,8 @@ export const OpCode = {
   readChanges: 607,
   /** An extension, only for clients that announced it: a page of one node's retained changes, newest first. */
   getHistory: 608,
+  /** An extension, only for clients that announced it: a page of a subtree's earlier states, newest first. */
+  getSubtreeHistory: 609,
   error: -1,
   createSession: -10,
   closeSession: -11,

@@ -89,6 +89,11 @@ export class ChangeJournal extends JournalQueries {
     }
   }
 
+  /** The time of the last transaction that this process has applied, or 0. */
+  get lastTxnMs(): number {
+    return this.#writer.timeMs
+  }
+
   /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */
   addNote(note: Uint8Array): void {
     if (this.open === undefined) return

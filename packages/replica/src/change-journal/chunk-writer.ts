@@ -9,7 +9,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
-import { viewSlackBytes } from '@quorate/tree/internal'
+import { nodeTypeOf, viewSlackBytes } from '@quorate/tree/internal'
 import { valuesHeadLength } from './borrowed-values.ts'
 import {
   aclEntries,
@@ -30,6 +30,7 @@ import {
   writeChecksums,
   writeLoan,
 } from './chunk.ts'
+import { hasTypesNote, noteOfType } from './deleted-types.ts'
 
 interface OpenContent extends ChunkContent {
   readonly acls: (readonly Acl[])[]
@@ -47,6 +48,8 @@ const sparesMax = 16
 const bufferBytesMin = 1_024
 /** Previous states would double the size of the journal under a heavy load, so they have a budget. */
 const previousBytesPerSecond = 4 * 1_048_576
+/** An undo needs deleted values, so they are outside that budget until their entry has this size. */
+const deletedBytesPerEntryMax = 32 * 1_048_576
 const hotNodeMs = 1_000
 /** What a blocking read of the store takes from that budget, in addition to the value. */
 const storeReadBytes = 131_072
@@ -86,6 +89,7 @@ export class ChunkWriter implements ChangeRecorder {
   #sessionLow = 0
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
+  #hasDeletion = false
 
   constructor(platform: Platform, referredBytesMin: number, isRecorded: PathFilter | undefined) {
     this.#referredBytesMin = referredBytesMin
@@ -131,6 +135,7 @@ export class ChunkWriter implements ChangeRecorder {
     this.#aclIndexesById.clear()
     this.#valueAtByKey.clear()
     this.#version = ChunkVersion.plain
+    this.#hasDeletion = false
     this.sharedBytes = 0
     this.loan = undefined
     this.#aclVectors.clear()
@@ -215,7 +220,13 @@ export class ChunkWriter implements ChangeRecorder {
     const tree = this.#tree!
     const { znodes } = tree
     if (this.#isRecorded?.(tree, bytes, start, end) === false) return
-    this.#addPreviousState(node)
+    const kind = tree.ownerKind(node)
+    if (!this.#hasDeletion) this.addNote(hasTypesNote)
+    this.#hasDeletion = true
+    if (kind === 'container' || kind === 'ttl')
+      this.addNote(noteOfType(znodes.czxid(node), znodes.pathText(node), nodeTypeOf(tree, node)))
+    const isShort = this.#writer.position - this.#entryAt < deletedBytesPerEntryMax
+    this.#addPreviousState(node, isShort && kind !== 'session')
     this.#setType(this.#reserve(5), ChangeType.deleted, node)
     this.#writer.writeInt(this.#parentAclIndexOf(node))
     this.#writer.writeSpan(bytes, start, end)
@@ -339,22 +350,28 @@ export class ChunkWriter implements ChangeRecorder {
     this.#tree!.setStat(node, this.content.view, at)
   }
 
-  #addPreviousState(node: number): void {
-    const { znodes, storage } = this.#tree!
+  #addPreviousState(node: number, isNeeded = false): void {
+    const { znodes } = this.#tree!
     if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
     // Under a heavy load, segments are so short that these would be a large part of them.
     const isHot = this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs
     if (isHot && znodes.dataLength(node) >= this.#referredBytesMin) return
+    if (!isNeeded && !this.#takeBudget(node)) return
+    this.#writer.writeByte(previousStateTag)
+    znodes.writeData(node, this.#writer)
+    this.#addStat(node)
+  }
+
+  #takeBudget(node: number): boolean {
+    const { znodes, storage } = this.#tree!
     if (Math.abs(this.#timeMs - this.#budgetSinceMs) >= 1_000) {
       this.#budgetSinceMs = this.#timeMs
       this.#budgetBytes = previousBytesPerSecond
     }
-    if (this.#budgetBytes <= 0) return
+    if (this.#budgetBytes <= 0) return false
     const readBytes = storage?.dataIsCached(node) === false ? storeReadBytes : 0
     this.#budgetBytes -= statLength + znodes.dataLength(node) + readBytes
-    this.#writer.writeByte(previousStateTag)
-    znodes.writeData(node, this.#writer)
-    this.#addStat(node)
+    return true
   }
 
   #aclIndexOf(aclId: number): number {

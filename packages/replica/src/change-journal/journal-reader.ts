@@ -53,6 +53,8 @@ export class JournalReader {
   previousStatAt = -1
   previousValueStart = 0
   previousValueEnd = -1
+  /** Where {@link nextChange} continues. It may be set to an earlier value within the entry. */
+  nextChangeAt = 0
   readonly #chunks: ChunkList
   readonly #step: 1 | -1
   readonly #needsValue: PathTest | undefined
@@ -68,7 +70,6 @@ export class JournalReader {
   readonly #offsets: number[] = []
   #entryAt = 0
   #entryEnd = 0
-  #changeAt = 0
   #aclAt = 0
 
   /**
@@ -103,6 +104,11 @@ export class JournalReader {
     return { zxid: this.zxid, digestHigh: this.digestHigh, digestLow: this.digestLow }
   }
 
+  /** The notes of the entry's chunk. */
+  get notes(): readonly Uint8Array[] {
+    return this.#content!.notes
+  }
+
   get czxid(): Zxid {
     return readLong(this.bytes, this.statAt)
   }
@@ -123,19 +129,19 @@ export class JournalReader {
       const { view } = this.#content!
       const at = this.#entryAt
       this.#entryEnd = at + view.getInt32(at)
-      this.#changeAt = at + EntryField.changes
+      this.nextChangeAt = at + EntryField.changes
       this.scannedBytes += this.#entryEnd - at
       this.zxid = view.getFloat64(at + EntryField.zxid)
       this.timeMs = view.getFloat64(at + EntryField.timeMs)
       if (this.#loadValues()) return true
     }
-    this.#changeAt = this.#entryEnd
+    this.nextChangeAt = this.#entryEnd
     return false
   }
 
   /** Returns false after the entry's last change. */
   nextChange(): boolean {
-    let at = this.#changeAt
+    let at = this.nextChangeAt
     if (at >= this.#entryEnd) return false
     const { view } = this.#content!
     this.previousStatAt = -1
@@ -152,8 +158,12 @@ export class JournalReader {
     const mark = view.getInt32(this.pathEnd)
     this.isContiguous = mark >= -1
     this.statAt = this.pathEnd + valueFieldLength(mark)
-    this.#changeAt = this.statAt + statLength
-    assertInvariant(this.#changeAt <= this.#entryEnd, 'a change lies within its entry', this.zxid)
+    this.nextChangeAt = this.statAt + statLength
+    assertInvariant(
+      this.nextChangeAt <= this.#entryEnd,
+      'a change lies within its entry',
+      this.zxid,
+    )
     if (mark === ValueMark.borrowed) {
       this.valueBytes = this.#values ?? noBytes
       this.valueStart = view.getInt32(this.pathEnd + BorrowedField.start)
@@ -180,7 +190,7 @@ export class JournalReader {
       if (this.#values === undefined) return false
       this.scannedBytes += this.#values.length >> 2
     }
-    this.#changeAt = this.#entryAt + EntryField.changes
+    this.nextChangeAt = this.#entryAt + EntryField.changes
     return true
   }
 

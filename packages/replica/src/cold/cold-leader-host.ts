@@ -46,7 +46,11 @@ export class ColdLeaderHost implements LeaderHost {
     }
     const copy = copyOf(request)
     const forward = (): void => this.#host.requestForwarded(learner, copy)
-    queue.push(this.#pathsOf(copy), copy.body.length, forward)
+    let readsData = false
+    this.#paths.visit(copy.type, copy.body, 0, copy.body.length, (_bytes, _start, _end, use) => {
+      readsData ||= use === 'data'
+    })
+    queue.push(this.#pathsOf(copy), copy.body.length, forward, readsData)
   }
 
   syncAsked(learner: Learner, request: ForwardedRequest): void {
@@ -80,8 +84,8 @@ export class ColdLeaderHost implements LeaderHost {
   #isCached({ type, session, body }: ForwardedRequest): boolean {
     if (type === OpCode.closeSession) return this.#cold.tree.znodes.ephemeralCountOf(session) === 0
     let isCached = true
-    this.#paths.visit(type, body, 0, body.length, (bytes, start, end) => {
-      isCached &&= this.#cold.isCachedForWrite(bytes, start, end)
+    this.#paths.visit(type, body, 0, body.length, (bytes, start, end, use) => {
+      isCached &&= this.#cold.isCachedForWrite(bytes, start, end, use === 'data')
     })
     return isCached
   }

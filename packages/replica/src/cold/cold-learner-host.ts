@@ -7,7 +7,7 @@
  */
 import type { LearnerHost, Proposal } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import type { SessionId } from '@quorate/protocol'
+import { OpCode, readInt32, type SessionId, txnHeaderLength, txnType } from '@quorate/protocol'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
 
@@ -34,7 +34,9 @@ export class ColdLearnerHost implements LearnerHost {
 
   deliver(proposal: Proposal): void {
     const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes)
-    if (this.#queue.isEmpty && this.#areCached(paths)) {
+    // The change journal keeps the value of a deleted node.
+    const readsData = deletesNodes(proposal.bytes)
+    if (this.#queue.isEmpty && this.#areCached(paths, readsData)) {
       this.#host.deliver(proposal)
       return
     }
@@ -42,7 +44,7 @@ export class ColdLearnerHost implements LearnerHost {
     const bytes = new Uint8Array(proposal.bytes)
     const deliver = (): void => this.#host.deliver({ zxid, bytes })
     const copies = paths.map((path) => new Uint8Array(path))
-    this.#queue.push(copies, bytes.length, deliver)
+    this.#queue.push(copies, bytes.length, deliver, readsData)
   }
 
   syncAnswered(): void {
@@ -62,8 +64,19 @@ export class ColdLearnerHost implements LearnerHost {
     this.#host.takeTouches(touch)
   }
 
-  #areCached(paths: readonly Uint8Array[]): boolean {
+  #areCached(paths: readonly Uint8Array[], readsData: boolean): boolean {
     const cold = this.#cold
-    return paths.every((path) => cold.isCachedForWrite(path, 0, path.length))
+    return paths.every((path) => cold.isCachedForWrite(path, 0, path.length, readsData))
   }
+}
+
+function deletesNodes(txn: Uint8Array): boolean {
+  if (txnType(txn) !== OpCode.multi) return txnType(txn) === OpCode.delete
+  // After their count, each operation has a type and a length.
+  let at = txnHeaderLength + 4
+  for (let left = readInt32(txn, txnHeaderLength); left > 0 && at < txn.length; left--) {
+    if (readInt32(txn, at) === OpCode.delete) return true
+    at += 8 + Math.max(0, readInt32(txn, at + 4))
+  }
+  return false
 }

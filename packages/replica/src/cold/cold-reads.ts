@@ -103,19 +103,22 @@ export class ColdReads {
   /** Loads the nodes that a leader reads to prepare these writes, and then requests the end of an iteration. The bodies must not change. */
   loadForWrites(writes: Iterable<UnpreparedWrite>): Load {
     const paths: Uint8Array[] = []
+    let readsData = false
     for (const { request, body } of writes) {
       if (request.type === OpCode.closeSession)
         for (const path of this.tree.znodes.ephemeralPaths(request.session.id)) paths.push(path)
-      this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end) => {
+      this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end, use) => {
+        readsData ||= use === 'data'
         paths.push(bytes.subarray(start, end))
       })
     }
-    return this.load(paths, this.requestTurnEnd)
+    return this.load(paths, this.requestTurnEnd, readsData)
   }
 
   /** Whether a write to this path finds it and its parent in the cache. */
-  isCachedForWrite(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.storage.cachedNode(bytes, start, end) !== absent) return true
+  isCachedForWrite(bytes: Uint8Array, start: number, end: number, readsData = false): boolean {
+    const node = this.storage.cachedNode(bytes, start, end)
+    if (node !== absent) return !readsData || this.storage.dataIsCached(node)
     return (
       this.storage.isCached(bytes, start, end) &&
       this.storage.isCached(bytes, start, Math.max(start, lastSlash(bytes, start, end)))
@@ -125,7 +128,7 @@ export class ColdReads {
   /**
    * @param paths must not change until the load is done or released
    * @param done may be called before this returns; it is not called after a release
-   * @param includesData whether to read the nodes' long data too. Only getData needs it: a write replaces it without reading it.
+   * @param includesData whether to read the nodes' long data too. Only reads and deletes need it.
    */
   load(paths: readonly Uint8Array[], done?: () => void, includesData = false): Load {
     const pins: Pin[] = []

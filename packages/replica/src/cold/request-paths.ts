@@ -1,5 +1,5 @@
 /** Finds the nodes that a request will look up. */
-import { lastSlash } from '@quorate/protocol'
+import { lastSlash, OpCode } from '@quorate/protocol'
 import type { PathUse } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
 
@@ -22,7 +22,9 @@ export class RequestPaths {
       // The name of a sequential node is not known until it is prepared, so only its parent can be loaded.
       if (view.isSequential)
         visitor(bytes, start, Math.max(start, lastSlash(bytes, start, end)), 'read')
-      else if (!view.isPathNull) visitor(bytes, start, end, use)
+      // The change journal keeps the value of a deleted node.
+      else if (!view.isPathNull)
+        visitor(bytes, start, end, view.type === OpCode.delete ? 'data' : use)
     }
   }
 }

@@ -40,6 +40,7 @@ const ownCapabilities =
   Capability.childPages |
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
+  Capability.statChecks |
   Capability.moves
 /** The capabilities that are offered without a leader, and to a gateway, which adds those that it implements itself. */
 const basicCapabilities =
@@ -48,6 +49,7 @@ const basicCapabilities =
   Capability.nodeTypes |
   Capability.childPages |
   Capability.moves
+const journalCapabilities = Capability.changes | Capability.subtreeHistory
 const keeperCapabilities = Capability.keeperApi | Capability.keeperScans
 
 /** The length that ClickHouse declares for its ConnectRequest, whatever it adds to it. */
@@ -69,7 +71,7 @@ export class ConnectHandler {
     const keeper = tree.storage === undefined ? keeperCapabilities : Capability.keeperApi
     this.#capabilities =
       ownCapabilities |
-      (offersChanges ? Capability.changes : 0) |
+      (offersChanges ? journalCapabilities : 0) |
       (options.keeperApi === true ? keeper : 0)
     this.#tree = tree
     this.#options = options
@@ -104,7 +106,8 @@ export class ConnectHandler {
     let offered = isReadOnly ? basicCapabilities : this.#capabilities
     // A gateway answers from the groups' journals, so its root replica tells it whether there is one.
     if (connection.lane !== undefined)
-      offered &= basicCapabilities | Capability.changes | keeperCapabilities
+      offered &=
+        basicCapabilities | journalCapabilities | keeperCapabilities | Capability.statChecks
     if (request.capabilities !== undefined) connection.capabilities = request.capabilities & offered
     if (isReadOnly && request.readOnly !== true) {
       const reason = 'The server is read-only, and the client does not accept a read-only server'

@@ -129,6 +129,7 @@ const rows: Readonly<Record<OpName, Row>> = {
   getChildrenPage: { ...read, scansStore: true, capability: Capability.childPages },
   deleteSubtree: { ...long, grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
   getHistory: { ...long, paths: 'first', use: 'data', capability: Capability.changes },
+  getSubtreeHistory: { ...long, paths: 'first', capability: Capability.subtreeHistory },
   readChanges: { grant: 'read', paths: 'second', route: 'gateway', capability: Capability.changes },
   partitionAdmin: { grant: 'ensemble', route: 'gateway' },
 

@@ -1,5 +1,5 @@
 /** Decides which of ClickHouse Keeper's operations a connection may use. ADR 47 gives the reasons. */
-import { ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
+import { Capability, ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { isKeeperWrite, isWithin, keeperPath } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -18,6 +18,12 @@ export interface KeeperApiParts {
   readonly tree: Tree
   readonly budget: WatchBudget
   readonly host: { readonly authority: Authority }
+}
+
+/** Whether this operation of a client's multi is unknown without `quorate.keeperApi`. */
+export function needsKeeperApi(type: number, capabilities = 0): boolean {
+  if (type === OpCode.checkStat) return (capabilities & Capability.statChecks) === 0
+  return isKeeperWrite(type)
 }
 
 export class KeeperApi {
@@ -47,10 +53,13 @@ export class KeeperApi {
   }
 
   /** The error of a write that this server or its leader would not understand, or Ok. */
-  writeError(type: number, reader: JuteReader): number {
-    if (this.#isOn && this.#parts.host.authority.lacksKeeperWrites !== true) return ErrorCode.Ok
+  writeError(type: number, reader: JuteReader, capabilities = 0): number {
+    const isKnownToLeader = this.#parts.host.authority.lacksKeeperWrites !== true
+    if (this.#isOn && isKnownToLeader) return ErrorCode.Ok
     if (!this.#includes(type, reader, isKeeperWrite)) return ErrorCode.Ok
-    return this.#isOn ? ErrorCode.Unimplemented : ErrorCode.MarshallingError
+    if (!this.#isOn && this.#includes(type, reader, (it) => needsKeeperApi(it, capabilities)))
+      return ErrorCode.MarshallingError
+    return isKnownToLeader ? ErrorCode.Ok : ErrorCode.Unimplemented
   }
 
   /** Whether the write is or contains a recursive remove. */

@@ -10,7 +10,6 @@ import {
   JuteError,
   type JuteReader,
   JuteWriter,
-  nodeTypeNames,
   OpCode,
   Perms,
   readInt32,
@@ -18,8 +17,8 @@ import {
   WatcherType,
   Xid,
 } from '@quorate/protocol'
-import { absent, isAgent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
-import { shownIdentities } from '@quorate/tree/internal'
+import { absent, isAgent, isAllowed, maskDigests, type Tree } from '@quorate/tree'
+import { nodeTypeOf, shownIdentities } from '@quorate/tree/internal'
 import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
@@ -283,7 +282,7 @@ export class ReadHandler {
     const start = requiredPath(reader)
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read)
-    if (err === ErrorCode.Ok) writeNodeType(this.#tree, node, out)
+    if (err === ErrorCode.Ok) getNodeTypeResponse.encode(out, nodeTypeOf(this.#tree, node))
     return err
   }
 
@@ -384,18 +383,4 @@ export class ReadHandler {
 
 function isWatcherType(type: number): type is WatcherType {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive
-}
-
-const nameByOwnerKind = {
-  none: 'persistent',
-  session: 'ephemeral',
-  container: 'container',
-  ttl: 'ttl',
-} as const
-
-function writeNodeType(tree: Tree, node: number, out: JuteWriter): void {
-  const { znodes } = tree
-  const name = nameByOwnerKind[tree.ownerKind(node)]
-  const ttl = name === 'ttl' ? ttlOf(znodes.ownerHigh(node), znodes.ownerLow(node)) : 0
-  getNodeTypeResponse.encode(out, { type: nodeTypeNames.indexOf(name), ttl })
 }

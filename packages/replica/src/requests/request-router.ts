@@ -5,7 +5,7 @@
 import { ErrorCode, JuteError, JuteReader, OpCode, readInt32, Xid } from '@quorate/protocol'
 import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'
-import type { ChangeRequests } from '../change-streams/serving/change-requests.ts'
+import { asksHistory, type ChangeRequests } from '../change-streams/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { authenticate, isAuthenticatedEnough } from '../connection/authentication.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -119,7 +119,7 @@ export class RequestRouter {
       this.#askOutcomes(connection, bytes, start, end)
     } else if (type === OpCode.deleteSubtree && isAnnounced(connection, type)) {
       this.#deleteSubtree(connection, bytes, start, end)
-    } else if (type === OpCode.getHistory && this.#delaysHistory(connection, bytes, start, end)) {
+    } else if (asksHistory(type) && this.#delaysHistory(connection, bytes, start, end)) {
       connection.flow.park(bytes.slice(start, end))
     } else if (!connection.requests.hasInFlight) {
       this.#answer(connection, bytes, start, end, connection.requestedAtMs)
@@ -208,7 +208,8 @@ export class RequestRouter {
   ): boolean {
     if (this.#changes === undefined || !isAuthenticatedEnough(connection, this.#options))
       return false
-    return this.#changes.delaysHistory(connection, this.#reader.reset(bytes, start + 8, end))
+    const type = readInt32(bytes, start + 4)
+    return this.#changes.delaysHistory(connection, type, this.#reader.reset(bytes, start + 8, end))
   }
 
   #forgetDeferred(connection: ClientConnection, count: number): void {
@@ -271,7 +272,7 @@ export class RequestRouter {
 
   /** @throws JuteError if the record cannot be decoded */
   #submit(request: OrderedRequest, reader: JuteReader): void {
-    const err = this.#reads.keeper.writeError(request.type, reader)
+    const err = this.#reads.keeper.writeError(request.type, reader, request.connection.capabilities)
     if (err === ErrorCode.Ok) this.#host.authority.write(request, reader)
     else this.#host.authority.fail(request, err)
   }

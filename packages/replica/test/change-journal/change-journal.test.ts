@@ -303,6 +303,16 @@ test('long previous values are read from a store only within a budget', () => {
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
 
+test('the values of deleted nodes are outside that budget', () => {
+  const machine = new StoredMachine()
+  const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
+  const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
+  const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
+  server.test.history.close(() => server.start())
+  server.commit(...paths.map((path) => remove(path)))
+  assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 40)
+})
+
 test('on a full disk the journal removes its files, keeps the newest changes, and later writes again', () => {
   const space = { capacityBytes: 5_000 }
   const disk = new MemoryDisk(space)

@@ -28,6 +28,8 @@ export const fieldsOn = (path: string) => ({
   withData: true,
   after: '',
   before: null,
+  group: 0,
+  sinceMs: -1,
   cursor: null,
   streamId: 1,
   scope: 0,
@@ -58,6 +60,7 @@ export const codecsByNeed: Record<'read' | 'write', Partial<Record<p.OpName, Enc
     checkNotExists: p.pathVersionRequest,
     checkStat: p.checkStatRequest,
     getHistory: p.historyRequest,
+    getSubtreeHistory: p.subtreeHistoryRequest,
     readChanges: p.changesRequest,
   },
   write: {

@@ -59,7 +59,7 @@ export class GroupJournals {
   }
 
   /** Asks for a page until it takes account of all ACLs that have changed in other groups. */
-  *read<Name extends 'readChanges' | 'readHistory'>(
+  *read<Name extends 'readChanges' | 'readHistory' | 'readSubtreeHistory'>(
     group: GroupId,
     name: Name,
     args: Omit<ChangeQueries[Name]['args'], 'identities' | 'acls'>,

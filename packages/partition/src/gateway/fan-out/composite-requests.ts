@@ -10,9 +10,11 @@ import {
   OpCode,
   outcomesRequest,
   string,
+  subtreeHistoryRequest,
   type Zxid,
 } from '@quorate/protocol'
 import { answerHistory } from '../changes/node-history.ts'
+import { answerSubtreeHistory } from '../changes/subtree-history.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { RequestQueue } from '../connection/request-queue.ts'
 import type { Task } from '../connection/tasks.ts'
@@ -60,6 +62,10 @@ export function* answerComposite(
       )
     case OpCode.getHistory:
       return yield* withRecord(historyRequest, body, (asked) => answerHistory(session, asked))
+    case OpCode.getSubtreeHistory:
+      return yield* withRecord(subtreeHistoryRequest, body, (asked) =>
+        answerSubtreeHistory(session, asked),
+      )
     case OpCode.addWatch:
       return yield* watches.addRecursive(request.watch!, frame)
     case OpCode.removeWatches:

@@ -3,9 +3,14 @@
  * unpartitioned server does. So does everything from a client that has yet to authenticate.
  */
 import { AddWatchMode, JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { isAnnounced, isKeeperFlagsPath, operationOf, ReadRequest } from '@quorate/replica/internal'
+import {
+  isAnnounced,
+  isKeeperFlagsPath,
+  needsKeeperApi,
+  operationOf,
+  ReadRequest,
+} from '@quorate/replica/internal'
 import { isCreate } from '@quorate/tree'
-import { isKeeperWrite } from '@quorate/tree/internal'
 import { limitedPath } from '../../rules/unit-pins.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { SharedResources } from '../shared-resources.ts'
@@ -111,11 +116,11 @@ export class RequestClassifier {
   #classifyMulti(request: Request, kind: 'read' | 'write'): void {
     request.kind = kind
     const operations = this.operations(this.#reader, request)
-    const needsKeeperApi = ({ type }: MultiOperation): boolean =>
+    const isKeepers = ({ type }: MultiOperation): boolean =>
       kind === 'write'
-        ? isKeeperWrite(type)
+        ? needsKeeperApi(type, this.#session.capabilities)
         : type !== OpCode.getData && type !== OpCode.getChildren
-    if (this.#shared.options.keeperApi !== true && operations.some(needsKeeperApi))
+    if (this.#shared.options.keeperApi !== true && operations.some(isKeepers))
       throw new JuteError('JUTE_UNKNOWN_TYPE', 'a multi has an operation of ClickHouse Keeper')
     if (firstCrossing(operations) >= 0) request.kind = 'composite'
     else request.unit = operations[0]?.unit

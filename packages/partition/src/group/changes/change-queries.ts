@@ -5,8 +5,11 @@ import {
   ChangeStatus,
   buffer,
   byte,
+  emptySubtreePage,
+  encode,
   JuteReader,
   record,
+  subtreePage,
   zxid,
 } from '@quorate/protocol'
 import type { GroupService } from '@quorate/replica'
@@ -24,6 +27,7 @@ import { absent } from '@quorate/tree'
 import { refused } from '../../channel/call-codec.ts'
 import { type ChangeQueries, nodeKey } from '../../model/change-queries.ts'
 import type { Outcome } from '../../model/commands.ts'
+import { overlaps } from '../../model/owners.ts'
 import { copyOf } from '../../rules/control-keys.ts'
 import { findNode } from '../../rules/unit-pins.ts'
 import { type QueryTable, succeeded } from '../queries/query-table.ts'
@@ -74,6 +78,14 @@ export function changeQueries(
         if (args.before === null && args.stateBefore === 0 && !units.serves(args.path))
           return notServed
         readHistory(parts, args, answer)
+        return undefined
+      },
+    },
+    readSubtreeHistory: {
+      takes: { ...readerArgs, before: 'object', sinceMs: 'number' },
+      run: (args, answer) => {
+        if (args.before === null) service.barrier(() => readSubtreeHistory(parts, args, answer))
+        else readSubtreeHistory(parts, args, answer)
         return undefined
       },
     },
@@ -132,6 +144,34 @@ function readHistory(
   parts.changes.history({ reader: { identities }, path, before, limit, view }, (payload) =>
     answer({ ...succeeded({ departed: view.departed, stop: view.stop }), payload }),
   )
+}
+
+function readSubtreeHistory(
+  parts: ChangeQueryParts,
+  args: ChangeQueries['readSubtreeHistory']['args'],
+  answer: Answer<'readSubtreeHistory'>,
+): void {
+  const { identities, sinceMs, before } = args
+  const view = new HistoryView(parts, args, undefined)
+  const query = {
+    reader: { identities },
+    path: parts.units.platform.utf8Encode(args.path),
+    before: before && Uint8Array.from(before),
+    beginsEmpty: parts.options.group?.isRoot === false,
+  }
+  parts.changes.subtreeHistory({ ...query, sinceMs, view }, (page) => {
+    const leftAtMsByGroup = new Map<number, number>()
+    let payload = page
+    for (const marker of before === null ? markersAfter(parts.journal.markers, 0) : []) {
+      if (marker.timeMs <= sinceMs) continue
+      if (marker.type === 'recovery')
+        payload = encode(subtreePage, emptySubtreePage(ChangeStatus.expired, marker.timeMs))
+      else if (marker.type === 'arrival' && overlaps(marker.unit, args.path))
+        leftAtMsByGroup.set(marker.from, marker.timeMs)
+    }
+    const groups = Array.from(leftAtMsByGroup, ([id, leftAtMs]) => ({ id, leftAtMs }))
+    answer({ ...succeeded({ departed: view.departed, groups }), payload })
+  })
 }
 
 function trace(

@@ -1,11 +1,10 @@
 /**
- * Operations 607 (readChanges) and 608 (getHistory) on client connections.
+ * Operations 607 (readChanges), 608 (getHistory) and 609 (getSubtreeHistory) on client connections.
  *
  * 1. A stream has at most one pending request, which ends with its last push, with the stream's next request or with the connection.
  * 2. A history request stays parked until its page is ready, so the connection's replies keep their order.
  */
 import {
-  Capability,
   ChangeRequestFlag,
   ChangeScope,
   ChangeStatus,
@@ -20,6 +19,7 @@ import {
 } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { ClientConnection } from '../../connection/client-connection.ts'
+import { isAnnounced } from '../../front/operations.ts'
 import type { ChangeService, StreamRequest } from './change-service.ts'
 import type { ChangeReader } from './change-source.ts'
 import { emptyPage } from './page-writer.ts'
@@ -79,7 +79,7 @@ export class ChangeRequests {
 
   /**
    * @param reader positioned after the header
-   * @returns false, without doing anything, unless this is one of the two operations and the client has announced them
+   * @returns false, without doing anything, unless this is one of the operations and the client has announced them
    */
   answer(connection: ClientConnection, xid: number, type: number, reader: JuteReader): boolean {
     if (!asksChanges(connection, type)) return false
@@ -97,10 +97,10 @@ export class ChangeRequests {
    * Prepares the reply to a history request that has nothing in flight before it.
    * @returns whether the caller must park the request, and call this again when it continues
    */
-  delaysHistory(connection: ClientConnection, reader: JuteReader): boolean {
-    if (!asksChanges(connection, OpCode.getHistory)) return false
+  delaysHistory(connection: ClientConnection, type: number, reader: JuteReader): boolean {
+    if (!asksChanges(connection, type)) return false
     const own = this.#readerOf(connection)
-    if (own.history?.isParked !== true) own.history = this.#prepareHistory(connection, reader)
+    if (own.history?.isParked !== true) own.history = this.#prepareHistory(connection, type, reader)
     own.history.isParked = own.history.reply === undefined
     return own.history.isParked
   }
@@ -160,10 +160,10 @@ export class ChangeRequests {
     return page
   }
 
-  #prepareHistory(connection: ClientConnection, reader: JuteReader): PreparedHistory {
-    const fields = readOrUndefined(reader, readHistoryRequest)
+  #prepareHistory(connection: ClientConnection, type: number, reader: JuteReader): PreparedHistory {
+    const fields = readOrUndefined(reader, () => readHistoryRequest(type, reader))
     if (fields === undefined) return { reply: ErrorCode.MarshallingError, isParked: false }
-    const { path, before, limit } = fields
+    const { path, before, limit, sinceMs } = fields
     if (!isPath(path) || limit < 1) return { reply: ErrorCode.BadArguments, isParked: false }
     const history: PreparedHistory = { reply: undefined, isParked: false }
     let withoutWriters: Uint8Array | undefined
@@ -174,6 +174,10 @@ export class ChangeRequests {
       if (history.isParked) this.#prepared(connection)
     }
     const query = { reader: this.#readerOf(connection), path, before, limit }
+    if (sinceMs !== undefined) {
+      history.cancel = this.#service.subtreeHistory({ ...query, sinceMs }, finish)
+      return history
+    }
     history.cancel = this.#service.history(query, finish, (page) => {
       withoutWriters = page
       // The client's pings wait too, and it gives up on a server that is silent for two thirds of the session timeout.
@@ -208,9 +212,13 @@ export class ChangeRequests {
 }
 
 /** For a client that has not announced the extension, the operations are unknown. A gateway does not ask through its lanes. */
-function asksChanges({ capabilities = 0, lane }: ClientConnection, type: number): boolean {
-  if (type !== OpCode.readChanges && type !== OpCode.getHistory) return false
-  return (capabilities & Capability.changes) !== 0 && lane === undefined
+function asksChanges(connection: ClientConnection, type: number): boolean {
+  if (type !== OpCode.readChanges && !asksHistory(type)) return false
+  return isAnnounced(connection, type) && connection.lane === undefined
+}
+
+export function asksHistory(type: number): boolean {
+  return type === OpCode.getHistory || type === OpCode.getSubtreeHistory
 }
 
 /** Like the codec `changesRequest`, but leaves the path as bytes. */
@@ -224,8 +232,10 @@ function readChangesRequest(reader: JuteReader) {
   }
 }
 
-function readHistoryRequest(reader: JuteReader) {
-  return { path: copyOfBuffer(reader), before: copyOfBuffer(reader), limit: reader.readInt() }
+function readHistoryRequest(type: number, reader: JuteReader) {
+  const head = { path: copyOfBuffer(reader), before: copyOfBuffer(reader) }
+  if (type === OpCode.getHistory) return { ...head, limit: reader.readInt(), sinceMs: undefined }
+  return { ...head, limit: Infinity, group: reader.readInt(), sinceMs: reader.readLong() }
 }
 
 function copyOfBuffer(reader: JuteReader): Uint8Array | null {

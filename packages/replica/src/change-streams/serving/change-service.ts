@@ -7,9 +7,12 @@
 import {
   ChangePageFlag,
   ChangeStatus,
+  emptySubtreePage,
   encode,
   type HistoryPage,
   historyPage,
+  type SubtreePage,
+  subtreePage,
 } from '@quorate/protocol'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { ChangePeers } from '../peers/change-peers.ts'
@@ -18,6 +21,7 @@ import {
   type Cursor,
   cursorAt,
   fitsScope,
+  type HistoryCursor,
   listingOf,
   readCursor,
   readHistoryCursor,
@@ -32,6 +36,7 @@ import { type Job, ReadScheduler, type SchedulerPorts } from './read-scheduler.t
 import { stampedAt } from './stamp.ts'
 import { type StreamPage, StreamPages } from './stream-pages.ts'
 import { scopeHash } from './stream-scope.ts'
+import { SubtreeHistory, type SubtreeQuery } from './subtree-history.ts'
 import { WaitLimits } from './wait-limits.ts'
 
 /** Its bytes must not change. */
@@ -65,6 +70,16 @@ interface PendingStream extends Job {
   /** What happens if there is no change: the reader is told that it has caught up and waits on, it waits on, or the request ends. */
   ifIdle: 'announce' | 'wait' | 'end'
   woken(position: JournalPosition): void
+}
+
+/** One page that is read from the journal backwards. */
+interface BackwardRead<Page> {
+  readonly newBuilder: () => {
+    readonly costBytes: number
+    build(before: HistoryCursor | undefined): Page | CursorProblem
+  }
+  readonly built: (page: Page) => void
+  readonly refused: (status: number) => void
 }
 
 /** Under heavy writes a progress cursor is sent sooner, so that the reader's cursor stays well within the retained history. */
@@ -152,39 +167,63 @@ export class ChangeService {
     done: (page: Uint8Array) => void,
     withoutWriters?: (page: Uint8Array) => void,
   ): () => void {
-    const scheduler = this.#scheduler
-    const before = query.before === null ? undefined : readHistoryCursor(query.before)
     let isCancelled = false
-    let runCount = 0
     const answer = (page: HistoryPage): void => {
       if (!isCancelled) done(encode(historyPage, page))
     }
+    const cancel = this.#readBackwards<HistoryPage>(query, {
+      newBuilder: () => new HistoryBuilder(this.#source, query),
+      built: (page) => this.#addWriters(page, answer, withoutWriters),
+      refused: (status) => answer(this.#historyRefusal(status)),
+    })
+    return () => {
+      isCancelled = true
+      cancel()
+    }
+  }
+
+  /** Like {@link history}, for an encoded SubtreePage. */
+  subtreeHistory(query: SubtreeQuery, done: (page: Uint8Array) => void): () => void {
+    const answer = (page: SubtreePage): void => done(encode(subtreePage, page))
+    return this.#readBackwards(query, {
+      newBuilder: () => new SubtreeHistory(this.#source, query),
+      built: answer,
+      refused: (status) => answer(emptySubtreePage(status, this.#source.journal.beginMs)),
+    })
+  }
+
+  #readBackwards<Page extends object>(
+    query: Pick<HistoryQuery, 'reader' | 'before'>,
+    { newBuilder, built, refused }: BackwardRead<Page>,
+  ): () => void {
+    const scheduler = this.#scheduler
+    const before = query.before === null ? undefined : readHistoryCursor(query.before)
+    let runCount = 0
     // The connection's pings wait behind this request, so a stalled disk must not hold it. The client asks again.
     const giveUp = (runCountBefore: number): void => {
       if (runCount > runCountBefore) return
       scheduler.cancel(job)
-      answer(this.#historyRefusal(ChangeStatus.later))
+      refused(ChangeStatus.later)
     }
     const run = (): void => {
       const count = ++runCount
-      const builder = new HistoryBuilder(this.#source, query)
+      const builder = newBuilder()
       const page = scheduler.measure(() => {
         const from = before && this.#cursors.admit(before, job.isSynced)
         return typeof from === 'string' ? from : builder.build(from)
       }, job)
       scheduler.charge(builder.costBytes)
       if (page === 'missed') return this.#parts.clock.after(diskWaitMs, () => giveUp(count))
-      if (typeof page === 'object') this.#addWriters(page, answer, withoutWriters)
+      if (typeof page === 'object') built(page)
       else if (page === 'ahead' && !job.isSynced) scheduler.enqueueAfterSync(job)
-      else answer(this.#historyRefusal(this.#statusOf(page)))
+      else refused(this.#statusOf(page))
     }
     const job: Job = { reader: query.reader, isSynced: false, run }
-    if (query.before !== null && before === undefined)
-      answer(this.#historyRefusal(refusalOfCursor(query.before)))
+    if (query.before !== null && before === undefined) refused(refusalOfCursor(query.before))
     else if (scheduler.admits(query.reader)) run()
     else this.#enqueue(job)
     return () => {
-      isCancelled = true
+      runCount = Infinity
       scheduler.cancel(job)
     }
   }

@@ -38,9 +38,9 @@ export interface HistoryQuery {
 
 const recordsMax = 1_000
 /** What a record counts against the page's size besides its value. */
-const recordBytes = 128
+export const recordBytes = 128
 const noSession = 0n as SessionId
-const noStat = decode(stat, new Uint8Array(statLength))
+export const noStat: Stat = decode(stat, new Uint8Array(statLength))
 const noWriter = { session: noSession, address: '', identities: [] }
 
 export class HistoryBuilder {

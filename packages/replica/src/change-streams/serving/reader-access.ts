@@ -43,10 +43,10 @@ export class ReaderAccess {
   }
 
   /** Whether the reader had the permission when the change was made, and has it under the node's latest ACL. */
-  allowsOn(change: JournalReader, perms: number): boolean {
+  allowsOn(change: JournalReader, perms: number, acl: readonly Acl[] = change.acl): boolean {
     if (isAccessPath(change.bytes, change.pathStart, change.pathEnd)) return false
     if (this.#isUnrestricted) return true
-    if (!this.allows(change.acl, perms)) return false
+    if (!this.allows(acl, perms)) return false
     if (change.type === ChangeType.deleted) return true
     const { bytes, pathStart, pathEnd, czxid, zxid } = change
     const verdict = this.#view?.allowsLatest?.(

@@ -1,0 +1,156 @@
+/** Finds the earlier state of a subtree in backups, as `quorate restore` does, and checks that they belong to the ensemble. */
+import { tmpdir } from 'node:os'
+import { childPath, type Stat } from '@quorate/client'
+import { loadSource } from '@quorate/data-tools'
+import { BackupError } from '@quorate/log'
+import { ScratchStore } from '@quorate/server'
+import { defaultBudgetBytes } from '@quorate/server/internal'
+import { absent, type Tree } from '@quorate/tree'
+import { nodeTypeOf } from '@quorate/tree/internal'
+import type { Client } from '../connection/tool-session.ts'
+import { sequenceOf } from '../export/export-format.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { startProgress } from '../terminal/progress.ts'
+import { HistorySource, type Scope } from './history-source.ts'
+import {
+  checkCount,
+  inParallel,
+  kindOf,
+  type LiveNodes,
+  type PastNodes,
+  readLive,
+  unless,
+} from './node-states.ts'
+import type { UndoArguments } from './undo-arguments.ts'
+import { UndoError } from './undo-error.ts'
+
+type Witness = readonly [path: string, stat: Stat]
+
+const topWitnessesMax = 256
+
+/** @throws BackupError, UndoError */
+export async function compareWithBackup(
+  zk: Client,
+  scope: Scope,
+  options: UndoArguments,
+  { warn }: Messages,
+): Promise<{ readonly past: PastNodes; readonly live: LiveNodes }> {
+  const { from, timeMs, storage } = options
+  const store = storage === 'rocksdb' ? new ScratchStore(tmpdir(), defaultBudgetBytes) : undefined
+  try {
+    const { state } = await loadSource(
+      { backup: from!, logs: [], toZxid: undefined, toTimeMs: timeMs },
+      { say() {}, warn, startProgress, scratch: store?.tree },
+    )
+    state.checkConsistent()
+    const backup = new BackedUpTree(state.tree, options)
+    const past = backup.read(scope)
+    const witnesses = [...(await topWitnesses(zk)), ...(await addHistory(zk, scope, timeMs, past))]
+    const live = await readLive(zk, [scope.top], scope.has)
+    for (const [path, { stat }] of live) {
+      past.set(path, past.get(path))
+      witnesses.push([path, stat])
+    }
+    if (!backup.isConfirmedBy(witnesses))
+      warn(`No remaining node confirms that ${from} belongs to this ensemble.`)
+    return { past, live }
+  } catch (error) {
+    // Unlike a restore, an undo always needs a time.
+    if (error instanceof BackupError) error.message = error.message.replace(/,? or omit [^.]*/, '')
+    throw error
+  } finally {
+    store?.remove()
+  }
+}
+
+/** A deleted queue may have issued more numbers after the time. The history knows them, as far as it reaches. */
+async function addHistory(
+  zk: Client,
+  scope: Scope,
+  timeMs: number,
+  past: PastNodes,
+): Promise<Witness[]> {
+  const history = new HistorySource(zk, scope)
+  const period = await history.period()
+  if (period === undefined) return []
+  await history.scan(Math.max(timeMs, period.fromMs)).catch((error: unknown) => {
+    if (!(error instanceof UndoError)) throw error
+  })
+  return Array.from(history.traceByPath, ([path, { first, sequence }]) => {
+    const node = past.get(path)
+    if (node !== undefined) node.sequence = Math.max(node.sequence, sequence)
+    return [path, first.stat]
+  })
+}
+
+async function topWitnesses(zk: Client): Promise<Witness[]> {
+  const names = (await unless(zk.children('/'), 'NoAuth', 'NoNode')) ?? []
+  const paths = names.slice(0, topWitnessesMax).map((name) => childPath('/', name))
+  const witnesses: Witness[] = []
+  await inParallel(['/', ...paths], async (path) => {
+    const stat = await unless(zk.exists(path), 'NoAuth')
+    if (stat) witnesses.push([path, stat])
+  })
+  return witnesses
+}
+
+class BackedUpTree {
+  readonly #tree: Tree
+  readonly #options: UndoArguments
+
+  constructor(tree: Tree, options: UndoArguments) {
+    this.#tree = tree
+    this.#options = options
+  }
+
+  read(scope: Scope): PastNodes {
+    const tree = this.#tree
+    const { znodes } = tree
+    const past: PastNodes = new Map()
+    const paths = [scope.top]
+    for (const path of paths) {
+      const node = scope.has(path) ? this.#find(path) : absent
+      if (node === absent || tree.ownerKind(node) === 'session') continue
+      past.set(path, {
+        value: znodes.dataCopy(node),
+        acl: tree.acl(node),
+        kind: kindOf(nodeTypeOf(tree, node)),
+        sequence: Math.max(0, znodes.cversion(node)),
+        czxid: znodes.czxid(node),
+        ctime: znodes.ctime(node),
+        aversion: znodes.aversion(node),
+      })
+      checkCount(past)
+      for (const child of znodes.children(node))
+        paths.push(znodes.pathText(child).slice(this.#options.chroot.length))
+    }
+    return past
+  }
+
+  /** Two ensembles do not create a path at the same zxid and millisecond. @throws UndoError if no node matches, and one contradicts */
+  isConfirmedBy(witnesses: readonly Witness[]): boolean {
+    const { znodes } = this.#tree
+    const { from, timeMs } = this.#options
+    let contradiction: string | undefined
+    for (const [path, stat] of witnesses) {
+      const { czxid, ctime } = stat
+      const node = this.#find(path)
+      const isSame = node !== absent && znodes.czxid(node) === czxid && znodes.ctime(node) === ctime
+      if (isSame && czxid > 0) return true
+      // The root's counter only rises. Any other node must be younger than the backup, by its time and by its zxid.
+      const contradicts = isSame
+        ? path === '/' && sequenceOf(stat) < znodes.cversion(node)
+        : czxid > 0 && (ctime <= timeMs || (node !== absent && czxid <= znodes.mzxid(node)))
+      if (contradicts) contradiction ??= path
+    }
+    if (contradiction === undefined) return false
+    const message = `${from} belongs to another ensemble: its tree cannot have led to this one's ${contradiction}. Nothing was changed. To copy data between ensembles, use "quorate export" and "quorate import".`
+    throw new UndoError('UNDO_FOREIGN_BACKUP', message)
+  }
+
+  #find(path: string): number {
+    const bytes = Buffer.from((this.#options.chroot + path).replace(/(?<=.)\/$/, ''))
+    this.#tree.storage?.endTurn()
+    return this.#tree.znodes.find(bytes, 0, bytes.length)
+  }
+}

@@ -1,0 +1,102 @@
+/** The two states that an undo compares, and the reading of the present one. */
+import { type Acl, childPath, type Stat } from '@quorate/client'
+import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
+import type { Client } from '../connection/tool-session.ts'
+import { parentOf } from '../import/export-file.ts'
+import { hasCode } from '../import/subtree-writer.ts'
+import { denied, UndoError } from './undo-error.ts'
+
+export interface NodeState {
+  readonly value: Uint8Array | null
+  readonly acl: readonly Acl[]
+  /** Undefined if the source does not show it. */
+  readonly kind: { readonly type: string; readonly ttl?: number } | undefined
+}
+
+export interface PastNode extends NodeState, Pick<Stat, 'czxid' | 'ctime' | 'aversion'> {
+  /** The lowest number that its next sequential child may get. */
+  sequence: number
+}
+
+export interface LiveNode extends NodeState {
+  readonly stat: Stat
+}
+
+/** Undefined is a node that did not exist. A path that is not listed stays as it is. */
+export type PastNodes = Map<string, PastNode | undefined>
+export type LiveNodes = Map<string, LiveNode>
+
+const nodeCountMax = 1_000_000
+const inFlightMax = 64
+
+export function kindOf({ type, ttl }: GetNodeTypeResponse): NodeState['kind'] {
+  const name = nodeTypeNames[type]
+  return name === 'ttl' ? { type: name, ttl } : name && { type: name }
+}
+
+export function checkCount({ size }: { readonly size: number }): void {
+  if (size <= nodeCountMax) return
+  const message = `An undo compares at most ${nodeCountMax} nodes. Undo the subtree in parts.`
+  throw new UndoError('UNDO_TOO_LARGE', message)
+}
+
+export function depthOf(path: string): number {
+  return path === '/' ? 0 : path.split('/').length - 1
+}
+
+export async function inParallel<T>(
+  items: readonly T[],
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += inFlightMax)
+    await Promise.all(items.slice(at, at + inFlightMax).map(work))
+}
+
+/** Undefined for an error with one of these codes. */
+export function unless<T>(
+  call: Promise<T>,
+  ...codes: Parameters<typeof hasCode>[1][]
+): Promise<T | undefined> {
+  return call.catch((error: unknown) => {
+    if (codes.some((code) => hasCode(error, code))) return undefined
+    throw error
+  })
+}
+
+/** The Stat is read first, so a write that depends on it fails if the rest is newer. */
+export async function readNode(zk: Client, path: string): Promise<LiveNode | undefined> {
+  const kindRead = (): Promise<NodeState['kind']> => unless(zk.nodeType(path), 'Unimplemented')
+  const reads = await unless(
+    Promise.all([zk.getWithStat(path), zk.getAcl(path), kindRead()]),
+    'NoNode',
+  )
+  return reads && { ...reads[0], acl: reads[1].acl, kind: reads[2] }
+}
+
+/** @param isFound whether to read a child of a node too. Without it, no children are listed. */
+export async function readLive(
+  zk: Client,
+  paths: Iterable<string>,
+  isFound?: (path: string) => boolean,
+): Promise<LiveNodes> {
+  const live: LiveNodes = new Map()
+  const missing = new Set<string>()
+  const pathsByDepth: (Set<string> | undefined)[] = []
+  const add = (path: string): unknown => (pathsByDepth[depthOf(path)] ??= new Set()).add(path)
+  const read = async (path: string): Promise<void> => {
+    const node = missing.has(parentOf(path)) ? undefined : await readNode(zk, path)
+    if (node === undefined) return void missing.add(path)
+    checkCount(live.set(path, node))
+    if (isFound === undefined || node.stat.numChildren === 0) return
+    for (const name of (await unless(zk.children(path), 'NoNode')) ?? [])
+      if (isFound(childPath(path, name))) add(childPath(path, name))
+  }
+  for (const path of paths) add(path)
+  for (const level of pathsByDepth)
+    await inParallel([...(level ?? [])], (path) =>
+      read(path).catch((error: unknown) => {
+        throw hasCode(error, 'NoAuth') ? denied(path) : error
+      }),
+    )
+  return live
+}

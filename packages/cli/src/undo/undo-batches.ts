@@ -1,0 +1,81 @@
+/** Turns steps into multis, and splits those that are too long or have failed. */
+import { childPath, openAcl, type Stat } from '@quorate/client'
+import { CreateMode, type MultiOp, OpCode, type SessionId } from '@quorate/protocol'
+import { sequenceMarker } from '@quorate/tree/internal'
+import { sequenceOf } from '../export/export-format.ts'
+import { depthOf } from './node-states.ts'
+import type { Step } from './undo-plan.ts'
+
+/** What a node must still have when it is written. */
+export type Expected = Pick<Stat, 'czxid' | 'version' | 'aversion'>
+
+// prettier-ignore
+const anyStat = { mzxid: -1, pzxid: -1, ctime: -1, mtime: -1, cversion: -1, ephemeralOwner: -1n as SessionId, dataLength: -1, numChildren: -1 }
+
+/** A version alone would not show that the node was deleted and created again. */
+export function checkOf(path: string, { czxid, version, aversion }: Expected): MultiOp {
+  return { type: OpCode.checkStat, path, version, stat: { ...anyStat, czxid, version, aversion } }
+}
+
+export function deleteOf({ path, live }: Step): MultiOp {
+  return { type: OpCode.delete, path, version: live!.stat.version }
+}
+
+export function writesOf({ path, past, live, creates, changes, interimAcl }: Step): MultiOp[] {
+  const { value: data, acl, kind } = past!
+  if (changes.includes('value'))
+    return [{ type: OpCode.setData, path, data, version: live!.stat.version }]
+  if (!creates) return []
+  const node = { path, data, acl: interimAcl ?? acl }
+  if (kind?.ttl !== undefined)
+    return [{ type: OpCode.createTTL, ...node, flags: CreateMode.persistentWithTtl, ttl: kind.ttl }]
+  if (kind?.type === 'container')
+    return [{ type: OpCode.createContainer, ...node, flags: CreateMode.container }]
+  return [{ type: OpCode.create, ...node, flags: CreateMode.persistent }]
+}
+
+/** Raises each counter in the multi that creates its node, so that no producer gets an old number (ADR 52). */
+export function markersOf(steps: readonly Step[]): MultiOp[] {
+  const childrenByParent = Map.groupBy(steps, ({ creates, parent }) => creates && parent)
+  return steps.flatMap((step): MultiOp[] => {
+    const count = childrenByParent.get(step)?.length ?? 0
+    if (step.sequence <= count + (step.creates ? 0 : sequenceOf(step.live!.stat))) return []
+    if (count === 0 && step.past!.kind?.type === 'container') return []
+    const path = childPath(step.path, sequenceMarker(step.sequence))
+    const marker = { path, data: null, acl: openAcl, flags: CreateMode.persistent }
+    return [
+      { type: OpCode.create, ...marker },
+      { type: OpCode.delete, path, version: -1 },
+    ]
+  })
+}
+
+/** The length of a request with these operations. */
+export function bytesOf(ops: readonly MultiOp[], chroot: string): number {
+  let bytes = 17
+  for (const op of ops) {
+    bytes +=
+      17 + Buffer.byteLength(chroot + op.path) + ('stat' in op ? 68 : 0) + ('ttl' in op ? 8 : 0)
+    if ('data' in op) bytes += 4 + (op.data?.length ?? 0)
+    if ('acl' in op)
+      bytes += (op.acl ?? []).reduce(
+        (sum, { id }) => sum + 12 + Buffer.byteLength(id.scheme + id.id),
+        4,
+      )
+  }
+  return bytes
+}
+
+/**
+ * Splits between the highest subtrees, near the middle, which soon separates partition units. A node stays with its first child if
+ * possible, because the servers delete empty containers and TTL nodes.
+ */
+export function split(steps: readonly Step[], isDeleting: boolean): readonly (readonly Step[])[] {
+  let best = { at: 1, cost: Infinity }
+  for (let at = 1; at < steps.length; at++) {
+    if (steps[at]!.parent === steps[at - 1]) continue
+    const cost = depthOf(steps[isDeleting ? at - 1 : at]!.path) + Math.abs(at / steps.length - 0.5)
+    if (cost < best.cost) best = { at, cost }
+  }
+  return [steps.slice(0, best.at), steps.slice(best.at)]
+}

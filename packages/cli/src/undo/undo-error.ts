@@ -1,0 +1,23 @@
+import { CodedError } from '@quorate/data-tools/reporting'
+
+/** Why `quorate undo` failed. */
+export type UndoErrorCode =
+  /** The source lacks that time, or a value from it. Pass a time that the message names, or `--from`. */
+  | 'UNDO_NOT_COVERED'
+  /** The backups belong to another ensemble. */
+  | 'UNDO_FOREIGN_BACKUP'
+  /** The user may not read a node or its ACL, then or now. Log in as its owner or an administrator. */
+  | 'UNDO_DENIED'
+  /** The subtree or a node is too large. The message has the limit. */
+  | 'UNDO_TOO_LARGE'
+  /** Some nodes were not put back. Fix the reported causes, and repeat the command. */
+  | 'UNDO_INCOMPLETE'
+
+export class UndoError extends CodedError<UndoErrorCode> {
+  override readonly name = 'UndoError'
+}
+
+export function denied(what: string): UndoError {
+  const message = `You may not read ${what}. Nothing was changed. Log in as its owner or as an administrator.`
+  return new UndoError('UNDO_DENIED', message)
+}

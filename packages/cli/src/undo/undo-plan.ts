@@ -1,0 +1,156 @@
+/** Compares the past with the present, and decides what to write. It does no I/O, and refuses before anything is written. */
+import { isDeepStrictEqual } from 'node:util'
+import { type Acl, Perms } from '@quorate/client'
+import { maskDigests } from '@quorate/tree'
+import { sequenceOf } from '../export/export-format.ts'
+import { parentOf } from '../import/export-file.ts'
+import { forCommonReaders, isMasked, type UserRights } from './interim-acl.ts'
+import type { LiveNode, LiveNodes, NodeState, PastNode, PastNodes } from './node-states.ts'
+import { denied, UndoError } from './undo-error.ts'
+
+/** What happens to one node. A node that is deleted and created gets its earlier type back. */
+export interface Step {
+  readonly path: string
+  readonly parent: Step | undefined
+  readonly past: PastNode | undefined
+  readonly live: LiveNode | undefined
+  deletes: boolean
+  creates: boolean
+  readonly changes: ('value' | 'acl' | 'sequence')[]
+  /** The counter to raise the node's to, or 0 if creating its children is enough. */
+  sequence: number
+  /** Set if the node needs another ACL until the end. */
+  interimAcl: readonly Acl[] | undefined
+  /** The same for the present node, if it is replaced. */
+  replacedAcl?: readonly Acl[]
+  /** How many of its children are created and deleted. */
+  createdCount: number
+  deletedCount: number
+  hasSequentialChild: boolean
+  /** It is newer than the time, but holds nodes that stay. */
+  isKept: boolean
+  /** Why the node is not put back. */
+  problem: string | undefined
+}
+
+export interface Comparison {
+  readonly root: string
+  readonly past: PastNodes
+  /** It also has the parents of those paths, within the subtree. */
+  readonly live: LiveNodes
+  readonly rights: UserRights
+  /** Whether a write at this time happened while the states were read. */
+  readonly isConcurrent: (timeMs: number) => boolean
+}
+
+export const concurrentChange = 'another client has changed it meanwhile'
+
+/** @returns the steps, depth first @throws UndoError */
+export function planUndo(comparison: Comparison): readonly Step[] {
+  const { past, live, isConcurrent } = comparison
+  const stepByPath = new Map<string, Step>()
+  const keys = Array.from(new Set([...past.keys(), ...live.keys()]), (it) =>
+    it.replaceAll('/', '\0'),
+  )
+  for (const path of keys.toSorted().map((key) => key.replaceAll('\0', '/'))) {
+    // prettier-ignore
+    const step: Step = {
+      path, parent: stepByPath.get(parentOf(path)), past: past.get(path), live: live.get(path), deletes: false, creates: false, changes: [],
+      sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
+    }
+    stepByPath.set(path, step)
+    if (step.live === undefined || !past.has(path)) continue
+    const { ephemeralOwner, mtime } = step.live.stat
+    if (ephemeralOwner !== 0n) step.problem = step.past && 'an ephemeral node has its path'
+    else if (isConcurrent(mtime) && !hasValue(step.past, step.live)) step.problem = concurrentChange
+    else
+      step.deletes = step.past === undefined || hasOtherKind(step) || step.parent?.deletes === true
+  }
+  const steps = [...stepByPath.values()]
+  for (const step of steps.toReversed()) keepIfOccupied(step)
+  for (const step of steps) compare(step)
+  for (const step of steps) if (step.problem === undefined) complete(step, comparison)
+  return steps
+}
+
+export function hasValue(a: NodeState | undefined, { value }: NodeState): boolean {
+  return a?.value && value ? Buffer.compare(a.value, value) === 0 : a?.value === value
+}
+
+function hasOtherKind({ past, live }: Step): boolean {
+  return (
+    past?.kind !== undefined && live?.kind !== undefined && !isDeepStrictEqual(past.kind, live.kind)
+  )
+}
+
+function keepIfOccupied(step: Step): void {
+  if (!step.deletes) return
+  step.deletes = step.deletedCount >= step.live!.stat.numChildren
+  if (step.deletes && step.parent !== undefined) step.parent.deletedCount++
+  step.isKept = !step.deletes && step.past === undefined
+  if (!step.deletes && hasOtherKind(step))
+    step.problem = 'its type has changed, and it holds ephemeral or new nodes'
+}
+
+function compare(step: Step): void {
+  const { path, past, live, parent } = step
+  if (past === undefined || step.problem !== undefined) return
+  step.deletes &&= hasOtherKind(step) || parent?.deletes === true
+  step.creates = live === undefined || step.deletes
+  if (live === undefined || step.deletes) {
+    if (parent === undefined) return
+    if (parent.past === undefined && (parent.live === undefined || parent.deletes)) {
+      const message = `${path} has no parent at that time, because the servers' clocks differ. Pass a slightly earlier time.`
+      throw new UndoError('UNDO_NOT_COVERED', message)
+    }
+    parent.createdCount++
+    parent.hasSequentialChild ||= /\d{10}$/.test(path)
+    return
+  }
+  if (!hasValue(past, live)) step.changes.push('value')
+  if (past.czxid === live.stat.czxid && past.aversion === live.stat.aversion) return
+  // Hidden hashes may differ, so no value is written under them.
+  const isSame = isMasked(live.acl)
+    ? step.changes.length === 0 && isDeepStrictEqual(maskDigests(past.acl), live.acl)
+    : isDeepStrictEqual(past.acl, live.acl)
+  if (!isSame) step.changes.push('acl')
+}
+
+/** Decides the counter and the interim ACL, which depend on the node's children. */
+function complete(step: Step, { root, rights }: Comparison): void {
+  const { path, past, live, creates, changes, createdCount } = step
+  const kept = creates ? undefined : live
+  if (past !== undefined) {
+    const counter = kept === undefined ? 0 : sequenceOf(kept.stat)
+    const childCount = createdCount + (kept ? kept.stat.numChildren - step.deletedCount : 0)
+    // The servers would delete an empty container that has had a child.
+    const isEmptyContainer = past.kind?.type === 'container' && childCount === 0
+    const sequence = Math.max(past.sequence, live === undefined ? 0 : sequenceOf(live.stat))
+    const isLow = sequence > counter + (step.hasSequentialChild ? 0 : createdCount)
+    if (isLow && !isEmptyContainer) step.sequence = sequence
+    if (step.sequence > 0 && !creates) changes.push('sequence')
+    if ((creates || changes.includes('acl')) && isMasked([...past.acl, ...(kept?.acl ?? [])]))
+      throw denied(`the password hashes in the ACL of ${path}, which need the ADMIN permission`)
+  }
+  const acl = creates ? past!.acl : live?.acl
+  if (acl === undefined) return
+  if (creates && step.deletedCount > 0 && !rights.has(live!.acl, Perms.delete))
+    step.replacedAcl = rights.granting(live!.acl, Perms.delete)
+  let needed = createdCount > 0 ? Perms.create : 0
+  if (step.sequence > 0) needed |= Perms.create | Perms.delete | Perms.admin
+  if (step.deletedCount > 0 && !creates) needed |= Perms.delete
+  if (changes.includes('value')) needed |= Perms.write | Perms.read
+  const isNarrowed = changes.includes('value') && changes.includes('acl')
+  if (!creates && !isNarrowed && !rights.has(acl, Perms.admin)) return
+  const narrowed = isNarrowed ? forCommonReaders({ present: acl, past: past!.acl }) : acl
+  const interim = rights.granting(narrowed, needed)
+  if (interim !== narrowed && past !== undefined && !rights.has(past.acl, Perms.read))
+    throw denied(`${path} under its earlier ACL`)
+  // A repeated undo would not look at an ancestor that exists, and so would leave its interim ACL.
+  if (interim !== acl && path.length < root.length)
+    throw new UndoError(
+      'UNDO_DENIED',
+      `The ACL of the missing parent ${path} does not let you put back its child. Undo that path instead.`,
+    )
+  if (interim !== acl) step.interimAcl = interim
+}

@@ -1,0 +1,255 @@
+/**
+ * Carries out a plan with ordinary, conditional writes. A write that fails sets its step's `problem`, and the others continue.
+ *
+ * 1. A node gets its earlier ACL only once it has its earlier value, and that value only under its interim ACL.
+ * 2. Every write may be sent twice, so a lost connection needs no record of what was applied.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { type Acl, ZooKeeperError } from '@quorate/client'
+import { tryMulti } from '@quorate/client/internal'
+import { assertInvariant, type MultiOp } from '@quorate/protocol'
+import { maskDigests } from '@quorate/tree'
+import type { Client } from '../connection/tool-session.ts'
+import { raiseCounter } from '../import/sequence-counters.ts'
+import { hasCode } from '../import/subtree-writer.ts'
+import { isMasked } from './interim-acl.ts'
+import { inParallel, type NodeState, readNode, unless } from './node-states.ts'
+import type { UndoArguments } from './undo-arguments.ts'
+import {
+  bytesOf,
+  checkOf,
+  deleteOf,
+  type Expected,
+  markersOf,
+  split,
+  writesOf,
+} from './undo-batches.ts'
+import { concurrentChange, hasValue, type Step } from './undo-plan.ts'
+
+const batchStepsMax = 2_000
+const batchBytesMax = 256 * 1_024
+const attemptsMax = 5
+const conflicts = new Set([
+  'BadVersion',
+  'NodeExists',
+  'NoNode',
+  'NotEmpty',
+  'NoChildrenForEphemerals',
+])
+/** These concern one node, and do not end the undo. */
+const refusals = new Set([
+  ...conflicts,
+  'NoAuth',
+  'InvalidACL',
+  'BadArguments',
+  'QuotaExceeded',
+  'Unimplemented',
+])
+
+export class UndoWriter {
+  readonly #zk: Client
+  readonly #options: UndoArguments
+  readonly #progressed: (count: number) => void
+  /** The existing nodes that have been written. */
+  readonly #expectedByStep = new Map<Step, Expected>()
+  readonly #interim = new Set<Step>()
+  readonly #missing = new Set<Step | undefined>()
+  #checksStats = true
+
+  constructor(zk: Client, options: UndoArguments, progressed: (count: number) => void) {
+    this.#zk = zk
+    this.#options = options
+    this.#progressed = progressed
+  }
+
+  /** @throws ZooKeeperError if the servers stay unreachable */
+  async run(steps: readonly Step[]): Promise<void> {
+    await inParallel(steps.filter(openAclOf), async (step) => {
+      if (await this.#setAcl(step, openAclOf(step)!)) this.#interim.add(step)
+    })
+    // Other deletes come last, so that no container is empty in between.
+    const replaced = new Set<Step>()
+    for (const it of steps)
+      if (it.deletes && (it.creates || replaced.has(it.parent!))) replaced.add(it)
+    await this.#write([...replaced].toReversed(), true)
+    await this.#write(
+      steps.filter((it) => it.creates || it.changes.includes('value') || it.sequence > 0),
+      false,
+    )
+    await this.#write(steps.filter((it) => it.deletes && !replaced.has(it)).toReversed(), true)
+    await inParallel(
+      steps.filter((it) => it.sequence > 0 || it.changes.includes('acl') || this.#interim.has(it)),
+      (step) => this.#finish(step),
+    )
+  }
+
+  async #write(planned: readonly Step[], isDeleting: boolean): Promise<void> {
+    for (const step of planned)
+      if (this.#missing.has(step.parent)) this.#lose(step, 'its parent is missing')
+    const steps = planned.filter(({ problem }) => problem === undefined)
+    if (steps.length === 0) return
+    const code = steps.length > batchStepsMax ? 'split' : await this.#send(steps, isDeleting)
+    if (code !== undefined && steps.length > 1) {
+      for (const part of split(steps, isDeleting)) await this.#write(part, isDeleting)
+      return
+    }
+    if (code !== undefined) await this.#explain(steps[0]!, code, isDeleting)
+    this.#progressed(steps.length)
+    for (const step of steps.filter(({ problem }) => problem === undefined)) {
+      if (isDeleting) this.#interim.delete(step)
+      else if (step.creates && step.interimAcl !== undefined) this.#interim.add(step)
+      else if (step.changes.includes('value')) {
+        const expected = this.#expected(step)
+        this.#expectedByStep.set(step, { ...expected, version: (expected.version + 1) | 0 })
+      }
+    }
+  }
+
+  /** @returns the code of the failure, if any */
+  async #send(steps: readonly Step[], isDeleting: boolean): Promise<string | undefined> {
+    const { chroot, requestBytesMax } = this.#options
+    const guarded = steps.filter(({ changes }) => isDeleting || changes.includes('value'))
+    const checks = guarded.map((step) => checkOf(step.path, this.#expected(step)))
+    const writes = isDeleting ? steps.map(deleteOf) : steps.flatMap(writesOf)
+    const markers = isDeleting ? [] : markersOf(steps)
+    const bytes = bytesOf([...checks, ...writes, ...markers], chroot)
+    if (steps.length > 1 && bytes > Math.min(batchBytesMax, requestBytesMax / 2)) return 'split'
+    if (bytes > requestBytesMax && !isDeleting) return await this.#sendLarge(steps[0]!)
+    const commit = async (ops: readonly MultiOp[]): Promise<string | undefined> => {
+      if (ops.length === 0) return undefined
+      if (this.#checksStats && checks.length > 0) {
+        const failure = await attempt(() => tryMulti(this.#zk, [...checks, ...ops]))
+        if (failure?.code !== 'Unimplemented' || failure.index !== undefined) return failure?.code
+        this.#checksStats = false
+      }
+      const verdicts = await Promise.all(guarded.map((step) => this.#isUnchanged(step)))
+      if (verdicts.includes(false)) return 'BadVersion'
+      return (await attempt(() => tryMulti(this.#zk, ops)))?.code
+    }
+    const code = await commit([...writes, ...markers])
+    // The marker of a node above the partition units would be a unit of its own. The end of the undo raises that counter.
+    return code !== undefined && steps.length === 1 && markers.length > 0
+      ? await commit(writes)
+      : code
+  }
+
+  /** A value near the request limit fits only in a request of its own. */
+  async #sendLarge(step: Step): Promise<string | undefined> {
+    const { path, past, live, creates } = step
+    const failure = await attempt(async () => {
+      const refusal = creates
+        ? await tryMulti(this.#zk, writesOf({ ...step, past: { ...past!, value: null } }))
+        : !(await this.#isUnchanged(step)) && new ZooKeeperError('BadVersion')
+      if (refusal) throw refusal
+      await this.#zk.set(path, past!.value, { version: creates ? 0 : live!.stat.version })
+    })
+    return failure?.code
+  }
+
+  /** A write also fails if an earlier attempt was applied, or if the servers have deleted the empty container. */
+  async #explain(step: Step, code: string, isDeleting: boolean): Promise<void> {
+    const now = await unless(
+      readNode(this.#zk, step.path).then((it) => it ?? null),
+      'NoAuth',
+    )
+    if (now === null) return isDeleting ? undefined : this.#lose(step, problemOf(code))
+    const isApplied =
+      now !== undefined &&
+      !isDeleting &&
+      hasValue(step.past, now) &&
+      now.stat.ephemeralOwner === 0n &&
+      (step.creates ? isAsCreated(step, now) : now.stat.czxid === step.live!.stat.czxid)
+    if (!isApplied) step.problem = problemOf(code)
+  }
+
+  async #finish(step: Step): Promise<void> {
+    const { path, past, live } = step
+    const isWritten = step.problem === undefined
+    const creates = step.creates && isWritten
+    const low =
+      isWritten && step.sequence > 0
+        ? await attempt(() => raiseCounter(this.#zk, step, this.#options))
+        : undefined
+    if (low !== undefined)
+      step.problem = `its sequence counter stays below ${step.sequence}. That needs the CREATE, DELETE and ADMIN permissions, and on Apache ZooKeeper a higher --sequence-steps`
+    if (isWritten && step.changes.includes('acl') && (await this.#setAcl(step, past!.acl))) return
+    if (!this.#interim.has(step)) return
+    const failure = await attempt(async () => {
+      const { acl, stat } = await this.#zk.getAcl(path)
+      const expected = creates ? undefined : this.#expected(step)
+      const isOwn = expected
+        ? stat.czxid === expected.czxid && stat.aversion === expected.aversion
+        : stat.aversion === 0 && isAsCreated(step, { acl, kind: undefined })
+      // If the earlier value was written, the present ACL may be too wide for it.
+      const isSafe = !isWritten || !step.changes.includes('acl')
+      if (isOwn && isSafe)
+        await this.#zk.setAcl(path, (creates ? past : live)!.acl, { version: stat.aversion })
+      else if (!isDeepStrictEqual(acl, (creates ? past : live)!.acl))
+        step.problem ??= concurrentChange
+    })
+    if (failure !== undefined) step.problem ??= problemOf(failure.code)
+  }
+
+  /** No multi can set an ACL, so the node's identity is checked just before and after. */
+  async #setAcl(step: Step, acl: readonly Acl[]): Promise<boolean> {
+    const { czxid, version, aversion } = this.#expected(step)
+    const result = await attempt(async () => {
+      if (await this.#isUnchanged(step))
+        return await this.#zk.setAcl(step.path, acl, { version: aversion })
+      const now = await this.#zk.getAcl(step.path)
+      return isDeepStrictEqual(now.acl, acl) ? now.stat : undefined
+    })
+    if (result instanceof ZooKeeperError || result?.czxid !== czxid) {
+      step.problem = result instanceof ZooKeeperError ? problemOf(result.code) : concurrentChange
+      return false
+    }
+    this.#expectedByStep.set(step, { czxid, version, aversion: result.aversion })
+    return true
+  }
+
+  async #isUnchanged(step: Step): Promise<boolean> {
+    const { czxid, version, aversion } = this.#expected(step)
+    const stat = await unless(this.#zk.exists(step.path, { read: 'linearizable' }), 'NoAuth')
+    return stat?.czxid === czxid && stat.version === version && stat.aversion === aversion
+  }
+
+  #expected(step: Step): Expected {
+    assertInvariant(step.live !== undefined, 'only an existing node is checked')
+    return this.#expectedByStep.get(step) ?? step.live.stat
+  }
+
+  #lose(step: Step, problem: string): void {
+    step.problem ??= problem
+    this.#missing.add(step)
+  }
+}
+
+/** The interim ACL of the node that exists now. */
+function openAclOf(step: Step): readonly Acl[] | undefined {
+  return step.creates ? step.replacedAcl : step.interimAcl
+}
+
+function isAsCreated({ past, interimAcl }: Step, { acl, kind }: Omit<NodeState, 'value'>): boolean {
+  const own = interimAcl === undefined ? acl : acl.slice(0, past!.acl.length)
+  const expected = isMasked(acl) ? maskDigests(past!.acl) : past!.acl
+  return (
+    isDeepStrictEqual(own, expected) && isDeepStrictEqual(kind ?? past!.kind, past!.kind ?? kind)
+  )
+}
+
+/** Repeats a call after a lost connection. @returns its result, or the error with which the servers refused it */
+async function attempt<T>(call: () => Promise<T>): Promise<T | ZooKeeperError> {
+  for (let count = 1; ; count++)
+    try {
+      return await call()
+    } catch (error) {
+      if (error instanceof ZooKeeperError && refusals.has(error.code)) return error
+      if (!hasCode(error, 'ConnectionLoss') || count === attemptsMax) throw error
+    }
+}
+
+function problemOf(code: string): string {
+  if (code === 'NoAuth') return 'you lack a permission or a grant for it (NoAuth)'
+  if (code === 'Unimplemented') return 'TTL nodes need extendedTypesEnabled=true'
+  return conflicts.has(code) ? concurrentChange : `the server answered ${code}`
+}

@@ -1,0 +1,44 @@
+/** What the tests of `quorate undo` share. */
+import assert from 'node:assert/strict'
+import type { ZooKeeper } from '@quorate/client'
+import { until } from '../../../../harness/wait.ts'
+import { inParallel, unless } from '../../src/undo/node-states.ts'
+import type { UndoReport } from '../../src/undo/undo-report.ts'
+
+export interface UndoResult extends UndoReport {
+  readonly applied: boolean
+  readonly undoCommand: string | null
+}
+
+/** A time after all writes so far, and before all later ones. */
+export async function mark(): Promise<string> {
+  const timeMs = Date.now() + 1
+  await until(() => Date.now() > timeMs + 1)
+  return new Date(timeMs).toISOString()
+}
+
+/** The value, ACL and type of each node. */
+export async function stateOf(zk: ZooKeeper, root: string): Promise<Map<string, string>> {
+  const state = new Map<string, string>()
+  await zk.sync()
+  await inParallel((await unless(zk.subtree(root), 'NoNode')) ?? [], async (path) => {
+    const type = unless(zk.nodeType(path), 'Unimplemented')
+    const [value, { acl }] = await Promise.all([
+      zk.get(path, { codec: 'bytes' }),
+      zk.getAcl(path),
+      type,
+    ])
+    state.set(path, JSON.stringify([value && Buffer.from(value).toString(), acl, await type]))
+  })
+  return state
+}
+
+export async function assertState(
+  zk: ZooKeeper,
+  root: string,
+  expected: ReadonlyMap<string, string>,
+): Promise<void> {
+  const state = await stateOf(zk, root)
+  for (const path of [...expected.keys(), ...state.keys()])
+    assert.equal(`${path} ${state.get(path)}`, `${path} ${expected.get(path)}`)
+}

@@ -1,0 +1,217 @@
+/** `quorate undo`, against one server. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, test, type TestContext } from 'node:test'
+import { type Acl, openAcl, Perms, ZooKeeper } from '@quorate/client'
+import { digestId } from '@quorate/protocol'
+import { startServer } from '@quorate/testkit'
+import { sequenceMarker } from '@quorate/tree/internal'
+import { Prng } from '../../../simulator/src/prng.ts'
+import { run } from '../../src/undo/undo-command.ts'
+import { UndoWriter } from '../../src/undo/undo-writer.ts'
+import { BackedUpServer } from '../restore/backed-up-server.ts'
+import { scratchFolder } from '../scratch-folder.ts'
+import { runTool } from '../tool-run.ts'
+import { assertState, mark, stateOf, type UndoResult } from './undo-scene.ts'
+
+const password = join(scratchFolder(), 'password')
+writeFileSync(password, 'secret', { mode: 0o600 })
+const server = await startServer({
+  settings: {
+    extendedTypesEnabled: 'true',
+    'DigestAuthenticationProvider.superDigest': digestId('root:secret'),
+    'znode.container.checkIntervalMs': 3_600_000,
+  },
+})
+const zk = new ZooKeeper(server.connectString)
+await zk.addAuth('digest', 'root:secret')
+after(async () => {
+  await zk.close()
+  await server[Symbol.asyncDispose]()
+})
+
+const as = (user: string) => ['--digest-user', user, '--digest-password-file', password]
+const of = (user: string, perms: number = Perms.all): Acl => ({
+  perms,
+  id: { scheme: 'digest', id: digestId(`${user}:secret`) },
+})
+const world = (perms: number): Acl => ({ ...openAcl[0], perms })
+const undo = (path: string, time: string, ...more: string[]) =>
+  runTool(run, [path, '--to-time', time, '--server', server.connectString, ...more])
+
+async function undone(path: string, time: string, ...more: string[]): Promise<UndoResult> {
+  const { code, output, notices } = await undo(path, time, '--yes', '--json', ...more)
+  assert.equal(code, 0, output + notices.join())
+  return JSON.parse(output) as UndoResult
+}
+
+async function refused(pattern: RegExp, ...args: Parameters<typeof undo>): Promise<void> {
+  const { code, notices } = await undo(...args, '--yes')
+  assert.match(notices.join(), pattern)
+  assert.notEqual(code, 0)
+}
+
+function beforeWrites(t: TestContext, work: () => Promise<unknown>): void {
+  const { mock } = t.mock.method(
+    UndoWriter.prototype,
+    'run',
+    async function (this: UndoWriter, steps: never) {
+      mock.restore()
+      await work()
+      await this.run(steps)
+    },
+  )
+}
+
+test('a deleted subtree is previewed, put back, and deleted again by the printed command', async () => {
+  await zk.create('/a/queue', 'q', { createParents: true })
+  await zk.delete(await zk.create(`/a/queue/${sequenceMarker(5_000_000)}`))
+  for (let i = 0; i < 30; i++) await zk.create('/a/queue/n-', `${i}`, { sequential: true })
+  await zk.create('/a/box\u202E', null, { container: true, codec: 'bytes' })
+  await zk.create('/a/box\u202E/ttl', 'x', { ttl: 86_400_000 })
+  await zk.setAcl('/a/queue', [world(Perms.read)])
+  await zk.set('/a', 'x'.repeat(1_048_575 - 22))
+  const [state, time] = [await stateOf(zk, '/a'), await mark()]
+  await zk.create('/a/queue/n-', '', { sequential: true })
+  await zk.delete('/a', { recursive: true })
+  const { output } = await undo('/a', time)
+  assert.match(output, /^create \/a\n[^\u202E]+and 14 more.*\nWould create 34 nodes/)
+  assert.equal(await zk.exists('/a'), null)
+  await refused(/UNDO_TOO_LARGE/, '/a', time, '--jute-maxbuffer', '4096')
+  const { undoCommand } = await undone('/a', time)
+  await assertState(zk, '/a', state)
+  assert.equal((await undone('/a', time)).applied, false)
+  assert.equal(await zk.create('/a/queue/n-', '', { sequential: true }), '/a/queue/n-0005000031')
+  assert.equal((await runTool(run, [...undoCommand!.split(' ').slice(2), ...as('root')])).code, 0)
+  assert.equal(await zk.exists('/a'), null)
+})
+
+test('any earlier state of a randomly changed subtree comes back', async () => {
+  const random = new Prng('undo')
+  const acls = [openAcl, [of('app')], [of('app', Perms.read | Perms.admin), of('other')]]
+  const states: [string, Map<string, string>][] = []
+  for (let round = 0; round < 6; round++) {
+    states.push([await mark(), await stateOf(zk, '/r')])
+    const writes = Array.from({ length: 60 }, (_, i) => {
+      const path = random.pick(['/r', '/r/a', '/r/a-', '/r/a/x', '/r/a/y', '/r/a/x/z'])
+      const options = {
+        acl: random.pick(acls),
+        ...random.pick([{}, { container: true }, { ttl: 1e9 }]),
+      }
+      return random.pick<() => Promise<unknown>>([
+        () => zk.create(path, `${i}`, options),
+        () => zk.delete(path),
+        () => zk.set(path, `${i}`),
+        () => zk.setAcl(path, options.acl),
+      ])()
+    })
+    await Promise.allSettled(writes)
+  }
+  for (const at of [3, 5, 1, 4, 0, 2]) {
+    await undone('/r', states[at][0], ...as('app'))
+    await assertState(zk, '/r', states[at][1])
+  }
+})
+
+test('ephemeral nodes are neither restored nor removed, and missing ancestors come back alone', async () => {
+  for (const path of ['/e', '/e/in', '/e/sibling']) await zk.create(path, path)
+  await zk.create('/e/in/gone', '', { ephemeral: true })
+  const time = await mark()
+  await zk.delete('/e', { recursive: true })
+  assert.deepEqual((await undone('/e/in', time)).create, ['/e', '/e/in'])
+  await zk.create('/e/new/lock', '', { ephemeral: true, createParents: true })
+  const { create, keep } = await undone('/', time, '--server', `${server.connectString}/e`)
+  assert.deepEqual([create, keep], [['/sibling'], ['/new']])
+})
+
+test('concurrent changes are reported and kept, even of a node that has its version again', async (t) => {
+  const paths = ['/c/created', '/c/new', '/c/recreated', '/c/set']
+  for (const path of ['/c', '/c/created', '/c/recreated', '/c/set']) await zk.create(path, 'old')
+  const time = await mark()
+  await zk
+    .transaction()
+    .delete('/c/created')
+    .create('/c/new')
+    .set('/c/recreated', '')
+    .set('/c/set', '')
+    .set('/c', '')
+    .commit()
+  beforeWrites(t, async () => {
+    await zk.transaction().create('/c/created', 'theirs').set('/c/set', 'theirs').commit()
+    await zk.transaction().delete('/c/new').create('/c/new', 'theirs').commit()
+    await zk
+      .transaction()
+      .delete('/c/recreated')
+      .create('/c/recreated')
+      .set('/c/recreated', 'theirs')
+      .commit()
+  })
+  const { code, output } = await undo('/c', time, '--yes', '--json')
+  assert.deepEqual(
+    [code, (JSON.parse(output) as UndoResult).conflicts.map(({ path }) => path)],
+    [1, paths],
+  )
+  for (const path of paths) assert.equal(await zk.get(path), 'theirs')
+  const { value, stat } = await zk.getWithStat('/c')
+  assert.deepEqual([value, stat.version], ['old', 2])
+})
+
+test('neither value is ever readable under the ACL of the other, also after an interruption', async (t) => {
+  await zk.create('/s', 'old', { acl: [of('app'), of('old')] })
+  const [state, time] = [await stateOf(zk, '/s'), await mark()]
+  await zk.delete('/s')
+  await zk.create('/s', 'new', { acl: [of('app'), of('new')] })
+  const { mock } = t.mock.method(ZooKeeper.prototype, 'setAcl')
+  mock.mockImplementationOnce(() => Promise.reject(new Error('killed')), 1)
+  await assert.rejects(undo('/s', time, '--yes', ...as('app')), /killed/)
+  assert.deepEqual((await zk.getAcl('/s')).acl, [of('app'), of('new', Perms.all & ~Perms.read)])
+  await undone('/s', time, ...as('app'))
+  await assertState(zk, '/s', state)
+  await zk.setAcl('/s', openAcl)
+  for (const [user, other] of [
+    ['old', 'new'],
+    ['new', 'old'],
+  ]) {
+    await using reader = new ZooKeeper(server.connectString)
+    await reader.addAuth('digest', `${user}:secret`)
+    const [, ...earlier] = (await reader.history('/s')).entries
+    assert.ok(earlier.every(({ value }) => value !== other))
+  }
+})
+
+test('a user gets nothing that the earlier or the latest ACL hides', async () => {
+  await zk.create('/opened', 'secret', { acl: [of('app')] })
+  await zk.create('/closed', 'secret')
+  await zk.create('/masked', '', { acl: [of('app'), world(Perms.read)] })
+  const time = await mark()
+  for (const path of ['/opened', '/closed']) await zk.set(path, '')
+  await zk.setAcl('/opened', openAcl)
+  await zk.setAcl('/closed', [of('app')])
+  for (const path of ['/closed', '/masked']) await zk.delete(path)
+  for (const path of ['/opened', '/closed', '/masked', '/'])
+    await refused(/UNDO_DENIED/, path, time)
+  assert.deepEqual((await undone('/', time, ...as('app'))).create, ['/closed', '/masked'])
+})
+
+test('times outside the history, and the nodes of the servers, are refused', async () => {
+  await refused(/covers only the times from \d{4}-.*UNDO_NOT_COVERED/, '/', '2020-01-01T00:00:00Z')
+  await refused(/in the future/, '/', '2999-01-01T00:00:00Z')
+  await refused(/belongs to the servers/, '/zookeeper/quota', await mark())
+})
+
+test('backups of another ensemble or another time are refused', async (t) => {
+  await zk.create('/t', 'ours')
+  const other = await BackedUpServer.start(t)
+  await other.write()
+  const time = await mark()
+  await other.stop({ archives: true })
+  await refused(/UNDO_FOREIGN_BACKUP/, '/t', time, '--from', other.directory)
+  await refused(
+    /They can restore \d{4}-.* Pass such a time\./,
+    '/t',
+    '2020-01-01T00:00:00Z',
+    '--from',
+    other.directory,
+  )
+})

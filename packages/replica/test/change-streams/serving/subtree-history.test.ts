@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  Capability,
+  decode,
+  ErrorCode,
+  OpCode,
+  subtreeHistoryRequest,
+  subtreePage,
+  utf8Decode,
+} from '@quorate/protocol'
+import { DeletedTypes, unknownType } from '../../../src/change-journal/deleted-types.ts'
+import { multi, ownerAcl, put, scene, setOp } from './stream-fixture.ts'
+
+const request = { path: '/app/a', before: null, group: 0, sinceMs: -1 }
+
+test('pages of any size have each readable write of the subtree once, newest first', () => {
+  for (const pageBytes of [1, 300, 10_000]) {
+    const { leader, writer } = scene({ limits: { pageBytes, scanBytes: pageBytes } })
+    put(writer, '/app/a', '1')
+    put(writer, '/app/a/b', '2')
+    put(writer, '/app/a/private', 'secret', ownerAcl)
+    multi(writer, [setOp('/app/a', '3'), setOp('/app', 'other'), setOp('/app/a/b', '4')])
+    const client = leader.connectedClient({ capabilities: Capability.subtreeHistory })
+    const read = (before: Uint8Array | null): string[] => {
+      const { body } = client.ask(OpCode.getSubtreeHistory, subtreeHistoryRequest, {
+        ...request,
+        before,
+      })
+      const { records, next } = decode(subtreePage, body)
+      return [...records.map(({ value }) => utf8Decode(value!)), ...(next ? read(next) : [])]
+    }
+    assert.deepEqual(read(null), ['4', '3', '2', '1'])
+  }
+})
+
+test('the operation is unknown to a client that has not announced it', () => {
+  const client = scene().leader.connectedClient({ capabilities: Capability.changes })
+  assert.equal(
+    client.ask(OpCode.getSubtreeHistory, subtreeHistoryRequest, request).err,
+    ErrorCode.Unimplemented,
+  )
+})
+
+test('stored notes give the types of deleted nodes, which are unknown in a chunk without them', () => {
+  const notes = ['02', '020000000000000007000000022f6100000003000000000000ea60']
+  const types = new DeletedTypes(notes.map((hex) => Buffer.from(hex, 'hex')))
+  assert.deepEqual(types.of(7, '/a'), { type: 3, ttl: 60_000 })
+  assert.deepEqual(types.of(8, '/a'), { type: 0, ttl: 0 })
+  assert.equal(new DeletedTypes([Uint8Array.of(1, 0)]).of(7, '/a'), unknownType)
+})
