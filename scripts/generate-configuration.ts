@@ -62,7 +62,8 @@ function row(key: ConfigKey): string {
   const names = keys.map(({ name, property }) => `\`${name}\`${property === undefined ? '†' : ''}`)
   const defaults = [...new Set(keys.map(defaultOf))].join('; for peers, ')
   const doc = keys.length === 1 ? key.doc : key.doc.replace('clients', 'clients or peers')
-  const notes = propertyNote(key) + (key.isReloadable === true ? ' **Reloadable.**' : '')
+  const notes =
+    keys.map(propertyNote).join('') + (key.isReloadable === true ? ' **Reloadable.**' : '')
   return `| ${names.join(', ')} | ${defaults} | ${cell(allowedOf(key))} | ${cell(doc + notes)} |`
 }
 

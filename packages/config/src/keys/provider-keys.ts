@@ -11,7 +11,7 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'DigestAuthenticationProvider.superDigest',
     kind: text('user:base64(hash(user:password))'),
-    doc: 'Digest identity of the superuser, who bypasses all ACLs. The value is never logged.',
+    doc: 'Digest identity of the superuser, who bypasses all ACLs.',
   },
   {
     name: 'quorate.adminPasswordFile',

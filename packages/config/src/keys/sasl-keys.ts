@@ -58,7 +58,7 @@ export const saslKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'SASLAuthenticationProvider.superPassword',
     kind: text('a password'),
-    doc: 'Replaces the password of `user_super` in the JAAS file. The value is never logged.',
+    doc: 'Replaces the password of `user_super` in the JAAS file.',
   },
   {
     name: 'superUser',

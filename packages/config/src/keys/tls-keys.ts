@@ -20,7 +20,7 @@ function storeRows(store: string, contents: string): KeyRow[] {
     {
       name: `${store}.password`,
       kind: list('a password'),
-      doc: 'Password of that file. The value is never logged.',
+      doc: 'Password of that file.',
     },
     {
       name: `${store}.passwordPath`,
