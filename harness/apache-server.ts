@@ -20,6 +20,9 @@ const serverJars = [
   ['servlet-api'],
 ].flat()
 
+/** The jars of another release, which take precedence over Debian's. */
+const otherJars = process.env['INTEROP_APACHE_CLASSPATH']?.split(':')
+
 const logLevels = {
   'org.slf4j.simpleLogger.defaultLogLevel': 'warn',
   // Only these logs show how a learner was synchronised.
@@ -43,15 +46,20 @@ export const apache: ServerKind = {
   name: 'apache',
   prepare: () => (built ??= buildLauncher()),
   command: (file, options) =>
-    launcherCommand(`-XX:SharedArchiveFile=${classArchive}`, file, options),
+    launcherCommand(`-XX:SharedArchiveFile=${classArchive}`, file, options, otherJars),
 }
 
-function launcherCommand(archiveFlag: string, file: string, options: ServerOptions): Command {
+function launcherCommand(
+  archiveFlag: string,
+  file: string,
+  options: ServerOptions,
+  jars: readonly string[] = [],
+): Command {
   const { properties, heapMb = 384 } = options
   const args = [
     archiveFlag,
     '-cp',
-    `${launcherJar}:${classPath(serverJars)}`,
+    [launcherJar, ...jars, classPath(serverJars)].join(':'),
     'ApacheLauncher',
     file,
   ]

@@ -27,6 +27,10 @@ function placesOf(member: EnsembleMember): readonly (readonly [string, string])[
     ['quorate server', `${quorate.prefix.join(' ')} server`],
     // The default limits would make the verdict depend on the speed of the machine.
     ['quorate status', `${quorate.prefix.join(' ')} status --timeout 20000 --max-lag 1000000`],
+    ['quorate shadow', `${quorate.prefix.join(' ')} shadow`],
+    ['zk1,zk2,zk3', member.address],
+    ['/var/lib/shadow', join(directory, 'shadow')],
+    ['--for 24h', '--for 10s'],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
     ['/var/lib/zookeeper', member.dataDirectory],
     ['/var/backups/zookeeper', join(directory, 'backup')],
@@ -80,7 +84,10 @@ function commandsOf(section: string, { commands }: Guide): readonly string[] {
 }
 
 test('commands of the guide stand in the sections that are followed', () => {
-  assert.deepEqual([...guide.commands.keys()], ['Prepare', 'Migrate each server', 'Roll back'])
+  assert.deepEqual(
+    [...guide.commands.keys()],
+    ['Run a shadow', 'Prepare', 'Migrate each server', 'Roll back'],
+  )
 })
 
 /** A setting of the guide's service. */
@@ -109,6 +116,8 @@ test(
     let load: KazooLoad | undefined
     try {
       load = await KazooLoad.start(ensemble.connectString)
+      for (const command of commandsOf('Run a shadow', guide))
+        await run(ensemble.member(1), command)
       for (const [section, kind] of [
         ['Prepare', 'apache'],
         ['Migrate each server', 'quorate'],

@@ -9,6 +9,8 @@ import { createRaft } from './raft/raft.ts'
 import { StandaloneMember } from './standalone/standalone-member.ts'
 import { ZabMember } from './zab/zab-member.ts'
 
+export { ZabShadow } from './zab/zab-shadow.ts'
+
 /** Creates the standalone engine over a history that has been loaded. */
 export function createEngine(name: 'standalone', ports: StandalonePorts): Engine
 /**

@@ -1,5 +1,5 @@
 /** The public API of the consensus package. */
-export * from './create-engine.ts'
+export { createEngine } from './create-engine.ts'
 export * from './engine/engine.ts'
 export * from './engine/engine-error.ts'
 export * from './engine/engine-options.ts'

@@ -3,6 +3,8 @@ export { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/intern
 export { describeStrayCharacters } from '@quorate/config/internal'
 export { Administrator, generatePassword } from './secrets/administrator.ts'
 export { type AdminListing, parseAdminListing } from './four-letter-words/admin-word.ts'
+export { ShadowReplica, type ShadowReplicaOptions } from './shadow-replica.ts'
+export { readTextFile } from '@quorate/config/internal-files'
 export { buildVersion } from './monitoring/server-version.ts'
 export { admitHttpConnection } from './network/descriptor-shares.ts'
 export { applyKerberosSettings } from '@quorate/security/internal'

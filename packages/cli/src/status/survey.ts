@@ -22,6 +22,8 @@ export interface Survey {
   readonly isListOnly: boolean
   /** Why the membership could not be read from any serving member. */
   readonly discoveryProblem?: string | undefined
+  /** The answer with the newest membership. */
+  readonly discovery?: Discovery | undefined
 }
 
 interface GivenMember {
@@ -34,7 +36,11 @@ interface GivenMember {
 type Probe = (address: HostPort) => Promise<MemberProbe>
 
 export async function surveyEnsemble(
-  { addresses, timeoutMs, discovers }: StatusArguments,
+  {
+    addresses,
+    timeoutMs,
+    discovers,
+  }: Pick<StatusArguments, 'addresses' | 'timeoutMs' | 'discovers'>,
   security: ConnectionSecurity,
 ): Promise<Survey> {
   const { tls } = security
@@ -61,6 +67,7 @@ export async function surveyEnsemble(
   return {
     members: await withSettledLag(members, probe),
     isListOnly: !discovers,
+    discovery: newest,
     discoveryProblem: newest ? undefined : given.find(({ problem }) => problem)?.problem,
   }
 }

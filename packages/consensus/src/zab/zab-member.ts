@@ -134,7 +134,7 @@ export class ZabMember implements Engine {
   }
 }
 
-function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
+export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
   const history: ZabHistory = {
     get lastZxid() {
       return log.lastZxid

@@ -4,6 +4,7 @@ import {
   createEngine,
   type Engine,
   type EngineOptions,
+  type EnginePorts,
   membershipInNode,
 } from '@quorate/consensus'
 import { isWellFormedTxn } from '@quorate/protocol'
@@ -27,6 +28,12 @@ export interface EnsembleParts {
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean
   readonly peers: PeerDriver
+  /** Replaces the engine, for `quorate shadow`. It is unsupported, and may change in any release. */
+  readonly createEngine?: (
+    name: ConsensusName,
+    options: EngineOptions,
+    ports: EnginePorts,
+  ) => Engine
 }
 
 /** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
@@ -82,7 +89,8 @@ export class EnsembleDeployment implements Deployment {
     const { consensus, engine, peers } = this.#parts
     const { options } = this.#terms
     const driver: ServerDriver = this.#terms.driver
-    return createEngine(
+    const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
+    return create(
       consensus,
       { ...engine, isDiskless },
       {

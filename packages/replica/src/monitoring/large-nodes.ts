@@ -76,6 +76,13 @@ export class LargeNodes {
     else this.#measureList(tree, node, tree.znodes.childCount(node) * bytesPerChild)
   }
 
+  /** Measures a node that need not have been written. */
+  measure(tree: Tree, node: number): void {
+    const { znodes } = tree
+    this.#measured(tree, node, 'value', znodes.dataLength(node))
+    if (znodes.childCount(node) > 0) this.#measureList(tree, node, znodes.childListBytes(node))
+  }
+
   #written(tree: Tree, node: number): void {
     const { znodes } = tree
     this.#measured(tree, node, 'value', znodes.dataLength(node))

@@ -119,12 +119,9 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
     opened.push(clientTls)
   }
 
-  // TLS between servers
-  const peerTlsConfig = config.ensemble?.peerTls
-  const peerTls =
-    peerTlsConfig &&
-    (await (await import('../network/peer-ports/peer-tls.ts')).openPeerTls(peerTlsConfig, log))
-  if (peerTls !== undefined) opened.push(peerTls)
+  const peers = await openPeerSecurity(config, log)
+  opened.push(peers)
+  const { peerTls, peerSasl } = peers
 
   // SASL for clients
   const mentionsSasl =
@@ -134,12 +131,29 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
     ? await (await import('@quorate/security/client-sasl')).openClientSasl(config, log)
     : undefined
 
-  // SASL between servers
-  const peerSasl =
-    config.ensemble?.sasl &&
-    (await (await import('@quorate/security/peer-sasl')).openPeerSasl(config.ensemble.sasl, config))
-
   const sessionKeys = await SessionKeys.open(config)
   const administrator = new Administrator(config)
   return { clientTls, peerTls, clientSasl, peerSasl, sessionKeys, administrator }
+}
+
+/**
+ * Opens only TLS and SASL between servers.
+ * @throws ServerError with the code `SECURITY_UNUSABLE`; nothing is left open
+ */
+export async function openPeerSecurity(
+  config: ServerConfig,
+  log: LogSink,
+): Promise<ServerSecurity> {
+  const { peerTls: tls, sasl } = config.ensemble ?? {}
+  let peerTls: PeerTlsSource | undefined
+  try {
+    peerTls =
+      tls && (await (await import('../network/peer-ports/peer-tls.ts')).openPeerTls(tls, log))
+    const peerSasl =
+      sasl && (await (await import('@quorate/security/peer-sasl')).openPeerSasl(sasl, config))
+    return { peerTls, peerSasl, close: () => peerTls?.close() }
+  } catch (cause) {
+    peerTls?.close()
+    throw unusable(cause)
+  }
 }

@@ -1,0 +1,90 @@
+/** A shadow in each storage mode follows Apache ZooKeeper under load, from a fuzzy snapshot on. */
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { digestId, Perms } from '@quorate/protocol'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { KazooLoad } from '../mixed/migration/kazoo-load.ts'
+import { mixedOptions, superUser } from '../mixed/mixed-options.ts'
+import { ShadowProcess } from './shadow-process.ts'
+
+/** Writes what the kazoo load does not: ACLs, nodes under a quota, and failed multis. */
+async function writeMore(zk: ZooKeeper, round: number): Promise<void> {
+  const path = await zk.create('/limited/n', 'value', { sequential: true })
+  const owner = { perms: Perms.all, id: { scheme: 'digest', id: digestId('owner:secret') } }
+  const reader = { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } }
+  await zk.setAcl(path, round % 2 === 0 ? [owner] : [owner, reader])
+  await assert.rejects(zk.transaction().set(path, 'lost').delete('/missing').commit())
+}
+
+test(
+  'ten leader kills and a reconfiguration cause no false difference',
+  { timeout: 400_000 },
+  async (t) => {
+    await using ensemble = await Ensemble.start(
+      mixedOptions({
+        voters: ['apache', 'apache', 'apache'],
+        configuration: ['4lw.commands.whitelist=srvr', 'reconfigEnabled=true'],
+        properties: { 'znode.container.checkIntervalMs': '2000' },
+      }),
+    )
+    await using zk = new ZooKeeper(ensemble.connectString)
+    await zk.addAuth('digest', superUser)
+    for (const path of ['/limited', '/zookeeper/quota/limited']) await zk.create(path, '')
+    await zk.create('/zookeeper/quota/limited/zookeeper_limits', 'count=100000,bytes=-1')
+    await zk.create('/zookeeper/quota/limited/zookeeper_stats', 'count=0,bytes=0')
+    // Writes continue while the leader sends these.
+    await Promise.all(
+      Array.from({ length: 200 }, (_, i) => zk.create(`/ballast${i}`, 'x'.repeat(30_000))),
+    )
+    const load = await KazooLoad.start(ensemble.connectString)
+    t.after(() => load.dispose())
+    await using inMemory = await ShadowProcess.start(ensemble, {
+      args: ['--set', 'snapCount=1000'],
+    })
+    await using stored = await ShadowProcess.start(ensemble, {
+      args: ['--set', 'quorate.storage=rocksdb'],
+    })
+    const shadows = [inMemory, stored]
+    const followedLeader = async () => {
+      const leader = await ensemble.awaitLeader()
+      const epoch = ((await leader.awaitServing()).zxid >> 32n).toString(16)
+      for (const shadow of shadows)
+        await shadow.awaitLine(new RegExp(`Following server ${leader.id} .* 0x${epoch}\\w{8}\\.`))
+      return leader
+    }
+
+    for (let round = 0; round < 10; round++) {
+      const leader = await followedLeader()
+      await zk.sync()
+      await writeMore(zk, round)
+      await leader.kill()
+      await ensemble.awaitLeader()
+      // Its log may have a gap from an earlier election (ZOOKEEPER-4712), which would be a true difference.
+      rmSync(join(leader.dataDirectory, 'version-2'), { recursive: true })
+      await leader.start()
+      await ensemble.awaitServing()
+    }
+    assert.deepEqual((await load.end()).violations, [])
+    const removed = await followedLeader()
+    // The reply may be lost together with the leadership.
+    await zk.reconfig({ leaving: String(removed.id) }).catch(() => {})
+    await removed.kill()
+    await followedLeader()
+    await zk.sync()
+    assert.doesNotMatch((await zk.getConfig()).config, new RegExp(`server.${removed.id}=`))
+    await writeMore(zk, 0)
+
+    for (const shadow of shadows) {
+      const report = await shadow.report(0, 'SIGTERM')
+      t.diagnostic(JSON.stringify({ ...report, notShown: undefined }))
+      assert.deepEqual(report.differences, [])
+      assert.ok(report.leaderChanges >= 11 && report.reads > 100 && report.readsDenied > 0)
+      assert.ok(report.transactions > 500 && report.digests > 0.8 * report.transactions)
+      const isUnsafe = report.findings.some(({ code }) => code === 'VERSION_UNSAFE')
+      assert.equal(isUnsafe, report.versions[0]!.startsWith('3.9.3'))
+    }
+  },
+)

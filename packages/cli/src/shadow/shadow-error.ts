@@ -1,0 +1,26 @@
+import { CodedError } from '@quorate/data-tools/reporting'
+
+/** Why `quorate shadow` did not start, or ended early. */
+export type ShadowErrorCode =
+  /** `--data-dir` has files that no shadow wrote. Choose an empty directory. */
+  | 'SHADOW_DIRECTORY_FOREIGN'
+  /** The servers are standalone, partitioned, or do not run Zab. */
+  | 'SHADOW_UNSUPPORTED'
+  /** No leader was found. List every member in `--server`. */
+  | 'SHADOW_NO_LEADER'
+  /** The leader's quorum port is unreachable, needs TLS or SASL, or keeps disconnecting. */
+  | 'SHADOW_REFUSED'
+  /** The shadow fell behind, and left to protect the leader. */
+  | 'SHADOW_LAGGING'
+  /** The shadow could not store or apply the data. */
+  | 'SHADOW_FAILED'
+
+export class ShadowError extends CodedError<ShadowErrorCode> {
+  override readonly name = 'ShadowError'
+}
+
+/** @param found such as "zk1:2181 is standalone" */
+export function unsupported(found: string): ShadowError {
+  const message = `${found}. A shadow needs an unpartitioned ensemble that runs Zab. To try other data, start quorate server on a copy of it.`
+  return new ShadowError('SHADOW_UNSUPPORTED', message)
+}

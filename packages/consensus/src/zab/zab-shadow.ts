@@ -1,0 +1,133 @@
+/**
+ * The engine of `quorate shadow`: an observer that is in no membership, and that its owner directs to a leader (ADR 62).
+ *
+ * 1. It has no election, accepts no connection and ignores reconfigurations, so nothing can make it a voter.
+ * 2. It introduces itself with the accepted epoch 0. An Apache leader that is choosing its epoch exceeds that of any learner.
+ */
+import { assertInvariant } from '@quorate/protocol'
+import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
+import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EnginePorts } from '../engine/engine-ports.ts'
+import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
+import { GrantGate } from '../parts/grant-gate.ts'
+import { LogSync } from '../parts/log-sync.ts'
+import { refuseLink } from '../parts/peer-limits.ts'
+import { ProposalWindow } from '../parts/proposal-window.ts'
+import type { RoleEnd } from '../parts/role-life.ts'
+import { Learner } from './learner/learner.ts'
+import type { RoleParts } from './role-parts.ts'
+import { historyOf } from './zab-member.ts'
+import type { ZabHistory, ZabPorts } from './zab-ports.ts'
+
+export class ZabShadow implements Engine {
+  readonly name = 'zab'
+  isSettling = false
+  /** Why the last role ended by itself. */
+  lastEnd: RoleEnd | undefined
+  readonly #parts: RoleParts
+  #learner: Learner | undefined
+  #isServing = false
+
+  constructor(options: EngineOptions, enginePorts: EnginePorts) {
+    const ports = portsOf(enginePorts)
+    const logSync = new LogSync(ports.history)
+    const window = new ProposalWindow(options.commitLogCount, logSync, options.commitLogBytesMax)
+    window.reset(ports.history.recent, ports.history.lastZxid)
+    this.#parts = {
+      options: { ...options, reconfigEnabled: false, observerReconnectDelayMs: 0 },
+      ports,
+      window,
+      logSync,
+      grants: new GrantGate(ports, window),
+      epochHeard: 0,
+      ended: (end) => {
+        this.lastEnd = end
+        this.stop(() => {})
+      },
+      established: () => (this.#isServing = true),
+      servedBy: (_epoch, peerId) => new Set([peerId]),
+      activated() {},
+    }
+  }
+
+  get state(): EngineState {
+    return this.#learner === undefined ? 'looking' : 'observing'
+  }
+
+  start(): void {}
+
+  observe(leaderId: number): void {
+    const { options, ports } = this.#parts
+    assertInvariant(this.state === 'looking' && !this.isSettling, 'a shadow has one role at a time')
+    const isMember = ports.memberships.committed.memberById.has(options.serverId)
+    assertInvariant(!isMember, 'the ID of a shadow is in no membership')
+    this.lastEnd = undefined
+    this.#learner = new Learner(this.#parts, leaderId, true, undefined)
+    this.#learner.start()
+  }
+
+  /** Leaves the leader. {@link observe} may be called again after `done`. */
+  stop(done: () => void): void {
+    const learner = this.#learner
+    this.#learner = undefined
+    this.isSettling = true
+    if (this.#isServing) this.#parts.ports.host.termEnded('the shadow has left its leader')
+    this.#isServing = false
+    const settle = (): void =>
+      this.#parts.logSync.flush(() => {
+        this.isSettling = false
+        done()
+      })
+    if (learner === undefined) settle()
+    else learner.end(settle)
+  }
+
+  accept(_port: PeerPort, link: PeerLink): PeerLinkListener {
+    return refuseLink(link)
+  }
+
+  turnEnded(): void {
+    this.#learner?.turnEnded()
+    this.#parts.window.turnEnded(false)
+  }
+
+  status(): EngineStatus {
+    return {
+      name: this.name,
+      state: this.state,
+      epoch: this.#parts.ports.history.currentEpoch,
+      leaderId: this.#learner?.peerId,
+      clusterId: undefined,
+      learners: [],
+      lastContactMsByServerId: new Map(),
+      pendingSyncCount: 0,
+      observerMasterId: this.#learner?.peerId,
+    }
+  }
+
+  transferLeadership(): boolean {
+    return false
+  }
+}
+
+function portsOf(ports: EnginePorts): ZabPorts {
+  let acceptedEpoch = 0
+  const writeEpoch: ZabHistory['writeEpoch'] = (name, epoch, done) => {
+    acceptedEpoch = epoch
+    ports.hardState.writeEpoch(name, epoch, done)
+  }
+  const dial: ZabPorts['dial'] = (serverId, listener) => {
+    acceptedEpoch = 0
+    return ports.dial('quorum', serverId, listener, [])
+  }
+  return {
+    ...ports,
+    history: Object.defineProperties(historyOf(ports), {
+      acceptedEpoch: { get: () => acceptedEpoch },
+      writeEpoch: { value: writeEpoch },
+    }),
+    election: { send() {}, connectAll() {}, restart() {}, hasDelivered: false },
+    dial,
+    dialMaster: dial,
+  }
+}
