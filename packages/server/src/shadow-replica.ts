@@ -85,7 +85,7 @@ export class ShadowReplica {
       log,
     })
     const meters = new ServerMeters(monotonicMs())
-    const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
+    const reports = new ServerReports({ log, meters, config })
     const parts = { config: withinBudget(config, log), machine, log, meters, reports }
     const synced = (durationMs: number): void => reports.synced(durationMs)
     this.#files = new ReplicaFiles({ ...parts, chooseSyncMode: () => 'threaded', synced })
