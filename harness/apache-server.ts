@@ -20,7 +20,7 @@ const serverJars = [
   ['servlet-api'],
 ].flat()
 
-/** The jars of another release, which take precedence over Debian's. */
+/** The jars of another release, with Jute first: the manifest of a Debian server jar names the installed Jute. */
 const otherJars = process.env['INTEROP_APACHE_CLASSPATH']?.split(':')
 
 const logLevels = {
