@@ -136,14 +136,13 @@ export class Server implements RunningServer {
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
     const log = (this.#log = new RateLimitedLog(options.log, monotonicMs))
-    const meters = this.#meters
     this.#config = config
     this.#lock = lock
     this.#security = security
     this.#ownsSecurity = options.security === undefined
     this.#unlimitedLog = options.log
     this.#memory = new MemoryMonitor({ config, log, gauge: machine.memory })
-    this.#reports = new ServerReports({ log, meters, config })
+    this.#reports = new ServerReports({ log, meters: this.#meters, config })
     this.#diagnosis = new ServerDiagnosis({
       config,
       serverId: options.ensemble?.serverId ?? 0,
@@ -177,7 +176,7 @@ export class Server implements RunningServer {
       config,
       machine,
       log,
-      meters,
+      meters: this.#meters,
       isDiskless,
       reports: this.#reports,
       chooseSyncMode: () => this.#chooseSyncMode(),
