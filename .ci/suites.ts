@@ -128,6 +128,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/recipes', 275, 'light', interop('recipes/*')],
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
+    ['interop/shadow', 180, 'heavy', interop('shadow/*')],
     ['interop/stalls', 135, 'alone', interop('stalls/stalls')],
     ['interop/health', 170, 'light', interop('stalls/health')],
     ['interop/storage', 130, 'light', interop('storage/!(bulk-history)')],
@@ -135,6 +136,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/terminal', 5, 'light', interop('install/!(install)')],
     ['interop/testkit', 90, 'heavy', interop('testkit/*')],
     ['interop/timing', 75, 'alone', interop('{client/installation,crash/stall,ensemble/slow-disk,security/client-tls}')],
+    ['interop/undo', 200, 'heavy', interop('undo/*')],
   ],
 
   full: (rotation) => [
