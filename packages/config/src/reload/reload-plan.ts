@@ -7,7 +7,7 @@
  */
 import type { Membership } from '@quorate/consensus'
 import { findKey } from '../config-keys.ts'
-import { ConfigError } from '../config-problem.ts'
+import { ConfigError, type ConfigNotice } from '../config-problem.ts'
 import type { RawSetting } from '../raw-setting.ts'
 import { hidden } from '../secrets.ts'
 import type { ResolvedConfig } from '../server-config.ts'
@@ -78,11 +78,28 @@ function newWarnings(running: ConfigState, read: ConfigState): readonly string[]
   const added = read.notices.filter(
     ({ level, message }) => level === 'warn' && !known.has(withoutLines(message)),
   )
+  checkRemovals({ running, read }, added)
   const invalid = added.find(({ code }) => code === 'CONFIG_VALUE_IGNORED')
   if (invalid === undefined)
     return added.slice(0, warningsMax).map(({ message, code }) => `${message} (${code})`)
   const withoutFallback = invalid.message.replace(/\. (?:Using .*?|It is ignored)\. /, '. ')
   throw new ConfigError('CONFIG_VALUE_INVALID', withoutFallback)
+}
+
+/** @throws ConfigError if a key may have vanished by mistake. Its default could lower a retention, which removes files at once. */
+function checkRemovals(
+  { running, read }: { readonly running: ConfigState; readonly read: ConfigState },
+  warnings: readonly ConfigNotice[],
+): void {
+  const ignored = warnings.find(({ code }) => code === 'CONFIG_KEY_UNKNOWN')
+  const removed = [...running.assignmentByName.keys()].find(
+    (name) => findKey(name)?.isReloadable === true && !read.assignmentByName.has(name),
+  )
+  if (ignored === undefined || removed === undefined) return
+  throw new ConfigError(
+    'CONFIG_KEY_MISSING',
+    `${removed} is no longer set, and may be misspelt. ${ignored.message} Correct or remove that line.`,
+  )
 }
 
 function withoutLines(message: string): string {

@@ -87,6 +87,13 @@ it('refuses a malformed value, unless the server has started with it', () => {
   assert.throws(() => plan('', 'quorate.backup.dir=s3://user:word@bucket'), /is a URL \(s3:\/\/\)/)
 })
 
+it('does not return a key to its default because it is now misspelt', () => {
+  const [kept, misspelt] = ['autopurge.snapRetainCount=50', 'autopurge.snapRetainCont=60']
+  assert.throws(() => plan(kept, misspelt), /snapRetainCount is no longer set.*snapRetainCont/)
+  assert.equal(plan(kept, `${kept}\n${misspelt}`).warnings.length, 1)
+  assert.equal(plan(`${kept}\n${misspelt}`, misspelt).applied.length, 1)
+})
+
 it('reports a changed secret without its values', () => {
   const key = 'DigestAuthenticationProvider.superDigest'
   assert.equal(text(plan(`${key}=a:one`, `${key}=a:two`).needsRestart), `${key} <hidden> <hidden>`)
