@@ -97,6 +97,7 @@ function value(name: string): string | undefined {
 
 test("the guide's service is how members are started", () => {
   assert.equal(value('ExecStart'), 'quorate server /etc/zookeeper/conf/zoo.cfg')
+  assert.equal(value('ExecReload'), 'quorate reload --pid $MAINPID')
   assert.equal(value('StandardOutput'), 'append:/var/log/quorate.log')
   const flags = /^"JVMFLAGS=(.*)"$/.exec(value('Environment') ?? '')?.[1]
   const [name, setting] = flags!.slice('-D'.length).split('=')

@@ -45,6 +45,8 @@ export interface SessionArguments {
   readonly chroot: string
   readonly timeoutMs: number
   readonly flags: ConnectionFlags
+  /** The result of `flags`, if the caller has it. A password file may be a pipe, which can be read only once. */
+  readonly loaded?: ConnectionSecurity
   /** From `--acl`. */
   readonly defaultAcl?: readonly Acl[]
 }
@@ -71,12 +73,12 @@ export function isSystemPath({ chroot }: SessionArguments, path: string): boolea
  * @throws DataToolError SERVER_UNREACHABLE or LOGIN_FAILED; ConnectionOptionError
  */
 export async function withSession<Result>(
-  { servers, timeoutMs, flags, defaultAcl }: SessionArguments,
+  { servers, timeoutMs, flags, loaded, defaultAcl }: SessionArguments,
   { warn }: Messages,
   work: (zk: Client, credentials: ConnectionSecurity) => Promise<Result>,
   options: Omit<ZooKeeperOptions<'bytes'>, 'codec'> = {},
 ): Promise<Result> {
-  const credentials = await loadConnectionSecurity(flags, process.env, warn)
+  const credentials = loaded ?? (await loadConnectionSecurity(flags, process.env, warn))
   const { digest: _, ...security } = credentials
   const limits = { deadlineMs: timeoutMs, requestBytesMax: 2 ** 31 - 1, replyBytesMax: 2 ** 31 - 1 }
   const acl = defaultAcl && { defaultAcl }

@@ -3,6 +3,7 @@
  *
  * 1. An Apache leader queues without limit for a slow learner, so the shadow leaves for good when it lags.
  * 2. Each connection may cost the leader a snapshot, so the shadow gives up after a few in quick succession.
+ * 3. A synchronisation that fails counts even if the leader has changed, because sending the snapshot may have caused that.
  */
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
@@ -37,7 +38,8 @@ export async function pursueLeaders(pursuit: Pursuit, first: Leader): Promise<vo
     const name = `server ${leader.member.id} at ${formatHostPort(leader.member.quorumAddresses[0]!)}`
     const startMs = performance.now()
     replica.follow(leader.member)
-    if ((await outlast(pursuit, 'synchronising')) && replica.state === 'following') {
+    const hasFollowed = (await outlast(pursuit, 'synchronising')) && replica.state === 'following'
+    if (hasFollowed) {
       warn(`Following ${name} from zxid 0x${formatZxid(replica.zxid)}.`)
       await watchLag(pursuit, leader)
     }
@@ -47,14 +49,16 @@ export async function pursueLeaders(pursuit: Pursuit, first: Leader): Promise<vo
     if (code === 'LOG_BEHIND') throw lagging(`${reason}.`)
     replica.leave()
     warn(`Not following ${name}: ${reason}.`)
-    attemptCount = performance.now() - startMs < patienceMs ? attemptCount + 1 : 0
+    const hasLasted = performance.now() - startMs >= patienceMs
     const next = await nextLeader(pursuit, leader)
-    if (next.epoch !== leader.epoch) {
-      seen.counts.leaderChanges++
-      attemptCount = 0
-    }
+    const isReplaced = next.epoch !== leader.epoch
+    if (isReplaced) seen.counts.leaderChanges++
+    attemptCount = hasFollowed && (hasLasted || isReplaced) ? 0 : attemptCount + 1
     if (attemptCount >= attemptsMax) {
-      const message = `Gave up on ${name} after ${attemptsMax} attempts: ${reason}. This host must reach that port. If the members use sslQuorum or quorum.auth, pass --config with a member's zoo.cfg, its JVM flags in JVMFLAGS, and a certificate or login that the leader accepts from this host. The leader's log has its reason.`
+      const advice = isReplaced
+        ? 'The leader changed while the shadow synchronised. Check in its log that sending a snapshot did not overload it.'
+        : "This host must reach that port. If the members use sslQuorum or quorum.auth, pass --config with a member's zoo.cfg, its JVM flags in JVMFLAGS, and a certificate or login that the leader accepts from this host. The leader's log has its reason."
+      const message = `Gave up on ${name} after ${attemptsMax} attempts: ${reason}. ${advice}`
       throw new ShadowError('SHADOW_REFUSED', message)
     }
     leader = next

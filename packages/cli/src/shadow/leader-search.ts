@@ -27,31 +27,31 @@ const requestTimeoutMs = 5_000
 export class LeaderSearch {
   /** The given client addresses, and those of the last known members. */
   #addresses: readonly HostPort[]
-  readonly #flags: ShadowArguments['connection']
   readonly versions: Set<string> = new Set()
   readonly #given: readonly HostPort[]
   readonly #security: ConnectionSecurity
   readonly #seen: Observations
 
-  constructor(
-    { addresses, connection }: ShadowArguments,
-    security: ConnectionSecurity,
-    seen: Observations,
-  ) {
+  constructor({ addresses }: ShadowArguments, security: ConnectionSecurity, seen: Observations) {
     this.#addresses = this.#given = addresses
     this.#security = security
     this.#seen = seen
-    this.#flags = connection
   }
 
   get hasQuorate(): boolean {
     return [...this.versions].some((version) => version.includes('quorate'))
   }
 
-  /** Opens a session on any known member. The command has already printed the warnings about the login options. */
+  /** Opens a session on any known member. */
   inSession<Result>(work: (zk: Client) => Promise<Result>): Promise<Result> {
     const servers = this.#addresses.map(formatHostPort).join(',')
-    const session = { servers, chroot: '', timeoutMs: requestTimeoutMs, flags: this.#flags }
+    const session = {
+      servers,
+      chroot: '',
+      timeoutMs: requestTimeoutMs,
+      flags: {},
+      loaded: this.#security,
+    }
     return withSession(session, { say() {}, warn() {} }, work, { onExpired: 'renew' })
   }
 

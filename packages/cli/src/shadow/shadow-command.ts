@@ -4,6 +4,7 @@ import { ConfigError } from '@quorate/server'
 import { ShadowReplica } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import { ignoreClosedOutput } from '../terminal/closed-output.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { stopSignals } from '../terminal/signals.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'
@@ -29,6 +30,7 @@ async function work(
   messages: Messages,
   output: TextOutput,
 ): Promise<number> {
+  ignoreClosedOutput('ENOSPC', 'EDQUOT')
   const seen = new Observations(messages.warn)
   const security = await loadConnectionSecurity(options.connection, process.env, (text) =>
     messages.warn(`For the client ports: ${text}`),

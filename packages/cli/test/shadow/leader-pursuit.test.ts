@@ -25,3 +25,25 @@ for (const [stuckIn, message] of [
     const pursuit = { ...parts, lagMsMax: 5, signal: AbortSignal.timeout(30_000) }
     await assert.rejects(pursueLeaders(pursuit, leader), { code: 'SHADOW_LAGGING', message })
   })
+
+test('a shadow does not ask leader after leader for a snapshot that none of them survives', async () => {
+  const stop = new AbortController()
+  let attemptCount = 0
+  const replica: Pursuit['replica'] = {
+    state: 'idle',
+    zxid: 0,
+    failure: undefined,
+    lastEnd: { code: 'LEADER_LOST', reason: 'the connection closed' },
+    follow() {
+      if (++attemptCount > 3) stop.abort()
+    },
+    leave() {},
+  }
+  const find = (epoch: number) => Promise.resolve({ ...leader, epoch: epoch + 1 })
+  const search = { find, zxidOf: () => Promise.resolve(2) }
+  const parts = { replica, search, seen: new Observations(() => {}), warn() {} }
+  await assert.rejects(pursueLeaders({ ...parts, lagMsMax: 5, signal: stop.signal }, leader), {
+    code: 'SHADOW_REFUSED',
+    message: /leader changed/,
+  })
+})

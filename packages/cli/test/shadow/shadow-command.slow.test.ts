@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { startEnsemble, startServer } from '@quorate/testkit'
+import { quorateFromSource, QuorateProgram } from '../../../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
 import { run } from '../../src/shadow/shadow-command.ts'
 import { runTool } from '../tool-run.ts'
@@ -71,3 +72,17 @@ test("the report lists what the data and a member's files need before a migratio
   assert.doesNotMatch(output, /hunter2/)
   assert.deepEqual(readdirSync(member, { recursive: true }), before)
 })
+
+for (const [situation, suffix] of [
+  ['its password comes from a pipe', '--digest-user me --digest-password-file <(echo word)'],
+  ['its progress has no reader', '2> >(true)'],
+])
+  test(`a shadow compares reads and reports if ${situation}`, async () => {
+    await using ensemble = await startEnsemble(3)
+    const shell = ['bash', '-c', `exec "$@" ${suffix}`, 'bash']
+    const args = ['--server', ensemble.connectString, '--data-dir', scratchDirectory('shadow')]
+    const program = new QuorateProgram([...shell, ...quorateFromSource.prefix])
+    const { status, output, errors } = await program.run(['shadow', ...args, '--for', '5s'])
+    assert.equal(status, 0, output + errors)
+    assert.match(output, / and [1-9]\d* reads/)
+  })
