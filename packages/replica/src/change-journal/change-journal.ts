@@ -80,6 +80,7 @@ export class ChangeJournal extends JournalQueries {
     this.#writer = new ChunkWriter(
       parts.platform,
       parts.settings.referredBytesMin,
+      this.chunks,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
     this.recorder = {
@@ -89,9 +90,9 @@ export class ChangeJournal extends JournalQueries {
     }
   }
 
-  /** The time of the last transaction that this process has applied, or 0. */
+  /** The time of the last transaction that this process has applied, or else of the last retained change. */
   get lastTxnMs(): number {
-    return this.#writer.timeMs
+    return this.#writer.timeMs || (this.open?.lastMs ?? 0)
   }
 
   /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */

@@ -72,6 +72,14 @@ export class ChunkList {
     return this.#chunks[this.firstLiveIndex]?.from ?? nowhere
   }
 
+  /** How much more memory may wait for the disk, without counting on the cache. */
+  get unwrittenBytesLeft(): number {
+    let bytes = this.#parts.unwrittenBytesMax
+    for (const { place, content } of this.#cached)
+      if (place?.isWritten === false) bytes -= content!.bytes.length
+    return bytes
+  }
+
   /** The last chunk that covers the zxid, if only by beginning there. */
   at(zxid: Zxid): Chunk | undefined {
     const chunk = this.#chunks[this.#countBefore(zxid + 1) - 1]

@@ -30,6 +30,7 @@ import {
   writeChecksums,
   writeLoan,
 } from './chunk.ts'
+import type { ChunkList } from './chunk-list.ts'
 import { hasTypesNote, noteOfType } from './deleted-types.ts'
 
 interface OpenContent extends ChunkContent {
@@ -48,8 +49,6 @@ const sparesMax = 16
 const bufferBytesMin = 1_024
 /** Previous states would double the size of the journal under a heavy load, so they have a budget. */
 const previousBytesPerSecond = 4 * 1_048_576
-/** An undo needs deleted values, so they are outside that budget until their entry has this size. */
-const deletedBytesPerEntryMax = 32 * 1_048_576
 const hotNodeMs = 1_000
 /** What a blocking read of the store takes from that budget, in addition to the value. */
 const storeReadBytes = 131_072
@@ -71,6 +70,7 @@ export class ChunkWriter implements ChangeRecorder {
   #txnStart = 0
   #logZxid: Zxid = 0
   readonly #platform: Platform
+  readonly #chunks: ChunkList
   /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
   #markerZxid = 0
   readonly #isRecorded: PathFilter | undefined
@@ -91,7 +91,13 @@ export class ChunkWriter implements ChangeRecorder {
   #budgetBytes = 0
   #hasDeletion = false
 
-  constructor(platform: Platform, referredBytesMin: number, isRecorded: PathFilter | undefined) {
+  constructor(
+    platform: Platform,
+    referredBytesMin: number,
+    chunks: ChunkList,
+    isRecorded: PathFilter | undefined,
+  ) {
+    this.#chunks = chunks
     this.#referredBytesMin = referredBytesMin
     this.#platform = platform
     this.#isRecorded = isRecorded
@@ -225,8 +231,7 @@ export class ChunkWriter implements ChangeRecorder {
     this.#hasDeletion = true
     if (kind === 'container' || kind === 'ttl')
       this.addNote(noteOfType(znodes.czxid(node), znodes.pathText(node), nodeTypeOf(tree, node)))
-    const isShort = this.#writer.position - this.#entryAt < deletedBytesPerEntryMax
-    this.#addPreviousState(node, isShort && kind !== 'session')
+    this.#addPreviousState(node, kind !== 'session')
     this.#setType(this.#reserve(5), ChangeType.deleted, node)
     this.#writer.writeInt(this.#parentAclIndexOf(node))
     this.#writer.writeSpan(bytes, start, end)
@@ -350,16 +355,26 @@ export class ChunkWriter implements ChangeRecorder {
     this.#tree!.setStat(node, this.content.view, at)
   }
 
-  #addPreviousState(node: number, isNeeded = false): void {
+  #addPreviousState(node: number, isDeleted = false): void {
     const { znodes } = this.#tree!
     if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
     // Under a heavy load, segments are so short that these would be a large part of them.
     const isHot = this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs
     if (isHot && znodes.dataLength(node) >= this.#referredBytesMin) return
-    if (!isNeeded && !this.#takeBudget(node)) return
+    if (!(isDeleted ? this.#keepsDeleted(node) : this.#takeBudget(node))) return
     this.#writer.writeByte(previousStateTag)
     znodes.writeData(node, this.#writer)
     this.#addStat(node)
+  }
+
+  /**
+   * An undo needs deleted values, so they are outside the budget. But the chunk's buffer, which grows by doubling, must be able to wait
+   * for the disk: dropping it would end the history and every change stream.
+   */
+  #keepsDeleted(node: number): boolean {
+    const entryBytes = this.#writer.position - this.#entryAt
+    if (2 * entryBytes < this.#chunks.unwrittenBytesLeft) return true
+    return entryBytes < previousBytesPerSecond && this.#takeBudget(node)
   }
 
   #takeBudget(node: number): boolean {

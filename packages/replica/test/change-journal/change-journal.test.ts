@@ -313,6 +313,33 @@ test('the values of deleted nodes are outside that budget', () => {
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 40)
 })
 
+test('deleted values do not cost the history while they wait for the disk', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const limits = { bytesMax: 32 << 20, cacheBytes: 1 << 20, heavyBytesPerSecond: 1e12 }
+  const server = new JournalServer({ disk, ...limits })
+  const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
+  const body = create('/', 'x'.repeat(250_000))
+  for (const path of paths) {
+    server.commit({ ...body, path } as TxnBody)
+    while (disk.completeNext());
+  }
+  server.wallMs += dayMs
+  server.journal.ticked()
+  while (disk.completeNext());
+  const before = server.journal.end
+  server.commit({ type: OpCode.multi, txns: paths.map((path) => remove(path)) }, create('/next'))
+  assert.deepEqual([server.codes, server.journal.check(before)], [[], 'ok'])
+})
+
+test('the time of the last change survives a restart that replays nothing', () => {
+  const machine = new StoredMachine()
+  const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
+  server.wallMs += 1_000
+  server.commit(create('/a'))
+  server.test.history.close(() => server.start())
+  assert.equal(server.journal.lastTxnMs, startMs + 1_000)
+})
+
 test('on a full disk the journal removes its files, keeps the newest changes, and later writes again', () => {
   const space = { capacityBytes: 5_000 }
   const disk = new MemoryDisk(space)

@@ -23,7 +23,7 @@ import { maskDigests } from '@quorate/tree'
 import { isWithin } from '@quorate/tree/internal'
 import { DeletedTypes, unknownType } from '../../change-journal/deleted-types.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
-import type { ChangeSource } from './change-source.ts'
+import { blockingReadsOf, blockingReadsPerPageMax, type ChangeSource } from './change-source.ts'
 import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
 import type { CursorProblem } from './cursor-check.ts'
 import { type HistoryQuery, noStat, recordBytes } from './history-builder.ts'
@@ -83,7 +83,9 @@ export class SubtreeHistory {
 
   /** @returns how many changes of the current entry have been passed, or undefined at the journal's beginning */
   #addChanges(entries: JournalReader, before: HistoryCursor | undefined): number | undefined {
-    const { scanBytes, pageBytes } = this.#source.limits
+    const { tree, limits } = this.#source
+    const { scanBytes, pageBytes } = limits
+    const readsMax = blockingReadsOf(tree) + blockingReadsPerPageMax
     for (let isFirst = true; entries.nextEntry(); isFirst = false) {
       let index = entries.zxid === before?.zxid ? before.index : 0
       if (entries.timeMs <= this.#query.sinceMs) return index
@@ -92,7 +94,7 @@ export class SubtreeHistory {
       for (let at = entries.nextChangeAt; entries.nextChange(); at = entries.nextChangeAt)
         if (this.#covers(entries.bytes, entries.pathStart, entries.pathEnd)) offsets.push(at)
       for (; index < offsets.length; index++) {
-        if (this.costBytes >= pageBytes) return index
+        if (this.costBytes >= pageBytes || blockingReadsOf(tree) >= readsMax) return index
         entries.nextChangeAt = offsets.at(-1 - index)!
         entries.nextChange()
         this.costBytes += recordBytes + entries.pathEnd - entries.pathStart

@@ -10,7 +10,7 @@ import {
   utf8Decode,
 } from '@quorate/protocol'
 import { DeletedTypes, unknownType } from '../../../src/change-journal/deleted-types.ts'
-import { multi, ownerAcl, put, scene, setOp } from './stream-fixture.ts'
+import { createOp, multi, ownerAcl, put, scene, setOp } from './stream-fixture.ts'
 
 const request = { path: '/app/a', before: null, group: 0, sinceMs: -1 }
 
@@ -32,6 +32,29 @@ test('pages of any size have each readable write of the subtree once, newest fir
     }
     assert.deepEqual(read(null), ['4', '3', '2', '1'])
   }
+})
+
+test('each page makes few blocking reads of a stored tree', () => {
+  const { world, leader, writer } = scene({ storedIds: [1] })
+  put(writer, '/app/a')
+  multi(
+    writer,
+    Array.from({ length: 300 }, (_, i) => createOp(`/app/a/${i}`)),
+  )
+  world.run(500)
+  const storage = leader.member.tree.storage!
+  const client = leader.connectedClient({ capabilities: Capability.subtreeHistory })
+  const count = (before: Uint8Array | null): number => {
+    const readsBefore = storage.blockingReads
+    const { body } = client.ask(OpCode.getSubtreeHistory, subtreeHistoryRequest, {
+      ...request,
+      before,
+    })
+    assert.ok(storage.blockingReads - readsBefore < 80)
+    const { records, next } = decode(subtreePage, body)
+    return records.length + (next ? count(next) : 0)
+  }
+  assert.equal(count(null), 301)
 })
 
 test('the operation is unknown to a client that has not announced it', () => {
