@@ -73,9 +73,7 @@ async function addHistory(
   const history = new HistorySource(zk, scope)
   const period = await history.period()
   if (period === undefined) return []
-  await history.scan(Math.max(timeMs, period.fromMs)).catch((error: unknown) => {
-    if (!(error instanceof UndoError)) throw error
-  })
+  await history.scanAvailable(Math.max(timeMs, period.fromMs))
   return Array.from(history.traceByPath, ([path, { first, sequence }]) => {
     const node = past.get(path)
     if (node !== undefined) node.sequence = Math.max(node.sequence, sequence)

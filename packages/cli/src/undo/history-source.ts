@@ -81,6 +81,24 @@ export class HistorySource {
     )
   }
 
+  /** Like {@link scan}, as far as the servers answer. */
+  async scanAvailable(sinceMs: number): Promise<void> {
+    await this.scan(sinceMs).catch((error: unknown) => {
+      if (!(error instanceof UndoError)) throw error
+    })
+  }
+
+  /** The nodes that were written or deleted after the time, without those that the servers may have deleted themselves. */
+  async changedSince(sinceMs: number): Promise<ReadonlySet<string>> {
+    await this.scanAvailable(sinceMs)
+    const paths = new Set<string>()
+    for (const [path, { first }] of this.traceByPath) {
+      const { type = 'persistent' } = kindOf(first.nodeType) ?? {}
+      if (first.type !== ChangeType.created && type === 'persistent') paths.add(path)
+    }
+    return paths
+  }
+
   /** @throws UndoError */
   async read(timeMs: number): Promise<PastNodes> {
     const pageByGroup = await this.scan(timeMs)

@@ -79,7 +79,8 @@ async function prepare(
   const period = await history.period()
   const endMs = period?.untilMs ?? Date.now()
   const isConcurrent = (atMs: number): boolean => startMs < atMs && atMs <= endMs
-  const steps = planUndo({ ...states, root, rights, isConcurrent })
+  const changedPaths = await new HistorySource(zk, scope).changedSince(startMs)
+  const steps = planUndo({ ...states, root, rights, isConcurrent, changedPaths })
   checkWrites(steps, options, messages)
   const source = period === undefined && from !== undefined ? ['--from', from] : []
   const words = [root, '--to-time', formatTime(endMs), ...source, ...options.sharedWords, '--yes']

@@ -41,13 +41,15 @@ export interface Comparison {
   readonly rights: UserRights
   /** Whether a write at this time happened while the states were read. */
   readonly isConcurrent: (timeMs: number) => boolean
+  /** What the history shows to have changed meanwhile. No Stat has the time of a deletion or of an ACL change. */
+  readonly changedPaths: ReadonlySet<string>
 }
 
 export const concurrentChange = 'another client has changed it meanwhile'
 
 /** @returns the steps, depth first @throws UndoError */
 export function planUndo(comparison: Comparison): readonly Step[] {
-  const { past, live, isConcurrent } = comparison
+  const { past, live, isConcurrent, changedPaths } = comparison
   const stepByPath = new Map<string, Step>()
   const keys = Array.from(new Set([...past.keys(), ...live.keys()]), (it) =>
     it.replaceAll('/', '\0'),
@@ -59,7 +61,9 @@ export function planUndo(comparison: Comparison): readonly Step[] {
       sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
     }
     stepByPath.set(path, step)
-    if (step.live === undefined || !past.has(path)) continue
+    if (!past.has(path)) continue
+    if (changedPaths.has(path) && !isBack(step)) step.problem = concurrentChange
+    if (step.live === undefined || step.problem !== undefined) continue
     const { ephemeralOwner, mtime } = step.live.stat
     if (ephemeralOwner !== 0n) step.problem = step.past && 'an ephemeral node has its path'
     else if (isConcurrent(mtime) && !hasValue(step.past, step.live)) step.problem = concurrentChange
@@ -75,6 +79,11 @@ export function planUndo(comparison: Comparison): readonly Step[] {
 
 export function hasValue(a: NodeState | undefined, { value }: NodeState): boolean {
   return a?.value && value ? Buffer.compare(a.value, value) === 0 : a?.value === value
+}
+
+function isBack({ past, live }: Step): boolean {
+  if (live === undefined) return past === undefined
+  return hasValue(past, live) && isDeepStrictEqual(past?.acl, live.acl)
 }
 
 function hasOtherKind({ past, live }: Step): boolean {

@@ -194,8 +194,14 @@ export class UndoWriter {
   async #setAcl(step: Step, acl: readonly Acl[]): Promise<boolean> {
     const { czxid, version, aversion } = this.#expected(step)
     const result = await attempt(async () => {
-      if (await this.#isUnchanged(step))
-        return await this.#zk.setAcl(step.path, acl, { version: aversion })
+      if (await this.#isUnchanged(step)) {
+        const stat = await this.#zk.setAcl(step.path, acl, { version: aversion })
+        if (stat.czxid !== czxid || stat.version === version) return stat
+        // Another client has just written a value, which was meant for the readers of the ACL before.
+        const before = this.#interim.has(step) ? openAclOf(step)! : step.live!.acl
+        if (!isMasked(before)) await this.#zk.setAcl(step.path, before, { version: stat.aversion })
+        return undefined
+      }
       const now = await this.#zk.getAcl(step.path)
       return isDeepStrictEqual(now.acl, acl) ? now.stat : undefined
     })

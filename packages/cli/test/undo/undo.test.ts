@@ -8,6 +8,7 @@ import { digestId } from '@quorate/protocol'
 import { startServer } from '@quorate/testkit'
 import { sequenceMarker } from '@quorate/tree/internal'
 import { Prng } from '../../../simulator/src/prng.ts'
+import { HistorySource } from '../../src/undo/history-source.ts'
 import { run } from '../../src/undo/undo-command.ts'
 import { UndoWriter } from '../../src/undo/undo-writer.ts'
 import { BackedUpServer } from '../restore/backed-up-server.ts'
@@ -155,6 +156,48 @@ test('concurrent changes are reported and kept, even of a node that has its vers
   for (const path of paths) assert.equal(await zk.get(path), 'theirs')
   const { value, stat } = await zk.getWithStat('/c')
   assert.deepEqual([value, stat.version], ['old', 2])
+})
+
+test('an ACL change or a delete during the comparison is reported and kept', async (t) => {
+  const paths = ['/m/closed', '/m/deleted']
+  for (const path of ['/m', ...paths]) await zk.create(path, 'old')
+  const time = await mark()
+  await zk.set('/m', '')
+  const { mock } = t.mock.method(
+    HistorySource.prototype,
+    'read',
+    async function (this: HistorySource, timeMs: number) {
+      mock.restore()
+      await mark()
+      await zk.setAcl('/m/closed', [of('app')])
+      await zk.delete('/m/deleted')
+      return await this.read(timeMs)
+    },
+  )
+  const { code, output } = await undo('/m', time, '--yes', '--json', ...as('app'))
+  assert.deepEqual(
+    [code, (JSON.parse(output) as UndoResult).conflicts.map(({ path }) => path)],
+    [1, paths],
+  )
+  assert.deepEqual((await zk.getAcl('/m/closed')).acl, [of('app')])
+  assert.deepEqual([await zk.get('/m'), await zk.children('/m')], ['old', ['closed']])
+})
+
+test('a value that is written just before its ACL is widened gets the narrow ACL again', async (t) => {
+  await zk.create('/w', 'public')
+  const time = await mark()
+  await zk.setAcl('/w', [of('app')])
+  const { mock } = t.mock.method(
+    ZooKeeper.prototype,
+    'setAcl',
+    async function (this: ZooKeeper, ...args: Parameters<ZooKeeper['setAcl']>) {
+      mock.restore()
+      await zk.set('/w', 'secret')
+      return await this.setAcl(...args)
+    },
+  )
+  await refused(/UNDO_INCOMPLETE/, '/w', time, ...as('app'))
+  assert.deepEqual((await zk.getAcl('/w')).acl, [of('app')])
 })
 
 test('neither value is ever readable under the ACL of the other, also after an interruption', async (t) => {
