@@ -138,6 +138,11 @@ export class Tree extends DeprecatedTreeMembers {
     return txnPaths(bytes, start, end)
   }
 
+  /** Whether the value of a stored node should be prefetched before it is deleted. It is for Quorate's replica, and is unsupported. */
+  get readsDeletedValues(): boolean {
+    return this.#options.recorder?.changes.readsDeletedValues === true
+  }
+
   get lastZxid(): Zxid {
     return this.#state.lastZxid
   }

@@ -79,7 +79,7 @@ export class ChangeJournal extends JournalQueries {
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
-      parts.settings.referredBytesMin,
+      parts.settings,
       this.chunks,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )

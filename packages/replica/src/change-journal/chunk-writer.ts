@@ -32,6 +32,8 @@ import {
 } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { hasTypesNote, noteOfType } from './deleted-types.ts'
+import { DeletionMeter } from './deletion-meter.ts'
+import type { JournalSettings } from './journal-settings.ts'
 
 interface OpenContent extends ChunkContent {
   readonly acls: (readonly Acl[])[]
@@ -71,6 +73,7 @@ export class ChunkWriter implements ChangeRecorder {
   #logZxid: Zxid = 0
   readonly #platform: Platform
   readonly #chunks: ChunkList
+  readonly #deletions: DeletionMeter
   /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
   #markerZxid = 0
   readonly #isRecorded: PathFilter | undefined
@@ -93,12 +96,13 @@ export class ChunkWriter implements ChangeRecorder {
 
   constructor(
     platform: Platform,
-    referredBytesMin: number,
+    settings: JournalSettings,
     chunks: ChunkList,
     isRecorded: PathFilter | undefined,
   ) {
     this.#chunks = chunks
-    this.#referredBytesMin = referredBytesMin
+    this.#referredBytesMin = settings.referredBytesMin
+    this.#deletions = new DeletionMeter(settings)
     this.#platform = platform
     this.#isRecorded = isRecorded
     this.#aclVectors = new JuteWriter(64, platform)
@@ -113,6 +117,10 @@ export class ChunkWriter implements ChangeRecorder {
 
   get timeMs(): number {
     return this.#timeMs
+  }
+
+  get readsDeletedValues(): boolean {
+    return this.#deletions.hasRoomSoon(this.#timeMs)
   }
 
   /** Whether the current entry has a change or a marker. */
@@ -368,12 +376,16 @@ export class ChunkWriter implements ChangeRecorder {
   }
 
   /**
-   * An undo needs deleted values, so they are outside the budget. But the chunk's buffer, which grows by doubling, must be able to wait
-   * for the disk: dropping it would end the history and every change stream.
+   * An undo needs deleted values, so a burst of them is outside the budget. But the chunk's buffer, which grows by doubling, must be able
+   * to wait for the disk: dropping it would end the history and every change stream.
    */
   #keepsDeleted(node: number): boolean {
     const entryBytes = this.#writer.position - this.#entryAt
-    if (2 * entryBytes < this.#chunks.unwrittenBytesLeft) return true
+    const isBurst = this.#deletions.add(
+      statLength + this.#tree!.znodes.dataLength(node),
+      this.#timeMs,
+    )
+    if (isBurst && 2 * entryBytes < this.#chunks.unwrittenBytesLeft) return true
     return entryBytes < previousBytesPerSecond && this.#takeBudget(node)
   }
 

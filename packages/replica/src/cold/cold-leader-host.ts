@@ -15,12 +15,13 @@ import { RequestPaths } from './request-paths.ts'
 export class ColdLeaderHost implements LeaderHost {
   readonly #host: LeaderHost
   readonly #cold: ColdReads
-  readonly #paths = new RequestPaths(true)
+  readonly #paths: RequestPaths
   readonly #queues = new Map<Learner, LoadQueue>()
 
   constructor(host: LeaderHost, cold: ColdReads) {
     this.#host = host
     this.#cold = cold
+    this.#paths = new RequestPaths(cold.tree)
   }
 
   /** Call it at the end of each event-loop iteration. */

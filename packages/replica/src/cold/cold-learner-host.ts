@@ -34,8 +34,7 @@ export class ColdLearnerHost implements LearnerHost {
 
   deliver(proposal: Proposal): void {
     const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes)
-    // The change journal keeps the value of a deleted node.
-    const readsData = deletesNodes(proposal.bytes)
+    const readsData = deletesNodes(proposal.bytes) && this.#cold.tree.readsDeletedValues
     if (this.#queue.isEmpty && this.#areCached(paths, readsData)) {
       this.#host.deliver(proposal)
       return

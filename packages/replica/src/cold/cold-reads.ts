@@ -48,12 +48,13 @@ export class ColdReads {
   readonly #ports: ColdPorts
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
-  readonly #writePaths = new RequestPaths(true)
+  readonly #writePaths: RequestPaths
   #readsAtTurnStart: number
   #isStopped = false
 
   constructor(tree: Tree, storage: TreeStorage, platform: Platform, ports: ColdPorts) {
     this.tree = tree
+    this.#writePaths = new RequestPaths(tree)
     this.storage = storage
     this.platform = platform
     this.#ports = ports

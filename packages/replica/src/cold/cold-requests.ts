@@ -50,7 +50,7 @@ export class ColdRequests {
   readonly #cold: ColdReads
   readonly #clock: { readonly nowMs: number }
   #preparesWrites = false
-  #paths = new RequestPaths(false)
+  #paths = new RequestPaths()
   readonly #scans: ChildListScans
   /** Oldest first. */
   readonly #holds = new Map<ClientConnection, Hold>()
@@ -68,7 +68,7 @@ export class ColdRequests {
   /** @param preparesWrites whether this server reads the nodes that a write names */
   termStarted(preparesWrites: boolean): void {
     this.#preparesWrites = preparesWrites
-    this.#paths = new RequestPaths(preparesWrites)
+    this.#paths = new RequestPaths(preparesWrites ? this.#cold.tree : undefined)
   }
 
   renewBudget(): void {

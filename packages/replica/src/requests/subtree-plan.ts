@@ -124,8 +124,7 @@ function chooseNodes(
     if (valueBytes > valueBytesMax && !mayFitInOneStep) break
     valueBytes += znodes.dataLength(node)
     if (nodes.push(node) === limit || node === top) break
-    // The change journal will read the value.
-    if (storage?.dataIsCached(node) === false) valueReads++
+    if (tree.readsDeletedValues && storage?.dataIsCached(node) === false) valueReads++
     const reads = (storage?.blockingReads ?? 0) - readsAtStart + valueReads
     if (reads < blockingReadsPerTurnMax) continue
     if (!mayFitInOneStep) break
