@@ -38,6 +38,7 @@ const regressions = [
   '--seed 912601019 --faults drill.graceful-stops',
   '--seed 912601019 --clients 6 --load 60 --duration-ms 5000',
   '--seed 5 --storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
+  '--seed 15 --consensus paxos --storage mixed --duration-ms 8000 --clients 6 --load 60',
   '--seed 440797722 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
 ]
 const short = '--duration-ms 8000'
@@ -92,7 +93,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['accept/tooz', 45, 'light', acceptance('tooz', { passed: 83, skipped: 8 })],
     ['accept/zkcli', 30, 'light', acceptance('zkcli', { passed: 148 })],
     ['slow/scripts', 290, 'light', slow('{scripts,.ci}/test/*')],
-    ['slow/cli', 265, 'light', slow('packages/{cli,data-tools}/test/{.,!(ensemble|server|restore|recover)}/*')],
+    ['slow/cli', 320, 'light', slow('packages/{cli,data-tools}/test/{.,!(ensemble|server|restore|recover)}/*')],
     ['slow/launch', 185, 'light', slow('packages/cli/test/{ensemble,server}/*')],
     ['slow/restore', 300, 'light', slow('packages/{cli,data-tools}/test/{restore,recover}/*')],
     ['slow/server', 290, 'light', slow('packages/{admin,server}/test/**/*')],

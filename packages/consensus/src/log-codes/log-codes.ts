@@ -241,6 +241,7 @@ const table = {
   PROPOSAL_GAP: { area: 'roles', level: 'warn', meaning: 'A proposal does not directly follow the last logged transaction. The first time during synchronisation, the server requests a snapshot instead of ending its role.', action: 'If it repeats, check the leader for missing log files.' },
   PROPOSAL_MISLABELLED: { area: 'roles', level: 'warn', meaning: 'A proposal and its transaction have different zxids.', action: 'If it repeats, report a bug with the logs of both servers.' },
   COMMIT_OUT_OF_ORDER: { area: 'roles', level: 'warn', meaning: 'A commit is not for the next outstanding proposal.', action: 'If it repeats, report a bug with the logs of both servers.' },
+  SNAP_BEHIND: { area: 'roles', level: 'warn', meaning: 'A server that is repairing its store refused a snapshot that ends before its own log.', action: 'It retries. On an idle ensemble, make a write.' },
   SNAP_UNREADABLE: { area: 'roles', level: 'warn', meaning: 'The leader’s snapshot cannot be read.', action: 'If it repeats, check the leader’s log.' },
   HISTORY_FETCHED: { area: 'roles', level: 'warn', meaning: 'This elected server has fetched a voter’s newer history.' },
   HISTORY_FETCH_FAILED: { area: 'roles', level: 'warn', meaning: 'A voter’s history arrived incomplete or invalid.', action: 'If it repeats, check that voter’s log and the network.' },

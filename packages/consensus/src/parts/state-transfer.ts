@@ -15,7 +15,8 @@ export function openImageFor(
 
 /** The log code and the reason with which a role ends because a `StateReceiver` has refused its stream. */
 export function describeRefusal(error: Error): [LogCode, string] {
-  return (error as { readonly code?: unknown }).code === 'STORE_COPY_FAILED'
-    ? ['STORE_COPY_FAILED', error.message]
+  const { code } = error as { readonly code?: unknown }
+  return code === 'STORE_COPY_FAILED' || code === 'SNAP_BEHIND'
+    ? [code, error.message]
     : ['SNAP_UNREADABLE', `cannot read the received snapshot: ${error.message}`]
 }

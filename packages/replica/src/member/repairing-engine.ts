@@ -193,9 +193,8 @@ function raiseEpoch(history: MemberHistory, epoch: number, done: () => void): vo
 
 function refusal(zxid: Zxid, lastZxid: Zxid): StateReceiver {
   const refuse = (): never => {
-    throw new Error(
-      `it ends at zxid 0x${formatZxid(zxid)}, and this server's log ends at 0x${formatZxid(lastZxid)}. Waiting for a current leader with a later transaction`,
-    )
+    const message = `the leader's snapshot ends at zxid 0x${formatZxid(zxid)}, and this server's log ends at 0x${formatZxid(lastZxid)}. Waiting for a current leader with a later transaction`
+    throw Object.assign(new Error(message), { code: 'SNAP_BEHIND' })
   }
   return { queuedBytes: 0, onDrained: undefined, push: refuse, install: refuse, abort() {} }
 }
