@@ -102,7 +102,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['slow/scenarios', 240, 'light', slow('packages/simulator/test/{!(*seeds),client/*,scenarios/*}')],
     ['slow/partitions', 225, 'light', slow('packages/simulator/test/partitions/**/*')],
     ['slow/mutants', 115, 'alone', slow('packages/simulator/test/planted/*')],
-    ['interop/access', 110, 'light', interop('access/*')],
+    ['interop/access', 170, 'light', interop('access/*')],
     ['interop/chart', 295, 'light', interop('deploy/chart{,-values}', 'kubernetes')],
     ['interop/chart-upgrade', 240, 'light', interop('deploy/chart-upgrade', 'kubernetes')],
     ['interop/client', 255, 'light', interop('client/!(installation)')],

@@ -5,6 +5,7 @@ import { ZooKeeper } from '@quorate/client'
 import { CertificateAuthority } from '../../harness/certificates.ts'
 import { JoinedCluster } from '../../harness/joined-cluster.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
+import { until } from '../../harness/wait.ts'
 import { adminLines, administrator, logIn, passwordFile } from './administrator.ts'
 
 const authority = new CertificateAuthority(scratchDirectory('revocation'))
@@ -42,7 +43,11 @@ test(
   async (t) => {
     await using cluster = new JoinedCluster({ configuration })
     for (let i = 0; i < 3; i++) await (await cluster.add()).awaitServing()
-    for (const member of cluster.members.slice(1)) await member.awaitServing('follower')
+    // A promotion can change the leader.
+    for (const member of cluster.members)
+      await until(async () => (await member.awaitServing()).mode !== 'observer', {
+        timeoutMs: 60_000,
+      })
     const quorate = administrator(cluster.connectString, {
       QUORATE_TLS_CA: authority.cert,
       QUORATE_TLS_CERT: shared.store,

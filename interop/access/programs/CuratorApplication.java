@@ -48,8 +48,12 @@ public class CuratorApplication {
             client.close();
         }
         CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
-                // Curator reads /zookeeper/config as usual, but must stay with the test's proxy.
-                .ensembleProvider(new FixedEnsembleProvider(address, false))
+                // Curator reads /zookeeper/config as usual, but must stay with the test's proxy. Other addresses would make it
+                // replace its session, and lose its watches, at the next disconnect.
+                .ensembleProvider(new FixedEnsembleProvider(address, false) {
+                    @Override
+                    public void setConnectionString(String ignored) {}
+                })
                 .namespace(root.substring(1))
                 .retryPolicy(new RetryForever(100));
         if (mechanism.equals("sasl")) configureJaas(user, password);
