@@ -41,8 +41,8 @@ import {
   readTextFile,
 } from './sources/config-text.ts'
 import { type Environment, findJavaOptions } from './sources/java-options.ts'
-import { liveConfigOf } from './reload/live-config.ts'
-import type { ConfigState } from './reload/reload-plan.ts'
+import { type LiveConfig, liveConfigOf } from './reload/live-config.ts'
+import type { RawSetting } from './raw-setting.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 
 export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSecretConfig {
@@ -163,6 +163,17 @@ export interface ResolvedConfig {
   readonly notices: readonly ConfigNotice[]
   /** Each value that the server runs with, and each one that is set without effect. */
   readonly settings: readonly EffectiveSetting[]
+}
+
+/** A resolved configuration in a form that can cross threads. */
+export interface ConfigState extends Omit<ResolvedConfig, 'config'> {
+  readonly live: LiveConfig
+  /** The winning assignments. They include secrets. */
+  readonly assignmentByName: ReadonlyMap<string, RawSetting>
+  /** Undefined on a standalone server. `isKept`: the server writes it to its files. */
+  readonly membership:
+    | { readonly text: string; readonly version: number; readonly isKept: boolean }
+    | undefined
 }
 
 /** The configuration of a server without a zoo.cfg. Only this machine can reach it. */

@@ -1,23 +1,19 @@
 /** The part of a configuration that a running server can change. It comes from the keys that are marked `isReloadable`. */
 import { whitelistOf } from '../admin/whitelist.ts'
 import { backupOf } from '../backup-config.ts'
-import type { ServerConfig } from '../server-config.ts'
 import type { Settings } from '../settings.ts'
 import { type RetentionSettings, retentionOf } from '../storage-config.ts'
 
-export type LiveConfig = RetentionSettings &
-  Pick<
-    ServerConfig,
-    | 'backup'
-    | 'drainTimeoutMs'
-    | 'fourLetterWords'
-    | 'fsyncWarningMs'
-    | 'keeperControlWords'
-    | 'logLevel'
-    | 'maxClientCnxns'
-    | 'maxCnxns'
-    | 'slowRequestMs'
-  >
+/** `ServerConfig` describes the fields. */
+export interface LiveConfig
+  extends RetentionSettings, ReturnType<typeof whitelistOf>, ReturnType<typeof backupOf> {
+  readonly drainTimeoutMs?: number
+  readonly fsyncWarningMs: number
+  readonly logLevel: string
+  readonly maxClientCnxns: number
+  readonly maxCnxns: number
+  readonly slowRequestMs?: number
+}
 
 /** Does no I/O. @throws ConfigError */
 export function liveConfigOf(settings: Settings): LiveConfig {
@@ -35,6 +31,6 @@ export function liveConfigOf(settings: Settings): LiveConfig {
 }
 
 /** Changes `config` in place, so that all parts that share it see the new values. The caller must own it. */
-export function assignLive(config: ServerConfig, live: LiveConfig): void {
+export function assignLive(config: Partial<LiveConfig>, live: LiveConfig): void {
   Object.assign(config, { backup: undefined }, live)
 }

@@ -8,22 +8,10 @@
 import type { Membership } from '@quorate/consensus'
 import { findKey } from '../config-keys.ts'
 import { ConfigError, type ConfigNotice } from '../config-problem.ts'
-import type { RawSetting } from '../raw-setting.ts'
 import { hidden } from '../secrets.ts'
-import type { ResolvedConfig } from '../server-config.ts'
+import type { ConfigState } from '../server-config.ts'
 import { Settings } from '../settings.ts'
-import { type LiveConfig, liveConfigOf } from './live-config.ts'
-
-/** A resolved configuration in a form that can cross threads. */
-export interface ConfigState extends Omit<ResolvedConfig, 'config'> {
-  readonly live: LiveConfig
-  /** The winning assignments. They include secrets. */
-  readonly assignmentByName: ReadonlyMap<string, RawSetting>
-  /** Undefined on a standalone server. `isKept`: the server writes it to its files. */
-  readonly membership:
-    | (Pick<Membership, 'text' | 'version'> & { readonly isKept: boolean })
-    | undefined
-}
+import { liveConfigOf } from './live-config.ts'
 
 /** The values are printable, with secrets hidden. Null means that the key has no value. */
 export interface SettingChange {
