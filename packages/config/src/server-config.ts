@@ -12,14 +12,14 @@ import {
   sessionSecretOf,
 } from './security/security-config.ts'
 import { autoscaleOf } from './scaling/autoscale-config.ts'
-import type { BackupConfig } from './backup-config.ts'
-import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
+import type { BackupConfig } from './storage/backup-config.ts'
+import { clientAddressOf, staticClientAddressOf } from './ensemble/client-address.ts'
 import { clientPortsOf, type ClientTlsConfig } from './security/client-tls-config.ts'
 import { type AutopilotConfig, autopilotOf } from './scaling/autopilot-config.ts'
-import { ConfigError, type ConfigNotice, printable } from './config-problem.ts'
-import { consensusOf } from './consensus-config.ts'
-import { directoriesOf } from './directories.ts'
-import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble-config.ts'
+import { ConfigError, type ConfigNotice, printable } from './problems/config-problem.ts'
+import { consensusOf } from './ensemble/consensus-config.ts'
+import { directoriesOf } from './storage/directories.ts'
+import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble/ensemble-config.ts'
 import { findEnrolment, joinOf } from './scaling/join-config.ts'
 import type { JoinConfig } from './scaling/join-settings.ts'
 import { type PartitionConfig, partitionsOf } from './scaling/partition-config.ts'
@@ -31,9 +31,13 @@ import {
   type JaasSource,
   jaasSourceOf,
 } from './security/sasl-config.ts'
-import { type EffectiveSetting, Settings } from './settings.ts'
-import { noticeDisagreements, noticeInertKeys, noticeInferredSettings } from './source-notices.ts'
-import { storageOf, type StorageSettings } from './storage-config.ts'
+import { type EffectiveSetting, Settings } from './settings/settings.ts'
+import {
+  noticeDisagreements,
+  noticeInertKeys,
+  noticeInferredSettings,
+} from './settings/source-notices.ts'
+import { storageOf, type StorageSettings } from './storage/storage-config.ts'
 import {
   type ConfigFile,
   type ConfigReading,
@@ -42,8 +46,8 @@ import {
 } from './sources/config-text.ts'
 import { type Environment, findJavaOptions } from './sources/java-options.ts'
 import { type LiveConfig, liveConfigOf } from './reload/live-config.ts'
-import type { RawSetting } from './raw-setting.ts'
-import { parseZooCfg } from './zoo-cfg.ts'
+import type { RawSetting } from './settings/raw-setting.ts'
+import { parseZooCfg } from './sources/zoo-cfg.ts'
 
 export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSecretConfig {
   /** The path of the configuration file. Undefined for the built-in default. */

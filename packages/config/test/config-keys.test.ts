@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { configKeys, findKey, findKeyOfProperty, nearestKey } from '../src/config-keys.ts'
-import { parseValue } from '../src/config-value.ts'
+import { configKeys, findKey, findKeyOfProperty, nearestKey } from '../src/keys/config-keys.ts'
+import { parseValue } from '../src/values/config-value.ts'
 
 describe('the table of configuration keys', () => {
   it('names every key and every property once', () => {

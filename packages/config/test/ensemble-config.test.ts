@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { resolve as absolute } from 'node:path'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { ConfigError } from '../src/config-problem.ts'
+import { ConfigError } from '../src/problems/config-problem.ts'
 import { type ConfigSources, resolveConfig } from '../src/server-config.ts'
 
 const base = 'dataDir=/d\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n'

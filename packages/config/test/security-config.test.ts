@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { digestId } from '@quorate/protocol'
-import { ConfigError } from '../src/config-problem.ts'
+import { ConfigError } from '../src/problems/config-problem.ts'
 import { replicaOptionsOf } from '../../server/src/lifecycle/server-options.ts'
 import { resolveLines, warningsOf } from './config-fixture.ts'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Settings } from '../src/settings.ts'
+import { Settings } from '../src/settings/settings.ts'
 import { noticeUnusedTlsKeys, tlsConfigOf, type TlsPrefix } from '../src/security/tls-config.ts'
-import { parseZooCfg } from '../src/zoo-cfg.ts'
+import { parseZooCfg } from '../src/sources/zoo-cfg.ts'
 
 function settingsOf(...lines: readonly string[]): Settings {
   const settings = new Settings()

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
-import { ConfigError } from '../src/config-problem.ts'
-import { parseZooCfg } from '../src/zoo-cfg.ts'
-import { type ClientPortEdit, editZooCfg, type ZooCfgEdit } from '../src/zoo-cfg-edit.ts'
+import { ConfigError } from '../src/problems/config-problem.ts'
+import { parseZooCfg } from '../src/sources/zoo-cfg.ts'
+import { type ClientPortEdit, editZooCfg, type ZooCfgEdit } from '../src/sources/zoo-cfg-edit.ts'
 
 const dynamicFile = '/c/zoo.cfg.dynamic.5'
 const kept: ClientPortEdit = { isErased: false, restored: undefined }

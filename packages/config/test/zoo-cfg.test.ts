@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { parseZooCfg } from '../src/zoo-cfg.ts'
+import { parseZooCfg } from '../src/sources/zoo-cfg.ts'
 
 function pairs(text: string): readonly string[] {
   return parseZooCfg(text, 'zoo.cfg').map(({ key, value, line }) => `${line}|${key}|${value}`)

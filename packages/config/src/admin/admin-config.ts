@@ -1,6 +1,6 @@
 /** The settings of the admin HTTP server. */
-import { commaList } from '../config-value.ts'
-import type { Settings } from '../settings.ts'
+import { commaList } from '../values/config-value.ts'
+import type { Settings } from '../settings/settings.ts'
 import { adminTlsPrefixOf, type TlsConfig, tlsConfigOf } from '../security/tls-config.ts'
 
 export interface AdminHttpsConfig {

@@ -1,6 +1,6 @@
 /** The `metricsProvider.*` keys, which configure a separate port for Prometheus. */
-import { describeSetting } from '../raw-setting.ts'
-import type { Settings } from '../settings.ts'
+import { describeSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface MetricsPortConfig {
   readonly address: string

@@ -9,7 +9,7 @@ import {
   onOff,
   port,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 export const adminKeys: readonly ConfigKey[] = keysOf('operation', [
   {

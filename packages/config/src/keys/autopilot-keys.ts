@@ -1,5 +1,5 @@
 /** Keys of autopilot, which chooses the voters of an ensemble. */
-import { type ConfigKey, integer, keysOf, milliseconds, onOff, text } from '../config-key.ts'
+import { type ConfigKey, integer, keysOf, milliseconds, onOff, text } from './config-key.ts'
 
 export const autopilotKeys: readonly ConfigKey[] = keysOf(
   'quorum',

@@ -1,5 +1,5 @@
 /** Keys for scaling with load. */
-import { type ConfigKey, integer, keysOf, milliseconds, onOff, text } from '../config-key.ts'
+import { type ConfigKey, integer, keysOf, milliseconds, onOff, text } from './config-key.ts'
 
 export const autoscaleKeys: readonly ConfigKey[] = keysOf(
   'quorum',

@@ -9,7 +9,7 @@ import {
   optionalInteger,
   port,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 const directory = text('a directory')
 const bindAddress = text('an IP address or a host name of this machine')

@@ -1,5 +1,5 @@
 /** Keys of servers that join an ensemble without server lines, and of the members that admit them. */
-import { type ConfigKey, keysOf, onOff, text } from '../config-key.ts'
+import { type ConfigKey, keysOf, onOff, text } from './config-key.ts'
 
 export const joinKeys: readonly ConfigKey[] = keysOf(
   'quorum',

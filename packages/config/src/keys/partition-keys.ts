@@ -1,6 +1,6 @@
 /** Keys for partitioning the tree over several consensus groups. */
 import { groupCountMax, partitionDefaults } from '@quorate/partition/settings'
-import { type ConfigKey, integer, keysOf, list, milliseconds, onOff, text } from '../config-key.ts'
+import { type ConfigKey, integer, keysOf, list, milliseconds, onOff, text } from './config-key.ts'
 
 export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
   {

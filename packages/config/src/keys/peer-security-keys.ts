@@ -1,5 +1,5 @@
 /** Keys of TLS and SASL between the members of an ensemble. */
-import { type ConfigKey, keysOf, onOff, text } from '../config-key.ts'
+import { type ConfigKey, keysOf, onOff, text } from './config-key.ts'
 
 export const peerSecurityKeys: readonly ConfigKey[] = keysOf(
   'quorum',

@@ -1,5 +1,5 @@
 /** Keys of the authentication providers for clients. */
-import { choice, type ConfigKey, keysOf, onOff, optionalInteger, text } from '../config-key.ts'
+import { choice, type ConfigKey, keysOf, onOff, optionalInteger, text } from './config-key.ts'
 
 export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {

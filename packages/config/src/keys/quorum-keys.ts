@@ -12,7 +12,7 @@ import {
   optionalInteger,
   port,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 const loop = 'one event loop serves all connections'
 const attempts =

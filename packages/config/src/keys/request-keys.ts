@@ -9,7 +9,7 @@ import {
   onOff,
   optionalInteger,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 const staleness =
   'queued requests are always dropped when their connection closes; use throttled_op_wait_time to limit their age'

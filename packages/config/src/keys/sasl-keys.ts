@@ -1,5 +1,5 @@
 /** Keys of SASL authentication for clients. */
-import { type ConfigKey, keysOf, onOff, text } from '../config-key.ts'
+import { type ConfigKey, keysOf, onOff, text } from './config-key.ts'
 
 export const saslKeys: readonly ConfigKey[] = keysOf('security', [
   {

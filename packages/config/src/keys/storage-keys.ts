@@ -10,7 +10,7 @@ import {
   onOff,
   optionalInteger,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 export const storageModes = ['memory', 'rocksdb'] as const
 export type StorageMode = (typeof storageModes)[number]

@@ -8,7 +8,7 @@ import {
   milliseconds,
   onOff,
   text,
-} from '../config-key.ts'
+} from './config-key.ts'
 
 function storeRows(store: string, contents: string): KeyRow[] {
   return [

@@ -9,10 +9,10 @@
  */
 import type { Membership } from '@quorate/consensus'
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import { ConfigError } from '../config-problem.ts'
-import { shownName, withoutJoinedSecret } from '../secrets.ts'
+import { ConfigError } from '../problems/config-problem.ts'
+import { shownName, withoutJoinedSecret } from '../problems/secrets.ts'
 import { bareValue } from '../values/value-decoration.ts'
-import { parseZooCfg } from '../zoo-cfg.ts'
+import { parseZooCfg } from '../sources/zoo-cfg.ts'
 import { membershipOfLines } from './membership-lines.ts'
 
 export interface MembershipText {

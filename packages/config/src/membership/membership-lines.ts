@@ -9,7 +9,7 @@ import {
   parseServerLine,
 } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
-import { ConfigError, describeSource, type ValueSource } from '../config-problem.ts'
+import { ConfigError, describeSource, type ValueSource } from '../problems/config-problem.ts'
 
 /** `server.N`, `group.N` or `weight.N` with its value. */
 export interface MembershipLine {

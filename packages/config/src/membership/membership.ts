@@ -5,10 +5,10 @@
 import type { Member, Membership } from '@quorate/consensus'
 import { parseDynamicFile } from './dynamic-file.ts'
 import { membershipOfLines } from './membership-lines.ts'
-import { ConfigError, describeSource } from '../config-problem.ts'
+import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import type { FoundEnrolment } from '../scaling/join-settings.ts'
-import { existingReading, pathReadings } from '../path-readings.ts'
-import type { Settings } from '../settings.ts'
+import { existingReading, pathReadings } from '../storage/path-readings.ts'
+import type { Settings } from '../settings/settings.ts'
 import type { ConfigReading, ReadFile } from '../sources/config-text.ts'
 
 export interface FoundMembership {

@@ -1,6 +1,6 @@
 /** Resolves the configuration of a running server on a thread, because that reads files and the data directory, whose disk may stall. */
 import { Worker } from 'node:worker_threads'
-import { ConfigError } from '../config-problem.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 import type { ConfigSources, ConfigState } from '../server-config.ts'
 
 export interface ReaderSources extends Pick<ConfigSources, 'environment' | 'flags'> {

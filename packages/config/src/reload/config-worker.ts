@@ -1,6 +1,6 @@
 /** The entry point of the thread of a `ConfigReader`. */
 import { parentPort, workerData } from 'node:worker_threads'
-import { ConfigError } from '../config-problem.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 import { resolveState } from '../server-config.ts'
 import { readConfigFile, readTextFile } from '../sources/config-text.ts'
 import type { ReaderAnswer, ReaderSources } from './config-reader.ts'

@@ -1,8 +1,8 @@
 /** The part of a configuration that a running server can change. It comes from the keys that are marked `isReloadable`. */
 import { whitelistOf } from '../admin/whitelist.ts'
-import { backupOf } from '../backup-config.ts'
-import type { Settings } from '../settings.ts'
-import { type RetentionSettings, retentionOf } from '../storage-config.ts'
+import { backupOf } from '../storage/backup-config.ts'
+import type { Settings } from '../settings/settings.ts'
+import { type RetentionSettings, retentionOf } from '../storage/storage-config.ts'
 
 /** `ServerConfig` describes the fields. */
 export interface LiveConfig

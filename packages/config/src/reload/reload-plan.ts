@@ -6,11 +6,11 @@
  * 3. What the server itself writes to its files in a reconfiguration is not a change.
  */
 import type { Membership } from '@quorate/consensus'
-import { findKey } from '../config-keys.ts'
-import { ConfigError, type ConfigNotice } from '../config-problem.ts'
-import { hidden } from '../secrets.ts'
+import { findKey } from '../keys/config-keys.ts'
+import { ConfigError, type ConfigNotice } from '../problems/config-problem.ts'
+import { hidden } from '../problems/secrets.ts'
 import type { ConfigState } from '../server-config.ts'
-import { Settings } from '../settings.ts'
+import { Settings } from '../settings/settings.ts'
 import { liveConfigOf } from './live-config.ts'
 
 /** The values are printable, with secrets hidden. Null means that the key has no value. */

@@ -1,9 +1,9 @@
 /** The settings of a member's cluster agent. */
 import type { Policy } from '@quorate/cluster'
 import { contactTicks } from '@quorate/consensus/internal'
-import { requirePlainQuorum } from '../consensus-config.ts'
+import { requirePlainQuorum } from '../ensemble/consensus-config.ts'
 import type { FoundMembership } from '../membership/membership.ts'
-import type { Settings } from '../settings.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface AutopilotConfig {
   readonly policy: Policy

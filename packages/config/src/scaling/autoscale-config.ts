@@ -1,6 +1,6 @@
 /** The `quorate.autoscale.*` keys. */
 import type { LoadPolicy } from '@quorate/cluster'
-import type { Settings } from '../settings.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export type ObserverRange = Pick<LoadPolicy, 'minObservers' | 'maxObservers'>
 

@@ -5,13 +5,13 @@ import {
   type PartitionSettings,
   UnitPatterns,
 } from '@quorate/partition/settings'
-import { ConfigError } from '../config-problem.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 import { partitionKeys } from '../keys/partition-keys.ts'
 import type { FoundMembership } from '../membership/membership.ts'
-import { describeSetting, type RawSetting } from '../raw-setting.ts'
-import { commaList } from '../config-value.ts'
-import type { Settings } from '../settings.ts'
-import { warnInert } from '../source-notices.ts'
+import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
+import { commaList } from '../values/config-value.ts'
+import type { Settings } from '../settings/settings.ts'
+import { warnInert } from '../settings/source-notices.ts'
 
 export interface PartitionConfig extends Omit<PartitionSettings, 'patterns'> {
   /** Sorted, without duplicates. */

@@ -1,9 +1,13 @@
 /** Which client ports use TLS. */
 import type { Member } from '@quorate/consensus'
-import { type ClientAddress, clientAddressOf, staticClientAddressOf } from '../client-address.ts'
-import { ConfigError } from '../config-problem.ts'
+import {
+  type ClientAddress,
+  clientAddressOf,
+  staticClientAddressOf,
+} from '../ensemble/client-address.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 import type { FoundMembership } from '../membership/membership.ts'
-import type { Settings } from '../settings.ts'
+import type { Settings } from '../settings/settings.ts'
 import { noticeUnusedTlsKeys, type TlsConfig, tlsConfigOf } from './tls-config.ts'
 
 export interface ClientTlsConfig {

@@ -1,6 +1,6 @@
 /** The Kerberos settings that are not in the JAAS file. */
-import { describeSetting } from '../raw-setting.ts'
-import type { Settings } from '../settings.ts'
+import { describeSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface KerberosConfig {
   /** `java.security.krb5.conf`. Undefined: `KRB5_CONFIG`, or else `/etc/krb5.conf`. */

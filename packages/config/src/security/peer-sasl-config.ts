@@ -1,6 +1,6 @@
 /** The `quorum.auth.*` keys: SASL between the servers of an ensemble. */
-import { ConfigError } from '../config-problem.ts'
-import type { Settings } from '../settings.ts'
+import { ConfigError } from '../problems/config-problem.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface PeerSaslConfig {
   /** `quorum.auth.serverRequireSasl`: peers that connect to this server must authenticate. */

@@ -1,5 +1,5 @@
 /** Whether and how the members of an ensemble use TLS with each other. */
-import type { Settings } from '../settings.ts'
+import type { Settings } from '../settings/settings.ts'
 import { noticeUnusedTlsKeys, type TlsConfig, tlsConfigOf } from './tls-config.ts'
 
 export interface PeerTlsConfig {

@@ -1,7 +1,7 @@
 /** The JAAS file, and the settings of SASL for clients. The file itself is read when the server starts. */
-import { describeSetting } from '../raw-setting.ts'
-import type { Settings } from '../settings.ts'
-import { noticeIfInferred } from '../source-notices.ts'
+import { describeSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
+import { noticeIfInferred } from '../settings/source-notices.ts'
 
 /** The arguments of `readJaasFile`. */
 export interface JaasSource {

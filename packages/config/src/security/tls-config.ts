@@ -1,7 +1,7 @@
 /** The `ssl.*` and `ssl.quorum.*` settings as plain data. The files that they name are read by the security package. */
-import { ConfigError } from '../config-problem.ts'
-import { describeSetting } from '../raw-setting.ts'
-import type { Settings } from '../settings.ts'
+import { ConfigError } from '../problems/config-problem.ts'
+import { describeSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export type TlsPrefix = 'ssl.' | 'ssl.quorum.'
 

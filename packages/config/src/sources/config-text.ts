@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { readFileSync, statSync } from 'node:fs'
-import { ConfigError } from '../config-problem.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 
 export interface ConfigFile {
   readonly path: string

@@ -8,7 +8,7 @@ import {
   type ConfigNotice,
   describeSource,
   type ValueSource,
-} from '../config-problem.ts'
+} from '../problems/config-problem.ts'
 import type { ReadFile } from './config-text.ts'
 import {
   expandWord,

@@ -1,7 +1,7 @@
 /** Finds the monitoring that depends on a JVM, and so ends when Quorate replaces Apache ZooKeeper. */
 import { basename } from 'node:path'
 import type { LogCode } from '@quorate/consensus'
-import type { ConfigNotice } from '../config-problem.ts'
+import type { ConfigNotice } from '../problems/config-problem.ts'
 import { unknownText } from './shell-syntax.ts'
 
 export interface JvmOption {

@@ -1,15 +1,15 @@
 /** Collects system properties from every place where the start scripts of ZooKeeper and Kafka, and the JVM itself, look for them. */
 import { dirname, join, resolve } from 'node:path'
 import type { LogCode } from '@quorate/consensus'
-import { ConfigError, type ConfigNotice, describeSource } from '../config-problem.ts'
+import { ConfigError, type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import {
   type OptionWord,
   propertyOf,
   splitArgumentFile,
   splitOptions,
   type SystemProperty,
-} from '../jvm-flags.ts'
-import { shownName } from '../secrets.ts'
+} from './jvm-flags.ts'
+import { shownName } from '../problems/secrets.ts'
 import type { ReadFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'
 import { type JvmOption, monitoringNotices } from './java-monitoring.ts'

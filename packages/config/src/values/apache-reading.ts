@@ -2,8 +2,8 @@
  * How Apache ZooKeeper 3.9 reads a value. QuorumPeerConfig parses its own keys and refuses a malformed one. Every other key becomes a
  * system property, which is read where it is needed, mostly with Integer.getInteger or Boolean.getBoolean. Those never fail.
  */
-import type { ConfigKey } from '../config-key.ts'
-import type { ConfigValue } from '../config-value.ts'
+import type { ConfigKey } from '../keys/config-key.ts'
+import type { ConfigValue } from './config-value.ts'
 
 /** Read with parseInt or parseLong, which know neither octal nor hexadecimal. */
 const decimalKeys = new Set(['preAllocSize', 'cnxTimeout', 'commitLogCount'])

@@ -8,9 +8,9 @@
  */
 import type { LogCode } from '@quorate/consensus'
 import { apacheTolerates, apacheValueOf, isApacheProperty } from './apache-reading.ts'
-import type { ConfigNotice } from '../config-problem.ts'
-import { type ConfigValue, parseValue } from '../config-value.ts'
-import { describeSetting, type RawSetting } from '../raw-setting.ts'
+import type { ConfigNotice } from '../problems/config-problem.ts'
+import { type ConfigValue, parseValue } from './config-value.ts'
+import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import { bareValue } from './value-decoration.ts'
 
 export interface Interpretation {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { type Member, membershipOf, parseMembership } from '@quorate/consensus'
 import * as fc from 'fast-check'
-import { ConfigError } from '../../src/config-problem.ts'
+import { ConfigError } from '../../src/problems/config-problem.ts'
 import {
   dynamicFilePath,
   formatDynamicFile,

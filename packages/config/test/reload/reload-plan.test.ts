@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { configKeys } from '../../src/config-keys.ts'
+import { configKeys } from '../../src/keys/config-keys.ts'
 import { liveConfigOf } from '../../src/reload/live-config.ts'
 import { planReload, type SettingChange } from '../../src/reload/reload-plan.ts'
 import { type ConfigSources, resolveState } from '../../src/server-config.ts'
-import { Settings } from '../../src/settings.ts'
+import { Settings } from '../../src/settings/settings.ts'
 import { minimal } from '../config-fixture.ts'
 
 const readFile = (path: string) => (path === '/d/myid' ? '1' : undefined)

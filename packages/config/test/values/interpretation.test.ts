@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { configKeys } from '../../src/config-keys.ts'
+import { configKeys } from '../../src/keys/config-keys.ts'
 import type { ServerConfig } from '../../src/server-config.ts'
 import { resolveLines, warningsOf } from '../config-fixture.ts'
 

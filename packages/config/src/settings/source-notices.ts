@@ -1,10 +1,10 @@
 /** Reports what the sources of a configuration contribute, where they disagree, and which of their settings have no effect. */
-import type { ConfigKey } from './config-key.ts'
-import { describeSource } from './config-problem.ts'
-import { parseValue } from './config-value.ts'
+import type { ConfigKey } from '../keys/config-key.ts'
+import { describeSource } from '../problems/config-problem.ts'
+import { parseValue } from '../values/config-value.ts'
 import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
-import { bareValue } from './values/value-decoration.ts'
+import { bareValue } from '../values/value-decoration.ts'
 
 export function noticeDisagreements(settings: Settings): void {
   for (const key of settings.keys) {

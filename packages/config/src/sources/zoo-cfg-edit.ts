@@ -6,7 +6,7 @@
  * configuration if a later one omits it, so the server still has a client port after a restart.
  */
 import type { HostPort } from '@quorate/consensus'
-import { findKey } from './config-keys.ts'
+import { findKey } from '../keys/config-keys.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 
 export interface ZooCfgEdit {

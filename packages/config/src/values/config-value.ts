@@ -1,6 +1,6 @@
 /** Parses the text of a value, or returns a sentence that says which values are allowed. */
-import type { ConfigKey, ValueKind } from './config-key.ts'
-import { nearestWord } from './suggestion.ts'
+import type { ConfigKey, ValueKind } from '../keys/config-key.ts'
+import { nearestWord } from '../problems/suggestion.ts'
 
 export type ConfigValue = number | boolean | string
 

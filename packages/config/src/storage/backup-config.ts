@@ -1,8 +1,8 @@
 /** The `quorate.backup.*` keys. */
 import { resolve } from 'node:path'
-import { ConfigError, describeSource } from './config-problem.ts'
-import { describeSetting, type RawSetting } from './raw-setting.ts'
-import type { Settings } from './settings.ts'
+import { ConfigError, describeSource } from '../problems/config-problem.ts'
+import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface BackupConfig {
   /** An absolute path, unless there is a `problem`. */

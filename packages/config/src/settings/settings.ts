@@ -6,18 +6,23 @@
  * 3. the command line.
  */
 import type { LogCode } from '@quorate/consensus'
-import { whyApacheIgnoresLine } from './values/apache-reading.ts'
-import type { ConfigKey } from './config-key.ts'
-import { configKeys, findKey, findKeyOfProperty } from './config-keys.ts'
-import { ConfigError, type ConfigNotice, describeSource, printable } from './config-problem.ts'
-import { type ConfigValue, parseValue } from './config-value.ts'
-import { decorationNotice, interpret } from './values/interpretation.ts'
+import { whyApacheIgnoresLine } from '../values/apache-reading.ts'
+import type { ConfigKey } from '../keys/config-key.ts'
+import { configKeys, findKey, findKeyOfProperty } from '../keys/config-keys.ts'
+import {
+  ConfigError,
+  type ConfigNotice,
+  describeSource,
+  printable,
+} from '../problems/config-problem.ts'
+import { type ConfigValue, parseValue } from '../values/config-value.ts'
+import { decorationNotice, interpret } from '../values/interpretation.ts'
 import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
-import { containsSecret, hidden, isSecretName } from './secrets.ts'
-import type { FoundProperty } from './sources/java-options.ts'
+import { containsSecret, hidden, isSecretName } from '../problems/secrets.ts'
+import type { FoundProperty } from '../sources/java-options.ts'
 import { unknownFlagProblem, unknownLineMessage, unknownPropertyMessage } from './unknown-names.ts'
-import { bareValue, withoutComment } from './values/value-decoration.ts'
-import type { CfgEntry } from './zoo-cfg.ts'
+import { bareValue, withoutComment } from '../values/value-decoration.ts'
+import type { CfgEntry } from '../sources/zoo-cfg.ts'
 
 /** One row of `quorate server --check`. */
 export interface EffectiveSetting {

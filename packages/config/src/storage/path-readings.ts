@@ -4,9 +4,9 @@
  * Existing files may be under any of these names.
  */
 import { existsSync } from 'node:fs'
-import { decodeConfigText, isUtf16 } from './sources/config-text.ts'
-import { bareValue } from './values/value-decoration.ts'
-import { type CfgEntry, parseZooCfg, parseZooCfgLikeJava } from './zoo-cfg.ts'
+import { decodeConfigText, isUtf16 } from '../sources/config-text.ts'
+import { bareValue } from '../values/value-decoration.ts'
+import { type CfgEntry, parseZooCfg, parseZooCfgLikeJava } from '../sources/zoo-cfg.ts'
 
 export interface PathReading {
   readonly path: string

@@ -1,7 +1,7 @@
 /** The file `myid` in the data directory: the N of this server's `server.N` line. */
-import { ConfigError, printable } from './config-problem.ts'
-import { bareValue } from './values/value-decoration.ts'
-import { trimLikeJava } from './zoo-cfg.ts'
+import { ConfigError, printable } from '../problems/config-problem.ts'
+import { bareValue } from '../values/value-decoration.ts'
+import { trimLikeJava } from '../sources/zoo-cfg.ts'
 
 /**
  * Reads the first line that is neither blank nor a comment. Spaces, quotes and a byte order mark around the number are ignored.

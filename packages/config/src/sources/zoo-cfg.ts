@@ -2,7 +2,7 @@
  * Reads the syntax of zoo.cfg, which is that of Java's property files: `key=value`, `key: value` or `key value`, comments
  * after `#` or `!`, a backslash at the end of a line that continues it, and the escapes \t \n \r \f \uXXXX.
  */
-import { ConfigError } from './config-problem.ts'
+import { ConfigError } from '../problems/config-problem.ts'
 
 export interface CfgEntry {
   readonly key: string

@@ -1,8 +1,8 @@
 /** One assignment of a key, before its value is interpreted. */
-import type { ConfigKey } from './config-key.ts'
-import { describeSource, printable, type ValueSource } from './config-problem.ts'
-import { hidden, isSecretName, shownName, withoutJoinedSecret } from './secrets.ts'
-import { withoutComment } from './values/value-decoration.ts'
+import type { ConfigKey } from '../keys/config-key.ts'
+import { describeSource, printable, type ValueSource } from '../problems/config-problem.ts'
+import { hidden, isSecretName, shownName, withoutJoinedSecret } from '../problems/secrets.ts'
+import { withoutComment } from '../values/value-decoration.ts'
 
 export interface RawSetting {
   readonly key: ConfigKey

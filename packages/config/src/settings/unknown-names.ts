@@ -1,8 +1,8 @@
 /** Messages about names that are not in the table of keys. They never show a value, because it may be a password. */
-import { findKey, nearestKey } from './config-keys.ts'
-import { describeSource, type ValueSource } from './config-problem.ts'
-import { shownName } from './secrets.ts'
-import type { CfgEntry } from './zoo-cfg.ts'
+import { findKey, nearestKey } from '../keys/config-keys.ts'
+import { describeSource, type ValueSource } from '../problems/config-problem.ts'
+import { shownName } from '../problems/secrets.ts'
+import type { CfgEntry } from '../sources/zoo-cfg.ts'
 
 /** Properties of logging, JMX and the Java client, which start scripts set as a matter of course. */
 const routineProperty = /^(log|root|console|tracelog|jmx|client|auth)\b/

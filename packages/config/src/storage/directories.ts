@@ -3,10 +3,10 @@ import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync } from 'node:fs'
 import { partitionGuardName } from '@quorate/log'
 import { isSameDirectory } from './paths.ts'
-import { ConfigError, describeSource } from './config-problem.ts'
+import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { type PathReading, pathReadings, type PathReadings } from './path-readings.ts'
-import { describeSetting, type RawSetting } from './raw-setting.ts'
-import type { Settings } from './settings.ts'
+import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
 
 export interface Directories {
   /** Empty if it is not set. */

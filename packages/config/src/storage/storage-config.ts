@@ -1,7 +1,7 @@
 /** The settings of the tree's storage, the transaction log and snapshots. */
-import type { StorageMode } from './keys/storage-keys.ts'
-import type { Settings } from './settings.ts'
-import { noticeIfInferred, warnInert } from './source-notices.ts'
+import type { StorageMode } from '../keys/storage-keys.ts'
+import type { Settings } from '../settings/settings.ts'
+import { noticeIfInferred, warnInert } from '../settings/source-notices.ts'
 
 export interface StorageConfig {
   readonly mode: StorageMode

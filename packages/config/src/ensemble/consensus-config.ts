@@ -1,10 +1,10 @@
 /** The consensus engine that a configuration selects, and the settings that only some engines support. */
 import { type ConsensusName, isClusterId } from '@quorate/consensus'
-import { ConfigError } from './config-problem.ts'
-import type { FoundMembership } from './membership/membership.ts'
-import { describeSetting } from './raw-setting.ts'
-import type { Settings } from './settings.ts'
-import { warnInert } from './source-notices.ts'
+import { ConfigError } from '../problems/config-problem.ts'
+import type { FoundMembership } from '../membership/membership.ts'
+import { describeSetting } from '../settings/raw-setting.ts'
+import type { Settings } from '../settings/settings.ts'
+import { warnInert } from '../settings/source-notices.ts'
 
 export interface ConsensusConfig {
   readonly consensus: ConsensusName
