@@ -12,6 +12,12 @@ for (const consensus of consensusNames)
       assert.ok(result.isComplete)
     })
 
+test('a scenario strands a leader whose own clients send no writes', () => {
+  const result = playLogScenario('overlapping-slots', { seed: 2, consensus: 'zab' })
+  assert.equal(result.violation, undefined, reportRun(result))
+  assert.ok(result.isComplete)
+})
+
 test('streams omit the transactions that a restarted leader replays and then truncates', async () => {
   const result = await playReplayedTail({ seed: 1 })
   assert.equal(result.violation, undefined, reportRun(result))

@@ -124,7 +124,9 @@ export function* strand(
   leader: EnsembleServer,
 ): Generator<() => boolean, readonly EnsembleServer[]> {
   const others = othersOf(targets, leader)
-  for (const server of others) separate(targets, leader, server)
+  // The leader's own clients may send no writes, so the followers keep forwarding theirs.
+  for (const server of others) block(targets, leader, server)
   yield () => others.every(({ loggedZxid }) => leader.durableZxid > loggedZxid + 1)
+  for (const server of others) block(targets, server, leader)
   return others
 }
