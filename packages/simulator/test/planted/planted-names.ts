@@ -1,72 +1,50 @@
 /**
- * Whether what is planted names only what is there. An identifier that nobody declares, or that was imported as a type, ends the faulty
- * process with a ReferenceError, and a search would take that for the fault.
+ * Checks that mutants name only values that exist. An identifier that is not declared, or that was imported as a type, ends the mutant's
+ * process with a ReferenceError, and a search would mistake that for the injected bug.
  */
-import { dirname, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import ts from 'typescript'
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
+import { basename, join } from 'node:path'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
+import { rootDirectory } from '../../../../scripts/repository.ts'
 import { filesOf, plant, type PlantedFault } from './planted-fault.ts'
 
-const packages = fileURLToPath(new URL('../../../', import.meta.url))
+interface LintReport {
+  readonly diagnostics: readonly { readonly filename: string; readonly message: string }[]
+  readonly number_of_files: number
+}
 
-/** What the compiler calls a name that is none of a value. Of types it has more to say, and what is planted may ignore that. */
-const namesNoValue = new Set([2304, 2552, 2662, 2663, 2693, 18_004, 1361, 1362])
+const oxlint = join(rootDirectory, 'node_modules/oxlint/bin/oxlint')
 
 /**
- * Each faulty text stands as a file of its own beside the one that it is made of, and one program has them all.
+ * Lints the changed files as Node runs them, without their types.
  * @param textOf a file, relative to `packages/`
- * @returns a sentence for each name that is no value, by the fault's name
+ * @returns a message for each name that is not a value, by the fault's name
  */
 export function unknownNames(
   faults: readonly PlantedFault[],
   textOf: (file: string) => string,
 ): ReadonlyMap<string, readonly string[]> {
-  const planted = new Map<string, { readonly fault: PlantedFault; readonly text: string }>()
-  for (const fault of faults)
-    for (const file of filesOf(fault)) {
-      const path = resolve(packages, dirname(file), `${fault.name}.${file.split('/').pop()}`)
-      planted.set(path, { fault, text: plant(fault, file, textOf(file)) })
-    }
-  const program = ts.createProgram({
-    rootNames: [...planted.keys()],
-    options,
-    host: hostWith(planted),
-  })
-  const unknown = new Map<string, string[]>()
-  for (const [path, { fault }] of planted)
-    for (const { code, messageText } of program.getSemanticDiagnostics(
-      program.getSourceFile(path),
-    )) {
-      if (!namesNoValue.has(code)) continue
-      const sentences = unknown.get(fault.name) ?? []
-      sentences.push(ts.flattenDiagnosticMessageText(messageText, ' '))
-      unknown.set(fault.name, sentences)
-    }
-  return unknown
-}
-
-const options: ts.CompilerOptions = {
-  noEmit: true,
-  skipLibCheck: true,
-  target: ts.ScriptTarget.ES2024,
-  lib: ['lib.es2024.d.ts', 'lib.esnext.disposable.d.ts'],
-  module: ts.ModuleKind.NodeNext,
-  moduleResolution: ts.ModuleResolutionKind.NodeNext,
-  customConditions: ['source'],
-  allowImportingTsExtensions: true,
-  verbatimModuleSyntax: true,
-  types: [],
-}
-
-function hostWith(planted: ReadonlyMap<string, { readonly text: string }>): ts.CompilerHost {
-  const host = ts.createCompilerHost(options)
-  return {
-    ...host,
-    getSourceFile(path, languageVersion) {
-      const text = planted.get(path)?.text
-      return text === undefined
-        ? host.getSourceFile(path, languageVersion)
-        : ts.createSourceFile(path, text, languageVersion)
-    },
+  const cwd = scratchDirectory('mutants')
+  const copies = faults.flatMap((fault) =>
+    filesOf(fault).map((file, index) => {
+      const copy = `${fault.name}.${index}.mjs`
+      writeFileSync(join(cwd, copy), stripTypeScriptTypes(plant(fault, file, textOf(file))))
+      return copy
+    }),
+  )
+  const args = [oxlint, '--allow=all', '--deny=no-undef', '--format=json', ...copies]
+  const { stdout } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', timeout: 60_000 })
+  const report = JSON.parse(stdout) as LintReport
+  assert.equal(report.number_of_files, copies.length)
+  const unknown = new Map<string, readonly string[]>()
+  for (const { name } of faults) {
+    const messages = report.diagnostics
+      .filter(({ filename }) => basename(filename).startsWith(`${name}.`))
+      .map(({ message }) => message)
+    if (messages.length > 0) unknown.set(name, messages)
   }
+  return unknown
 }
