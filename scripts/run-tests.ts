@@ -27,7 +27,7 @@ const files = positionals.length > 0 ? findTests(positionals) : testsOfKind(valu
 const isFast = files.every((file) => kindOf(file) === 'fast')
 
 // Neighbours in the sorted list import much the same source, and share the compiler's optimised code.
-const batchSizeMax = isFast ? 50 : 6
+const batchSizeMax = isFast ? 120 : 6
 const alone = files.filter(
   (file) => kindOf(file) === 'interop' || readText(file).includes(ownProcess),
 )
@@ -35,8 +35,7 @@ const shared = files.filter((file) => !alone.includes(file))
 const batches = Map.groupBy(shared, (_, index) => Math.floor(index / batchSizeMax))
 
 const passed = runTests({
-  // The simulator's batches are the longest, and come late in the alphabet.
-  batches: [...[...batches.values()].toReversed(), ...alone.map((file) => [file])],
+  batches: [...batches.values(), ...alone.map((file) => [file])],
   concurrency: Number(values.jobs),
   timeoutMs: isFast ? 300_000 : 900_000,
   namePattern: values.name,

@@ -1,5 +1,5 @@
 /** Runs test files in the current process, one after another, so that they share the cost of importing the source. */
-import { syncBuiltinESMExports } from 'node:module'
+import { flushCompileCache, syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { beforeEach, describe } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -17,6 +17,8 @@ export async function runBatch(files: readonly string[], timeoutMs: number): Pro
     await describe(file, { timeout: timeoutMs }, async () => {
       beforeEach(() => void testCount++)
       await import(pathToFileURL(file).href)
+      // Node would write the cache only at exit, which is too late for the batches that run beside this one.
+      flushCompileCache()
     })
     // A file would otherwise pass if this process has already imported it, or if the name pattern matches none of its tests.
     if (testCount === 0) {

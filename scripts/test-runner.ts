@@ -17,7 +17,18 @@ export interface TestRun {
 }
 
 /** Every process imports much the same sources. Node keys its cache by their content. */
-const compileCache = fileURLToPath(new URL('../node_modules/.cache/node-compile', import.meta.url))
+export const compileCache: string = fileURLToPath(
+  new URL('../node_modules/.cache/node-compile', import.meta.url),
+)
+
+/** For simulations on a machine with no idle core: V8 spends less CPU time on collecting garbage and on optimising. */
+export const simulationFlags: readonly string[] = [
+  '--single-threaded-gc',
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=512',
+  '--no-turbo-inlining',
+]
 
 /** @throws Error if no file matches */
 export function findTests(patterns: readonly string[]): readonly string[] {

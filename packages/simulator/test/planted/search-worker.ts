@@ -1,9 +1,13 @@
 /** A child process that runs the simulations of a seed search, one after another. */
+import { flushCompileCache } from 'node:module'
 import { runRequest } from '@quorate/simulator'
 import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
 import { playReplayedTail } from '../scenarios/stream-scenarios.ts'
 import type { SearchRequest } from './seed-search.ts'
+
+// Node would write the cache at exit, but this process is killed.
+flushCompileCache()
 
 process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
   const { seed, consensus = 'zab' } = request

@@ -7,6 +7,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { performance } from 'node:perf_hooks'
 import type { RunRequest, SimulationResult } from '@quorate/simulator'
+import { compileCache, simulationFlags } from '../../../../scripts/test-runner.ts'
 import type { PlantedFault } from './planted-fault.ts'
 import { faultVariable } from './fault-variable.ts'
 
@@ -59,8 +60,8 @@ export class SeedProcess {
     const planting = fault === undefined ? [] : ['--import', hookUrl.href]
     this.#child = fork(workerUrl, {
       serialization: 'advanced',
-      execArgv: ['--conditions=source', '--no-warnings', ...planting],
-      env: { ...process.env, [faultVariable]: fault?.name ?? '' },
+      execArgv: ['--conditions=source', '--no-warnings', ...simulationFlags, ...planting],
+      env: { NODE_COMPILE_CACHE: compileCache, ...process.env, [faultVariable]: fault?.name ?? '' },
     })
   }
 
@@ -100,6 +101,8 @@ export class Controls {
     const isClean = this.#last.then(async () => {
       this.#process ??= new SeedProcess(undefined)
       const result = await this.#process.run(request)
+      // The late result of this run would be mistaken for that of the next.
+      if (result === undefined) this.end()
       return result !== undefined && result.violation === undefined
     })
     this.#last = isClean
