@@ -2,7 +2,7 @@
 import type { Load, Suite } from './suite.ts'
 
 /** The limit for the recorded seconds. The rest of the gate's 20 minutes is a margin for a slow run. */
-export const gateSecondsMax = 1_080
+export const gateSecondsMax = 1_000
 
 /** The share of the machine that a suite takes. */
 const slotsByLoad: Readonly<Record<Load, number>> = { alone: 6, heavy: 3, light: 2 }

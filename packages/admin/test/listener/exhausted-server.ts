@@ -1,4 +1,4 @@
-/** A program of descriptors.test.ts. It fills the ports of a RocksDB server with idle connections, and prints what is left. */
+/** A program of descriptors.slow.test.ts. It fills the ports of a RocksDB server with idle connections, and prints what is left. */
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'

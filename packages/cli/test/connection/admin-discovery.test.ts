@@ -1,4 +1,4 @@
-/** How a command finds the admin port. `maintenance.test.ts` covers the members of an ensemble. */
+/** How a command finds the admin port. `maintenance.slow.test.ts` covers the members of an ensemble. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
