@@ -7,10 +7,13 @@ import { chunkStartOf } from '../../src/change-journal/chunk.ts'
 import { StoredMachine } from '../persistence/stored-fixture.ts'
 import { assertExact, extended, JournalServer, type Step } from './journal-fixture.ts'
 
+/** With this seed, a power failure before the first fsync destroys the oldest segment and spares a later one. */
+const lostStartSeed = 829_568_445
+
 function forSeeds(numRuns: number, check: (random: Prng) => void): void {
   fc.assert(
     fc.property(fc.nat(), (seed) => check(new Prng(`journal ${seed}`))),
-    { numRuns, seed: 35, endOnFailure: true },
+    { numRuns: numRuns + 1, examples: [[lostStartSeed]], seed: 35, endOnFailure: true },
   )
 }
 
@@ -60,6 +63,13 @@ class Run {
     this.server.start()
   }
 
+  /** The first snapshot fsyncs the journal. Until then its oldest segment can be lost, which looks like retention if a later one survives. */
+  losePowerWithDurableStart(): void {
+    const hasLaterSegment = this.server.files.some((path) => !path.endsWith('.1'))
+    if (this.#savedCount === 0 && hasLaterSegment) this.server.journal.flush()
+    this.losePower()
+  }
+
   /** Misses some transactions, and receives a snapshot. */
   fallBehind(): void {
     const count = this.#random.between(Math.max(1, this.#savedCount), this.steps.length)
@@ -86,12 +96,17 @@ class Run {
 test('kills, restarts, snapshots, truncations and power failures lose no change of a journal that is fsynced', () => {
   forSeeds(20, (random) => {
     const run = new Run(random)
-    run.repeat([...run.harmless, () => run.losePower()], () =>
+    run.repeat([...run.harmless, () => run.losePowerWithDurableStart()], () =>
       assert.equal(run.server.journal.begin.zxid, 0),
     )
     run.server.test.history.close(() => {})
     assert.equal(run.server.disk.openCount, 0)
   })
+})
+
+test('a power failure before the first fsync can shorten the journal, and does not leave it wrong', () => {
+  const run = new Run(new Prng(`journal ${lostStartSeed}`))
+  run.repeat([...run.harmless, () => run.losePower()])
 })
 
 test('retention, damage and missed transactions shorten the journal, and never leave it wrong', () => {
