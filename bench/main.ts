@@ -10,31 +10,21 @@ interface Benchmark {
   readonly script: string
   readonly summary: string
   readonly nodeFlags?: readonly string[]
-  readonly regeneratesDocs?: boolean
 }
 
 const exposesGc = { nodeFlags: ['--expose-gc'] }
-const published = { regeneratesDocs: true }
 
 const benchmarks: Readonly<Record<string, Benchmark>> = {
-  peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd', ...published },
-  recovery: { script: 'peers/recovery.ts', summary: 'long cuts and slow elections', ...published },
-  writes: {
-    script: 'writes/main.ts',
-    summary: 'writes on slow disks and long links',
-    ...published,
-  },
-  engines: { script: 'engines/main.ts', summary: 'Zab, Raft, Multi-Paxos and etcd', ...published },
-  tls: { script: 'tls/main.ts', summary: 'Quorate and ZooKeeper with TLS', ...published },
-  admin: { script: 'admin/main.ts', summary: 'the cost of the admin server', ...published },
-  scaling: { script: 'scaling/main.ts', summary: 'from 3 to 7 servers and back', ...published },
-  storage: { script: 'storage/main.ts', summary: 'both storage modes', ...published },
-  partitions: { script: 'partitions/main.ts', summary: 'partitioned ensembles', ...published },
-  changes: {
-    script: 'changes/main.ts',
-    summary: "the change stream and etcd's watch",
-    ...published,
-  },
+  peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd' },
+  recovery: { script: 'peers/recovery.ts', summary: 'long cuts and slow elections' },
+  writes: { script: 'writes/main.ts', summary: 'writes on slow disks and long links' },
+  engines: { script: 'engines/main.ts', summary: 'Zab, Raft, Multi-Paxos and etcd' },
+  tls: { script: 'tls/main.ts', summary: 'Quorate and ZooKeeper with TLS' },
+  admin: { script: 'admin/main.ts', summary: 'the cost of the admin server' },
+  scaling: { script: 'scaling/main.ts', summary: 'from 3 to 7 servers and back' },
+  storage: { script: 'storage/main.ts', summary: 'both storage modes' },
+  partitions: { script: 'partitions/main.ts', summary: 'partitioned ensembles' },
+  changes: { script: 'changes/main.ts', summary: "the change stream and etcd's watch" },
   floods: { script: 'floods/main.ts', summary: 'a quiet client beside a flood' },
   large: { script: 'large/main.ts', summary: 'the loads of large installations' },
   access: { script: 'access/main.ts', summary: 'the cost of grants, logins and revocations' },
@@ -48,11 +38,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   consensus: { script: 'in-process/consensus.ts', summary: 'the Zab engine alone', ...exposesGc },
   outcomes: { script: 'in-process/outcomes.ts', summary: 'recording write outcomes', ...exposesGc },
   testkit: { script: 'in-process/testkit.ts', summary: 'starting the test kit', ...exposesGc },
-  fsync: {
-    script: 'fsync/main.ts',
-    summary: 'the limit that disk and sockets set for writes',
-    ...published,
-  },
+  fsync: { script: 'fsync/main.ts', summary: 'the limit that disk and sockets set for writes' },
   snapshot: { script: 'in-process/snapshot.ts', summary: 'writing and reading a snapshot' },
   simulator: {
     script: 'in-process/simulator.ts',
@@ -89,9 +75,9 @@ if (wantsHelp && !isNamed) {
   process.stderr.write(`Unknown benchmark "${name}".\n\n${usage}`)
   process.exitCode = 2
 } else {
-  const { script, nodeFlags = [], regeneratesDocs = false } = benchmarks[name]!
+  const { script, nodeFlags = [] } = benchmarks[name]!
   if (!wantsHelp) run('npm', ['run', '-s', 'build'])
   const path = join(import.meta.dirname, script)
   run(process.execPath, [...nodeFlags, '--conditions=source', path, ...args])
-  if (regeneratesDocs && !wantsHelp) run('npm', ['run', '-s', 'generate'])
+  if (!wantsHelp) run('npm', ['run', '-s', 'generate'])
 }

@@ -1,19 +1,81 @@
-/** The measured figures in the documentation, rendered from the newest results of a benchmark. */
+/** The measured figures in the documentation, rendered from the newest results of each benchmark. */
+import { changeTables } from '../bench/changes/changes-report.ts'
+import {
+  renderCacheMemory,
+  renderPendingMemory,
+  renderTestKitStart,
+} from '../bench/client/client-report.ts'
+import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
+import { floodTables } from '../bench/floods/flood-report.ts'
+import { renderLoads } from '../bench/large/large-report.ts'
+import { partitionTables } from '../bench/partitions/partition-report.ts'
+import {
+  peerTables,
+  renderHeadlineFigures,
+  renderPeerChart,
+  renderRecovery,
+} from '../bench/peers/peer-report.ts'
 import { Medians } from '../bench/runner/medians.ts'
+import type { Render } from '../bench/runner/record.ts'
 import { newestResults } from '../bench/runner/results.ts'
+import { storageTables } from '../bench/storage/storage-report.ts'
+import { renderTlsTable } from '../bench/tls/tls-report.ts'
+import { renderWriteTable } from '../bench/writes/write-report.ts'
+import type { GeneratedRegion } from './generated-region.ts'
 
-/**
- * @param folder under bench/results
- * @param withoutResults the text while that folder has no results
- */
-export function renderFigures(
-  folder: string,
-  render: (medians: Medians) => string,
-  withoutResults: string = `No results are recorded in \`bench/results/${folder}\`.`,
-): () => string {
-  return () => {
-    const results = newestResults(folder)
-    if (results === undefined) return withoutResults
-    return render(new Medians(results))
-  }
+const mainPage = 'docs/performance.md'
+
+/** A region is named after its folder in bench/results. */
+const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> = {
+  [mainPage]: {
+    'peers-comparison': peerTables.comparison,
+    tls: renderTlsTable,
+    writes: renderWriteTable,
+    'peers-leader-changes': peerTables['leader-changes'],
+    'recovery-cuts': renderRecovery,
+    'recovery-election': renderRecovery,
+    'floods-fairness': floodTables.fairness,
+    'storage-restart': storageTables.restart,
+    'storage-limit': storageTables.limit,
+    'storage-cached': storageTables.cached,
+    'storage-durable': storageTables.durable,
+  },
+  'README.md': { 'peers-comparison': renderHeadlineFigures },
+  'docs/images/performance.svg': { 'peers-comparison': renderPeerChart },
+  'docs/images/engines.svg': { engines: renderEngineChart },
+  'docs/reference/engine-comparison.md': { engines: renderEngineTables },
+  'docs/reference/limits.md': { large: renderLoads },
+  'docs/reference/partitioning.md': {
+    'partitions-throughput': partitionTables.throughput,
+    'partitions-slow-disk': partitionTables['slow-disk'],
+    'partitions-move': partitionTables.move,
+  },
+  'docs/guides/changes.md': {
+    'changes-delivery': changeTables.delivery,
+    'changes-overhead': changeTables.overhead,
+  },
+  'docs/recipes/cache.md': {
+    cache: renderCacheMemory,
+    'changes-catch-up': changeTables['catch-up'],
+  },
+  'packages/client/README.md': { pending: renderPendingMemory },
+  'packages/testkit/README.md': { testkit: renderTestKitStart },
 }
+
+const mainMachine = (): string => new Medians(newestResults('peers-comparison')).machine
+
+export const figureRegions: readonly GeneratedRegion[] = [
+  {
+    page: mainPage,
+    name: 'machine',
+    render: () => `Unless a table names another machine, it was measured on ${mainMachine()}.`,
+  },
+  ...Object.entries(regionsByPage).flatMap(([page, regions]) =>
+    Object.entries(regions).map(([name, render]) => ({
+      page,
+      name,
+      render: () =>
+        render(new Medians(newestResults(name), page === mainPage ? mainMachine() : undefined)),
+    })),
+  ),
+]

@@ -47,7 +47,7 @@ export function renderEngineTables(medians: Medians): string {
       { title: 'Memory after the loads, MB', case: 'loaded', figure: 'memoryMb' },
     ]),
     medians.table(
-      'Recovery, ms (range)',
+      'Recovery, ms',
       [...outages, { title: 'Follower restarts and catches up', ...catchUp }],
       withRange,
     ),

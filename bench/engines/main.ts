@@ -73,7 +73,7 @@ async function peerSegmentCount({ members }: Cluster): Promise<number> {
 function systemNamed(name: string): System {
   if (name === 'etcd') return etcd(options.etcd)
   const settings = [`quorate.consensus=${name.toLowerCase()}`]
-  return { ...quorate(name, { settings }), version: () => Promise.resolve('') }
+  return quorate(name, { settings })
 }
 
 await record(options, { folder: 'engines', render: renderEngineTables }, (reporter) =>

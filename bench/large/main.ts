@@ -1,11 +1,10 @@
 /** The loads of large installations, on Quorate and Apache ZooKeeper. */
 import { resolve } from 'node:path'
-import type { Medians } from '../runner/medians.ts'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { record, type Report } from '../runner/record.ts'
 import { withCluster } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
-import { renderLoads, renderTargets } from './large-report.ts'
+import { renderLoads } from './large-report.ts'
 import { rates } from './rates.ts'
 import { scenarios } from './scenarios.ts'
 import { Trial } from './trial.ts'
@@ -45,10 +44,7 @@ function runScenario(name: string, systemName: string, report: Report): Promise<
   })
 }
 
-const render = (medians: Medians): string =>
-  [medians.conditions, renderLoads(medians), renderTargets(medians)].join('\n\n')
-
-await record(options, { folder: 'large', render }, async (reporter) => {
+await record(options, { folder: 'large', render: renderLoads }, async (reporter) => {
   for (const name of plan.only)
     for (const system of plan.systems) {
       const report = reporter(system)

@@ -1,4 +1,4 @@
-/** Measures partitioned ensembles beside unpartitioned ones. docs/performance.md describes the parts. */
+/** Measures partitioned ensembles beside unpartitioned ones. bench/README.md describes the parts. */
 import { count, counts, parseOptions, someOf } from '../runner/options.ts'
 import { recordParts } from '../runner/record.ts'
 import { balancer } from './balancer.ts'

@@ -59,39 +59,13 @@ function figureTable(
 }
 
 function throughputTable(medians: Medians): string {
-  const { unpartitioned } = accessPatterns
-  const others = Object.values(accessPatterns).filter(
-    (server) => server !== unpartitioned && medians.servers.includes(server),
-  )
-  const rates = throughputLoads.map(({ name }) => {
-    const rate = (server: string): number | undefined =>
-      medians.median(server, { case: name, figure: 'perSecond' })
-    const compared = (server: string): readonly string[] => [
-      rounded(rate(server)),
-      rounded(rate(server)! / rate(unpartitioned)!),
-    ]
-    return [name, rounded(rate(unpartitioned)), ...others.flatMap(compared)]
-  })
-  const heading = ['Requests per second', unpartitioned, ...others.flatMap((it) => [it, 'Ratio'])]
-  return `${medians.conditions}\n\n${table([heading, ...rates])}`
+  const rows = throughputLoads.map(({ name }) => ({ title: name, case: name, figure: 'perSecond' }))
+  return `${medians.conditions}\n\n${medians.table('Requests per second', rows)}`
 }
 
 function slowDiskTable(medians: Medians): string {
-  const figureOf = (server: string, figure: string): number =>
-    medians.median(server, { case: 'writes', figure })!
-  const row = (title: string, value: (server: string) => number): readonly string[] => [
-    title,
-    ...medians.servers.map((server) => rounded(value(server))),
-  ]
-  const rows = [
-    row('Writes per second', (server) => figureOf(server, 'perSecond')),
-    row(
-      'Ratio to 1 group',
-      (server) => figureOf(server, 'perSecond') / figureOf('1 group', 'perSecond'),
-    ),
-    row('Cores used by all servers', (server) => figureOf(server, 'serverCpus')),
-  ]
-  return `${medians.conditions}\n\n${table([['Slow disks', ...medians.servers], ...rows])}`
+  const titles = { perSecond: 'Writes per second', serverCpus: 'Cores used by all servers' }
+  return `${medians.conditions}\n\n${figureTable(medians, 'Slow disks', 'writes', titles)}`
 }
 
 function moveTable(medians: Medians): string {

@@ -8,19 +8,20 @@ const outage = { case: 'failover', figure: 'outageMs' }
 const memory = { case: 'loaded', figure: 'memoryMb' }
 const rateOf = (name: string): FigureKey => ({ case: name, figure: 'operationsPerSecond' })
 
-export function loadRows(chosen: readonly Load[], figure: string): readonly Figure[] {
+function loadRows(chosen: readonly Load[], figure: string): readonly Figure[] {
   return chosen.map(({ name }) => ({ title: name, case: name, figure }))
 }
 
-/** The tables of throughput, latency and CPU time, with one row per load. */
+export function renderThroughput(medians: Medians, chosen: readonly Load[]): string {
+  const rows = loadRows(chosen, 'operationsPerSecond')
+  return medians.table('Operations per second', rows, { showsRange: true })
+}
+
+/** The tables of throughput and latency, with one row per load. */
 export function renderLoadTables(medians: Medians, chosen: readonly Load[]): readonly string[] {
-  const rows = (figure: string) => loadRows(chosen, figure)
   return [
-    medians.table('Operations per second (range)', rows('operationsPerSecond'), {
-      showsRange: true,
-    }),
-    medians.table('p99 latency, ms', rows('p99Ms')),
-    medians.table('Server CPU time per operation, µs', rows('cpuUsPerOperation')),
+    renderThroughput(medians, chosen),
+    medians.table('p99 latency, ms', loadRows(chosen, 'p99Ms')),
   ]
 }
 
@@ -29,7 +30,7 @@ function renderPeerTables(medians: Medians): string {
     medians.conditions,
     ...renderLoadTables(medians, loads),
     medians.table(
-      'Three servers (range)',
+      'Three servers',
       [
         { title: 'Write outage after kill -9 of the leader, ms', ...outage },
         { title: 'Total memory after the loads, MB', ...memory },
@@ -47,9 +48,8 @@ function renderPeerTables(medians: Medians): string {
 
 function renderLeaderChanges(medians: Medians): string {
   const figures = [
-    ['Disconnects on other servers (range)', 'disconnects'],
-    ['Failed calls on other servers (range)', 'failedCalls'],
-    ['Longest write pause, ms (range)', 'pauseMs'],
+    ['Failed calls', 'failedCalls'],
+    ['Longest write pause, ms', 'pauseMs'],
   ] as const
   const events = medians.cases.filter((name) => name !== 'version')
   const tables = figures.map(([heading, figure]) =>
@@ -66,7 +66,7 @@ export function renderRecovery(medians: Medians): string {
   const rows = medians.cases
     .filter((name) => name !== 'version')
     .map((name) => ({ title: name, case: name, figure: 'outageMs' }))
-  const table = medians.table('Time until all servers serve, ms (range)', rows, {
+  const table = medians.table('Time until all servers serve, ms', rows, {
     showsRange: true,
   })
   return `${medians.conditions}\n\n${table}`

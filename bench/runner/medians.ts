@@ -19,8 +19,11 @@ export class Medians {
   /** In the order in which they were measured, as are `cases`. */
   readonly servers: readonly string[]
   readonly cases: readonly string[]
+  readonly #statedMachine: string | undefined
 
-  constructor(lines: readonly ResultLine[]) {
+  /** @param statedMachine the machine that the page already names, which `conditions` does not repeat */
+  constructor(lines: readonly ResultLine[], statedMachine?: string) {
+    this.#statedMachine = statedMachine
     this.environment = lines.find((line) => line.type === 'environment')
     this.measurements = lines.filter((line) => line.type === 'measurement')
     this.servers = [...new Set(this.measurements.map(({ server }) => server))]
@@ -53,14 +56,20 @@ export class Medians {
     return line === undefined ? server : `${server} ${line.figures['version']}`.trim()
   }
 
-  /** A sentence that names the hardware and the number of repetitions. */
-  get conditions(): string {
+  get machine(): string {
     if (this.environment === undefined) throw new Error('the results have no environment line')
     const { cpuCount, cpu, memoryGb, kernel, node } = this.environment
-    const repetitions = Math.max(...this.measurements.map(({ repetition }) => repetition))
+    const model = cpu.replaceAll(/\(R\)| Processor| @/g, '')
     const linux = /^\d+\.\d+/.exec(kernel)?.[0] ?? kernel
+    return `${cpuCount} cores (${model}, ${memoryGb} GB, Linux ${linux}, Node ${node.slice(1)})`
+  }
+
+  /** A caption with the number of repetitions, the machine and the date. */
+  get conditions(): string {
+    const repetitions = Math.max(...this.measurements.map(({ repetition }) => repetition))
     const runs = repetitions === 1 ? 'One run' : `Medians of ${repetitions} runs`
-    return `${runs} on ${cpuCount} cores (${cpu}) with ${memoryGb} GB of memory, Linux ${linux} and Node ${node.slice(1)}.`
+    const place = this.machine === this.#statedMachine ? '' : ` on ${this.machine}`
+    return `${runs}${place}, ${this.environment!.startedAt.slice(0, 10)}.`
   }
 
   /** A table with one row per figure and one column per server. */

@@ -28,12 +28,12 @@ export type ResultLine = Environment | Measurement
 
 export const resultsDirectory: string = join(import.meta.dirname, '../results')
 
-/** The lines of the newest file in a folder of bench/results, or undefined if it has none. File names start with the time. */
-export function newestResults(folder: string): readonly ResultLine[] | undefined {
+/** The lines of the newest file in a folder of bench/results. File names start with the time. */
+export function newestResults(folder: string): readonly ResultLine[] {
   const directory = join(resultsDirectory, folder)
   const names = existsSync(directory) ? readdirSync(directory) : []
   const newest = names.toSorted().findLast((name) => name.endsWith('.jsonl'))
-  if (newest === undefined) return undefined
+  if (newest === undefined) throw new Error(`${directory} has no results. Run its benchmark.`)
   const lines = readFileSync(join(directory, newest), 'utf8').trimEnd().split('\n')
   return lines.map((line) => JSON.parse(line) as ResultLine)
 }

@@ -1,4 +1,4 @@
-/** Scales an ensemble from 3 to 7 servers and back under load, and then kills its leader. docs/performance.md describes the method. */
+/** Scales an ensemble from 3 to 7 servers and back under load, and then kills its leader. bench/README.md describes the method. */
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { JoinedCluster } from '../../harness/joined-cluster.ts'
 import { quorate } from '../../harness/quorate-server.ts'

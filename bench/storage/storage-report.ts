@@ -10,17 +10,8 @@ export const storageTables: Readonly<Record<PartName, (medians: Medians) => stri
     renderRates(
       medians,
       `Operations per second, ${count(medians.median('RocksDB', { case: 'version', figure: 'keyCount' }))} keys`,
-      [
-        ['RocksDB', 'In memory'],
-        ['RocksDB', 'etcd'],
-      ],
     ),
-  durable: (medians) =>
-    renderRates(
-      medians,
-      'Durable writes per second',
-      medians.servers.filter((it) => it !== 'Quorate').map((it) => ['Quorate', it]),
-    ),
+  durable: (medians) => renderRates(medians, 'Durable writes per second'),
   snapshot: renderSnapshot,
 }
 
@@ -36,18 +27,15 @@ function renderRestart(medians: Medians): string {
         ratio(medians.median(server, { case: size, figure }), unit),
       ),
     )
-  const largestMs = (server: string) =>
-    medians.median(server, { case: sizes.at(-1)!, figure: 'restartMs' })
   const cacheMb = medians.median('RocksDB', { case: sizes[0]!, figure: 'cacheMb' })
   return captioned(
-    `${medians.conditions} ZooKeeper is restarted once. The cache of RocksDB storage is ${count(cacheMb)} MiB.`,
+    `${medians.conditions} ZooKeeper is restarted once. RocksDB's cache is ${count(cacheMb)} MiB.`,
     [
       ['Restart', ...medians.servers.map((server) => label(medians, server))],
       ...rows('Time to serve, % (s)', 'restartMs', 1_000),
-      row('The same ÷ ZooKeeper', (server) => ratio(largestMs(server), largestMs('ZooKeeper'))),
-      ...rows('Peak resident memory, % (MiB)', 'memoryMb'),
+      ...rows('Peak memory, % (MiB)', 'memoryMb'),
       ...rows('Random reads per second, %', 'readsPerSecond'),
-      ...rows('Migration from a snapshot, % (s)', 'migrationMs', 1_000),
+      ...rows('Conversion, % (s)', 'migrationMs', 1_000),
     ],
   )
 }
@@ -58,40 +46,32 @@ function renderLimit(medians: Medians): string {
     medians.median(server, { case: name, figure })
   const failure = (name: string, server: string) =>
     medians.measurements.find((it) => it.server === server && it.case === name)?.figures['failure']
-  const phase = (title: string, name: string, figure: string, unit = 1): Row => [
+  const row = (title: string, cell: (server: string) => string): Row => [
     title,
-    ...servers.flatMap((server) => [
+    ...servers.map(cell),
+  ]
+  const phase = (title: string, name: string, figure: string, unit = 1): Row =>
+    row(title, (server) =>
       String(failure(name, server) ?? rounded(ratio(value(name, figure, server), unit))),
-      rounded(value(name, 'slowestWriteMs', server)),
-    ]),
-  ]
+    )
   const total = (figure: string, server?: string): string => count(value('limit', figure, server))
-  const totals = (title: string, figure: string): Row => [
-    title,
-    ...servers.flatMap((server) => [total(figure, server), '']),
-  ]
-  const ofRocksDb = (title: string, figure: number | undefined): Row => [
-    title,
-    ...servers.flatMap((server) => [rounded(server === 'RocksDB' ? figure : undefined), '']),
-  ]
-  const plainCopyMs = value('limit', 'plainCopyMs')
+  const slowestWrite = (server: string): string =>
+    rounded(Math.max(...medians.cases.map((name) => value(name, 'slowestWriteMs', server) ?? 0)))
   const limit =
     value('limit', 'limitMb') === undefined
       ? 'The machine could not enforce a memory limit.'
       : `Each server is limited to ${total('limitMb')} MiB.`
   const tree = `The cache is ${total('cacheMb')} MiB, and the tree holds ${total('treeMb')} MiB in values of ${total('valueBytes')} bytes.`
   return captioned(`${medians.conditions} ${limit} ${tree}`, [
-    ['Larger than memory', ...servers.flatMap((it) => [label(medians, it), 'Slowest write (ms)'])],
+    row('Larger than memory', (server) => label(medians, server)),
     phase('Fill (creates per second)', 'fill', 'perSecond'),
     phase('Random reads per second', 'reads', 'perSecond'),
     phase('Random writes per second', 'writes', 'perSecond'),
     phase('Copy to a new member (s)', 'copy', 'milliseconds', 1_000),
-    ofRocksDb('Plain copy of its files (s)', ratio(plainCopyMs, 1_000)),
-    ofRocksDb('Copy ÷ plain copy', ratio(value('copy', 'milliseconds'), plainCopyMs)),
     phase('Restart of a follower (s)', 'restart', 'milliseconds', 1_000),
-    totals('Store on disk (MiB)', 'storeMb'),
-    totals('Peak resident memory of a server (MiB)', 'memoryMb'),
-    totals('Unplanned elections', 'elections'),
+    row('Slowest write (ms)', slowestWrite),
+    row('Store on disk (MiB)', (server) => total('storeMb', server)),
+    row('Unplanned elections', (server) => total('elections', server)),
   ])
 }
 
@@ -110,24 +90,14 @@ function renderSnapshot(medians: Medians): string {
   ])
 }
 
-/** @param ratios pairs of servers whose rates are divided */
-function renderRates(
-  medians: Medians,
-  heading: string,
-  ratios: readonly (readonly [string, string])[],
-): string {
+function renderRates(medians: Medians, heading: string): string {
   const rate = (server: string, name: string) =>
     medians.median(server, { case: name, figure: 'perSecond' })
   return captioned(medians.conditions, [
-    [
-      heading,
-      ...medians.servers.map((server) => label(medians, server)),
-      ...ratios.map((pair) => pair.join(' ÷ ')),
-    ],
+    [heading, ...medians.servers.map((server) => label(medians, server))],
     ...measuredCases(medians).map((name) => [
       name,
       ...medians.servers.map((server) => rounded(rate(server, name))),
-      ...ratios.map(([a, b]) => rounded(ratio(rate(a, name), rate(b, name)))),
     ]),
   ])
 }
@@ -136,9 +106,9 @@ function measuredCases(medians: Medians): readonly string[] {
   return medians.cases.filter((name) => name !== 'version')
 }
 
-/** A storage mode has no version of its own. */
+/** The version of a storage mode is Quorate's. */
 function label(medians: Medians, server: string): string {
-  return server === 'In memory' || server === 'RocksDB' ? server : medians.label(server)
+  return medians.label(server).replace(/^(In memory|RocksDB) (.+)/, '$1 (Quorate $2)')
 }
 
 function count(value: number | undefined): string {

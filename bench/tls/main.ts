@@ -10,7 +10,7 @@ import { record } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
 import { compare, type Measure } from '../servers/cluster.ts'
 import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems.ts'
-import { renderTlsTables } from './tls-report.ts'
+import { renderTlsTable } from './tls-report.ts'
 
 const options = parseOptions({
   repetitions: count(2),
@@ -69,6 +69,6 @@ const throughput: Measure = {
   clusterSize: 3,
   run: (cluster, report) => measureLoads(cluster, unmixedLoads, options, report),
 }
-await record(options, { folder: 'tls', render: renderTlsTables }, (reporter) =>
+await record(options, { folder: 'tls', render: renderTlsTable }, (reporter) =>
   compare(options, systems, [throughput], reporter),
 )
