@@ -1,6 +1,5 @@
 /** The arguments of `quorate import`. */
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
-import { whole } from '../arguments/values.ts'
 import { checkInputName } from '../backup/piped-input.ts'
 import { aclOption } from '../connection/acl-option.ts'
 import {
@@ -10,15 +9,14 @@ import {
 } from '../connection/tool-session.ts'
 import { checkedPath } from '../export/export-format.ts'
 import { type Existing, existingChoices } from './subtree-writer.ts'
+import { writeLimitOptions, type WriteLimits, writeLimitsOf } from './write-limits.ts'
 
-export interface ImportArguments extends SessionArguments {
+export interface ImportArguments extends SessionArguments, WriteLimits {
   readonly file: string
   /** If undefined, the exported path is used. */
   readonly to: string | undefined
   readonly existing: Existing
   readonly writesAcls: boolean
-  readonly requestBytesMax: number
-  readonly sequenceStepsMax: number
   readonly isDryRun: boolean
 }
 
@@ -44,18 +42,7 @@ deletes a node or lowers a sequence counter.`,
     'without-acls': {
       help: 'ignore the ACLs in the file; without --acl, new nodes are open to all',
     },
-    'jute-maxbuffer': {
-      value: 'BYTES',
-      read: whole(),
-      default: '1048575',
-      help: "the server's request limit",
-    },
-    'sequence-steps': {
-      value: 'N',
-      read: whole({ min: 0 }),
-      default: '1000000',
-      help: 'the most that a sequence counter is raised one by one, as Apache ZooKeeper requires; 0 accepts counters that stay too low',
-    },
+    ...writeLimitOptions,
     'dry-run': { help: 'validate the file and look for conflicts; write nothing' },
     ...sessionOptions,
   },
@@ -70,8 +57,7 @@ deletes a node or lowers a sequence counter.`,
       to: values.to === undefined ? undefined : checkedPath('path', values.to),
       existing: values.existing,
       writesAcls: !values['without-acls'],
-      requestBytesMax: values['jute-maxbuffer'],
-      sequenceStepsMax: values['sequence-steps'],
+      ...writeLimitsOf(values),
       isDryRun: values['dry-run'],
     }
   },

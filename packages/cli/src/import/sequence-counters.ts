@@ -8,11 +8,10 @@ import { sequenceMarker, sequenceMax } from '@quorate/tree/internal'
 import type { Client } from '../connection/tool-session.ts'
 import { type ExportedNode, sequenceOf } from '../export/export-format.ts'
 import { type Outline, parentOf } from './export-file.ts'
+import type { WriteLimits } from './write-limits.ts'
 
-export interface CounterLimits {
+export interface CounterLimits extends WriteLimits {
   readonly chroot: string
-  readonly requestBytesMax: number
-  readonly sequenceStepsMax: number
 }
 
 const stepsPerTransactionMax = 250

@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
-import { whole } from '../arguments/values.ts'
 import {
   isSystemPath,
   type SessionArguments,
@@ -10,9 +9,9 @@ import {
   sessionOptions,
 } from '../connection/tool-session.ts'
 import { checkedPath } from '../export/export-format.ts'
-import type { CounterLimits } from '../import/sequence-counters.ts'
+import { writeLimitOptions, type WriteLimits, writeLimitsOf } from '../import/write-limits.ts'
 
-export interface UndoArguments extends SessionArguments, CounterLimits {
+export interface UndoArguments extends SessionArguments, WriteLimits {
   readonly root: string
   readonly timeMs: number
   readonly from: string | undefined
@@ -40,18 +39,7 @@ alone. Without --yes, it only shows what it would do.`,
       choices: ['memory', 'rocksdb'],
       help: 'rocksdb loads the backup into TMPDIR instead of memory',
     },
-    'jute-maxbuffer': {
-      value: 'BYTES',
-      read: whole(),
-      default: '1048575',
-      help: "the server's request limit",
-    },
-    'sequence-steps': {
-      value: 'N',
-      read: whole(),
-      default: '1000000',
-      help: 'as for "quorate import"',
-    },
+    ...writeLimitOptions,
     ...sessionOptions,
   },
   examples: ['/app --to-time 2026-03-01T14:30:00Z --yes'],
@@ -68,13 +56,9 @@ alone. Without --yes, it only shows what it would do.`,
     const sharedWords = Object.entries(values)
       .filter(([name]) => given.has(name) && !/^(?:to-time|from|yes|json)$/.test(name))
       .flatMap(([name, value]) => (value === true ? [`--${name}`] : [`--${name}`, String(value)]))
-    const limits = {
-      requestBytesMax: values['jute-maxbuffer'],
-      sequenceStepsMax: values['sequence-steps'],
-    }
     return {
       ...session,
-      ...limits,
+      ...writeLimitsOf(values),
       root: path,
       timeMs,
       from,

@@ -170,7 +170,7 @@ export class UndoWriter {
       isWritten && step.sequence > 0
         ? await attempt(() => raiseCounter(this.#zk, step, this.#options))
         : undefined
-    if (low !== undefined)
+    if (low !== undefined && this.#options.sequenceStepsMax > 0)
       step.problem = `its sequence counter stays below ${step.sequence}. That needs the CREATE, DELETE and ADMIN permissions, and on Apache ZooKeeper a higher --sequence-steps`
     if (isWritten && step.changes.includes('acl') && (await this.#setAcl(step, past!.acl))) return
     if (!this.#interim.has(step)) return

@@ -88,6 +88,17 @@ test('a deleted subtree is previewed, put back, and deleted again by the printed
   assert.equal(await zk.exists('/a'), null)
 })
 
+test('a sequence counter that stays too low is a conflict, unless --sequence-steps is 0', async () => {
+  const acl = [world(Perms.all & ~Perms.admin)]
+  await zk.create('/low', 'before', { acl })
+  await zk.delete(await zk.create(`/low/${sequenceMarker(600)}`))
+  const time = await mark()
+  await zk.transaction().delete('/low').create('/low', 'after', { acl }).commit()
+  await refused(/UNDO_INCOMPLETE/, '/low', time, '--sequence-steps', '9')
+  assert.deepEqual((await undone('/low', time, '--sequence-steps', '0')).conflicts, [])
+  assert.equal(await zk.get('/low'), 'before')
+})
+
 test('any earlier state of a randomly changed subtree comes back', async () => {
   const random = new Prng('undo')
   const acls = [openAcl, [of('app')], [of('app', Perms.read | Perms.admin), of('other')]]

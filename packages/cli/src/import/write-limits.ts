@@ -1,0 +1,31 @@
+/** The options that bound the requests of `quorate import` and `quorate undo`. */
+import type { TextOption } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+
+type ByOption<T> = Readonly<Record<'jute-maxbuffer' | 'sequence-steps', T>>
+
+export interface WriteLimits {
+  readonly requestBytesMax: number
+  readonly sequenceStepsMax: number
+}
+
+export const writeLimitOptions: ByOption<
+  TextOption & { readonly default: string; readonly read: ReturnType<typeof whole> }
+> = {
+  'jute-maxbuffer': {
+    value: 'BYTES',
+    read: whole(),
+    default: '1048575',
+    help: "the server's request limit",
+  },
+  'sequence-steps': {
+    value: 'N',
+    read: whole({ min: 0 }),
+    default: '1000000',
+    help: 'the most that a sequence counter is raised one by one, as Apache ZooKeeper requires; 0 accepts counters that stay too low',
+  },
+}
+
+export function writeLimitsOf(values: ByOption<number>): WriteLimits {
+  return { requestBytesMax: values['jute-maxbuffer'], sequenceStepsMax: values['sequence-steps'] }
+}
