@@ -1,3 +1,4 @@
+// Runs in a process of its own, because commands in other tests add error listeners to the standard streams.
 import assert from 'node:assert/strict'
 import { constants } from 'node:os'
 import { it } from 'node:test'
