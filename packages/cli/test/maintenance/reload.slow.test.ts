@@ -1,7 +1,18 @@
 /** `quorate reload`, against processes of the built command. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import {
+  chownSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import type { Reload } from '@quorate/admin/contract'
@@ -228,6 +239,36 @@ it("reloads without credentials through the unit's command, which fails for an i
   assert.deepEqual(await quorate.run(args), { status: 0, output, errors: '' })
   const other = await runTool(run, ['--pid', `${process.pid}`, '--timeout', '50'])
   assert.match(`${other.code} ${other.notices[0]}`, /^1 .*RELOAD_UNANSWERED/)
+})
+
+it("answers --pid only on a private socket of the server's user", async (t) => {
+  await using server = await startQuorate()
+  const prefix = `/dev/shm/quorate-reload-${server.pid}-`
+  const foreign = `${prefix}foreign`
+  // Only root can give a socket to another user. Others test a link to a socket.
+  const isRoot = process.geteuid!() === 0
+  const target = isRoot ? foreign : join(scratchDirectory('reload'), 'socket')
+  let foreignCount = 0
+  await using listener = createServer((socket) => {
+    foreignCount++
+    socket.destroy()
+  })
+  await once(listener.listen(target), 'listening')
+  t.after(() => rmSync(foreign, { force: true }))
+  if (isRoot) chownSync(foreign, 65_534, 65_534)
+  else symlinkSync(target, foreign)
+  const sockets = (): string[] =>
+    readdirSync('/dev/shm')
+      .map((name) => `/dev/shm/${name}`)
+      .filter((path) => path.startsWith(prefix) && path !== foreign)
+
+  await server.program.suspend()
+  const reloading = runTool(run, ['--pid', `${server.pid}`])
+  await until(() => sockets().length > 0)
+  const { mode } = statSync(sockets()[0])
+  server.program.signal('SIGCONT')
+  assert.equal((await reloading).code, 0)
+  assert.deepEqual([mode & 0o777, foreignCount, sockets()], [0o600, 0, []])
 })
 
 it('serves while the file stalls, applies concurrent reloads once, and records them without secrets', async () => {
