@@ -131,7 +131,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/recipes', 275, 'light', interop('recipes/*')],
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
-    ['interop/shadow', 180, 'heavy', interop('shadow/*')],
+    ['interop/shadow', 230, 'heavy', interop('shadow/*')],
     ['interop/stalls', 135, 'alone', interop('stalls/stalls')],
     ['interop/health', 170, 'light', interop('stalls/health')],
     ['interop/storage', 130, 'light', interop('storage/!(bulk-history)')],

@@ -31,6 +31,7 @@ const { metafile } = await build({
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
+    'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },
   outdir,
   bundle: true,

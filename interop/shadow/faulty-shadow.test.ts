@@ -7,12 +7,12 @@ import { ZooKeeper } from '@quorate/client'
 import { CreateMode, digestId, openAcl, Perms } from '@quorate/protocol'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'
-import { quorate, quorateFromSource, QuorateProgram } from '../../harness/quorate-server.ts'
+import { quorate, QuorateProgram } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { slowDiskWrapper } from '../../harness/slow-disk.ts'
 import { until } from '../../harness/wait.ts'
-import { ShadowProcess } from './shadow-process.ts'
+import { preloading, ShadowProcess } from './shadow-process.ts'
 
 const timeout = 180_000
 const ensemble = await Ensemble.start({ voters: ['apache', 'apache', 'apache'], heapMb: 384 })
@@ -42,8 +42,7 @@ test(
     await using zk = new ZooKeeper(ensemble.connectString)
     for (const path of ['/set', '/parent', '/parent/deleted', '/acl'])
       await zk.create(path, 'secret')
-    const bugs = join(import.meta.dirname, 'injected-bugs.ts')
-    const kind = new QuorateProgram(quorateFromSource.prefix.toSpliced(1, 0, '--import', bugs))
+    const kind = preloading('injected-bugs.ts')
     await using shadow = await ShadowProcess.start(ensemble, { kind })
     await shadow.awaitLine(/Following/)
     const { mzxid } = await zk.set('/set', 'secret')

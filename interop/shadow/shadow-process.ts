@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import type { ChildProgram, Command } from '../../harness/child-program.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
-import { quorate, type QuorateProgram } from '../../harness/quorate-server.ts'
+import { quorate, quorateFromSource, QuorateProgram } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ShadowReport } from '../../packages/cli/src/shadow/shadow-report.ts'
 
@@ -11,6 +11,12 @@ interface ShadowOptions {
   readonly args?: readonly string[]
   readonly kind?: QuorateProgram
   readonly environment?: Command['environment']
+}
+
+/** The command, with a module of this directory that is loaded first. */
+export function preloading(name: string): QuorateProgram {
+  const file = join(import.meta.dirname, name)
+  return new QuorateProgram(quorateFromSource.prefix.toSpliced(1, 0, '--import', file))
 }
 
 export class ShadowProcess implements AsyncDisposable {
@@ -35,6 +41,7 @@ export class ShadowProcess implements AsyncDisposable {
     return new ShadowProcess(
       await kind.start([...line, '--sample-rate', '100', '--max-lag', '60s', ...args], {
         environment,
+        isGroup: true,
       }),
     )
   }

@@ -11,7 +11,7 @@ import type { ShadowReplica } from '@quorate/server/internal'
 import type { Leader, LeaderSearch } from './leader-search.ts'
 import type { Observations } from './observations.ts'
 import { pause } from './pause.ts'
-import { ShadowError } from './shadow-error.ts'
+import { lagging, ShadowError } from './shadow-error.ts'
 
 export interface Pursuit {
   readonly replica: Pick<
@@ -114,11 +114,4 @@ function checkReplica({ replica: { failure } }: Pursuit): void {
   const detail = failure.cause instanceof Error ? ` (${reasonOf(failure.cause)})` : ''
   const message = `The replica failed: ${reasonOf(failure)}${detail}. Unless the disk is the cause, do not migrate, and report this.`
   throw new ShadowError('SHADOW_FAILED', message, { cause: failure })
-}
-
-function lagging(reason: string): ShadowError {
-  return new ShadowError(
-    'SHADOW_LAGGING',
-    `The shadow left so that no backlog grows on the leader: ${reason}`,
-  )
 }

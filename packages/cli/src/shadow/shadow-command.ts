@@ -18,7 +18,7 @@ import { ShadowRun } from './shadow-run.ts'
 import { shadowConfigOf } from './shadow-settings.ts'
 
 const tlsWarning =
-  'Never suspend this process or its host. With quorum TLS, a ZooKeeper leader queues for a frozen observer without limit, unless it has -Dzookeeper.leader.closeSocketAsync=true.'
+  'Never suspend this machine or container. With quorum TLS, a ZooKeeper leader queues for a frozen observer without limit, unless it has -Dzookeeper.leader.closeSocketAsync=true.'
 const exitCodeByVerdict = { same: 0, different: 1, inconclusive: 3 } as const
 
 export const run: Command = defineCommand(shadowSyntax, work, (error) =>

@@ -10,7 +10,7 @@ export type ShadowErrorCode =
   | 'SHADOW_NO_LEADER'
   /** The leader's quorum port is unreachable, needs TLS or SASL, or keeps disconnecting. */
   | 'SHADOW_REFUSED'
-  /** The shadow fell behind, and left to protect the leader. */
+  /** The shadow fell behind or was frozen, and left to protect the leader. */
   | 'SHADOW_LAGGING'
   /** The shadow could not store or apply the data. */
   | 'SHADOW_FAILED'
@@ -23,4 +23,11 @@ export class ShadowError extends CodedError<ShadowErrorCode> {
 export function unsupported(found: string): ShadowError {
   const message = `${found}. A shadow needs an unpartitioned ensemble that runs Zab. To try other data, start quorate server on a copy of it.`
   return new ShadowError('SHADOW_UNSUPPORTED', message)
+}
+
+export function lagging(reason: string): ShadowError {
+  return new ShadowError(
+    'SHADOW_LAGGING',
+    `The shadow left so that no backlog grows on the leader: ${reason}`,
+  )
 }

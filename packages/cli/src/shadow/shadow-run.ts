@@ -14,9 +14,10 @@ import { pause } from './pause.ts'
 import { ReadSampler } from './read-sampler.ts'
 import type { ShadowArguments } from './shadow-arguments.ts'
 import { copyBytesOf } from './shadow-directory.ts'
-import { ShadowError } from './shadow-error.ts'
+import { lagging, ShadowError } from './shadow-error.ts'
 import { progressText, reportOf, type ShadowReport } from './shadow-report.ts'
 import { TreeReview } from './tree-review.ts'
+import { startWatchdog } from './watchdog.ts'
 
 interface RunParts {
   readonly options: ShadowArguments
@@ -70,6 +71,10 @@ export class ShadowRun {
   async compare(replica: ShadowReplica, leader: Leader): Promise<ShadowReport> {
     const { options, search, seen, messages, stop } = this.#parts
     const { lagMsMax, directory } = options
+    const frozen = lagging(
+      `it was frozen for ${lagMsMax / 1_000} s. Do not suspend it or pause its output.`,
+    )
+    const stopWatchdog = await startWatchdog(lagMsMax, () => stop.abort(frozen))
     const startMs = performance.now()
     const tasks = Promise.all([this.#sample(replica), this.#reviewTree(replica)])
     void this.#showProgress()
@@ -77,11 +82,13 @@ export class ShadowRun {
     try {
       const pursuit = { replica, search, seen, lagMsMax, signal: stop.signal, warn: messages.warn }
       await pursueLeaders(pursuit, leader)
+      if (stop.signal.reason === frozen) throw frozen
     } catch (error) {
       if (!(error instanceof ShadowError)) throw error
       failure = { code: error.code, message: error.message }
     } finally {
       replica.leave()
+      stopWatchdog()
       stop.abort()
     }
     const durationMs = Math.round(performance.now() - startMs)
