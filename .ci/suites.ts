@@ -54,7 +54,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
   ],
 
   tests: () => [
-    ['tests', 165, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
+    ['tests', 175, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
     ['released/api', 35, 'light', released('check-api', 32_100)],
     ['released/data', 100, 'light', released('check-data', 32_200)],
   ],
@@ -96,10 +96,10 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['slow/cli', 330, 'light', slow('packages/{cli,data-tools}/test/{.,!(ensemble|maintenance|recover|restore|server|traffic)}/*')],
     ['slow/launch', 255, 'light', slow('packages/cli/test/{ensemble,maintenance,server,traffic}/*')],
     ['slow/restore', 320, 'light', slow('packages/{cli,data-tools}/test/{restore,recover}/*')],
-    ['slow/admin', 135, 'light', slow('packages/admin/test/**/*')],
-    ['slow/server', 300, 'light', slow('packages/server/test/**/*')],
-    ['slow/core', 250, 'light', slow('packages/{consensus,replica,tree}/test/**/*')],
-    ['slow/libraries', 235, 'light', slow('packages/!(admin|cli|consensus|data-tools|replica|server|simulator|tree)/test/**/*')],
+    ['slow/admin', 185, 'light', slow('packages/admin/test/**/*')],
+    ['slow/server', 325, 'light', slow('packages/server/test/**/*')],
+    ['slow/core', 280, 'light', slow('packages/{consensus,replica,tree}/test/**/*')],
+    ['slow/libraries', 280, 'light', slow('packages/!(admin|cli|consensus|data-tools|replica|server|simulator|tree)/test/**/*')],
     ['slow/seeds', 330, 'light', slow('packages/simulator/test/*seeds')],
     ['slow/scenarios', 270, 'light', slow('packages/simulator/test/{!(*seeds),client/*,scenarios/*,server/*}')],
     ['slow/partitions', 270, 'light', slow('packages/simulator/test/partitions/**/*')],

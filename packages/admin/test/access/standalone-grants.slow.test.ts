@@ -1,4 +1,4 @@
-/** Users and grants on the admin port of a standalone server. The slow test covers the other modes. */
+/** Users and grants on the admin port of a standalone server. grants.slow.test.ts covers the other modes. */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { authPacket, OpCode } from '@quorate/protocol'
