@@ -29,7 +29,7 @@ export async function discover(
   if (lines === undefined && isDraining) throw new Error('a draining server opens no session')
   const { serverId, config } =
     lines === undefined
-      ? await readInSession(address, security, timeoutMs)
+      ? await inShortSession(address, security, timeoutMs, readConfig)
       : { serverId: Number(id), config: lines }
   const membership = parseMembership(config, { multiAddressEnabled: true })
   // A session id holds only the lowest byte of the server id.
@@ -38,7 +38,18 @@ export async function discover(
   return { address, serverId: fullId ?? serverId, membership }
 }
 
-async function readInSession(address: HostPort, security: ConnectionSecurity, timeoutMs: number) {
+async function readConfig(zk: ZooKeeper, signal: AbortSignal) {
+  const { config } = await zk.getConfig({ signal })
+  return { config, serverId: Number(BigInt.asUintN(64, zk.sessionId!) >> 56n) }
+}
+
+/** @throws Error with the reason */
+export async function inShortSession<Result>(
+  address: HostPort,
+  security: ConnectionSecurity,
+  timeoutMs: number,
+  work: (zk: ZooKeeper, signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
   const { digest, ...options } = security
   const zk = new ZooKeeper(formatHostPort(address), {
     ...options,
@@ -48,8 +59,7 @@ async function readInSession(address: HostPort, security: ConnectionSecurity, ti
   const signal = AbortSignal.timeout(timeoutMs)
   try {
     if (digest !== undefined) await zk.addAuth('digest', digest, { signal })
-    const { config } = await zk.getConfig({ signal })
-    return { config, serverId: Number(BigInt.asUintN(64, zk.sessionId!) >> 56n) }
+    return await work(zk, signal)
   } catch (cause) {
     if (signal.aborted) throw new Error(`no session within ${timeoutMs} ms`, { cause })
     if (causeWithCode(cause, 'AuthFailed')) throw new Error('the login was rejected', { cause })

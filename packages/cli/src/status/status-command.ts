@@ -5,6 +5,7 @@ import { printLines, type TextOutput } from '../terminal/text-output.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 import { assess, type Health } from './assessment.ts'
+import { withLoginChecked } from './login-check.ts'
 import { surveyAutopilot, surveyEnsemble } from './survey.ts'
 import { type StatusArguments, statusSyntax } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
@@ -25,7 +26,10 @@ async function report(
 ): Promise<number> {
   const security = await loadConnectionSecurity(options.connection, process.env, warn)
   const survey = await surveyEnsemble(options, security)
-  const status = assess(survey, options.lagMax)
+  const assessed = assess(survey, options.lagMax)
+  const status = options.discovers
+    ? await withLoginChecked(assessed, security, options.timeoutMs)
+    : assessed
   const notes = [...status.notes]
   if (status.health === 'unreachable') {
     // Diagnose TLS only for servers that did not time out, because probing the others would take another timeout.

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
+import { digestId } from '@quorate/protocol'
 import { startEnsemble, startServer } from '@quorate/testkit'
+import { storeRules } from '../../../admin/test/access/stored-rules.ts'
 import { run } from '../../src/status/status-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
@@ -124,6 +126,28 @@ describe('quorate status', () => {
       output,
       /^ID +ADDRESS +ROLE +ENGINE +VERSION +ZXID +LAG +HEALTH\n- +127\.0\.0\.1:\d+ +standalone +standalone +quorate-\S+ +0x0 +- +ok\n\nHealthy: 1 of 1 server is ok\.\n$/,
     )
+  })
+
+  it('reports a wrong password, also on a standalone server', async (t) => {
+    const settings = { 'DigestAuthenticationProvider.superDigest': digestId('admin:pw') }
+    const server = await startServer({ settings })
+    t.after(() => server.close())
+    const zk = await server.client()
+    await zk.addAuth('digest', 'admin:pw')
+    await storeRules(zk, ['app'], { grants: [] })
+    const file = join(scratchFolder(), 'password')
+    for (const [kind, user, password, expected] of [
+      ['digest', 'app', 'pw', /^0 $/],
+      ['digest', 'app', 'wrong', /^1 Cannot log in as "app"/],
+      ['sasl', 'app', 'wrong', /^1 Cannot log in/],
+      ['digest', 'admin', 'pw', /^0 $/],
+      ['digest', 'admin', 'wrong', /^0 The password of "admin" is wrong/],
+    ] as const) {
+      writeFileSync(file, password, { mode: 0o600 })
+      const login = [`--${kind}-user`, user, `--${kind}-password-file`, file]
+      const { code, notes } = await status(server.connectString, ...login)
+      assert.match(`${code} ${notes.join()}`, expected)
+    }
   })
 
   it('refuses invalid arguments with exit code 2', async () => {
