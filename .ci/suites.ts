@@ -129,6 +129,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/observer-masters', 135, 'heavy', interop('mixed/observer-masters')],
     ['interop/partitions', 325, 'light', interop('partitions/*')],
     ['interop/recipes', 275, 'light', interop('recipes/*')],
+    ['interop/runbooks', 280, 'heavy', interop('runbooks/*')],
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
     ['interop/shadow', 230, 'heavy', interop('shadow/*')],
