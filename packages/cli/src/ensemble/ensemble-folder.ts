@@ -39,6 +39,7 @@ import {
   type EnsemblePlan,
   isUnchangedZooCfg,
   type MemberPlan,
+  writtenDirectory,
   zooCfg,
 } from './ensemble-plan.ts'
 
@@ -259,7 +260,7 @@ export class EnsembleFolder {
   /** Rejects an edited file with paths from before the folder was moved or copied. The server would use the old data, or start empty. */
   #checkPlace(configuration: string, text: string): void {
     const before = this.formerPath
-    if (before === undefined || !text.includes(`${before}/server`)) return
+    if (before === undefined || !text.includes(writtenDirectory(join(before, 'server')))) return
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
       `${configuration} was edited and still refers to ${before}, where this directory was before it was moved or copied. Replace that path with ${this.path}.`,

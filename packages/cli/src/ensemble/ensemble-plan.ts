@@ -71,7 +71,7 @@ export function zooCfg(
   const folder = dirname(dirname(dataDirectory))
   const lines = [
     'tickTime=2000',
-    `dataDir=${dataDirectory}`,
+    `dataDir=${writtenDirectory(dataDirectory)}`,
     `${portKey}=${member.clientPort}`,
     `${portKey}Address=${loopback}`,
     ...(plan.members.length === 1 ? [] : ensembleLines(plan)),
@@ -95,6 +95,11 @@ export function storageLines({ storage, partitions }: EnsemblePlan): readonly st
     `quorate.partitions=${escaped(partitions.patterns)}`,
     `quorate.partitions.groups=${escaped(partitions.groups)}`,
   ]
+}
+
+/** A backslash starts an escape in zoo.cfg. Outside Windows the path stays as it is, because existing data is where that text leads. */
+export function writtenDirectory(path: string): string {
+  return process.platform === 'win32' ? path.replaceAll('\\', '\\\\') : path
 }
 
 /** A properties file holds only printable ASCII unchanged. */

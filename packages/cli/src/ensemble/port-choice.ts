@@ -32,7 +32,9 @@ export class PortChoice {
       // Drop connections: clients that are already looking for the ensemble would keep the port busy until they give up.
       const holder = createServer((client) => client.destroy())
       holder.once('error', (error: NodeJS.ErrnoException) => {
-        if (error.code === 'EADDRINUSE') resolve(undefined)
+        // Windows has no privileged ports, but Hyper-V reserves ranges that can include 2181.
+        const isReserved = error.code === 'EACCES' && process.platform === 'win32'
+        if (error.code === 'EADDRINUSE' || isReserved) resolve(undefined)
         else reject(notAllowed(port, error))
       })
       holder.listen({ port, host: loopback, exclusive: true }, () => {

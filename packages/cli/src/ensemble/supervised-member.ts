@@ -87,7 +87,9 @@ export class SupervisedMember {
   /** Sends SIGTERM, and then SIGKILL if the server does not exit in time. */
   async stop(): Promise<void> {
     this.#stopped.abort()
-    this.#child?.kill('SIGTERM')
+    // On Windows, any signal ends a process at once. The server treats the end of its input as SIGTERM.
+    if (process.platform === 'win32') this.#child?.stdin?.end()
+    else this.#child?.kill('SIGTERM')
     const { stopMs } = this.#options
     const timer = setTimeout(() => {
       this.#say(`did not stop within ${stopMs / 1_000} s; killing it`)

@@ -21,6 +21,7 @@ import type {
 import { CallsInFlight, inBackground, whenRead } from '@quorate/log/internal'
 import { assertInvariant } from '@quorate/protocol'
 import { reserveDescriptors, withDescriptor } from '../network/descriptor-reserve.ts'
+import { isDirectorySyncUnsupported } from './durable-directory.ts'
 import { inPoolShare } from './pool-shares.ts'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_TRUNC } = fs.constants
@@ -206,9 +207,10 @@ async function withFile<T>(path: string, use: (descriptor: number) => Promise<T>
   return use(descriptor).finally(() => close(descriptor))
 }
 
-/** Some file systems, such as shared folders, do not support fsync on directories. */
 function syncNames(directory: string): Promise<void> {
-  return withFile(directory, promisify(fs.fsync)).catch(on('EINVAL', () => {}))
+  return withFile(directory, promisify(fs.fsync)).catch((error: unknown) => {
+    if (!isDirectorySyncUnsupported(error)) throw error
+  })
 }
 
 async function read(descriptor: number, position: number, length: number): Promise<Uint8Array> {

@@ -18,13 +18,14 @@ export function syncNames(path: string, mode: SyncMode, done: Done): void {
   }
   syncDescriptor(directory, mode, (error) => {
     closeDescriptor(directory)
-    done(error === undefined || isUnsupported(error) ? undefined : error)
+    done(error === undefined || isDirectorySyncUnsupported(error) ? undefined : error)
   })
 }
 
-/** Some file systems, such as shared folders, do not support fsync on directories. */
-function isUnsupported(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'EINVAL'
+/** Windows, and some file systems such as shared folders, refuse to fsync a directory. */
+export function isDirectorySyncUnsupported(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException
+  return code === 'EINVAL' || (code === 'EPERM' && process.platform === 'win32')
 }
 
 /** Creates the directory and its parents from the top down, and makes each durable before creating anything in it. */
