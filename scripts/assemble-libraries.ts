@@ -5,8 +5,7 @@
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
-import type { Manifest } from './package-tarballs.ts'
-import { exists, readText, rootDirectory } from './repository.ts'
+import { exists, manifestOf, readText, rootDirectory } from './repository.ts'
 
 /** A line that is not part of a comment. */
 const codeLine = /^(?!\s*(?:\/?\*|\/\/)).*$/gm
@@ -16,25 +15,36 @@ const sourceMapComment = /^\/\/# sourceMappingURL=.*$/m
 export function assembleLibraries(): void {
   rmSync(join(rootDirectory, 'dist'), { recursive: true, force: true })
   const entries = Object.values(manifestOf('cli').exports)
-  // A Set also iterates over the entries that are added meanwhile.
   const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
   // No module imports the entry point of a thread or a process.
   modules.add('packages/server/dist/backup/backup-worker.js')
   modules.add('packages/config/dist/reload/config-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')
+  for (const [file, text] of relocatedFiles(modules, ['.js', '.d.ts'])) {
+    const target = join(rootDirectory, file)
+    mkdirSync(dirname(target), { recursive: true })
+    writeFileSync(target, text)
+  }
+}
+
+/** Yields the new path and text of these modules' files, and of all that those files import. */
+export function* relocatedFiles(
+  entries: Iterable<string>,
+  suffixes: readonly string[],
+): Generator<readonly [path: string, text: string]> {
+  // A Set also iterates over the entries that are added meanwhile.
+  const modules = new Set(entries)
   for (const module of modules) {
-    for (const file of [module, module.replace(/\.js$/, '.d.ts')]) {
+    for (const file of suffixes.map((suffix) => module.replace(/\.js$/, suffix))) {
       const text = rewriteImports(readText(file), (name) => {
-        const imported = resolve(name, module)
+        const imported = compiledModule(name, module)
         if (!exists(imported))
           throw new Error(`${file} imports ${name}, but ${imported} is missing.`)
         modules.add(imported)
         const path = posix.relative(posix.dirname(targetOf(module)), targetOf(imported))
         return path.startsWith('.') ? path : `./${path}`
       })
-      const target = join(rootDirectory, targetOf(file))
-      mkdirSync(dirname(target), { recursive: true })
-      writeFileSync(target, text.replace(sourceMapComment, ''))
+      yield [targetOf(file), text.replace(sourceMapComment, '')]
     }
   }
 }
@@ -50,21 +60,13 @@ function rewriteImports(text: string, replace: (name: string) => string): string
 }
 
 /** @returns the compiled module that `name` refers to. Declarations name the `.ts` file. */
-function resolve(name: string, importer: string): string {
+export function compiledModule(name: string, importer = ''): string {
   if (name.startsWith('.')) return posix.join(posix.dirname(importer), name.replace(/\.ts$/, '.js'))
   const [, packageName, ...subpath] = name.split('/')
   const entry = manifestOf(packageName!).exports[['.', ...subpath].join('/')]!
   return posix.join('packages', packageName!, entry['default']!)
 }
 
-function targetOf(file: string): string {
+export function targetOf(file: string): string {
   return file.replace(/^packages\/([^/]+)\/dist\//, 'dist/$1/')
-}
-
-const manifestByName = new Map<string, Manifest>()
-
-function manifestOf(name: string): Manifest {
-  if (!manifestByName.has(name))
-    manifestByName.set(name, JSON.parse(readText(`packages/${name}/package.json`)) as Manifest)
-  return manifestByName.get(name)!
 }

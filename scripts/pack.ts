@@ -1,4 +1,4 @@
-/** Puts all packages into a folder as they would be published, to try them in a project of one's own: `npm run pack`. */
+/** `npm run pack`: writes the tarball for applications, and those of the other packages. */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { packTarballs } from './package-tarballs.ts'
@@ -7,5 +7,6 @@ import { rootDirectory } from './repository.ts'
 const directory = join(rootDirectory, 'tarballs')
 rmSync(directory, { recursive: true, force: true })
 mkdirSync(directory)
-await packTarballs(['client', 'recipes', 'testkit', 'cli'], directory)
-console.log(`To use the packages in another project, run: npm install ${join(directory, '*.tgz')}`)
+const [client] = await packTarballs(['client', 'recipes', 'testkit', 'cli'], directory)
+console.log(`For the client and the recipes, run in your project: npm install "${client!.path}"`)
+console.log(`The other tarballs must be installed together: npm install "${directory}"/*.tgz`)

@@ -1,21 +1,10 @@
 /** What would be published of some rooms and of all rooms that they need, as tarballs, and a project that has them installed. */
 import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { readText, rootDirectory, packageNames } from './repository.ts'
-
-/** What a package says of itself, as far as anybody here asks. */
-export interface Manifest {
-  readonly name: string
-  readonly version: string
-  readonly description?: string
-  readonly license?: string
-  readonly engines?: { readonly node?: string }
-  readonly publishConfig?: { readonly access?: string }
-  readonly exports: Readonly<Record<string, Readonly<Record<string, string>>>>
-  readonly dependencies?: Readonly<Record<string, string>>
-}
+import { writeClientPackage, writeRecipesPackage } from './application-package.ts'
+import { type Manifest, rootDirectory } from './repository.ts'
 
 export interface Tarball {
   readonly room: string
@@ -32,15 +21,30 @@ interface PackReport {
   readonly files: readonly { readonly path: string }[]
 }
 
+/** On Windows, `npm` is a batch file, which needs a shell. An npm script knows the JavaScript file behind it. */
+const npmScript = process.env['npm_execpath']
+const [npm, npmArgs] = npmScript === undefined ? ['npm', []] : [process.execPath, [npmScript]]
+
 /** @param directory where the tarballs are put */
 export async function packTarballs(
   rooms: readonly string[],
   directory: string,
 ): Promise<readonly Tarball[]> {
-  const manifestByRoom = withNeededRooms(rooms)
-  const folders = [...manifestByRoom.keys()].map((room) => `./packages/${room}`)
+  const staging = mkdtempSync(join(directory, 'staging-'))
+  try {
+    return await packFolders(await stage(rooms, staging), { staging, directory })
+  } finally {
+    rmSync(staging, { recursive: true })
+  }
+}
+
+async function packFolders(
+  manifestByRoom: ReadonlyMap<string, Manifest>,
+  { staging, directory }: { readonly staging: string; readonly directory: string },
+): Promise<readonly Tarball[]> {
+  const folders = [...manifestByRoom.keys()].map((room) => join(staging, room))
   const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory, ...folders]
-  const { stdout } = await promisify(execFile)('npm', args, {
+  const { stdout } = await promisify(execFile)(npm, [...npmArgs, ...args], {
     cwd: rootDirectory,
     maxBuffer: 64 * 1_048_576,
   })
@@ -82,20 +86,30 @@ export async function installProject(project: Project): Promise<void> {
   }
 }
 
-function withNeededRooms(rooms: readonly string[]): ReadonlyMap<string, Manifest> {
-  const all = packageNames().map((room) => ({ room, manifest: manifestOf(room) }))
+/**
+ * Writes the packages and all that they need to `staging`. Their manifests do not name each other, because npm asks the registry for
+ * such a dependency even if its tarball is on the same command line.
+ */
+async function stage(
+  rooms: readonly string[],
+  staging: string,
+): Promise<ReadonlyMap<string, Manifest>> {
   const manifestByRoom = new Map<string, Manifest>()
-  const waiting = [...rooms]
-  for (const room of waiting) {
-    if (manifestByRoom.has(room)) continue
-    const manifest = manifestOf(room)
-    manifestByRoom.set(room, manifest)
-    const needed = all.filter(({ manifest: { name } }) => name in (manifest.dependencies ?? {}))
-    waiting.push(...needed.map((each) => each.room))
+  const needed = new Set(rooms)
+  for (const room of needed) {
+    const folder = join(staging, room)
+    if (room === 'client') await writeClientPackage(folder)
+    else if (room === 'recipes') await writeRecipesPackage(folder)
+    else cpSync(join(rootDirectory, 'packages', room), folder, { recursive: true })
+    const file = join(folder, 'package.json')
+    const manifest = JSON.parse(readFileSync(file, 'utf8')) as Manifest
+    const dependencies: Record<string, string> = {}
+    for (const [name, version] of Object.entries(manifest.dependencies ?? {})) {
+      if (name.startsWith('@quorate/')) needed.add(name.slice('@quorate/'.length))
+      else dependencies[name] = version
+    }
+    manifestByRoom.set(room, { ...manifest, dependencies })
+    writeFileSync(file, JSON.stringify(manifestByRoom.get(room), undefined, 2))
   }
   return manifestByRoom
-}
-
-function manifestOf(room: string): Manifest {
-  return JSON.parse(readText(`packages/${room}/package.json`)) as Manifest
 }

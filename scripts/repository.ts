@@ -37,3 +37,25 @@ export function exists(path: string): boolean {
 export function readText(path: string): string {
   return readFileSync(join(rootDirectory, path), 'utf8')
 }
+
+/** The fields of a `package.json` that the scripts read. */
+export interface Manifest {
+  readonly name: string
+  readonly version: string
+  readonly description?: string
+  readonly license?: string
+  readonly engines?: { readonly node?: string }
+  readonly publishConfig?: { readonly access?: string }
+  readonly exports: Readonly<Record<string, Readonly<Record<string, string>>>>
+  readonly dependencies?: Readonly<Record<string, string>>
+  readonly optionalDependencies?: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
+}
+
+const manifestByName = new Map<string, Manifest>()
+
+export function manifestOf(name: string): Manifest {
+  if (!manifestByName.has(name))
+    manifestByName.set(name, JSON.parse(readText(`packages/${name}/package.json`)) as Manifest)
+  return manifestByName.get(name)!
+}

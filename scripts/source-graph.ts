@@ -1,7 +1,6 @@
 /** Which source files of a room are reached from outside: by its public faces, its command, or a worker's URL. */
 import { posix } from 'node:path'
-import type { Manifest } from './package-tarballs.ts'
-import { exists, filesBelow, readText } from './repository.ts'
+import { exists, filesBelow, readText, type Manifest } from './repository.ts'
 
 /** A quoted relative path to a TypeScript file: an import, an export, or the URL of a worker. */
 const reference = /['"`](\.{1,2}\/[^'"`\s]+\.tsx?)['"`]/g

@@ -9,11 +9,11 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
-import { impatient, installOnce } from '../../harness/cached-install.ts'
+import { impatient } from '../../harness/cached-install.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
+import { installTool } from '../install/tools.ts'
 import { jest, nodeTest, sampleFor, type Tally, type TestRunner, vitest } from './test-runner.ts'
 
-const versionByRunner = { vitest: '5.1.1', jest: '30.5.2' }
 const rooms = ['client', 'recipes', 'testkit']
 /** Less than a client that a test forgot looks for its server. */
 const runTimeoutMs = 30_000
@@ -42,7 +42,6 @@ describe('the test kit in a project of its own', () => {
 
 async function makeProject(): Promise<void> {
   project = mkdtempSync(join(tmpdir(), 'quorate-runners-'))
-  const modules = installRunners()
   const tarballs = await packTarballs(rooms, project)
   await installProject({
     directory: project,
@@ -51,21 +50,10 @@ async function makeProject(): Promise<void> {
     args: ['--prefer-offline', '--no-package-lock', ...impatient],
     timeoutMs: 120_000,
   })
-  for (const name of Object.keys(versionByRunner))
-    symlinkSync(join(modules, name), join(project, 'node_modules', name))
+  for (const name of ['vitest', 'jest'] as const)
+    symlinkSync(installTool(name), join(project, 'node_modules', name))
   // As the guide on testing tells users of Jest; the project is one of ES modules already.
   writeFileSync(join(project, 'jest.config.json'), '{ "transform": {} }\n')
-}
-
-/** They are ten thousand files, and no newcomer's mistake lies in where they are: they are installed once for a clone. */
-function installRunners(): string {
-  const packages = Object.entries(versionByRunner).map((each) => each.join('@'))
-  return installOnce({
-    name: `interop-${packages.join('-')}`,
-    packages,
-    args: ['--ignore-scripts', '--prefer-offline', ...impatient],
-    wants: "npm's registry",
-  })
 }
 
 async function passes(

@@ -39,6 +39,8 @@ export interface ZooKeeperErrorOptions {
   readonly cause?: unknown
 }
 
+const brand = Symbol.for('quorate.ZooKeeperError')
+
 /** The error of every failed call. Match on `code`, not on the message. Before you retry a write, check `retryable` and `applied`. */
 export class ZooKeeperError extends Error {
   override readonly name = 'ZooKeeperError'
@@ -69,6 +71,17 @@ export class ZooKeeperError extends Error {
     this.retryable = retryableCodes.has(code)
     this.applied = options.applied ?? 'no'
     this.index = options.index
+  }
+
+  // A program can have two copies of this class, its own and the test kit's. The recipes must recognise the errors of both.
+  static {
+    Object.defineProperty(this.prototype, brand, { value: true })
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: unknown, error: unknown): boolean {
+        if (this !== ZooKeeperError) return Function.prototype[Symbol.hasInstance].call(this, error)
+        return typeof error === 'object' && error !== null && brand in error
+      },
+    })
   }
 }
 

@@ -23,3 +23,24 @@ it('names a path as it is, whatever signs it has', () => {
   for (const path of ['/a$&b', '/a$$b', "/a$'b", '/a$`b', '/a%b'])
     assert.equal(new ZooKeeperError('NoNode', { path }).message, `NoNode: ${path} does not exist.`)
 })
+
+it('is an instance of another copy of the class, but not of a subclass', async () => {
+  const url = new URL('../src/zookeeper-error.ts?copy', import.meta.url)
+  const copy = (await import(url.href)) as { ZooKeeperError: typeof ZooKeeperError }
+  class Special extends ZooKeeperError {}
+  const values: unknown[] = [
+    new copy.ZooKeeperError('NoNode'),
+    new Special('NoNode'),
+    new Error(),
+    null,
+  ]
+  assert.notEqual(copy.ZooKeeperError, ZooKeeperError)
+  assert.deepEqual(
+    values.map((value) => value instanceof ZooKeeperError),
+    [true, true, false, false],
+  )
+  assert.deepEqual(
+    values.map((value) => value instanceof Special),
+    [false, true, false, false],
+  )
+})
