@@ -138,7 +138,10 @@ export class Tree extends DeprecatedTreeMembers {
     return txnPaths(bytes, start, end)
   }
 
-  /** Whether the value of a stored node should be prefetched before it is deleted. It is for Quorate's replica, and is unsupported. */
+  /**
+   * Whether the value of a stored node should be prefetched before it is deleted.
+   * @internal
+   */
   get readsDeletedValues(): boolean {
     return this.#options.recorder?.changes.readsDeletedValues === true
   }

@@ -93,6 +93,8 @@ export class ChunkWriter implements ChangeRecorder {
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
   #hasDeletion = false
+  /** `ChunkList.unwrittenBytesLeft`, as last computed for this chunk. */
+  #roomBytes = 0
 
   constructor(
     platform: Platform,
@@ -150,6 +152,7 @@ export class ChunkWriter implements ChangeRecorder {
     this.#valueAtByKey.clear()
     this.#version = ChunkVersion.plain
     this.#hasDeletion = false
+    this.#roomBytes = 0
     this.sharedBytes = 0
     this.loan = undefined
     this.#aclVectors.clear()
@@ -385,7 +388,9 @@ export class ChunkWriter implements ChangeRecorder {
       statLength + this.#tree!.znodes.dataLength(node),
       this.#timeMs,
     )
-    if (isBurst && 2 * entryBytes < this.#chunks.unwrittenBytesLeft) return true
+    if (isBurst && 2 * entryBytes >= this.#roomBytes)
+      this.#roomBytes = this.#chunks.unwrittenBytesLeft
+    if (isBurst && 2 * entryBytes < this.#roomBytes) return true
     return entryBytes < previousBytesPerSecond && this.#takeBudget(node)
   }
 

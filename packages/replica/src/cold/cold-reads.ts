@@ -23,6 +23,8 @@ export const blockingReadsPerTurnMax = 128
 const pathsPerBatch = 256
 /** The most bytes of large node data that one load prefetches and pins. The rest is read on demand; most requests never need it. */
 const dataBytesPerLoad = 4 * 1_048_576
+/** The same for all loads of deleted values together. It is twice what the change journal keeps of one transaction. */
+const deletedBytesMax = 64 * 1_048_576
 
 /** Nodes that are being loaded. They stay cached until the load is released. */
 export interface Load {
@@ -49,6 +51,7 @@ export class ColdReads {
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
   readonly #writePaths: RequestPaths
+  readonly #deletedData = { bytesLeft: deletedBytesMax }
   #readsAtTurnStart: number
   #isStopped = false
 
@@ -113,7 +116,7 @@ export class ColdReads {
         paths.push(bytes.subarray(start, end))
       })
     }
-    return this.load(paths, this.requestTurnEnd, readsData)
+    return this.load(paths, this.requestTurnEnd, readsData ? 'deleted' : undefined)
   }
 
   /** Whether a write to this path finds it and its parent in the cache. */
@@ -129,18 +132,20 @@ export class ColdReads {
   /**
    * @param paths must not change until the load is done or released
    * @param done may be called before this returns; it is not called after a release
-   * @param includesData whether to read the nodes' long data too. Only reads and deletes need it.
+   * @param data why the nodes' long data is needed, if it is
    */
-  load(paths: readonly Uint8Array[], done?: () => void, includesData = false): Load {
+  load(paths: readonly Uint8Array[], done?: () => void, data?: 'read' | 'deleted'): Load {
     const pins: Pin[] = []
+    const share = data === 'deleted' ? new PoolShare(this.#deletedData) : undefined
     const load = {
       isDone: false,
       release: (): void => {
         this.#loads.delete(load)
+        share?.release()
         for (const pin of pins.splice(0)) pin.release()
       },
     }
-    const allowance = { bytesLeft: includesData ? dataBytesPerLoad : 0 }
+    const allowance = share ?? { bytesLeft: data === 'read' ? dataBytesPerLoad : 0 }
     let next = 0
     // A loop and not recursion: batches that are already cached complete during the call.
     const advance = (): void => {
@@ -180,5 +185,30 @@ export class ColdReads {
     if (this.#isStopped) return
     this.stop()
     this.#ports.failed(error)
+  }
+}
+
+/** An allowance that draws on a pool until it is released. */
+class PoolShare {
+  #pool: { bytesLeft: number }
+  #takenBytes = 0
+
+  constructor(pool: { bytesLeft: number }) {
+    this.#pool = pool
+  }
+
+  get bytesLeft(): number {
+    return this.#pool.bytesLeft
+  }
+
+  set bytesLeft(bytes: number) {
+    this.#takenBytes += this.#pool.bytesLeft - bytes
+    this.#pool.bytesLeft = bytes
+  }
+
+  release(): void {
+    this.bytesLeft += this.#takenBytes
+    // A read in flight may still return its bytes.
+    this.#pool = { bytesLeft: 0 }
   }
 }

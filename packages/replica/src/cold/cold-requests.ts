@@ -125,7 +125,9 @@ export class ColdRequests {
       })
       return --framesLeft > 0 && paths.length < countMax
     })
-    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData)
+    // A single delete needs no more than a read does.
+    const data = readInt32(request, 4) === OpCode.multi ? 'deleted' : 'read'
+    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData ? data : undefined)
   }
 
   isHeld(connection: ClientConnection): boolean {

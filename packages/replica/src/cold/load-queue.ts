@@ -41,7 +41,11 @@ export class LoadQueue {
     run: () => void,
     readsData = false,
   ): void {
-    const load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData)
+    const load = this.#cold.load(
+      paths,
+      this.#cold.requestTurnEnd,
+      readsData ? 'deleted' : undefined,
+    )
     this.#add({ run, load, lengthBytes })
   }
 
