@@ -7,11 +7,21 @@ function historyOf(text: string): unknown {
 }
 
 test('changes are retained for 7 days or 256 MiB by default', () => {
-  assert.deepEqual(historyOf(''), { bytesMax: 256 << 20, ageMsMax: 7 * 24 * 3_600_000 })
-  assert.deepEqual(historyOf('quorate.history.maxAge=2\nquorate.history.maxSizeMb=1'), {
-    bytesMax: 1 << 20,
-    ageMsMax: 2 * 3_600_000,
+  assert.deepEqual(historyOf(''), {
+    bytesMax: 256 << 20,
+    ageMsMax: 7 * 24 * 3_600_000,
+    keepsDeletedValues: false,
   })
+  assert.deepEqual(
+    historyOf(
+      'quorate.history.maxAge=2\nquorate.history.maxSizeMb=1\nquorate.history.keepDeletedValues=true',
+    ),
+    {
+      bytesMax: 1 << 20,
+      ageMsMax: 2 * 3_600_000,
+      keepsDeletedValues: true,
+    },
+  )
 })
 
 test('a maximum age of 0 is refused, because it could mean either no limit or no history', () => {

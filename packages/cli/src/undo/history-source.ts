@@ -115,7 +115,7 @@ export class HistorySource {
     const [example] = valueless.keys()
     if (example !== undefined)
       throw notCovered(
-        `The retained history lacks the value of ${counted(valueless.size, 'node')} at that time, such as ${example}`,
+        `The retained history lacks the value of ${counted(valueless.size, 'node')} at that time, such as ${example}. With quorate.history.keepDeletedValues=true, it keeps more of future deletes`,
       )
     const past: PastNodes = new Map()
     for (const [path, { first, firstDeletion, sequence }] of this.traceByPath) {

@@ -16,6 +16,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import type { Reload } from '@quorate/admin/contract'
+import { ZooKeeper } from '@quorate/client'
 import { configKeys } from '@quorate/server'
 import { adminLogin, adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
 import { CertificateAuthority } from '../../../../harness/certificates.ts'
@@ -158,6 +159,17 @@ it('makes every marked key take effect', async (context) => {
     async 'autopurge.snapRetainCount'(set) {
       await set('3')
       await until(() => snapshotCount() === 3)
+    },
+    async 'quorate.history.keepDeletedValues'(set) {
+      await using zk = new ZooKeeper(server.address)
+      const deletes = zk.transaction()
+      // The values of an earlier segment are copied once they are a second old.
+      for (let i = 0; i < 20; i++) deletes.delete(await zk.create(`/old${i}`, randomBytes(1e6)))
+      const oldAtMs = Date.now() + 1_000
+      await set('true')
+      await until(() => Date.now() > oldAtMs)
+      await deletes.commit()
+      await until(async () => (await historyBytes(server)) > 30e6)
     },
     async 'quorate.history.maxSizeMb'(set) {
       await write(server, 30, 100_000)

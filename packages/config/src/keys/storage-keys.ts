@@ -46,6 +46,13 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     doc: 'Disk space for retained changes, for each group on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained. A change to or from 0 needs a restart.',
   },
   {
+    name: 'quorate.history.keepDeletedValues',
+    isReloadable: true,
+    kind: onOff,
+    default: 'false',
+    doc: 'Keeps the values of over 128 bytes that a fast bulk delete removes, so that [`quorate undo`](backup.md#undo) needs no backup for them. Such deletes become slower.',
+  },
+  {
     name: 'quorate.backup.dir',
     isReloadable: true,
     kind: text('a directory'),

@@ -13,8 +13,14 @@ export interface StorageConfig {
 export interface StorageSettings {
   /** `quorate.storage` and `quorate.storage.cacheMb`. Absent: the tree is kept in memory. */
   readonly storage?: StorageConfig | undefined
-  /** `quorate.history.maxSizeMb` and `quorate.history.maxAge`. Absent: their defaults. */
-  readonly history?: { readonly bytesMax: number; readonly ageMsMax: number } | undefined
+  /** The `quorate.history` keys. Absent: their defaults. */
+  readonly history?:
+    | {
+        readonly bytesMax: number
+        readonly ageMsMax: number
+        readonly keepsDeletedValues?: boolean
+      }
+    | undefined
   readonly snapCount: number
   readonly snapSizeLimitBytes: number
   readonly preAllocBytes: number
@@ -96,7 +102,8 @@ function historyOf(settings: Settings): StorageSettings['history'] {
       'quorate.history.maxAge',
       'at least 1s, for example 7d. To retain no changes, set quorate.history.maxSizeMb=0.',
     )
-  return { bytesMax, ageMsMax }
+  const keepsDeletedValues = settings.switch('quorate.history.keepDeletedValues')
+  return { bytesMax, ageMsMax, keepsDeletedValues }
 }
 
 function treeStorageOf(settings: Settings): StorageConfig {

@@ -137,7 +137,9 @@ export class ChangeJournal extends JournalQueries {
   }
 
   /** The next tick removes what exceeds the new limits. */
-  setRetention(limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax'>): void {
+  setRetention(
+    limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax' | 'keepsDeletedValues'>,
+  ): void {
     const { chunkBytes, heavyBytesPerSecond } = journalSettingsOf(limits)
     Object.assign(this.parts.settings, limits, { chunkBytes, heavyBytesPerSecond })
     this.#chunkBytes = chunkBytes

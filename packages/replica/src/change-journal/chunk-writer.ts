@@ -384,10 +384,7 @@ export class ChunkWriter implements ChangeRecorder {
    */
   #keepsDeleted(node: number): boolean {
     const entryBytes = this.#writer.position - this.#entryAt
-    const isBurst = this.#deletions.add(
-      statLength + this.#tree!.znodes.dataLength(node),
-      this.#timeMs,
-    )
+    const isBurst = this.#deletions.add(this.#tree!.znodes.dataLength(node), this.#timeMs)
     if (isBurst && 2 * entryBytes >= this.#roomBytes)
       this.#roomBytes = this.#chunks.unwrittenBytesLeft
     if (isBurst && 2 * entryBytes < this.#roomBytes) return true

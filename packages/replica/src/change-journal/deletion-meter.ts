@@ -2,9 +2,12 @@
  * Tells a burst of deletes, which an undo may have to reverse, from a sustained load, which must not pay for copying every value. It is a
  * leaky bucket of half the journal's size, so one burst cannot displace the whole history either.
  */
+import { statLength } from '@quorate/protocol'
 import type { JournalSettings } from './journal-settings.ts'
 
 const leakBytesPerSecond = 4 * 1_048_576
+/** Copying this much does not measurably slow a delete, and a store keeps it with its node. */
+const shortValueBytesMax = 128
 
 export class DeletionMeter {
   readonly #settings: JournalSettings
@@ -15,18 +18,20 @@ export class DeletionMeter {
     this.#settings = settings
   }
 
-  /** Counts a deleted value. @returns whether it is within a burst */
+  /** Counts a deleted value. @returns whether it is kept as a part of a burst */
   add(valueBytes: number, timeMs: number): boolean {
+    if (valueBytes > shortValueBytesMax && this.#settings.keepsDeletedValues !== true) return false
     const burstBytes = this.#settings.bytesMax / 2
-    const levelBytes = this.#levelAt(timeMs) + valueBytes
+    const levelBytes = this.#levelAt(timeMs) + statLength + valueBytes
     this.#levelBytes = Math.min(levelBytes, burstBytes + 2 * leakBytesPerSecond)
     this.#measuredMs = timeMs
     return levelBytes <= burstBytes
   }
 
-  /** Whether a value that is deleted within a second may be within a burst. */
+  /** Whether a long value that is deleted within a second may be kept. */
   hasRoomSoon(timeMs: number): boolean {
-    return this.#levelAt(timeMs + 1_000) < this.#settings.bytesMax / 2
+    const { keepsDeletedValues = false, bytesMax } = this.#settings
+    return keepsDeletedValues && this.#levelAt(timeMs + 1_000) < bytesMax / 2
   }
 
   #levelAt(timeMs: number): number {

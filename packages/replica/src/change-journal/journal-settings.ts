@@ -6,6 +6,8 @@ export interface JournalSettings {
   readonly bytesMax: number
   /** Changes are removed at this age, or up to a sixteenth later. */
   readonly ageMsMax: number
+  /** Whether a burst of deletes records long values too. Default: false. */
+  readonly keepsDeletedValues?: boolean
   /** The unit of writes and reads. */
   readonly chunkBytes: number
   /** The memory for sealed chunks. Without a disk, it bounds the retention. */

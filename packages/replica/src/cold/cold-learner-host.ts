@@ -34,7 +34,7 @@ export class ColdLearnerHost implements LearnerHost {
 
   deliver(proposal: Proposal): void {
     const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes)
-    const readsData = deletesNodes(proposal.bytes) && this.#cold.tree.readsDeletedValues
+    const readsData = this.#cold.tree.readsDeletedValues && deletesNodes(proposal.bytes)
     if (this.#queue.isEmpty && this.#areCached(paths, readsData)) {
       this.#host.deliver(proposal)
       return

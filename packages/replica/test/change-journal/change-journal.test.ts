@@ -303,9 +303,9 @@ test('long previous values are read from a store only within a budget', () => {
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
 
-test('the values of deleted nodes are outside that budget', () => {
+test('the values of deleted nodes are outside that budget on request', () => {
   const machine = new StoredMachine()
-  const server = new JournalServer({}, { ...machine.options(), disk: machine.disk })
+  const server = new JournalServer({ keepsDeletedValues: true }, { ...machine.options(), disk: machine.disk })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
   server.test.history.close(() => server.start())
@@ -316,7 +316,7 @@ test('the values of deleted nodes are outside that budget', () => {
 test('deleted values do not cost the history while they wait for the disk', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const limits = { bytesMax: 32 << 20, cacheBytes: 1 << 20, heavyBytesPerSecond: 1e12 }
-  const server = new JournalServer({ disk, ...limits })
+  const server = new JournalServer({ disk, ...limits, keepsDeletedValues: true })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const body = create('/', 'x'.repeat(250_000))
   for (const path of paths) {

@@ -16,6 +16,7 @@ function coldEnsemble(): {
 } {
   const stores = [new HeldStore(), new HeldStore(), new HeldStore()]
   const world = new MemberWorld(3, {
+    journal: { keepsDeletedValues: true },
     storeOf: (id) => ({ directory: stores[id - 1].directory, cacheBytes: 0 }),
   })
   const leader = world.establish()

@@ -138,7 +138,7 @@ test('deleted values are loaded ahead within one allowance, which finished reque
   const { world, store } = coldServer((it) => {
     for (const path of paths) createAll(it, [path], { data: new Uint8Array(1_000_000) })
   })
-  const { tree } = world.replica
+  const { tree } = world
   Object.defineProperty(tree, 'readsDeletedValues', { value: true })
   const client = world.connectedClient()
   const loadedToDelete = (count) => {

@@ -138,7 +138,7 @@ export class OpPreparer {
     if (invalid !== ErrorCode.Ok) return invalid
     if (request.isPathNull) return ErrorCode.MarshallingError
     const cut = lastSlash(bytes, pathStart, pathEnd)
-    if (cut === -1 || bytes.subarray(pathStart, pathEnd).includes(0)) return ErrorCode.BadArguments
+    if (cut === -1 || hasNul(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
     const aclError = nullAclError(request, context, this.#options)
     if (aclError !== ErrorCode.Ok) return aclError
     const aclId = this.#requestedAcl(request, context.identities)
@@ -229,11 +229,7 @@ export class OpPreparer {
     const { bytes, pathStart, pathEnd } = request
     if (request.isPathNull) return ErrorCode.MarshallingError
     const cut = lastSlash(bytes, pathStart, pathEnd)
-    if (
-      cut === -1 ||
-      bytes.subarray(pathStart, pathEnd).includes(0) ||
-      isUndeletable(bytes, pathStart, pathEnd)
-    )
+    if (cut === -1 || hasNul(bytes, pathStart, pathEnd) || isUndeletable(bytes, pathStart, pathEnd))
       return ErrorCode.BadArguments
     const parent = this.#changes.find(bytes, pathStart, cut)
     if (parent === undefined) return ErrorCode.NoNode
@@ -454,4 +450,10 @@ function setOwner(node: PendingNode, request: WriteRequest, context: RequestCont
 
 function contentCrcOf(digester: NodeDigester, pathCrc: number, data: Uint8Array | null): number {
   return data === null ? pathCrc : digester.contentCrc(pathCrc, data, 0, data.length)
+}
+
+/** A loop is faster than creating a view to search. */
+function hasNul(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if (bytes[at] === 0) return true
+  return false
 }
