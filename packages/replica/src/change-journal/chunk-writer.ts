@@ -31,7 +31,7 @@ import {
   writeLoan,
 } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
-import { hasTypesNote, noteOfType } from './deleted-types.ts'
+import { extendRange, noteOfRange, noteOfType } from './deleted-types.ts'
 import { DeletionMeter } from './deletion-meter.ts'
 import type { JournalSettings } from './journal-settings.ts'
 
@@ -92,9 +92,9 @@ export class ChunkWriter implements ChangeRecorder {
   #sessionLow = 0
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
-  #hasDeletion = false
   /** `ChunkList.unwrittenBytesLeft`, as last computed for this chunk. */
   #roomBytes = 0
+  #typedRange: Uint8Array | undefined
 
   constructor(
     platform: Platform,
@@ -151,8 +151,8 @@ export class ChunkWriter implements ChangeRecorder {
     this.#aclIndexesById.clear()
     this.#valueAtByKey.clear()
     this.#version = ChunkVersion.plain
-    this.#hasDeletion = false
     this.#roomBytes = 0
+    this.#typedRange = undefined
     this.sharedBytes = 0
     this.loan = undefined
     this.#aclVectors.clear()
@@ -238,8 +238,8 @@ export class ChunkWriter implements ChangeRecorder {
     const { znodes } = tree
     if (this.#isRecorded?.(tree, bytes, start, end) === false) return
     const kind = tree.ownerKind(node)
-    if (!this.#hasDeletion) this.addNote(hasTypesNote)
-    this.#hasDeletion = true
+    if (this.#typedRange === undefined) this.addNote((this.#typedRange = noteOfRange(zxid)))
+    extendRange(this.#typedRange, zxid)
     if (kind === 'container' || kind === 'ttl')
       this.addNote(noteOfType(znodes.czxid(node), znodes.pathText(node), nodeTypeOf(tree, node)))
     this.#addPreviousState(node, kind !== 'session')

@@ -1,9 +1,11 @@
 /**
  * The types of deleted nodes, which a Stat does not show. They are notes of a chunk, because earlier releases skip unknown notes.
  *
- *     note = byte 2 · [long czxid · string path · int type · long ttl]
+ *     type  = byte 2 · long czxid · string path · int type · long ttl
+ *     range = byte 3 · long firstZxid · long lastZxid
  *
- * 1. A chunk with a deletion has the short note. It says that each deleted container and TTL node has a long one.
+ * 1. Each container and TTL node that was deleted within a range has a type note in the same chunk.
+ * 2. A note stays true in any chunk. Servers, also of earlier releases, add their own notes to the chunks that they copy.
  */
 import {
   byte,
@@ -11,40 +13,57 @@ import {
   encode,
   type GetNodeTypeResponse,
   getNodeTypeResponse,
+  readLong,
   record,
   string,
+  writeLong,
   type Zxid,
   zxid,
 } from '@quorate/protocol'
 
 const version = 2
+const rangeVersion = 3
+const [firstZxidAt, lastZxidAt, rangeLength] = [1, 9, 17]
 const typeNote = record({ version: byte, czxid: zxid, path: string, type: getNodeTypeResponse })
 
-export const hasTypesNote: Uint8Array = Uint8Array.of(version)
+const persistentType: GetNodeTypeResponse = { type: 0, ttl: 0 }
 export const unknownType: GetNodeTypeResponse = { type: -1, ttl: 0 }
 
 export function noteOfType(czxid: Zxid, path: string, type: GetNodeTypeResponse): Uint8Array {
   return encode(typeNote, { version, czxid, path, type })
 }
 
+export function noteOfRange(firstZxid: Zxid): Uint8Array {
+  const note = new Uint8Array(rangeLength)
+  note[0] = rangeVersion
+  writeLong(note, firstZxidAt, firstZxid)
+  return note
+}
+
+export function extendRange(note: Uint8Array, lastZxid: Zxid): void {
+  writeLong(note, lastZxidAt, lastZxid)
+}
+
 export class DeletedTypes {
   readonly notes: readonly Uint8Array[]
   readonly #typeByNode = new Map<string, GetNodeTypeResponse>()
-  readonly #usual = unknownType
+  readonly #ranges: readonly Uint8Array[]
 
   constructor(notes: readonly Uint8Array[]) {
     this.notes = notes
-    for (const note of notes.filter(([first]) => first === version)) {
-      if (note.length === 1) this.#usual = { type: 0, ttl: 0 }
-      else {
-        const { czxid, path, type } = decode(typeNote, note)
-        this.#typeByNode.set(czxid + path, type)
-      }
+    this.#ranges = notes.filter(([first]) => first === rangeVersion)
+    for (const note of notes.filter((each) => each[0] === version && each.length > 1)) {
+      const { czxid, path, type } = decode(typeNote, note)
+      this.#typeByNode.set(czxid + path, type)
     }
   }
 
   /** For a node that was not ephemeral. */
-  of(czxid: Zxid, path: string): GetNodeTypeResponse {
-    return this.#typeByNode.get(czxid + path) ?? this.#usual
+  of(czxid: Zxid, deletion: { readonly path: string; readonly zxid: Zxid }): GetNodeTypeResponse {
+    const isKnown = this.#ranges.some(
+      (note) =>
+        readLong(note, firstZxidAt) <= deletion.zxid && deletion.zxid <= readLong(note, lastZxidAt),
+    )
+    return this.#typeByNode.get(czxid + deletion.path) ?? (isKnown ? persistentType : unknownType)
   }
 }

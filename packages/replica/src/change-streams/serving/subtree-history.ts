@@ -123,7 +123,7 @@ export class SubtreeHistory {
       : exact.flatMap((it) => (access.allows([it], it.perms) ? it : maskDigests([it])))
     if (type === ChangeType.deleted) {
       if (this.#types?.notes !== change.notes) this.#types = new DeletedTypes(change.notes)
-      head.nodeType = this.#types.of(after.czxid, path)
+      head.nodeType = this.#types.of(after.czxid, head)
     }
     const value = this.#valueOf(change)
     const flags = value === undefined ? ChangeFlag.valueMissing : 0

@@ -65,10 +65,16 @@ test('the operation is unknown to a client that has not announced it', () => {
   )
 })
 
-test('stored notes give the types of deleted nodes, which are unknown in a chunk without them', () => {
-  const notes = ['02', '020000000000000007000000022f6100000003000000000000ea60']
+test('stored notes give the types of deleted nodes, which are unknown outside their range', () => {
+  const notes = [
+    '03000000000000000a000000000000000b',
+    '020000000000000007000000022f6100000003000000000000ea60',
+  ]
   const types = new DeletedTypes(notes.map((hex) => Buffer.from(hex, 'hex')))
-  assert.deepEqual(types.of(7, '/a'), { type: 3, ttl: 60_000 })
-  assert.deepEqual(types.of(8, '/a'), { type: 0, ttl: 0 })
-  assert.equal(new DeletedTypes([Uint8Array.of(1, 0)]).of(7, '/a'), unknownType)
+  assert.deepEqual(types.of(7, { path: '/a', zxid: 10 }), { type: 3, ttl: 60_000 })
+  assert.deepEqual(
+    [9, 10, 11, 12].map((zxid) => types.of(8, { path: '/a', zxid }).type),
+    [-1, 0, 0, -1],
+  )
+  assert.equal(new DeletedTypes([Uint8Array.of(1, 0)]).of(7, { path: '/a', zxid: 10 }), unknownType)
 })
