@@ -142,6 +142,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/testkit', 90, 'heavy', interop('testkit/*')],
     ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
     ['interop/undo', 200, 'heavy', interop('undo/*')],
+    ['interop/upgrade', 250, 'heavy', interop('upgrade/*')],
   ],
 
   full: (rotation) => [

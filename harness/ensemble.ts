@@ -77,15 +77,6 @@ export class Ensemble extends ServerGroup<EnsembleMember> {
     await startAll(this.members.filter(({ isRunning }) => !isRunning))
   }
 
-  /** Kills the member, by default the leader, and restarts it once the others have a leader. Returns when all serve. */
-  async killAndRestart(member?: EnsembleMember): Promise<void> {
-    const victim = member ?? (await this.awaitLeader())
-    await victim.kill()
-    await this.awaitLeader()
-    await victim.start()
-    await this.awaitServing()
-  }
-
   member(id: number): EnsembleMember {
     const member = this.members[id - 1]
     if (member === undefined) throw new Error(`there is no server ${id}`)

@@ -12,6 +12,13 @@ import {
   ServerProcess,
   withDefaults,
 } from './server-process.ts'
+import { until } from './wait.ts'
+
+/** With these lines, the first three members become voters within seconds. */
+export const promptAutopilot: readonly string[] = [
+  'quorate.autopilot=true',
+  'quorate.autopilot.stableAfterMs=1000',
+]
 
 /** The server options apply to all members. The lines of `configuration` are passed with `--set`. */
 export interface JoinedClusterOptions extends Omit<ServerOptions, 'dataDirectory'> {
@@ -63,9 +70,17 @@ export class JoinedCluster extends ServerGroup<ServerProcess> {
   }
 
   /** Adds a server and starts it, without waiting for it to serve. */
-  async add(): Promise<ServerProcess> {
-    const server = await this.prepare()
+  async add(program?: QuorateProgram): Promise<ServerProcess> {
+    const server = await this.prepare(program)
     await server.start()
     return server
+  }
+
+  /** Waits until autopilot has promoted every member. */
+  async awaitVoters(): Promise<void> {
+    for (const member of this.members)
+      await until(async () => /leader|follower/.test((await member.state())?.mode ?? ''), {
+        explain: () => this.logTails(),
+      })
   }
 }

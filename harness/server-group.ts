@@ -39,6 +39,15 @@ export abstract class ServerGroup<Member extends ServerProcess> implements Async
     await Promise.all(this.running.map((member) => member.awaitServing()))
   }
 
+  /** Kills the member, by default the leader, and restarts it once the others have a leader. Returns when all serve. */
+  async killAndRestart(member?: Member): Promise<void> {
+    const victim = member ?? (await this.awaitLeader())
+    await victim.kill()
+    await this.awaitLeader()
+    await victim.start()
+    await this.awaitServing()
+  }
+
   /** Waits until all running members have the same last applied zxid, and returns it. */
   awaitEqualZxids(): Promise<bigint> {
     let seen = ''

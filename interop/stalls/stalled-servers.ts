@@ -6,12 +6,11 @@ import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { adminSettings } from '../../harness/admin-api.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'
-import { JoinedCluster } from '../../harness/joined-cluster.ts'
+import { JoinedCluster, promptAutopilot } from '../../harness/joined-cluster.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { type ServerOptions, ServerProcess, withDefaults } from '../../harness/server-process.ts'
 import { slowDiskWrapper } from '../../harness/slow-disk.ts'
-import { until } from '../../harness/wait.ts'
 import { type MirrorMode, mirrorMode } from '../changes/mirror-mode.ts'
 import { hasSpreadLeaders } from '../partitions/partitioned-ensemble.ts'
 
@@ -109,18 +108,11 @@ export class StalledServers implements AsyncDisposable {
   }
 
   async #join(options: ServerOptions): Promise<void> {
-    const configuration = [
-      ...options.configuration!,
-      'quorate.autopilot=true',
-      'quorate.autopilot.stableAfterMs=1000',
-    ]
+    const configuration = [...options.configuration!, ...promptAutopilot]
     const cluster = this.#resources.use(new JoinedCluster({ ...options, configuration }))
     for (let count = 0; count < 3; count++) await (await cluster.add()).awaitServing()
     this.stalled = cluster.members
-    for (const member of cluster.members)
-      await until(async () => /leader|follower/.test((await member.state())?.mode ?? ''), {
-        explain: () => cluster.logTails(),
-      })
+    await cluster.awaitVoters()
   }
 
   async #partition(options: ServerOptions): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * A deleted subtree that is older than the retained history is undone under load. `INTEROP_UNDO_NODES` is its size. `INTEROP_UNDO` has
- * modes like those of `INTEROP_MIRROR`, separated by spaces.
+ * modes of `ModeServers`, separated by spaces. In a mode, `watched` adds 1,000 clients that wait for the nodes, and `wiped` undoes through
+ * a member that has lost its disk since the delete.
  */
 import assert from 'node:assert/strict'
 import { globSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,23 +11,24 @@ import { type Acl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import { digestId, OpCode, pathLimitRequest } from '@quorate/protocol'
 import { sequenceMarker } from '@quorate/tree/internal'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { adminRequest, adminSettings } from '../../harness/admin-api.ts'
+import { adminRequest } from '../../harness/admin-api.ts'
 import { startApache } from '../../harness/apache-server.ts'
-import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { until } from '../../harness/wait.ts'
 import { sequenceOf } from '../../packages/cli/src/export/export-format.ts'
+import { inParallel } from '../../packages/cli/src/undo/node-states.ts'
 import { untilArchived } from '../../packages/cli/test/restore/archive.ts'
 import { assertState, mark, stateOf } from '../../packages/cli/test/undo/undo-scene.ts'
-import { mirrorMode } from '../changes/mirror-mode.ts'
 import { wholeNumber } from '../long-run.ts'
+import { ModeServers } from '../mode-servers.ts'
 
 const nodeCount = wholeNumber('INTEROP_UNDO_NODES', process.env['INTEROP_UNDO_NODES'] ?? '2000', 1)
 const modes =
-  process.env['INTEROP_UNDO'] ?? 'zab raft,rocksdb,tls paxos,partitions zab,partitions,rocksdb'
+  process.env['INTEROP_UNDO'] ??
+  'zab,joined,wiped raft,rocksdb,tls,distant,slow-disk paxos,partitions,watched zab,partitions,rocksdb,wiped'
 const timeout = 900_000
 const root = '/tenants'
 const units = ['a', 'b', 'c', 'd'].map((name) => `${root}/${name}`)
@@ -72,6 +74,7 @@ function countersOf(zk: ZooKeeper): Promise<number[]> {
 async function succeed(args: readonly string[]): Promise<string> {
   const { status, output, errors } = await quorate.run(args, { timeoutMs: timeout })
   assert.equal(status, 0, output + errors)
+  assert.doesNotMatch(errors, /does not have the type/)
   return output
 }
 
@@ -108,25 +111,37 @@ function startLoad(zk: ZooKeeper): AsyncDisposable & { readonly writeCount: () =
   }
 }
 
+/** Each client watches one missing node. @returns a wait for all notifications */
+async function watchMissing(
+  servers: ModeServers,
+  paths: readonly string[],
+): Promise<() => Promise<void>> {
+  const events: string[] = []
+  await inParallel(paths, async (path) => {
+    const zk = servers.connect()
+    await zk.addAuth('digest', 'app:secret')
+    await zk.sync(path)
+    assert.equal(
+      await zk.exists(path, { watch: ({ type }) => void events.push(`${type} ${path}`) }),
+      null,
+    )
+  })
+  return async () => {
+    await until(() => events.length >= paths.length)
+    assert.deepEqual(events.toSorted(), paths.map((path) => `nodeCreated ${path}`).toSorted())
+  }
+}
+
 for (const name of modes.split(' '))
   test(
     `${nodeCount} deleted nodes come back from history and from a backup: ${name}`,
     { timeout },
     async (t) => {
-      const mode = mirrorMode(name)
-      const backups = scratchDirectory('undo-backups')
-      const configuration = [
-        ...mode.configuration.filter(
-          (line) => !/^(?:tickTime|snap|autopurge|quorate\.storage\.)/.test(line),
-        ),
-        `quorate.backup.dir=${backups}`,
-        'quorate.backup.interval=1m',
-        ...Object.entries(adminSettings).map((setting) => setting.join('=')),
-        'znode.container.checkIntervalMs=50',
-      ]
-      await using ensemble = await Ensemble.start({ ...threeServers, configuration })
-      const options = { ...mode.clientOptions, timeout: 30_000, onExpired: 'renew' } as const
-      await using zk = new ZooKeeper(ensemble.connectString, options)
+      await using servers = new ModeServers(name, ['watched', 'wiped'])
+      const { mode, backups } = servers
+      const ensemble = await servers.start(['znode.container.checkIntervalMs=50'])
+      const wiped = servers.has('wiped') ? ensemble.members[2] : undefined
+      const zk = servers.connect({ onExpired: 'renew' })
       await using operator = new PartitionOperator(ensemble.connectString)
       await plant(zk, nodeCount)
       const [state, counters] = [await stateOf(zk, root), await countersOf(zk)]
@@ -138,10 +153,16 @@ for (const name of modes.split(' '))
       for (const member of ensemble.members)
         await adminRequest(member, '/commands/snapshot?streaming=false')
       await dropHistory(ensemble.members)
-      if (mode.isPartitioned) await operator.untilSettled()
+      await servers.awaitSettled()
       await untilArchived(backups)
       await using load = startLoad(zk)
-      const flags = ['--server', ensemble.connectString, ...mode.commandFlags, ...login, '--yes']
+      const flags = [
+        '--server',
+        wiped?.address ?? ensemble.connectString,
+        ...mode.commandFlags,
+        ...login,
+        '--yes',
+      ]
       const args = ['undo', root, '--to-time', await mark(), ...flags]
       await untilArchived(backups)
       for (const group of [1, 2, 1]) {
@@ -150,6 +171,9 @@ for (const name of modes.split(' '))
       }
       assert.match(await succeed(args), /Created 0 nodes, changed 1 and deleted 0/)
       await zk.delete(root, { recursive: true })
+      const watched = servers.has('watched') ? [...state.keys()].slice(-1_000) : []
+      const untilNotified = await watchMissing(servers, watched)
+      if (wiped !== undefined) await servers.wipe(wiped)
 
       const untilExists = (path: string) =>
         until(async () => (await zk.exists(path)) !== null, { timeoutMs: 120_000 })
@@ -157,13 +181,13 @@ for (const name of modes.split(' '))
       const [, reverse] = await killed.awaitOutput(/To undo this undo: quorate (.*)\n/, 120_000)
       await untilExists(units[0]!)
       await killed.kill()
+      await servers.awaitSettled()
       await Promise.all([
         succeed(args),
-        untilExists(units[2]!).then(async () =>
-          ensemble.killAndRestart(await ensemble.awaitLeader()),
-        ),
+        untilExists(units[2]!).then(() => ensemble.killAndRestart()),
       ])
       await assertBack()
+      await untilNotified()
 
       await succeed(reverse!.split(' '))
       await assertState(zk, root, new Map())
@@ -173,7 +197,7 @@ for (const name of modes.split(' '))
         '--from',
         backups,
         '--storage',
-        name.includes('rocksdb') ? 'rocksdb' : 'memory',
+        servers.has('rocksdb') ? 'rocksdb' : 'memory',
       ])
       t.diagnostic(`the undo from the backup took ${Math.round(performance.now() - startMs)} ms`)
       t.diagnostic(`${load.writeCount()} writes ran beside the undos`)
