@@ -305,7 +305,10 @@ test('long previous values are read from a store only within a budget', () => {
 
 test('the values of deleted nodes are outside that budget on request', () => {
   const machine = new StoredMachine()
-  const server = new JournalServer({ keepsDeletedValues: true }, { ...machine.options(), disk: machine.disk })
+  const server = new JournalServer(
+    { keepsDeletedValues: true },
+    { ...machine.options(), disk: machine.disk },
+  )
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
   server.test.history.close(() => server.start())

@@ -8,7 +8,9 @@ test('slow deletes and bursts are kept, and a sustained load is not', () => {
   const meter = new DeletionMeter(journalSettingsOf({ keepsDeletedValues: true }))
   let nowMs = 0
   const kept = (intervalMs: number): number =>
-    Array.from({ length: 500 }).filter(() => meter.add((1 << 20) - statLength, (nowMs += intervalMs))).length
+    Array.from({ length: 500 }).filter(() =>
+      meter.add((1 << 20) - statLength, (nowMs += intervalMs)),
+    ).length
   assert.equal(kept(0), 128)
   assert.deepEqual([kept(100), meter.hasRoomSoon(nowMs)], [0, false])
   nowMs += 34_000
