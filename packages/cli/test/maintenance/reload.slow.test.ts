@@ -164,7 +164,7 @@ it('makes every marked key take effect', async (context) => {
       await using zk = new ZooKeeper(server.address)
       const deletes = zk.transaction()
       // The values of an earlier segment are copied once they are a second old.
-      for (let i = 0; i < 20; i++) deletes.delete(await zk.create(`/old${i}`, randomBytes(1e6)))
+      for (let i = 0; i < 20; i++) deletes.delete(await zk.create(`/old${i}`, 'x'.repeat(1e6)))
       const oldAtMs = Date.now() + 1_000
       await set('true')
       await until(() => Date.now() > oldAtMs)
