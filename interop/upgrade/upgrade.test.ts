@@ -75,11 +75,11 @@ class UpgradeRun {
         assert.equal(member.program.exitCode, 0, member.logTail())
         await this.#installations[group.members.indexOf(member)]!.replace(program)
         await member.restart()
+        await this.#untilHealthy()
         assert.equal(
           (await serverMetrics(member.port)).get('version')!.includes('0.5.0'),
           program === released,
         )
-        await this.#untilHealthy()
       })
       await Promise.all(this.ledgers.map((ledger) => ledger.awaitProgress()))
     }
