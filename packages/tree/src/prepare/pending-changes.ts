@@ -100,7 +100,7 @@ export class PendingChanges {
       node.changedBy,
     )
     if (this.#journal !== undefined) {
-      const before = new PendingNode()
+      const before = this.#spare.pop() ?? new PendingNode()
       before.setStateFrom(node)
       this.#journal.push({ node, before })
     }
@@ -198,6 +198,7 @@ export class PendingChanges {
   }
 
   endMulti(): void {
+    for (const { before } of this.#journal ?? []) this.#recycle(before)
     this.#journal = undefined
     this.#state.acls.releaseHold()
   }
@@ -213,6 +214,7 @@ export class PendingChanges {
       this.digest.add(before.digest)
       this.setAcl(node, before.aclId)
       node.setStateFrom(before)
+      this.#recycle(before)
       if (node.changedBy === 0) this.#forget(node)
     }
     this.#state.acls.releaseHold()
