@@ -5,7 +5,7 @@
  * So a new leader logs a no-op. Committing it commits everything before it, and starts the term.
  */
 import { makeZxid, type Zxid } from '@quorate/protocol'
-import { noOpTxn } from '../parts/txn-bytes.ts'
+import { noOpTxn } from '../parts/log/txn-bytes.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import { type CommitRule, majorityZxid } from '../replication/protocol.ts'
 import type { ReplicatedLog } from '../replication/replicated-log.ts'

@@ -10,9 +10,9 @@ import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../engine/engine-ports.ts'
 import type { Proposal } from '../engine/terms.ts'
-import { LogSync } from '../parts/log-sync.ts'
-import { applyTail, truncateTail } from '../parts/log-tail.ts'
-import { ProposalWindow } from '../parts/proposal-window.ts'
+import { LogSync } from '../parts/log/log-sync.ts'
+import { applyTail, truncateTail } from '../parts/log/log-tail.ts'
+import { ProposalWindow } from '../parts/log/proposal-window.ts'
 import type { Configurations } from './configurations.ts'
 
 export class ReplicatedLog {

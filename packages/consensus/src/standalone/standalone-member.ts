@@ -4,7 +4,7 @@ import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engi
 import type { StandalonePorts } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { LeaderHost } from '../engine/terms.ts'
-import { refuseLink } from '../parts/peer-limits.ts'
+import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { StandaloneEngine } from './standalone.ts'
 
 export class StandaloneMember implements Engine {

@@ -6,7 +6,7 @@
  */
 import { assertInvariant, epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
 import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine/terms.ts'
-import { ProposalMemory } from '../parts/proposal-memory.ts'
+import { ProposalMemory } from '../parts/log/proposal-memory.ts'
 
 export class StandaloneEngine implements ConsensusEngine {
   readonly role = 'leading'

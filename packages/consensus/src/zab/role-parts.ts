@@ -1,8 +1,8 @@
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Membership } from '../quorum/membership.ts'
-import type { GrantGate } from '../parts/grant-gate.ts'
-import type { LogSync } from '../parts/log-sync.ts'
-import type { ProposalWindow } from '../parts/proposal-window.ts'
+import type { GrantGate } from '../parts/peers/grant-gate.ts'
+import type { LogSync } from '../parts/log/log-sync.ts'
+import type { ProposalWindow } from '../parts/log/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 

@@ -6,7 +6,7 @@
  * a slow disk is not mistaken for a failure.
  */
 import type { Appointment, Clock } from '../engine/peer-link.ts'
-import { heartbeatTiming, usualSilenceLimitMs } from '../parts/heartbeats.ts'
+import { heartbeatTiming, usualSilenceLimitMs } from '../parts/liveness/heartbeats.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
 import { Leader } from './leader/leader.ts'
 import type { Learner } from './learner/learner.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { LearnerStatus } from '../../src/engine/engine.ts'
-import { AckLag } from '../../src/parts/ack-lag.ts'
+import { AckLag } from '../../src/parts/liveness/ack-lag.ts'
 import { type ProgressSample, ProgressWatch } from '../../src/quorum/progress-watch.ts'
 
 /** One character for each of ten seconds: a stalled Disk, stalled Commits, a Lagging learner, or a dot. */

@@ -1,7 +1,7 @@
 /** Renders one direction of a Raft or Paxos connection as text, in the words of each protocol. Snapshots are not supported. */
 import { type ConsensusName, replicationWire } from '@quorate/consensus'
 import { long, QuorumPacketSplitter } from '@quorate/protocol'
-import type { ReceivedPacket } from '../../src/parts/packet-channel.ts'
+import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
 import { zxidText } from '../world/memory-history.ts'
 
 const { answerCodec, dataOf, Message, questionCodec, QuestionKind } = replicationWire

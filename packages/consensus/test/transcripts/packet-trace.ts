@@ -13,7 +13,7 @@ import {
   sessionId,
   type Zxid,
 } from '@quorate/protocol'
-import { membershipTextIn } from '../../src/parts/txn-bytes.ts'
+import { membershipTextIn } from '../../src/parts/log/txn-bytes.ts'
 import { zxidText } from '../world/memory-history.ts'
 import { textOf } from '../world/transactions.ts'
 

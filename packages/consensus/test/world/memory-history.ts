@@ -12,7 +12,7 @@ import type {
   ZabHistory,
 } from '@quorate/consensus'
 import { counterOf, epochOf, JuteReader, type JuteWriter, type Zxid } from '@quorate/protocol'
-import { membershipTextIn } from '../../src/parts/txn-bytes.ts'
+import { membershipTextIn } from '../../src/parts/log/txn-bytes.ts'
 
 /** Schedules the completion of a disk operation. */
 export type Completion = (what: string, run: () => void) => void

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { LogSync } from '../../src/parts/log-sync.ts'
+import { LogSync } from '../../src/parts/log/log-sync.ts'
 
 /** A log whose fsyncs the test completes. */
 function slowLog(): {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { JuteWriter, PacketType, writeQuorumPacket } from '@quorate/protocol'
-import { type ChannelOwner, PacketChannel } from '../../src/parts/packet-channel.ts'
+import { type ChannelOwner, PacketChannel } from '../../src/parts/peers/packet-channel.ts'
 import { FakeLink } from '../world/fake-link.ts'
 
 interface Setup {

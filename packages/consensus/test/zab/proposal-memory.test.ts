@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytesEqual } from '@quorate/protocol'
-import { ProposalWindow } from '../../src/parts/proposal-window.ts'
+import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 

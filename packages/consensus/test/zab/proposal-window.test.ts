@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { untilCollected } from '../../../../harness/garbage.ts'
-import { ProposalWindow } from '../../src/parts/proposal-window.ts'
+import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 
 function pushed(window: ProposalWindow, zxid: Zxid, length = 4): Uint8Array {
   const bytes = new Uint8Array(length).fill(zxid % 251)

@@ -6,7 +6,7 @@ import { encode } from '@quorate/protocol'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts } from '../../engine/engine-ports.ts'
 import type { Dialling, PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { Member } from '../../quorum/membership.ts'
 import {
   type Answer,
@@ -19,7 +19,7 @@ import {
 } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { PeerChannels } from '../network/peer-channels.ts'
-import { isMember, nonMembersMax } from '../../parts/peer-limits.ts'
+import { isMember, nonMembersMax } from '../../parts/peers/peer-limits.ts'
 
 /** A peer that asks but does not read the answers is disconnected. */
 const unreadBytesMax = 1_048_576

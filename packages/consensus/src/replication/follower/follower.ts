@@ -16,14 +16,14 @@ import {
 import type { EngineState } from '../../engine/engine.ts'
 import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import { heartbeatTiming } from '../../parts/heartbeats.ts'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import { heartbeatTiming } from '../../parts/liveness/heartbeats.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
-import { unrequestedPing } from '../../parts/touch-reports.ts'
+import { unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 import { isFollower } from '../../quorum/membership.ts'
 import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
-import { BacklogExchange } from '../../parts/backlogs.ts'
+import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import {
   includesBacklogs,
   includesExpiryGrace,

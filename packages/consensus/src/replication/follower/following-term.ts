@@ -7,9 +7,9 @@ import {
   writeRequestPacket,
 } from '@quorate/protocol'
 import type { ForwardedRequest, LearnerTerm } from '../../engine/terms.ts'
-import type { BacklogExchange } from '../../parts/backlogs.ts'
-import type { PacketChannel } from '../../parts/packet-channel.ts'
-import { receiptSession } from '../../parts/touch-reports.ts'
+import type { BacklogExchange } from '../../parts/liveness/backlogs.ts'
+import type { PacketChannel } from '../../parts/peers/packet-channel.ts'
+import { receiptSession } from '../../parts/liveness/touch-reports.ts'
 import { Message } from '../network/messages.ts'
 
 export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {

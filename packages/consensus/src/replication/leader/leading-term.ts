@@ -9,7 +9,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LeaderTerm, Learner, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
-import { shareBacklogWith } from '../../parts/backlogs.ts'
+import { shareBacklogWith } from '../../parts/liveness/backlogs.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'

@@ -6,7 +6,7 @@ import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
 import { Peer, type PeerOwner } from './peer.ts'
-import { nonMembersMax } from '../../parts/peer-limits.ts'
+import { nonMembersMax } from '../../parts/peers/peer-limits.ts'
 
 export class Peers {
   /** Replaced on every change, so that a loop is not disturbed by a peer that leaves. */

@@ -1,7 +1,7 @@
 /** Optional parts of the protocol: bits of the `join` and `ready` messages. A server ignores those that it does not know. */
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { SnapshotStore } from '../../engine/engine-ports.ts'
-import { offersHeartbeats } from '../../parts/heartbeats.ts'
+import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 
 const heartbeatsBit = 1
 /** Only in `join`: the sender accepts the files of a key-value store in place of a snapshot. */

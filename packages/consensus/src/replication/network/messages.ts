@@ -41,7 +41,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { epochLimit, isClusterId } from '../../engine/hard-state.ts'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 
 export const wireVersion = 1
 

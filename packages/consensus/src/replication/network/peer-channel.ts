@@ -1,13 +1,13 @@
 /** One connection between two servers. No message reaches the handler before the peer's hello has been checked. */
 import { encode, type Zxid } from '@quorate/protocol'
 import type { PeerLink } from '../../engine/peer-link.ts'
-import { serverOfLearner } from '../../parts/diskless-id.ts'
-import { busyHeartbeat } from '../../parts/heartbeats.ts'
+import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
+import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
 import {
   type ChannelOwner,
   PacketChannel,
   type ReceivedPacket,
-} from '../../parts/packet-channel.ts'
+} from '../../parts/peers/packet-channel.ts'
 import { type Hello, helloCodec, Message, wireVersion } from './messages.ts'
 
 export interface ChannelHandler {

@@ -8,15 +8,15 @@ import {
   engineOfGreeting,
   greetingByEngine,
   refusingOtherEngines,
-} from '../../parts/engine-greeting.ts'
-import { cannotEnforceReason, type GrantGate } from '../../parts/grant-gate.ts'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+} from '../../parts/peers/engine-greeting.ts'
+import { cannotEnforceReason, type GrantGate } from '../../parts/peers/grant-gate.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { ReportLimiter } from '../../parts/report-limiter.ts'
 import type { Member } from '../../quorum/membership.ts'
 import type { DurableState } from '../durable-state.ts'
 import { type ClusterIdentity, dataOf, type Hello, helloCodec, wireVersion } from './messages.ts'
 import { type ChannelHandler, type ChannelManager, PeerChannel } from './peer-channel.ts'
-import { isMember, unidentifiedMax } from '../../parts/peer-limits.ts'
+import { isMember, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 
 export class PeerChannels implements ChannelManager {
   readonly greeting: number

@@ -32,7 +32,7 @@ import type { HostPort } from '../../quorum/membership.ts'
 import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
 import type { MembershipStore } from '../../engine/engine-ports.ts'
 import { ElectionLink, type ElectionLinkOwner } from './election-link.ts'
-import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
+import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 
 /** When a peer dials this server, an attempt to reach it that is this old is restarted: the peer was probably down when it began. */
 const staleAttemptMs = 500

@@ -13,7 +13,7 @@ import type { Membership } from '../../quorum/membership.ts'
 import { parseMembership } from '../../quorum/parse-membership.ts'
 import { LearnedState } from '../learner/learned-state.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
-import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
+import { establishedLimits, type ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 

@@ -1,10 +1,10 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
 import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
 import type { Appointment } from '../../engine/peer-link.ts'
-import { LearnerFeed } from '../../parts/learner-feed.ts'
-import { applyTail } from '../../parts/log-tail.ts'
-import type { PacketChannel } from '../../parts/packet-channel.ts'
-import { openImageFor } from '../../parts/state-transfer.ts'
+import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
+import { applyTail } from '../../parts/log/log-tail.ts'
+import type { PacketChannel } from '../../parts/peers/packet-channel.ts'
+import { openImageFor } from '../../parts/catch-up/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class HistorySender {

@@ -6,7 +6,7 @@
  * 2. What it has proposed is committed before the role ends, if that takes no longer than a tick.
  * 3. It names a successor only when that voter has its whole log on disk, so no server is ahead of the successor.
  */
-import { DiskLag } from '../../parts/disk-lag.ts'
+import { DiskLag } from '../../parts/liveness/disk-lag.ts'
 import type { RoleEnd } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LearnerHandler } from './learner-handler.ts'

@@ -10,7 +10,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
-import { shareBacklogWith } from '../../parts/backlogs.ts'
+import { shareBacklogWith } from '../../parts/liveness/backlogs.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
 import type { Broadcast } from './broadcast.ts'

@@ -25,19 +25,19 @@ import {
 } from '@quorate/protocol'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
-import { AckLag } from '../../parts/ack-lag.ts'
-import { BacklogExchange } from '../../parts/backlogs.ts'
-import { serverOfLearner } from '../../parts/diskless-id.ts'
-import { busyHeartbeat } from '../../parts/heartbeats.ts'
-import { LearnerFeed } from '../../parts/learner-feed.ts'
+import { AckLag } from '../../parts/liveness/ack-lag.ts'
+import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
+import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
+import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
+import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
 import {
   type ChannelOwner,
   establishedLimits,
   keepAliveZxid,
   PacketChannel,
   type ReceivedPacket,
-} from '../../parts/packet-channel.ts'
-import { unrequestedPing } from '../../parts/touch-reports.ts'
+} from '../../parts/peers/packet-channel.ts'
+import { unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
 export type LearnerPhase =
   | 'connected'

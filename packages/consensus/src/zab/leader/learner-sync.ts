@@ -3,8 +3,8 @@ import { makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol
 import type { LearnerHandler } from './learner-handler.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { OlderLog, StateImage } from '../../engine/engine-ports.ts'
-import { maySendLog, surveyLog } from '../../parts/log-or-snapshot.ts'
-import { openImageFor } from '../../parts/state-transfer.ts'
+import { maySendLog, surveyLog } from '../../parts/catch-up/log-or-snapshot.ts'
+import { openImageFor } from '../../parts/catch-up/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class LearnerSync {

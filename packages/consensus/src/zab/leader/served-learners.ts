@@ -15,11 +15,11 @@ import {
 } from '@quorate/protocol'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner-handler.ts'
-import { serverOfLearner } from '../../parts/diskless-id.ts'
-import { cannotEnforceReason } from '../../parts/grant-gate.ts'
-import { offersHeartbeats } from '../../parts/heartbeats.ts'
+import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
+import { cannotEnforceReason } from '../../parts/peers/grant-gate.ts'
+import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
-import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
+import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class ServedLearners {

@@ -12,7 +12,7 @@
  * last transaction that the learner keeps.
  */
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
-import type { ProposalWindow } from '../../parts/proposal-window.ts'
+import type { ProposalWindow } from '../../parts/log/proposal-window.ts'
 
 /** What the leader sends first, and what after it. */
 export type SyncPlan =

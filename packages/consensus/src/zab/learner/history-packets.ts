@@ -1,7 +1,7 @@
 /** The packets that extend a learner's history: proposals and commits, both during synchronisation and afterwards. */
 import { decodeDesignatedLeader, designatedLeaderLength, PacketType } from '@quorate/protocol'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
-import type { ProposalWindow } from '../../parts/proposal-window.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
+import type { ProposalWindow } from '../../parts/log/proposal-window.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { LearnedHistory } from './learned-history.ts'
 import type { LearnedMembership } from './learned-membership.ts'

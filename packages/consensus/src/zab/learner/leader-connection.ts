@@ -1,8 +1,8 @@
 /** A learner's connection to its leader or observer master: dialling, pausing for the disk, and noticing silence. */
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import { LeaderSilence, type LeaderPhase } from '../../parts/leader-silence.ts'
-import { type ChannelOwner, PacketChannel } from '../../parts/packet-channel.ts'
+import { LeaderSilence, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'
+import { type ChannelOwner, PacketChannel } from '../../parts/peers/packet-channel.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { observerJitterMs } from './observer-jitter.ts'

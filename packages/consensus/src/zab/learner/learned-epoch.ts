@@ -13,7 +13,7 @@ import {
   makeZxid,
   PacketType,
 } from '@quorate/protocol'
-import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LeaderConnection } from './leader-connection.ts'
 import type { LearnedState } from './learned-state.ts'

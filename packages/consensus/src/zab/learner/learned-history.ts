@@ -13,7 +13,7 @@ import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../../quorum/parse-membership.ts'
-import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/txn-bytes.ts'
+import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/log/txn-bytes.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export interface LearnedHistoryOwner {

@@ -8,8 +8,8 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import { truncateTail } from '../../parts/log-tail.ts'
-import { describeRefusal } from '../../parts/state-transfer.ts'
+import { truncateTail } from '../../parts/log/log-tail.ts'
+import { describeRefusal } from '../../parts/catch-up/state-transfer.ts'
 import { alignMembershipWithHistory } from '../history-membership.ts'
 import { awaitsFirstSync } from '../first-sync.ts'
 import type { RoleParts } from '../role-parts.ts'

@@ -6,9 +6,9 @@ import {
   PacketType,
   PeerCapability,
 } from '@quorate/protocol'
-import { disklessIdOf } from '../../parts/diskless-id.ts'
-import { offersHeartbeats } from '../../parts/heartbeats.ts'
-import type { PacketChannel } from '../../parts/packet-channel.ts'
+import { disklessIdOf } from '../../parts/peers/diskless-id.ts'
+import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
+import type { PacketChannel } from '../../parts/peers/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 const capabilities: number =

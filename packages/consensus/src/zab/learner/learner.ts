@@ -15,9 +15,9 @@ import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { HistoryPackets } from './history-packets.ts'
 import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
-import { busyHeartbeat, offersHeartbeats } from '../../parts/heartbeats.ts'
-import type { LeaderPhase } from '../../parts/leader-silence.ts'
-import { applyTail } from '../../parts/log-tail.ts'
+import { busyHeartbeat, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
+import type { LeaderPhase } from '../../parts/liveness/leader-silence.ts'
+import { applyTail } from '../../parts/log/log-tail.ts'
 import { LearnedHistory } from './learned-history.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
@@ -30,9 +30,9 @@ import {
   type ChannelOwner,
   keepAliveZxid,
   type ReceivedPacket,
-} from '../../parts/packet-channel.ts'
+} from '../../parts/peers/packet-channel.ts'
 import { RoleLife } from '../../parts/role-life.ts'
-import { unrequestedPing } from '../../parts/touch-reports.ts'
+import { unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LearnerView } from '../../engine/engine.ts'
 

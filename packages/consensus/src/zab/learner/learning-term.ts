@@ -26,10 +26,10 @@ import {
 import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine/terms.ts'
 import { type RequestOrigin, RequestOrigins } from './request-origins.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
-import { BacklogExchange } from '../../parts/backlogs.ts'
-import type { PacketChannel } from '../../parts/packet-channel.ts'
-import { isTakeoverFence } from '../../parts/takeover-fence.ts'
-import { receiptSession, unrequestedPing } from '../../parts/touch-reports.ts'
+import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
+import type { PacketChannel } from '../../parts/peers/packet-channel.ts'
+import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
+import { receiptSession, unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
 export interface LearningTermParts extends Omit<
   LearnerTerm,

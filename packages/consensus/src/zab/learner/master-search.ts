@@ -13,7 +13,7 @@ import {
   type ChannelOwner,
   PacketChannel,
   type ReceivedPacket,
-} from '../../parts/packet-channel.ts'
+} from '../../parts/peers/packet-channel.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { ZabPorts } from '../zab-ports.ts'
 

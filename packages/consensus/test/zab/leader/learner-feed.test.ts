@@ -8,9 +8,9 @@ import {
   QuorumPacketSplitter,
   type Zxid,
 } from '@quorate/protocol'
-import { LearnerFeed } from '../../../src/parts/learner-feed.ts'
+import { LearnerFeed } from '../../../src/parts/catch-up/learner-feed.ts'
 import { type HandlerOwner, LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
-import { PacketChannel } from '../../../src/parts/packet-channel.ts'
+import { PacketChannel } from '../../../src/parts/peers/packet-channel.ts'
 import { zxidText } from '../../world/memory-history.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(

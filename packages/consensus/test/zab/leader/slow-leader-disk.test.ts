@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { membershipOf } from '../../world/memberships.ts'
-import { DiskLag } from '../../../src/parts/disk-lag.ts'
+import { DiskLag } from '../../../src/parts/liveness/disk-lag.ts'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 
 const limitMs = 500

@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import type { LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 import { LearningTerm } from '../../../src/zab/learner/learning-term.ts'
-import { PacketChannel } from '../../../src/parts/packet-channel.ts'
+import { PacketChannel } from '../../../src/parts/peers/packet-channel.ts'
 
 const session = 7n as SessionId
 const nameByOp = new Map<number, string>([

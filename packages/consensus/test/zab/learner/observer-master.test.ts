@@ -15,7 +15,7 @@ import {
   writeRequestPacket,
   type Zxid,
 } from '@quorate/protocol'
-import { takeoverFenceCxid } from '../../../src/parts/takeover-fence.ts'
+import { takeoverFenceCxid } from '../../../src/parts/log/takeover-fence.ts'
 import {
   acceptEpoch,
   RoleFixture,

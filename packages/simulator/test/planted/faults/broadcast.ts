@@ -18,7 +18,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
     explanation: 'A leader delivers two committed proposals in reverse order.',
     edits: [
       {
-        file: 'consensus/src/parts/proposal-window.ts',
+        file: 'consensus/src/parts/log/proposal-window.ts',
         original: '    const proposal = this.#proposals[this.#undelivered++]!\n',
         planted: `    const at = this.#undelivered++
     const [first, second] = [this.#proposals[at]!, this.#proposals[at + 1]]
@@ -70,7 +70,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
       'When a role ends, logged but uncommitted transactions are marked as delivered and never applied.',
     edits: [
       {
-        file: 'consensus/src/parts/log-tail.ts',
+        file: 'consensus/src/parts/log/log-tail.ts',
         original: 'log.apply(window.deliverNext())',
         planted: 'window.deliverNext()',
       },

@@ -24,7 +24,7 @@ export const electionFaults: readonly PlantedFault[] = [
         planted: 'if (false && ',
       },
       {
-        file: 'consensus/src/parts/quorum-contact.ts',
+        file: 'consensus/src/parts/liveness/quorum-contact.ts',
         original: 'reconnectGraceMs = 100',
         planted: 'reconnectGraceMs = 60_000',
       },

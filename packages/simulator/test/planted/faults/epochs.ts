@@ -106,7 +106,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner never abandons a silent leader.',
     edits: [
       {
-        file: 'consensus/src/parts/leader-silence.ts',
+        file: 'consensus/src/parts/liveness/leader-silence.ts',
         original: 'if (leftMs <= 0) timedOut(limitMs)',
         planted: 'if (leftMs <= 0) return',
       },

@@ -9,7 +9,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       'A leader overestimates how far back its in-memory window reaches and sends a DIFF with a gap.',
     edits: [
       {
-        file: 'consensus/src/parts/proposal-window.ts',
+        file: 'consensus/src/parts/log/proposal-window.ts',
         original: '      this.#floor = evicted.zxid\n',
         planted: '',
       },
@@ -40,7 +40,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       'A leader sends a DIFF with a gap, and neither the learner nor its log detects it.',
     edits: [
       {
-        file: 'consensus/src/parts/proposal-window.ts',
+        file: 'consensus/src/parts/log/proposal-window.ts',
         original: '      this.#floor = evicted.zxid\n',
         planted: '',
       },

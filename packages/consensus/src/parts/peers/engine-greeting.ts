@@ -1,9 +1,9 @@
 /** Identifies the peer's engine from the first four bytes of a connection, so that a mismatch can be reported. */
 import { PacketType, readInt32 } from '@quorate/protocol'
-import type { ConsensusName } from '../engine/engine.ts'
-import type { EngineReport } from '../engine/engine-ports.ts'
-import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
-import type { LogCode } from '../log-codes/log-codes.ts'
+import type { ConsensusName } from '../../engine/engine.ts'
+import type { EngineReport } from '../../engine/engine-ports.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
+import type { LogCode } from '../../log-codes/log-codes.ts'
 
 /** "RAFT" and "PAXO". */
 export const greetingByEngine = { raft: 0x52_41_46_54, paxos: 0x50_41_58_4f } as const

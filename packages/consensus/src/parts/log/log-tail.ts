@@ -3,7 +3,7 @@
  * leader has compared their logs, so that truncating it leaves the state, and the clients that depend on it, untouched (ADR 56).
  */
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import type { LogStore } from '../engine/engine-ports.ts'
+import type { LogStore } from '../../engine/engine-ports.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 
 /**

@@ -9,7 +9,7 @@
  * 4. A transaction that is not durable yet cannot be read from the log, so only the limit on bytes evicts it.
  */
 import { assertInvariant, counterOf, epochOf, type Zxid } from '@quorate/protocol'
-import type { Proposal } from '../engine/terms.ts'
+import type { Proposal } from '../../engine/terms.ts'
 import { ProposalMemory } from './proposal-memory.ts'
 
 /** The committed part is trimmed to this many bytes, even if it is below the limit on the number of transactions. */

@@ -1,8 +1,8 @@
 /** Decides whether a learner that is behind the window gets the log on disk or a snapshot. */
 import type { Zxid } from '@quorate/protocol'
-import type { EngineOptions } from '../engine/engine-options.ts'
-import type { LogStore, OlderLog } from '../engine/engine-ports.ts'
-import type { ProposalWindow } from './proposal-window.ts'
+import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { LogStore, OlderLog } from '../../engine/engine-ports.ts'
+import type { ProposalWindow } from '../log/proposal-window.ts'
 
 /** A learner is briefly behind if it lacks at most this many times `commitLogCount` transactions, in log files of at most this size. */
 const briefWindowsMax = 400

@@ -1,6 +1,6 @@
 /** Limits on the connections from unknown peers. They are the same on every port of every engine. */
-import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
-import type { MembershipStore } from '../engine/engine-ports.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 
 /** The most connections whose peer has not identified itself yet. Beyond that, the oldest is closed. */
 export const unidentifiedMax = 64

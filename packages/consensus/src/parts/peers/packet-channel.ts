@@ -16,7 +16,7 @@ import {
   writeQuorumPacket,
   type Zxid,
 } from '@quorate/protocol'
-import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 
 /** One packet; the bytes are valid during the call only. */
 export interface ReceivedPacket {

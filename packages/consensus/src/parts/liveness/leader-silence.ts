@@ -8,9 +8,9 @@
  * 3. Time during which this server was stalled does not count: it could not receive, and a leader on the same machine may have stalled too.
  */
 import { heartbeatTiming } from './heartbeats.ts'
-import type { RoleLife } from './role-life.ts'
-import type { Clock } from '../engine/peer-link.ts'
-import type { EngineOptions } from '../engine/engine-options.ts'
+import type { RoleLife } from '../role-life.ts'
+import type { Clock } from '../../engine/peer-link.ts'
+import type { EngineOptions } from '../../engine/engine-options.ts'
 
 type SilenceOptions = Pick<
   EngineOptions,

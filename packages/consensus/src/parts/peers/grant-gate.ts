@@ -5,13 +5,13 @@
  * 2. A refusal looks like a lost connection, so the safety of an engine does not depend on it.
  */
 import { PeerCapability } from '@quorate/protocol'
-import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
-import type { Proposal } from '../engine/terms.ts'
-import type { LogCode } from '../log-codes/log-codes.ts'
-import type { Membership } from '../quorum/membership.ts'
+import type { EnginePorts, EngineReport } from '../../engine/engine-ports.ts'
+import type { Proposal } from '../../engine/terms.ts'
+import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { Membership } from '../../quorum/membership.ts'
 import { serverOfLearner } from './diskless-id.ts'
-import type { ProposalWindow } from './proposal-window.ts'
-import { ReportLimiter } from './report-limiter.ts'
+import type { ProposalWindow } from '../log/proposal-window.ts'
+import { ReportLimiter } from '../report-limiter.ts'
 
 type GatePorts = Pick<EnginePorts, 'clock' | 'report' | 'host' | 'memberships'>
 

@@ -3,7 +3,7 @@
  * never begins while an fsync of the previous one is in flight (ZOOKEEPER-4541, 4712).
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { LogStore } from '../engine/engine-ports.ts'
+import type { LogStore } from '../../engine/engine-ports.ts'
 
 type SyncedLog = Pick<LogStore, 'lastZxid' | 'sync'>
 

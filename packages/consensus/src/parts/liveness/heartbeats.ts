@@ -4,7 +4,7 @@
  *
  * They are used on a connection only if both servers offer them.
  */
-import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EngineOptions } from '../../engine/engine-options.ts'
 
 export interface HeartbeatTiming {
   /** The silence after which a learner leaves its leader, and a leader that has not heard from a quorum steps down. */

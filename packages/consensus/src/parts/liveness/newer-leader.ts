@@ -1,7 +1,7 @@
 /** Notifies the host when other servers follow a leader that is newer than this server's last one, and this server cannot connect to it. */
-import type { EngineOptions } from '../engine/engine-options.ts'
-import type { Appointment, Clock } from '../engine/peer-link.ts'
-import type { ConsensusHost } from '../engine/terms.ts'
+import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { Appointment, Clock } from '../../engine/peer-link.ts'
+import type { ConsensusHost } from '../../engine/terms.ts'
 
 export class NewerLeader {
   readonly #ports: { readonly clock: Clock; readonly host: ConsensusHost }

@@ -8,9 +8,9 @@
  *    catches up under any load.
  */
 import { PacketType, type Zxid } from '@quorate/protocol'
-import type { Proposal } from '../engine/terms.ts'
-import type { PacketChannel } from './packet-channel.ts'
-import type { ProposalReader, StateImage } from '../engine/engine-ports.ts'
+import type { Proposal } from '../../engine/terms.ts'
+import type { PacketChannel } from '../peers/packet-channel.ts'
+import type { ProposalReader, StateImage } from '../../engine/engine-ports.ts'
 
 interface Queued {
   readonly type: number
