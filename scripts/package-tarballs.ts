@@ -1,4 +1,4 @@
-/** What would be published of some rooms and of all rooms that they need, as tarballs, and a project that has them installed. */
+/** Packs workspaces and their dependencies as tarballs, and installs those in a project. */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,14 +7,13 @@ import { writeClientPackage, writeRecipesPackage } from './application-package.t
 import { type Manifest, rootDirectory } from './repository.ts'
 
 export interface Tarball {
-  readonly room: string
+  readonly workspace: string
   readonly manifest: Manifest
   readonly path: string
-  /** What is in it. */
   readonly files: readonly string[]
 }
 
-/** What npm says of a package that it packed. */
+/** The output of `npm pack --json` for one package. */
 interface PackReport {
   readonly name: string
   readonly filename: string
@@ -27,47 +26,52 @@ const [npm, npmArgs] = npmScript === undefined ? ['npm', []] : [process.execPath
 
 /** @param directory where the tarballs are put */
 export async function packTarballs(
-  rooms: readonly string[],
+  workspaces: readonly string[],
   directory: string,
 ): Promise<readonly Tarball[]> {
   const staging = mkdtempSync(join(directory, 'staging-'))
   try {
-    return await packFolders(await stage(rooms, staging), { staging, directory })
+    return await packFolders(await stage(workspaces, staging), { staging, directory })
   } finally {
     rmSync(staging, { recursive: true })
   }
 }
 
 async function packFolders(
-  manifestByRoom: ReadonlyMap<string, Manifest>,
+  manifestByWorkspace: ReadonlyMap<string, Manifest>,
   { staging, directory }: { readonly staging: string; readonly directory: string },
 ): Promise<readonly Tarball[]> {
-  const folders = [...manifestByRoom.keys()].map((room) => join(staging, room))
+  const folders = [...manifestByWorkspace.keys()].map((workspace) => join(staging, workspace))
   const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory, ...folders]
   const { stdout } = await promisify(execFile)(npm, [...npmArgs, ...args], {
     cwd: rootDirectory,
     maxBuffer: 64 * 1_048_576,
   })
   const reports = Object.values(JSON.parse(stdout) as Readonly<Record<string, PackReport>>)
-  return [...manifestByRoom].map(([room, manifest]) => {
+  return [...manifestByWorkspace].map(([workspace, manifest]) => {
     const { filename, files } = reports.find(({ name }) => name === manifest.name)!
-    return { room, manifest, path: join(directory, filename), files: files.map(({ path }) => path) }
+    return {
+      workspace,
+      manifest,
+      path: join(directory, filename),
+      files: files.map(({ path }) => path),
+    }
   })
 }
 
 export interface Project {
   readonly directory: string
   readonly tarballs: readonly Tarball[]
-  /** What else it depends on: a version or the place by each name. */
+  /** Further dependencies: a version or location by name. */
   readonly others: Readonly<Record<string, string>>
-  /** Said to `npm install`, beside what keeps it from running scripts and from asking for more than packages. */
+  /** Further arguments of `npm install`. */
   readonly args: readonly string[]
   readonly timeoutMs: number
 }
 
 /**
  * Makes an empty project of ES modules and installs its dependencies.
- * @throws Error with the last that npm said
+ * @throws Error with the end of npm's output
  */
 export async function installProject(project: Project): Promise<void> {
   const { directory, tarballs, others, timeoutMs } = project
@@ -91,16 +95,16 @@ export async function installProject(project: Project): Promise<void> {
  * such a dependency even if its tarball is on the same command line.
  */
 async function stage(
-  rooms: readonly string[],
+  workspaces: readonly string[],
   staging: string,
 ): Promise<ReadonlyMap<string, Manifest>> {
-  const manifestByRoom = new Map<string, Manifest>()
-  const needed = new Set(rooms)
-  for (const room of needed) {
-    const folder = join(staging, room)
-    if (room === 'client') await writeClientPackage(folder)
-    else if (room === 'recipes') await writeRecipesPackage(folder)
-    else cpSync(join(rootDirectory, 'packages', room), folder, { recursive: true })
+  const manifestByWorkspace = new Map<string, Manifest>()
+  const needed = new Set(workspaces)
+  for (const workspace of needed) {
+    const folder = join(staging, workspace)
+    if (workspace === 'client') await writeClientPackage(folder)
+    else if (workspace === 'recipes') await writeRecipesPackage(folder)
+    else cpSync(join(rootDirectory, 'packages', workspace), folder, { recursive: true })
     const file = join(folder, 'package.json')
     const manifest = JSON.parse(readFileSync(file, 'utf8')) as Manifest
     const dependencies: Record<string, string> = {}
@@ -108,8 +112,8 @@ async function stage(
       if (name.startsWith('@quorate/')) needed.add(name.slice('@quorate/'.length))
       else dependencies[name] = version
     }
-    manifestByRoom.set(room, { ...manifest, dependencies })
-    writeFileSync(file, JSON.stringify(manifestByRoom.get(room), undefined, 2))
+    manifestByWorkspace.set(workspace, { ...manifest, dependencies })
+    writeFileSync(file, JSON.stringify(manifestByWorkspace.get(workspace), undefined, 2))
   }
-  return manifestByRoom
+  return manifestByWorkspace
 }

@@ -1,18 +1,18 @@
-/** Which source files of a room are reached from outside: by its public faces, its command, or a worker's URL. */
+/** Which source files of a workspace are reached from outside: through its exports, its command, or a worker's URL. */
 import { posix } from 'node:path'
 import { exists, filesBelow, readText, type Manifest } from './repository.ts'
 
 /** A quoted relative path to a TypeScript file: an import, an export, or the URL of a worker. */
 const reference = /['"`](\.{1,2}\/[^'"`\s]+\.tsx?)['"`]/g
 
-/** Source files of `room` that nothing outside the room and none of its entries leads to. */
-export function unreachedFiles(room: string): readonly string[] {
-  const source = `packages/${room}/src`
+/** Source files of `workspace` that nothing outside the workspace and none of its entries leads to. */
+export function unreachedFiles(workspace: string): readonly string[] {
+  const source = `packages/${workspace}/src`
   const { exports = {} } = JSON.parse(
-    readText(`packages/${room}/package.json`),
+    readText(`packages/${workspace}/package.json`),
   ) as Partial<Manifest>
   const entries = [
-    ...Object.values(exports).map((entry) => posix.join('packages', room, entry['source']!)),
+    ...Object.values(exports).map((entry) => posix.join('packages', workspace, entry['source']!)),
     `${source}/main.ts`,
   ]
   const reached = new Set<string>()

@@ -49,7 +49,7 @@ export function administrator(
 export async function logIn(
   address: string,
   login: string,
-  options: Pick<ZooKeeperOptions, 'tls' | 'timeout'> = {},
+  options: Pick<ZooKeeperOptions<'utf8'>, 'tls' | 'timeout'> = {},
 ): Promise<ZooKeeper> {
   const zk = new ZooKeeper(address, options)
   try {

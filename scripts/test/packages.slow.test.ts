@@ -9,8 +9,8 @@ import { promisify } from 'node:util'
 import { installProject, packTarballs, type Tarball } from '../package-tarballs.ts'
 import { filesBelow, type Manifest, readText, rootDirectory } from '../repository.ts'
 
-/** What users import or run; the other rooms come with them. */
-const rooms = ['client', 'recipes', 'testkit', 'cli']
+/** What users import or run; the other workspaces come with them. */
+const workspaces = ['client', 'recipes', 'testkit', 'cli']
 /** CI runs this file beside other suites. */
 const timeout = 600_000
 
@@ -20,7 +20,7 @@ let tarballs: readonly Tarball[] = []
 before(
   async () => {
     project = mkdtempSync(join(tmpdir(), 'quorate-packages-'))
-    tarballs = await packTarballs(rooms, project)
+    tarballs = await packTarballs(workspaces, project)
     const stubs = foreignDependencies().map((name) => [name, `file:${writeEmptyPackage(name)}`])
     await installProject({
       directory: project,
@@ -40,25 +40,26 @@ before(
 after(() => rmSync(project, { recursive: true, force: true }))
 
 test('every package has a licence, a README and all that its manifest names', () => {
-  for (const { room, manifest, files } of tarballs) {
-    assert.ok(manifest.description, room)
-    assert.equal(manifest.license, 'Apache-2.0', room)
+  for (const { workspace, manifest, files } of tarballs) {
+    assert.ok(manifest.description, workspace)
+    assert.equal(manifest.license, 'Apache-2.0', workspace)
     // npm publishes packages with a scope to nobody, if it is not told otherwise.
-    if (manifest.name.startsWith('@')) assert.equal(manifest.publishConfig?.access, 'public', room)
-    assert.equal(readText(`packages/${room}/LICENSE`), readText('LICENSE'), room)
+    if (manifest.name.startsWith('@'))
+      assert.equal(manifest.publishConfig?.access, 'public', workspace)
+    assert.equal(readText(`packages/${workspace}/LICENSE`), readText('LICENSE'), workspace)
     const named = Object.values(manifest.exports).flatMap((conditions) =>
       typeof conditions === 'string' ? [conditions] : Object.values(conditions),
     )
     for (const file of ['LICENSE', 'README.md', ...named.map((path) => path.replace('./', ''))])
-      assert.ok(files.includes(file), `${room} lacks ${file}`)
+      assert.ok(files.includes(file), `${workspace} lacks ${file}`)
   }
 })
 
 test('no tarball makes npm ask a registry for a Quorate package', () => {
-  for (const { room, manifest } of tarballs) {
+  for (const { workspace, manifest } of tarballs) {
     const { dependencies, optionalDependencies, peerDependencies } = manifest
     const needed = { ...dependencies, ...optionalDependencies, ...peerDependencies }
-    assert.doesNotMatch(JSON.stringify(needed), /quorate/, room)
+    assert.doesNotMatch(JSON.stringify(needed), /quorate/, workspace)
   }
 })
 
@@ -71,9 +72,9 @@ test('the lockfile keeps the pinned Node from systems without glibc', () => {
 })
 
 test('no package has tests in it, or what only a build needs', () => {
-  for (const { room, files } of tarballs) {
+  for (const { workspace, files } of tarballs) {
     const strays = files.filter((file) => /(^|\/)test\/|tsbuildinfo|tsconfig/.test(file))
-    assert.deepEqual(strays, [], room)
+    assert.deepEqual(strays, [], workspace)
   }
 })
 
@@ -81,12 +82,14 @@ test('the root package has the version, the supported Node and the dependencies 
   const root = JSON.parse(readText('package.json')) as Manifest
   const needed = tarballs.flatMap(({ manifest }) => foreignOf(manifest))
   assert.deepEqual(foreignOf(root).toSorted(), [...new Set(needed)].toSorted())
-  for (const { manifest } of tarballs.filter(({ room }) => ['security', 'server'].includes(room)))
+  for (const { manifest } of tarballs.filter(({ workspace }) =>
+    ['security', 'server'].includes(workspace),
+  ))
     for (const name of foreignOf(manifest))
       assert.equal(root.dependencies![name], manifest.dependencies![name], name)
-  for (const { room, manifest } of tarballs) {
-    assert.equal(manifest.version, root.version, room)
-    assert.equal(manifest.engines?.node, root.engines?.node, room)
+  for (const { workspace, manifest } of tarballs) {
+    assert.equal(manifest.version, root.version, workspace)
+    assert.equal(manifest.engines?.node, root.engines?.node, workspace)
   }
   const sentence = `Node ${root.engines!.node!.replace('>=', '')} or later`
   for (const file of [
@@ -104,8 +107,8 @@ test('the libraries of the root package import no other Quorate package', () => 
 
 test('the client and the recipes need no package but ours', () => {
   const others = ['admin', 'cli', 'security', 'server']
-  for (const { room, manifest } of tarballs.filter((each) => !others.includes(each.room)))
-    assert.deepEqual(foreignOf(manifest), [], room)
+  for (const { workspace, manifest } of tarballs.filter((each) => !others.includes(each.workspace)))
+    assert.deepEqual(foreignOf(manifest), [], workspace)
 })
 
 test(

@@ -52,7 +52,12 @@ names the client ports of the other members.`,
     '--server zk1,zk2,zk3',
     '--json --server zk1:2281 --tls-ca ca.pem --tls-cert client.pem',
   ],
-  exitCodes: { 0: 'healthy', 1: 'degraded', 3: 'no quorum', 4: 'no server answered' },
+  exitCodes: {
+    0: 'healthy',
+    1: 'degraded, or the login was rejected',
+    3: 'no quorum',
+    4: 'no server answered',
+  },
   parse(values, operands, { given }): StatusArguments {
     const { server = '127.0.0.1:2181' } = values
     const hosts = operands.length === 0 || given.has('server') ? [...operands, server] : operands
