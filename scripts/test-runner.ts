@@ -14,6 +14,7 @@ export interface TestRun {
   readonly timeoutMs: number
   /** A regular expression that selects tests by name. It must match a test in each file. */
   readonly namePattern: string | undefined
+  readonly nodeFlags?: readonly string[]
 }
 
 /** Every process imports much the same sources. Node keys its cache by their content. */
@@ -21,7 +22,7 @@ export const compileCache: string = fileURLToPath(
   new URL('../node_modules/.cache/node-compile', import.meta.url),
 )
 
-/** For simulations on a machine with no idle core: V8 spends less CPU time on collecting garbage and on optimising. */
+/** For simulations and fast tests on a machine with no idle core: V8 spends less CPU time on collecting garbage and on optimising. */
 export const simulationFlags: readonly string[] = [
   '--single-threaded-gc',
   '--min-semi-space-size=64',
@@ -51,7 +52,8 @@ export function testsOfKind(kind: string): readonly string[] {
 }
 
 /** @returns whether all tests passed */
-export function runTests({ batches, concurrency, timeoutMs, namePattern }: TestRun): boolean {
+export function runTests(run: TestRun): boolean {
+  const { batches, concurrency, timeoutMs, namePattern, nodeFlags = [] } = run
   const folder = mkdtempSync(join(tmpdir(), 'quorate-tests-'))
   try {
     // Node starts files in the order of their names.
@@ -66,6 +68,7 @@ await runBatch(${JSON.stringify(files)}, ${timeoutMs})`,
       return entry
     })
     const args = ['--conditions=source', '--test', `--test-concurrency=${concurrency}`, ...entries]
+    args.unshift(...nodeFlags)
     if (namePattern !== undefined) args.unshift(`--test-name-pattern=${namePattern}`)
     const env = { NODE_COMPILE_CACHE: compileCache, ...process.env }
     return spawnSync(process.execPath, args, { stdio: 'inherit', env }).status === 0
