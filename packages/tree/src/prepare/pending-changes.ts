@@ -15,10 +15,13 @@ import { PendingIndex } from './pending-index.ts'
 import { PendingNode } from './pending-node.ts'
 import type { TreeState } from '../store/tree-state.ts'
 
-/** A node's earlier state, which a failed multi restores. */
-interface JournalEntry {
-  readonly node: PendingNode
-  readonly before: PendingNode
+/** What a failed multi restores. */
+interface Journal {
+  readonly digest: DigestSum
+  /** The nodes that became pending, which need no copy. */
+  readonly added: PendingNode[]
+  readonly copies: { readonly node: PendingNode; readonly before: PendingNode }[]
+  editCount: number
 }
 
 const spareMax = 4_096
@@ -45,7 +48,7 @@ export class PendingChanges {
   #editedNodes: PendingNode[] = []
   #editedBy: Zxid[] = []
   #editsApplied = 0
-  #journal: JournalEntry[] | undefined
+  #journal: Journal | undefined
   /** Unedited copies of tree nodes that {@link find} has returned since the last {@link beginRequest}. */
   readonly #views: PendingNode[] = []
   readonly #spare: PendingNode[] = []
@@ -99,11 +102,7 @@ export class PendingChanges {
       zxid,
       node.changedBy,
     )
-    if (this.#journal !== undefined) {
-      const before = this.#spare.pop() ?? new PendingNode()
-      before.setStateFrom(node)
-      this.#journal.push({ node, before })
-    }
+    if (this.#journal !== undefined) this.#record(this.#journal, node)
     if (node.changedBy === 0) this.#keep(node)
     node.changedBy = zxid
     this.#editedNodes.push(node)
@@ -193,31 +192,29 @@ export class PendingChanges {
 
   /** Starts a group of edits that can be rolled back together. ACLs that they release stay in the table until it ends. */
   beginMulti(): void {
-    this.#journal = []
+    this.#journal = { digest: new DigestSum(), added: [], copies: [], editCount: 0 }
+    this.#journal.digest.set(this.digest)
     this.#state.acls.hold()
   }
 
   endMulti(): void {
-    for (const { before } of this.#journal ?? []) this.#recycle(before)
+    for (const { before } of this.#journal!.copies) this.#recycle(before)
     this.#journal = undefined
     this.#state.acls.releaseHold()
   }
 
   rollBackMulti(): void {
-    const journal = this.#journal ?? []
-    this.#journal = undefined
-    this.#editedNodes.length -= journal.length
-    this.#editedBy.length -= journal.length
-    this.removedCount += journal.length
-    for (const { node, before } of journal.toReversed()) {
-      this.digest.subtract(node.digest)
-      this.digest.add(before.digest)
+    const { digest, added, copies, editCount } = this.#journal!
+    this.#editedNodes.length -= editCount
+    this.#editedBy.length -= editCount
+    this.removedCount += editCount
+    this.digest.set(digest)
+    for (const { node, before } of copies.toReversed()) {
       this.setAcl(node, before.aclId)
       node.setStateFrom(before)
-      this.#recycle(before)
-      if (node.changedBy === 0) this.#forget(node)
     }
-    this.#state.acls.releaseHold()
+    for (const node of added.toReversed()) this.#forget(node)
+    this.endMulti()
   }
 
   /** The proposal has been applied to the tree. */
@@ -272,6 +269,16 @@ export class PendingChanges {
       this.#removalsBySession.delete(session)
       this.removedCount += count
     }
+  }
+
+  #record(journal: Journal, node: PendingNode): void {
+    journal.editCount++
+    if (node.changedBy === 0) return void journal.added.push(node)
+    // Operations often share their parent, and only its first copy is needed.
+    if (journal.copies.at(-1)?.node === node) return
+    const before = this.#spare.pop() ?? new PendingNode()
+    before.setStateFrom(node)
+    journal.copies.push({ node, before })
   }
 
   #keep(node: PendingNode): void {
