@@ -96,6 +96,8 @@ export class Admission implements AdmissionView {
   /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate`. */
   readonly #crowded = new Set<AdmittedClient>()
   readonly #sleeping = new Set<AdmittedClient>()
+  /** Those of `#crowded` that go first, because each of the others may take all the room. */
+  readonly #crowdedLight = new Set<AdmittedClient>()
   /** Clients whose wait may be over. */
   readonly #due = new Set<AdmittedClient>()
   #openedCount = 0
@@ -254,9 +256,9 @@ export class Admission implements AdmissionView {
 
   /** Wakes the clients that need not wait any longer. The host must be ready to execute their requests. */
   release(): void {
-    for (const client of this.#crowded) {
-      if (this.#ports.isFull()) break
-      this.#wake(client)
+    if (this.#crowded.size > 0) {
+      this.#wakeUntilFull(this.#crowdedLight)
+      this.#wakeUntilFull(this.#crowded)
     }
     if (this.#due.size > 0)
       for (const client of Array.from(this.#due)) {
@@ -366,6 +368,7 @@ export class Admission implements AdmissionView {
     client.outstandingMax = outstandingMax
     if (wait === 'room') {
       this.#crowded.add(client)
+      if (this.#light.has(client.ordinal)) this.#crowdedLight.add(client)
       this.fullCount++
     }
     return 'waits'
@@ -391,6 +394,13 @@ export class Admission implements AdmissionView {
     if (this.#crowded.size > 0 || window?.queue.isEmpty === false) this.#ports.requestTurnEnd()
   }
 
+  #wakeUntilFull(clients: ReadonlySet<AdmittedClient>): void {
+    for (const client of clients) {
+      if (this.#ports.isFull()) return
+      this.#wake(client)
+    }
+  }
+
   #wakeSoon(client: AdmittedClient): void {
     this.#due.add(client)
     this.#ports.requestTurnEnd()
@@ -404,7 +414,7 @@ export class Admission implements AdmissionView {
   }
 
   #stopWaiting(client: AdmittedClient): void {
-    this.#crowded.delete(client)
+    if (this.#crowded.delete(client)) this.#crowdedLight.delete(client)
     this.#sleeping.delete(client)
     this.#due.delete(client)
   }

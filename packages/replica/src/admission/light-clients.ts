@@ -18,13 +18,21 @@ export class LightClients {
   /** Whether a light client has lately been active beside a heavy one. */
   isActive = false
   readonly #costs = new Float64Array(1_024)
+  readonly #lastCosts = new Float64Array(1_024)
+  #costMax = 0
   #periodEndMs = -Infinity
   #seenAtMs = -Infinity
   #hasHeavy = false
 
   /** @param key any integer that identifies the client or its session */
   add(key: number, cost: number): void {
-    this.#costs[Math.imul(key, 0x9e37_79b1) >>> 22]! += cost
+    this.#costs[slotOf(key)]! += cost
+  }
+
+  /** Whether this client has sent little in this period and the last, compared with the heaviest. */
+  has(key: number): boolean {
+    const slot = slotOf(key)
+    return this.#hasHeavy && Math.max(this.#costs[slot]!, this.#lastCosts[slot]!) < this.#costMax
   }
 
   advance(nowMs: number): void {
@@ -33,12 +41,17 @@ export class LightClients {
     const heaviest = Math.max(...this.#costs)
     this.#hasHeavy = heaviest >= lightCostMax
     // Clients that are all being held back send little too, but none sends much less than the others.
-    const costMax = Math.min(lightCostMax, heaviest / 8)
+    const costMax = (this.#costMax = Math.min(lightCostMax, heaviest / 8))
     // In the period in which a load begins, its clients still look light.
     if (hadHeavy && this.#costs.some((cost) => cost > 0 && cost < costMax)) this.#seenAtMs = nowMs
     this.isActive = nowMs - this.#seenAtMs <= rememberedMs
     this.slack = hadHeavy && this.#hasHeavy && !this.isActive ? slackFactor : 1
     this.#periodEndMs = nowMs + periodMs
+    this.#lastCosts.set(this.#costs)
     this.#costs.fill(0)
   }
+}
+
+function slotOf(key: number): number {
+  return Math.imul(key, 0x9e37_79b1) >>> 22
 }

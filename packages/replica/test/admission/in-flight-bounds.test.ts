@@ -128,6 +128,20 @@ test('connections that wait take turns', () => {
   )
 })
 
+test('a quiet connection gets room before the busy ones that were waiting', () => {
+  const world = new TestReplica({ globalOutstandingLimit: 100 })
+  const quiet = world.connectedClient()
+  const busy = Array.from({ length: 4 }, () => world.connectedClient())
+  world.isDiskImmediate = false
+  busy.forEach((client, i) => client.sendRaw(createFrames(client, `/c${i}-`, 1_000)))
+  for (let i = 0; i < 16; i++) world.completeSync()
+  world.advance(250)
+  quiet.sendRaw(createFrames(quiet, '/quiet', 10))
+  for (let i = 0; i < 3; i++) world.completeSync()
+  assert.equal(quiet.takeXids().length, 10)
+  assert.ok(busy.every((client) => client.isPaused))
+})
+
 test('a connection that closes while paused drops its waiting requests', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 2 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
