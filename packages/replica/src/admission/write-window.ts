@@ -54,6 +54,7 @@ export class WriteWindow {
   #generation = 0
   #latencyMs = 0
   #unloadedMs = Infinity
+  #earlierUnloadedMs = Infinity
   /** The client of the timed write, and how many of its writes are answered up to that one. */
   #timed: WriteShare | undefined
   #timedCount = 0
@@ -141,6 +142,7 @@ export class WriteWindow {
     this.#timed = undefined
     if (peakLoad < this.#probeLoad || (this.#isDraining && this.#probeLoad > 0)) {
       if (latencyMs > 2 * this.#unloadedMs + 10) this.#size = Infinity
+      this.#earlierUnloadedMs = this.#unloadedMs
       this.#unloadedMs = latencyMs
       this.#probedAtWallMs = wallMs
       this.#isDraining = false
@@ -158,7 +160,9 @@ export class WriteWindow {
 
   /** Intervals are powers of two, so that servers with different measurements still drain together. */
   #isProbeDue(wallMs: number): boolean {
-    const leastMs = Math.max(probeIntervalMsMin, latenciesPerProbe * this.#unloadedMs)
+    // One slow measurement may be an outlier, so it does not postpone the next.
+    const unloadedMs = Math.min(this.#unloadedMs, this.#earlierUnloadedMs)
+    const leastMs = Math.max(probeIntervalMsMin, latenciesPerProbe * unloadedMs)
     const intervalMs = 2 ** Math.ceil(Math.log2(leastMs))
     const last = this.#probedAtWallMs
     return (

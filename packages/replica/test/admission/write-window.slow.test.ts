@@ -92,3 +92,8 @@ test('the queue becomes short again after the disk has recovered', () => {
   const { latencyMs } = flood({ fsyncMs: (nowMs) => (nowMs < 1_500 ? 20 : 1) })
   assert.ok(latencyMs <= 15, `${latencyMs} ms`)
 })
+
+test('a brief stall during a measurement does not leave the queue long', () => {
+  const { latencyMs } = flood({ fsyncMs: (nowMs) => (nowMs > 1_024 && nowMs < 1_300 ? 100 : 1) })
+  assert.ok(latencyMs <= 15, `${latencyMs} ms`)
+})
