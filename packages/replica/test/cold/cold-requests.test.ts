@@ -141,13 +141,13 @@ test('deleted values are loaded ahead within one allowance, which finished reque
   const { tree } = world
   Object.defineProperty(tree, 'readsDeletedValues', { value: true })
   const client = world.connectedClient()
-  const loadedToDelete = (count) => {
+  const loadedToDelete = (count: number) => {
     const some = paths.splice(0, count)
     const deletes = some.map((path) => ({ path, version: -1 }))
     client.send(OpCode.multi, multiOf(OpCode.delete, pathVersionRequest), deletes)
     store.release()
-    const nodes = some.map((it) => tree.storage.cachedNode(utf8Encode(it), 0, it.length))
-    const loaded = nodes.filter((it) => tree.storage.dataIsCached(it))
+    const nodes = some.map((it) => tree.storage!.cachedNode(utf8Encode(it), 0, it.length))
+    const loaded = nodes.filter((it) => tree.storage!.dataIsCached(it))
     world.endTurn()
     world.endTurn()
     assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
