@@ -1,5 +1,5 @@
 /** Builds the commands in the table of suites. */
-import { findTests, simulationFlags } from '../scripts/test-runner.ts'
+import { findTests, lowCpuFlags } from '../scripts/test-runner.ts'
 import type { Check, Need } from './suite.ts'
 
 const runTests = 'node scripts/run-tests.ts --jobs 1'
@@ -25,7 +25,7 @@ function testFiles(pattern: string, needs: readonly Need[]): Check {
 
 /** One `quorate simulate` for each set of options. A seed that fails is printed with the command that repeats it. */
 export function simulate(...runs: readonly string[]): Check {
-  const quorate = `node ${simulationFlags.join(' ')} packages/cli/bin/quorate`
+  const quorate = `node ${lowCpuFlags.join(' ')} packages/cli/bin/quorate`
   const list = runs.map((options) => `'${options}'`).join(' ')
   return {
     command: `for run in ${list}; do ${quorate} simulate --shrink 0 $run || status=1; done; exit \${status:-0}`,

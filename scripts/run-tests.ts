@@ -9,7 +9,7 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { readText } from './repository.ts'
-import { findTests, kindOf, runTests, simulationFlags, testsOfKind } from './test-runner.ts'
+import { findTests, kindOf, runTests, lowCpuFlags, testsOfKind } from './test-runner.ts'
 
 /** A file with this comment changes the state of its process, for example its environment or its module hooks. */
 const ownProcess = '// Runs in a process of its own'
@@ -39,6 +39,6 @@ const passed = runTests({
   concurrency: Number(values.jobs),
   timeoutMs: isFast ? 300_000 : 900_000,
   namePattern: values.name,
-  nodeFlags: isFast ? simulationFlags : [],
+  nodeFlags: isFast ? lowCpuFlags : [],
 })
 process.exitCode = passed ? 0 : 1

@@ -23,7 +23,7 @@ export const compileCache: string = fileURLToPath(
 )
 
 /** For simulations and fast tests on a machine with no idle core: V8 spends less CPU time on collecting garbage and on optimising. */
-export const simulationFlags: readonly string[] = [
+export const lowCpuFlags: readonly string[] = [
   '--single-threaded-gc',
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',

@@ -7,7 +7,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { performance } from 'node:perf_hooks'
 import type { RunRequest, SimulationResult } from '@quorate/simulator'
-import { compileCache, simulationFlags } from '../../../../scripts/test-runner.ts'
+import { compileCache, lowCpuFlags } from '../../../../scripts/test-runner.ts'
 import type { PlantedFault } from './planted-fault.ts'
 import { faultVariable } from './fault-variable.ts'
 
@@ -60,7 +60,7 @@ export class SeedProcess {
     const planting = fault === undefined ? [] : ['--import', hookUrl.href]
     this.#child = fork(workerUrl, {
       serialization: 'advanced',
-      execArgv: ['--conditions=source', '--no-warnings', ...simulationFlags, ...planting],
+      execArgv: ['--conditions=source', '--no-warnings', ...lowCpuFlags, ...planting],
       env: { NODE_COMPILE_CACHE: compileCache, ...process.env, [faultVariable]: fault?.name ?? '' },
     })
   }
