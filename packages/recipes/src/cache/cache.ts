@@ -63,18 +63,11 @@ interface CacheSettings<V> {
   readonly nodesMax: number
 }
 
-/** Whether the cache knows that the node has changed, and has yet to read it. For other recipes only. */
-export let isReading: <V>(cache: Cache<V>, path: string) => boolean
-
 /**
  * A local copy of a node, its children or its subtree, kept current by the server's change stream or
  * by one persistent watch. Create one with {@link cache}.
  */
 export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable {
-  static {
-    isReading = (of, path) => of.#source.isReading(path)
-  }
-
   readonly path: string
   readonly #zk: BytesClient
   readonly #copy: LocalCopy<V>

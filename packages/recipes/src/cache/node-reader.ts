@@ -103,10 +103,6 @@ export class NodeReader {
     return false
   }
 
-  wants(path: string): boolean {
-    return this.#wantedByPath.has(path)
-  }
-
   /** Discards all pending reads. */
   restart(): void {
     this.#round++

@@ -5,8 +5,6 @@ import type { LocalCopy } from './local-copy.ts'
 export interface Source {
   /** Returns a condition that holds once the copy includes everything that the client has seen before this call. */
   catchUp(): () => boolean
-  /** Whether the source knows that the node has changed, and has yet to read it. */
-  isReading(path: string): boolean
   /** The source touches neither the copy nor its owner after this call. */
   close(): Promise<void>
 }

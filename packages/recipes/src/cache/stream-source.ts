@@ -68,10 +68,6 @@ export class StreamSource implements Source {
     return () => isCaughtUp
   }
 
-  isReading(): boolean {
-    return false
-  }
-
   async close(): Promise<void> {
     this.#closing.abort()
     this.#stopListening()

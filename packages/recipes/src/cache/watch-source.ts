@@ -52,10 +52,6 @@ export class WatchSource implements Source {
     }
   }
 
-  isReading(path: string): boolean {
-    return this.#reader.wants(path)
-  }
-
   async close(): Promise<void> {
     this.#isClosed = true
     this.#reader.end()

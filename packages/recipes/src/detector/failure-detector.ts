@@ -9,7 +9,7 @@
  * 4. A leader change pauses all members' heartbeats without disconnecting this process, so the silence before it does not count.
  */
 import { type Alarm, type CallOptions, childPath, type Clock } from '@quorate/client/core'
-import { cache, type Cache, isReading } from '../cache/cache.ts'
+import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { nameOf } from '../foundation/container.ts'
 import { Feed } from '../foundation/feed.ts'
@@ -52,6 +52,8 @@ export function failureDetector(
 interface Member {
   readonly arrivals: Arrivals
   status: MemberStatus
+  /** Whether it was late before a sync, and no heartbeat has been announced since. */
+  isLate: boolean
 }
 
 /**
@@ -138,8 +140,11 @@ export class FailureDetector implements AsyncDisposable {
     const known = this.#membersById.get(id)
     if (type === 'removed') this.#membersById.delete(id)
     else if (known === undefined)
-      this.#membersById.set(id, { arrivals: new Arrivals(nowMs), status: 'alive' })
-    else known.arrivals.heard(nowMs)
+      this.#membersById.set(id, { arrivals: new Arrivals(nowMs), status: 'alive', isLate: false })
+    else {
+      known.arrivals.heard(nowMs)
+      known.isLate = false
+    }
     this.#evaluate()
   }
 
@@ -165,12 +170,10 @@ export class FailureDetector implements AsyncDisposable {
     if (this.#wasPaused) this.#resetSilence()
     this.#excuseLeaderChange()
     const seesGroup = this.#zk.state === 'connected'
-    for (const [id, member] of this.#membersById) {
+    for (const member of this.#membersById.values()) {
       if (!seesGroup) break
       if (member.arrivals.phi(nowMs) < this.#threshold) member.status = 'alive'
-      // A heartbeat that followed the sync may have fired its watch already.
-      else if (isSynced && !isReading(this.#cache, childPath(this.path, id)))
-        member.status = 'suspected'
+      else if (isSynced && member.isLate) member.status = 'suspected'
     }
     this.#publish()
     this.#schedule(nowMs)
@@ -210,6 +213,7 @@ export class FailureDetector implements AsyncDisposable {
     this.#isAsking = true
     this.#alarmAtMs = Infinity
     const askedAtMs = this.#clock.nowMs()
+    this.#watchLateMembers(askedAtMs)
     try {
       await this.#cache.sync()
       // A sync that waited out an election may be answered before the heartbeats that waited with it.
@@ -222,6 +226,18 @@ export class FailureDetector implements AsyncDisposable {
     } catch {
       // Try again after a pause. A reconnection also triggers another check.
       this.#alarm = this.#clock.wakeAfter(stallMs, () => this.#asked(false))
+    }
+  }
+
+  /** The cache can trail the client's replies, but a watch event cannot. It announces a heartbeat that follows the sync. */
+  #watchLateMembers(nowMs: number): void {
+    for (const [id, member] of this.#membersById) {
+      const dueAtMs = member.arrivals.reachesAtMs(this.#threshold) ?? Infinity
+      if (member.isLate || dueAtMs > nowMs) continue
+      member.isLate = true
+      const watch = (): void => void (member.isLate = false)
+      // If the watch is refused, the sync alone decides.
+      this.#zk.get(childPath(this.path, id), { watch }).catch(() => {})
     }
   }
 

@@ -4,6 +4,7 @@ import { ZooKeeper } from '@quorate/client/core'
 import { type InMemoryServer, startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { Cache } from '../../src/cache/cache.ts'
+import { LocalCopy } from '../../src/cache/local-copy.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { cache, FailureDetector, failureDetector, heartbeat } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
@@ -185,6 +186,28 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     assert.ok(asked.mock.callCount() > 0)
     await following
     assert.deepEqual(seen, ['alive'])
+  })
+
+  it('does not suspect a member whose heartbeat the change stream has yet to deliver', async (t) => {
+    await using memory = await startInMemoryServer()
+    const zk = await memory.client()
+    await using detector = await detectorOfOne(memory, zk, '/behind')
+    t.mock.method(LocalCopy.prototype, 'put', () => {})
+    const asked = t.mock.method(Cache.prototype, 'sync', () => new Promise(() => {}))
+    asked.mock.mockImplementationOnce(() => zk.set('/behind/a', ''))
+    await memory.advance(1_400)
+    assert.equal(detector.members.get('a'), 'alive')
+    assert.equal(asked.mock.callCount(), 2)
+  })
+
+  it('suspects a member even if the server refuses to watch it', async (t) => {
+    await using memory = await startInMemoryServer()
+    const zk = await memory.client()
+    await using detector = await detectorOfOne(memory, zk, '/refused')
+    const read = t.mock.method(bytesClient(zk), 'get', () => Promise.reject(new Error('refused')))
+    await memory.advance(1_400)
+    assert.equal(detector.members.get('a'), 'suspected')
+    assert.equal(read.mock.callCount(), 1)
   })
 
   it('refuses settings that are invalid', async () => {
