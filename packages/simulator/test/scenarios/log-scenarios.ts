@@ -1,5 +1,6 @@
-/** Schedules that lose data if an engine handles diverged logs wrongly. Random faults rarely produce them. */
+/** Schedules that lose data if a server handles a diverged or unsynced log wrongly. Random faults rarely produce them. */
 import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
+import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
 import { epochOf } from '../../src/history/txn-history.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
@@ -86,6 +87,22 @@ export const logScenarios = {
     disconnect(targets, follower, leader.host.name)
     yield () => follower.role !== undefined
     follower.end(true)
+  },
+
+  /** Each follower in turn is killed before an fsync ends. It recovers the entries from the page cache, rejoins, and then loses power. */
+  *'power-loss-after-kill'(targets, leader) {
+    for (const follower of othersOf(targets, leader)) {
+      const { conditions } = follower.disk
+      Object.assign(conditions, { syncLeastUs: 200 * usPerMs, syncMostUs: 200 * usPerMs })
+      yield () => follower.loggedZxid > follower.durableZxid + 2
+      Object.assign(conditions, calmDisk)
+      for (const losesPower of [false, true]) {
+        follower.end(losesPower)
+        // After a longer absence, a snapshot would replace its log.
+        follower.start()
+        yield () => follower.role !== undefined
+      }
+    }
   },
 } satisfies Record<string, Script>
 

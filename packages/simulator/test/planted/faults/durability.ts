@@ -133,6 +133,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     name: 'recovered-but-not-synced',
     explanation:
       'After a process crash, recovery treats data that is only in the page cache as durable.',
+    scenario: 'power-loss-after-kill',
     edits: [
       {
         file: 'log/src/txn-log/torn-tail.ts',
