@@ -9,6 +9,7 @@ const endings: Record<HoldScenario, string> = {
   'delayed-write-after-move': 'SESSION_MOVED',
   'snapshot-during-hold': 'HOLD released (history)',
   'rejoin-before-commit': 'HOLD resumed',
+  'local-session-abandoned': 'HOLD resumed',
   'pause-with-tail': 'HOLD tails truncated',
   'restart-with-tail': 'SYNCHRONISING TRUNC',
 }

@@ -90,6 +90,15 @@ export const holdScenarios = {
     unblock(targets, other, leader)
   },
 
+  /** A follower holds the connection of a local session across a leader change. The client then dies, and its session must expire. */
+  *'local-session-abandoned'(targets, leader) {
+    const { client, server, other } = yield* clientOfFollower(targets, leader)
+    const { epoch } = leader
+    yield () => leader.transferLeadership(other)
+    yield () => server.epoch > epoch
+    client.kill(true)
+  },
+
   /** A leader pauses with a write that only it has logged, and is deposed. The script ends only if the connection survives. */
   *'pause-with-tail'(targets, leader) {
     const { client, near, server } = yield* leaderWithTail(targets, leader)
@@ -115,6 +124,7 @@ export function isHoldScenario(name: string): name is HoldScenario {
 }
 
 export function playHoldScenario(name: HoldScenario, options: PlayOptions): Played {
+  const localSessionsEnabled = name === 'local-session-abandoned'
   const zab = {
     commitLogCount: 500,
     leaderDiskLagMs: 0,
@@ -124,9 +134,11 @@ export function playHoldScenario(name: HoldScenario, options: PlayOptions): Play
     createEnsembleMember(driver, {
       ...member,
       zab: { ...member.zab, ...zab },
-      replica: { ...member.replica, holdsConnections: true, localSessionsEnabled: false },
+      replica: { ...member.replica, holdsConnections: true, localSessionsEnabled },
     })
-  const light = { clientCount: 2, loadPerSecond: 50, livenessBoundMs: 2_000 }
+  // The run must outlast an abandoned session.
+  const livenessBoundMs = localSessionsEnabled ? 10_000 : 2_000
+  const light = { clientCount: 2, loadPerSecond: 50, livenessBoundMs }
   return play({ ...light, createMember, ...options }, holdScenarios[name])
 }
 

@@ -89,6 +89,21 @@ export const logScenarios = {
     follower.end(true)
   },
 
+  /** Two of five servers fall behind. One skips entries by installing a snapshot and becomes the leader, and the other then needs them. */
+  *'leader-with-gap'(targets, leader) {
+    const [successor, straggler] = othersOf(targets, leader)
+    for (const server of othersOf(targets, straggler)) separate(targets, straggler, server)
+    yield () => successor.durableZxid > straggler.loggedZxid + 2
+    separate(targets, successor, leader)
+    yield () =>
+      successor.role === undefined && leader.lastZxid > successor.loggedZxid + commitLogCount
+    join(targets, successor, leader)
+    yield () => successor.role !== undefined && leader.transferLeadership(successor)
+    yield () => successor.role === 'leading' && successor.durableZxid >= leader.lastZxid
+    for (const server of othersOf(targets, straggler)) join(targets, straggler, server)
+    yield () => straggler.role !== undefined
+  },
+
   /** Each follower in turn is killed before an fsync ends. It recovers the entries from the page cache, rejoins, and then loses power. */
   *'power-loss-after-kill'(targets, leader) {
     for (const follower of othersOf(targets, leader)) {
@@ -109,16 +124,20 @@ export const logScenarios = {
 export type LogScenario = keyof typeof logScenarios
 
 export function playLogScenario(name: LogScenario, options: PlayOptions): Played {
-  const zab = { commitLogCount, snapshotSizeFactor: -1, forceSnapshotSync: false }
+  const zab = { commitLogCount, forceSnapshotSync: false }
+  const hasGap = name === 'leader-with-gap'
+  const topology = { voterCount: hasGap ? 5 : 3, observerCount: 0, spareCount: 0 }
+  // With a factor of 0, the successor offers any amount of its log instead of a snapshot.
+  const factorOf = (serverId: number): number => (hasGap && serverId === 1 ? 0 : -1)
   const createMember: typeof createEnsembleMember = (driver, member) =>
     createEnsembleMember(driver, {
       ...member,
-      zab: { ...member.zab, ...zab },
+      zab: { ...member.zab, ...zab, snapshotSizeFactor: factorOf(member.zab.serverId) },
       // A snapshot of the server's own would repair what a faulty synchronisation left on its disk.
       replica: { ...member.replica, snapCount: 300 },
     })
   return play(
-    { durationMs: 4_000, livenessBoundMs: 4_000, createMember, ...options },
+    { topology, durationMs: 4_000, livenessBoundMs: 4_000, createMember, ...options },
     logScenarios[name],
   )
 }

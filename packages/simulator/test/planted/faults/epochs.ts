@@ -99,6 +99,11 @@ export const epochFaults: readonly PlantedFault[] = [
           "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })",
         planted: 'return',
       },
+      {
+        file: 'consensus/src/zab/leader/leader.ts',
+        original: "else this.#end('LEADER_WITHOUT_QUORUM', silence)",
+        planted: '',
+      },
     ],
   },
   {

@@ -147,6 +147,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'local-sessions-last',
     explanation: 'Local sessions do not expire while the server is idle.',
+    scenario: 'local-session-abandoned',
     edits: [
       {
         file: 'replica/src/sessions/local-sessions.ts',

@@ -87,6 +87,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'own-branch-not-truncated',
     explanation:
       'A learner whose last transaction is not in the leader’s history receives a DIFF and keeps that transaction.',
+    scenario: 'overlapping-slots',
     edits: [
       {
         file: 'consensus/src/zab/leader/sync-plan.ts',
@@ -224,8 +225,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     jira: 'ZOOKEEPER-2846',
     explanation:
       'The log from before a SNAP stays on disk and is later sent to learners, gap included.',
-    // Harm is done when a server that was sent a SNAP leads before its snapshots make the older log go, and a learner comes whose last
-    // transaction is in that log, or at its beginning: an empty server, or one that was away for longer than the leader had been.
+    scenario: 'leader-with-gap',
     edits: [
       {
         file: 'log/src/transfer/received-state.ts',
