@@ -3,6 +3,7 @@ import { flushCompileCache } from 'node:module'
 import { runRequest } from '@quorate/simulator'
 import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
+import { isRequestScenario, playRequestScenario } from '../scenarios/request-scenarios.ts'
 import { playReplayedTail } from '../scenarios/stream-scenarios.ts'
 import type { SearchRequest } from './seed-search.ts'
 
@@ -19,5 +20,7 @@ process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
   if (scenario === undefined) process.send?.(await runRequest(request))
   else if (scenario === 'replayed-tail') process.send?.(await playReplayedTail({ seed, consensus }))
   else if (isHoldScenario(scenario)) process.send?.(playHoldScenario(scenario, { seed, consensus }))
+  else if (isRequestScenario(scenario))
+    process.send?.(playRequestScenario(scenario, { seed, consensus }))
   else process.send?.(playLogScenario(scenario, { seed, consensus }))
 })

@@ -1,14 +1,11 @@
 /** Schedules in which a server must not simply resume a held connection. Random faults rarely produce them. */
-import { CreateMode } from '@quorate/protocol'
 import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
-import { SimulatedClient } from '../../src/client/simulated-client.ts'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
-import { Host } from '../../src/host.ts'
-import type { Endpoint } from '../../src/network/endpoint.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
 import { usPerMs } from '../../src/world.ts'
 import {
   block,
+  elapsed,
   join,
   othersOf,
   play,
@@ -18,18 +15,7 @@ import {
   separate,
   unblock,
 } from './scenario.ts'
-
-interface Mover {
-  readonly client: SimulatedClient
-  /** The client's end of its first connection. */
-  readonly near: Endpoint
-  /** The follower of that connection, and the one that the client tries next. */
-  readonly server: EnsembleServer
-  readonly other: EnsembleServer
-}
-
-const write = { type: 'create', path: '/late', data: '', mode: CreateMode.persistent } as const
-const sync = { type: 'sync', path: '/' } as const
+import { clientOfFollower, clientOfLeader, type Mover, sync, write } from './scripted-client.ts'
 
 export const holdScenarios = {
   /** A follower misses the end of a term. Meanwhile its client moves and syncs, and concludes that its write has failed. */
@@ -81,9 +67,7 @@ export const holdScenarios = {
     block(targets, leader, server)
     leader.disk.conditions.syncMostUs = 150 * usPerMs
     client.ask(write)
-    const { scheduler } = targets.world
-    const proposedAtUs = scheduler.nowUs + 20 * usPerMs
-    yield () => scheduler.nowUs > proposedAtUs
+    yield elapsed(targets, 20)
     leader.disk.conditions.syncMostUs = calmDisk.syncMostUs
     join(targets, server, leader)
     yield () => client.isIdle
@@ -147,15 +131,11 @@ function* leaderWithTail(
   targets: FaultTargets,
   leader: EnsembleServer,
 ): Generator<() => boolean, Mover> {
-  const mover = yield* clientOfFollower(targets, leader)
+  const mover = yield* clientOfLeader(targets, leader)
   const { client, server, other } = mover
-  yield () => leader.transferLeadership(server)
-  yield () => server.role === 'leading' && [leader, other].every((it) => it.role === 'following')
   for (const it of [leader, other]) separate(targets, server, it)
   client.ask(write)
-  const { scheduler } = targets.world
-  const loggedAtUs = scheduler.nowUs + 30 * usPerMs
-  yield () => scheduler.nowUs > loggedAtUs
+  yield elapsed(targets, 30)
   return mover
 }
 
@@ -164,31 +144,4 @@ function* replace(targets: FaultTargets, leader: EnsembleServer): Generator<() =
   const others = othersOf(targets, leader)
   yield () => others.some(({ role }) => role === 'leading')
   for (const it of others) join(targets, leader, it)
-}
-
-/** Connects a client that knows only the two followers, and sends only what the script asks for. */
-function* clientOfFollower(
-  targets: FaultTargets,
-  leader: EnsembleServer,
-): Generator<() => boolean, Mover> {
-  const { world, network } = targets
-  const followers = othersOf(targets, leader)
-  const host = new Host('mover', world.scheduler)
-  network.addHost(host)
-  const settings = {
-    servers: followers.map((it) => it.host.name),
-    sessionTimeoutMs: 6_000,
-    acceptsReadOnly: false,
-    depthMax: 1,
-    burstChance: 0,
-    thinkMostMs: 1_000,
-  }
-  const workload = { next: () => undefined, answered() {} }
-  const client = new SimulatedClient(host, { world, network, settings, workload })
-  client.start()
-  yield () => client.ask(sync) !== undefined
-  yield () => client.isIdle
-  const near = network.connections.find((it) => it.host === host)!
-  const [server, other] = followers[0].host === near.peer!.host ? followers : followers.toReversed()
-  return { client, near, server, other }
 }

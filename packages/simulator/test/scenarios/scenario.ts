@@ -9,6 +9,7 @@ import {
 import { disconnect } from '../../src/faults/withhold.ts'
 import type { Host } from '../../src/host.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
+import { usPerMs } from '../../src/world.ts'
 
 /** Yields the conditions that it waits for. */
 export type Script = (targets: FaultTargets, leader: EnsembleServer) => Generator<() => boolean>
@@ -69,6 +70,12 @@ function advance(
   if (next.done === true) return
   const run = (): void => advance(targets, steps, next.value)
   targets.world.scheduler.after(200, 'nemesis', 'continues the scenario', run)
+}
+
+/** A condition that holds once this much virtual time has passed. */
+export function elapsed({ world: { scheduler } }: FaultTargets, durationMs: number): () => boolean {
+  const untilUs = scheduler.nowUs + durationMs * usPerMs
+  return () => scheduler.nowUs > untilUs
 }
 
 interface Party {

@@ -18,6 +18,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     explanation:
       'A server reports the outcome of a lost session’s write while that session may still be alive.',
     hasRecipes: true,
+    scenario: 'outcome-of-delayed-write',
     edits: [
       {
         file: 'replica/src/requests/outcome-handler.ts',
@@ -43,6 +44,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     name: 'outcomes-forgotten',
     explanation: 'A server reports a write whose outcome it has forgotten as never applied.',
     hasRecipes: true,
+    scenario: 'outcome-before-snapshot',
     edits: [
       {
         file: 'tree/src/outcomes/outcome-table.ts',
@@ -55,6 +57,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     name: 'outcomes-not-recovered',
     explanation: 'A server that starts from a snapshot assumes that there were no earlier writes.',
     hasRecipes: true,
+    scenario: 'outcome-before-snapshot',
     edits: [
       {
         file: 'tree/src/snapshot/store-loader.ts',

@@ -18,6 +18,7 @@ export const readFaults: readonly PlantedFault[] = [
     name: 'linearizable-read-unconfirmed',
     explanation:
       'A leader answers `sync` calls and linearizable reads without confirming its leadership.',
+    scenario: 'sync-at-deposed-leader',
     edits: [
       {
         file: 'replica/src/roles/leader-barriers.ts',
@@ -34,6 +35,7 @@ export const readFaults: readonly PlantedFault[] = [
   {
     name: 'confirmed-by-minority',
     explanation: 'Leadership is confirmed without ping replies from a quorum.',
+    scenario: 'sync-at-deposed-leader',
     edits: [
       {
         file: 'consensus/src/zab/leader/leadership-confirmation.ts',
@@ -72,6 +74,7 @@ export const readFaults: readonly PlantedFault[] = [
     name: 'replies-out-of-order',
     explanation:
       'A reply is sent as soon as it is ready, ahead of the replies to earlier requests.',
+    scenario: 'refusal-behind-write',
     edits: [
       {
         file: 'replica/src/connection/reply-order.ts',
