@@ -51,6 +51,8 @@ export interface PlantedFault {
   readonly race?: Race | undefined
   /** The runs are those of `--workload`. */
   readonly workload?: string
+  /** The runs are those of `--faults`, for a bug that only a rare fault exposes. */
+  readonly faultNames?: readonly string[]
   /** The runs are those of `--storage`. */
   readonly storage?: StorageChoice
 }

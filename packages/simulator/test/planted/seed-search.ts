@@ -142,6 +142,7 @@ export async function search(
         partitions: fault.hasPartitions,
         storage: fault.storage,
         workload: fault.workload,
+        faultNames: fault.faultNames,
         durationMs,
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),

@@ -51,6 +51,7 @@ export const storageFaults: readonly PlantedFault[] = [
   {
     name: 'read-error-is-no-node',
     storage: 'stored',
+    faultNames: ['store.read-error'],
     explanation: 'A failed read of the store is treated as a missing node.',
     edits: [
       {
