@@ -1,4 +1,4 @@
-/** The results of the seed searches, in results.json. */
+/** The results of the seed searches, in results.json. They omit real time, so that the same source gives the same file. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { allPlantedFaults } from './all-planted-faults.ts'
 import type { Search } from './seed-search.ts'
@@ -10,7 +10,6 @@ interface Result {
   readonly checker: string | null
   readonly seedCount: number
   readonly simulatedSeconds: number
-  readonly realSeconds: number
 }
 
 const resultsUrl = new URL('./results.json', import.meta.url)
@@ -30,7 +29,6 @@ export function writeResults(
       checker: outcome.found?.checker ?? null,
       seedCount: outcome.seedCount,
       simulatedSeconds: Math.round(outcome.simulatedMs / 1_000),
-      realSeconds: Math.round(outcome.wallMs / 1_000),
     }
   const present = allPlantedFaults.filter(({ name }) => results[name] !== undefined)
   const sorted = Object.fromEntries(present.map(({ name }) => [name, results[name]]))

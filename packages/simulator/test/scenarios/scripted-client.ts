@@ -46,7 +46,7 @@ export function* clientOfFollower(
     thinkMostMs: 1_000,
   }
   const workload = { next: () => undefined, answered() {} }
-  let session = 0n
+  let session = 0n as SessionId
   const observe: World['observe'] = (observation) => {
     if (observation.type === 'connected') session = observation.session
     world.observe(observation)
