@@ -103,7 +103,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['slow/seeds', 330, 'light', slow('packages/simulator/test/*seeds')],
     ['slow/scenarios', 270, 'light', slow('packages/simulator/test/{!(*seeds),client/*,scenarios/*,server/*}')],
     ['slow/partitions', 270, 'light', slow('packages/simulator/test/partitions/**/*')],
-    ['slow/mutants', 115, 'alone', slow('packages/simulator/test/planted/*')],
+    ['slow/mutants', 150, 'alone', slow('packages/simulator/test/planted/*')],
     ['interop/access', 170, 'light', interop('access/*')],
     ['interop/chart', 295, 'light', interop('deploy/chart{,-values}', 'kubernetes')],
     ['interop/chart-upgrade', 240, 'light', interop('deploy/chart-upgrade', 'kubernetes')],
