@@ -50,10 +50,16 @@ export function transactionsAfter(
 function* recordsAfter(directory: string, common: Zxid, last: Zxid): Iterable<LogFileReader> {
   const files = listLogs(toolDisk, directory)
   const first = files.findLastIndex(({ zxid }) => zxid <= common + 1)
+  // The files of Apache ZooKeeper can repeat each other's records.
+  let zxid = common
   for (const { path } of files.slice(Math.max(first, 0))) {
     const reader = new LogFileReader(toolDisk, path, nativePlatform)
     try {
-      while (reader.next() && reader.zxid <= last) if (reader.zxid > common) yield reader
+      while (reader.next() && reader.zxid <= last) {
+        if (reader.zxid <= zxid) continue
+        zxid = reader.zxid
+        yield reader
+      }
     } finally {
       reader.close()
     }

@@ -21,7 +21,12 @@ import {
   unsyncedBytesMax,
 } from './log-format.ts'
 import type { LogPlace } from './log-places.ts'
-import { isUnreadableWrite, RepeatedRecords } from './repeated-records.ts'
+import {
+  isUnreadableWrite,
+  type LoggedRecord,
+  RepeatedRecords,
+  type SearchedFile,
+} from './repeated-records.ts'
 import { classifyTail, type LogTail } from './torn-tail.ts'
 
 export class LogFileReader {
@@ -41,10 +46,23 @@ export class LogFileReader {
   readonly #chunks: ChunkReader
   #tail: LogTail | undefined
   #header: LogHeader | undefined
+  readonly #maySkip: (record: LoggedRecord) => boolean
   #repeated: RepeatedRecords | undefined
+  #firstZxid: Zxid | undefined
 
-  /** @param from the position of a previously read record at which to start reading */
-  constructor(disk: Disk, path: string, platform: Platform = purePlatform, from?: LogPlace) {
+  /**
+   * @param from the position of a previously read record at which to start reading
+   * @param maySkip decides about each record whose zxid does not increase. By default, the record must have a copy in this file, unless it
+   *   is older than the first record that was read.
+   */
+  constructor(
+    disk: Disk,
+    path: string,
+    platform: Platform = purePlatform,
+    from?: LogPlace,
+    maySkip?: (record: LoggedRecord) => boolean,
+  ) {
+    this.#maySkip = maySkip ?? (() => this.#isRepeated())
     this.path = path
     this.#disk = disk
     this.#file = disk.openForRead(path)
@@ -118,13 +136,15 @@ export class LogFileReader {
 
   /** @throws LogError LOG_ORDER if the record is not a duplicate of an earlier one */
   #skipRepeatedRecords(before: Zxid): void {
-    if (this.zxid === before && isUnreadableWrite(this)) return
-    this.#repeated ??= new RepeatedRecords(
-      () => new LogFileReader(this.#disk, this.path, this.#platform),
-    )
-    if (!this.#repeated.hold(this))
+    if (!isUnreadableWrite(this) && !this.#maySkip(this))
       this.#refuse('LOG_ORDER', `zxid ${hex(this.zxid)} follows ${hex(before)}`)
     this.zxid = before
+  }
+
+  #isRepeated(): boolean {
+    if (this.zxid < this.#firstZxid!) return true
+    this.#repeated ??= repeatedRecordsIn([{ path: this.path, zxid: 0 }], this.#disk, this.#platform)
+    return this.#repeated.hold(this)
   }
 
   #readHeader(): void {
@@ -165,6 +185,7 @@ export class LogFileReader {
     this.start = start
     this.end = start + length
     this.zxid = txnZxid(chunks.bytes, start, this.end)
+    this.#firstZxid ??= this.zxid
     chunks.position += frameLength + length
     if (this.zxid < 0) {
       this.#refuse(
@@ -200,6 +221,18 @@ export class LogFileReader {
   #refuse(code: 'LOG_BAD_RECORD' | 'LOG_ORDER' | 'LOG_UNKNOWN_TYPE', message: string): never {
     throw new LogError(code, message, { file: this.path, offset: this.offset })
   }
+}
+
+/** A search for first copies in these files. */
+export function repeatedRecordsIn(
+  files: readonly SearchedFile[],
+  disk: Disk,
+  platform: Platform,
+): RepeatedRecords {
+  return new RepeatedRecords(
+    files,
+    (path) => new LogFileReader(disk, path, platform, undefined, () => true),
+  )
 }
 
 function hex(zxid: Zxid): string {

@@ -5,6 +5,9 @@
  * (ZOOKEEPER-4541, ZOOKEEPER-4712), and the next leader sends them again. Apache ZooKeeper replays both copies. The second copy changes
  * nothing, because all records between the two are repeated too, so it is skipped. A different record with a zxid that was already read
  * means that the history has forked, and is rejected.
+ *
+ * The follower can start a new file at any point of a repetition, and names it after its first record. So the first copy can be in any
+ * earlier file, and the order of the names can differ from the order in which the files were written.
  */
 import {
   ErrorCode,
@@ -21,6 +24,12 @@ export interface LoggedRecord {
   readonly bytes: Uint8Array
   readonly start: number
   readonly end: number
+}
+
+/** A log file, and the zxid of its first record. */
+export interface SearchedFile {
+  readonly path: string
+  readonly zxid: Zxid
 }
 
 /** A second reader over the earlier records, starting at the beginning of their file. */
@@ -42,28 +51,37 @@ export function isUnreadableWrite({ bytes, start, end }: LoggedRecord): boolean 
 }
 
 export class RepeatedRecords {
-  readonly #open: () => EarlierRecords
+  readonly #files: readonly SearchedFile[]
+  readonly #open: (path: string) => EarlierRecords
   #earlier: EarlierRecords | undefined
 
-  constructor(open: () => EarlierRecords) {
+  /** @param files the files that may hold a first copy, in the order of their names */
+  constructor(files: readonly SearchedFile[], open: (path: string) => EarlierRecords) {
+    this.#files = files
     this.#open = open
   }
 
-  /**
-   * Whether an identical record was read earlier. Duplicates come in ascending runs, so the search continues from the previous match if it
-   * can, and otherwise restarts at the beginning.
-   */
+  /** Whether a file has an identical record. Duplicates come in ascending runs, so the search first continues from the previous match. */
   hold(record: LoggedRecord): boolean {
-    if (this.#earlier !== undefined && this.#earlier.zxid >= record.zxid) this.close()
-    const earlier = (this.#earlier ??= this.#open())
-    while (earlier.zxid < record.zxid) if (!earlier.next()) return false
-    return isEqual(earlier, record)
+    if (this.#earlier !== undefined && reaches(this.#earlier, record)) return true
+    for (const { path, zxid } of this.#files.toReversed()) {
+      if (zxid > record.zxid) continue
+      this.close()
+      this.#earlier = this.#open(path)
+      if (reaches(this.#earlier, record)) return true
+    }
+    return false
   }
 
   close(): void {
     this.#earlier?.close()
     this.#earlier = undefined
   }
+}
+
+function reaches(earlier: EarlierRecords, record: LoggedRecord): boolean {
+  while (earlier.zxid < record.zxid) if (!earlier.next()) return false
+  return isEqual(earlier, record)
 }
 
 function isEqual(one: LoggedRecord, other: LoggedRecord): boolean {

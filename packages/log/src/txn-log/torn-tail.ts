@@ -47,6 +47,8 @@ export interface LogTail {
   readonly discardedBytes: number
   /** Whether a crash cannot explain the torn record: too many bytes are affected, or the record is intact except for one bit. */
   readonly isUnexplained?: boolean
+  /** Whether earlier files hold all of this file's records, and newer ones that a reader which starts at this file would miss. */
+  readonly isSuperseded?: boolean
 }
 
 export interface BrokenRecord {
@@ -82,7 +84,7 @@ export function classifyTail(broken: BrokenRecord): LogTail {
 }
 
 /**
- * Truncates a torn tail and trailing zeros, so that they are not classified again. A file without records is removed.
+ * Truncates a torn tail and trailing zeros, so that they are not classified again. A file without records of its own is removed.
  *
  * Also makes the file's contents durable. Records that a killed process wrote without an fsync were read from the page cache, and must not
  * disappear after others have seen them. They are rewritten before the fsync: after a failed fsync, the cache marks pages as clean although
@@ -93,7 +95,7 @@ export function settleTail(disk: Disk, directory: string, tail: LogTail, done: D
 }
 
 function settleFile(disk: Disk, tail: LogTail, done: Done): void {
-  if (tail.offset <= logHeaderLength) {
+  if (tail.offset <= logHeaderLength || tail.isSuperseded === true) {
     disk.remove(tail.file)
     return done()
   }

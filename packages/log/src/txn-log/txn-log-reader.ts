@@ -5,16 +5,18 @@
  * 2. The first record continues from `after`, and every file continues the previous file, with the next counter or the start of a later
  *    epoch. A gap is rejected.
  * 3. Normally only the last file may end in a torn record. Apache ZooKeeper leaves a torn record in place and starts a new file, so a torn
- *    earlier file is accepted if the next file starts with the next zxid, or starts a later epoch and a crash explains the tear.
+ *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
+ * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
 import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
+import { FileOverlap } from './file-overlap.ts'
 import { LogFileReader } from './log-file-reader.ts'
 import { isSuccessor } from './log-format.ts'
 import type { LogPlaces } from './log-places.ts'
-import { isUnreadableWrite, RepeatedRecords } from './repeated-records.ts'
+import { isUnreadableWrite } from './repeated-records.ts'
 import type { LoadProgress } from '../recovery/sliced-load.ts'
 import type { LogTail } from './torn-tail.ts'
 
@@ -44,7 +46,9 @@ export class TxnLogReader {
   readonly #places: LogPlaces | undefined
   #fileIndex = 0
   #current: LogFileReader | undefined
-  #repeated: RepeatedRecords | undefined
+  #overlap: FileOverlap | undefined
+  /** The highest zxid in the files of {@link tails}. */
+  #earlierZxid: Zxid = -1
   /** Whether no record of the current file has been returned yet. */
   #isFirst = true
 
@@ -80,13 +84,14 @@ export class TxnLogReader {
       if (file === undefined) return false
       if (!file.next()) this.#closeFile(file)
       else if (this.#mayBeInPreviousFile(file)) this.#openEarlier(file)
-      else if (file.zxid <= this.#after) this.#places?.add(file.path, file)
-      else if (!this.#isRepeated(file)) return this.#take(file)
+      else if (file.zxid <= this.#earlierZxid) this.#skipRepeated(file)
+      else if (file.zxid <= this.zxid) this.#places?.add(file.path, file)
+      else return this.#take(file)
     }
   }
 
   close(): void {
-    this.#repeated?.close()
+    this.#overlap?.close()
     this.#current?.close()
     this.#current = undefined
     this.#fileIndex = this.#files.length
@@ -96,7 +101,17 @@ export class TxnLogReader {
     const file = this.#files[this.#fileIndex]
     if (file === undefined) return undefined
     const from = this.#places?.find(file.path, this.#after)
-    this.#current = new LogFileReader(this.#disk, file.path, this.#platform, from)
+    const overlap = new FileOverlap({
+      disk: this.#disk,
+      platform: this.#platform,
+      files: this.#files,
+      index: this.#fileIndex,
+      after: this.#after,
+    })
+    this.#overlap = overlap
+    this.#current = new LogFileReader(this.#disk, file.path, this.#platform, from, (record) =>
+      overlap.repeatsAnyFile(record),
+    )
     this.#isFirst = true
     return this.#current
   }
@@ -116,12 +131,14 @@ export class TxnLogReader {
 
   #closeFile(file: LogFileReader): void {
     const tail = file.tail!
+    const overlap = this.#overlap!
     file.close()
-    this.#repeated?.close()
-    this.#repeated = undefined
+    overlap.close()
     this.#current = undefined
     this.#fileIndex++
-    this.tails.push(tail)
+    const isSuperseded = file.zxid >= 0 && file.zxid < this.#earlierZxid && overlap.hasFoundAll
+    this.tails.push(isSuperseded ? { ...tail, isSuperseded } : tail)
+    this.#earlierZxid = Math.max(this.#earlierZxid, file.zxid)
     if (tail.kind === 'damaged') {
       throw new LogError(
         'LOG_DAMAGED',
@@ -129,8 +146,10 @@ export class TxnLogReader {
         tail,
       )
     }
+    if (this.#restartsEarlier(overlap)) return
     const next = this.#files[this.#fileIndex]
-    if (tail.kind === 'torn' && next !== undefined && !isContiguous(file.zxid, tail, next.zxid)) {
+    const last = file.zxid < 0 ? file.zxid : this.#earlierZxid
+    if (tail.kind === 'torn' && next !== undefined && !isContiguous(last, tail, next.zxid)) {
       throw new LogError(
         'LOG_CUT',
         `${tail.reason}, and the next file starts at ${hex(next.zxid)}, so records may be missing; only the last log file may end in an incomplete record`,
@@ -139,15 +158,26 @@ export class TxnLogReader {
     }
   }
 
-  /** Whether the record duplicates one in the previous file, as happens when Apache ZooKeeper logs it again in a new file. */
-  #isRepeated(file: LogFileReader): boolean {
-    const before = this.#files[this.#fileIndex - 1]
-    if (file.zxid > this.zxid || before === undefined) return false
-    if (file.zxid === this.zxid && isUnreadableWrite(file)) return true
-    this.#repeated ??= new RepeatedRecords(
-      () => new LogFileReader(this.#disk, before.path, this.#platform),
-    )
-    return this.#repeated.hold(file)
+  /**
+   * Reads on from a file before those read so far, if that can hold newer records: a repetition continues there, or a gap follows and the
+   * first file read may be a repetition of it.
+   */
+  #restartsEarlier({ lastRepeatedZxid = NaN }: FileOverlap): boolean {
+    const files = this.#files
+    const first = this.#fileIndex - this.tails.length
+    const next = files[this.#fileIndex]?.zxid ?? 0
+    const isGapNext = next > this.zxid && !isSuccessor(this.zxid, next)
+    let index = files.slice(0, first).findIndex(({ zxid }) => zxid === lastRepeatedZxid + 1)
+    if (index < 0 && isGapNext && files[first]!.zxid > this.#after) index = first - 1
+    if (index < 0) return false
+    this.#fileIndex = index
+    this.#earlierZxid = -1
+    this.tails.length = 0
+    return true
+  }
+
+  #skipRepeated(file: LogFileReader): void {
+    if (!this.#overlap!.repeatsEarlierFile(file)) this.#refuse(file, this.zxid)
   }
 
   #take(file: LogFileReader): true {
@@ -175,7 +205,7 @@ export class TxnLogReader {
 
 /** Whether nothing is missing between the last intact record and the next file. */
 function isContiguous(last: Zxid, { isUnexplained }: LogTail, next: Zxid): boolean {
-  return next === last + 1 || (isUnexplained !== true && isSuccessor(last, next))
+  return next === last + 1 || (isUnexplained !== true && (next <= last || isSuccessor(last, next)))
 }
 
 function hex(zxid: Zxid): string {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode, OpCode, type SessionId, txn, txnType, type Zxid } from '@quorate/protocol'
-import { MemoryDisk, rethrow, TxnLog, TxnLogReader } from '@quorate/log'
-import { createTxn, directory, readZxids, writeLog } from '../log-builder.ts'
+import { LogFileReader, MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { createTxn, directory, randomOf, range, readZxids, writeLog } from '../log-builder.ts'
 
 const recordLength = 13 + createTxn(1).length
 const headerLength = 16
@@ -16,7 +16,7 @@ function logOf(zxids: readonly Zxid[], path = `${directory}/log.${zxids[0].toStr
     const bytes = single.contents(`${directory}/log.${zxid.toString(16)}`)
     return {
       header: bytes.subarray(0, headerLength),
-      record: bytes.subarray(headerLength, headerLength + recordLength),
+      record: bytes.subarray(headerLength, headerLength + 13 + createTxn(zxid).length),
     }
   })
   disk.install(path, Buffer.concat([parts[0].header, ...parts.map(({ record }) => record)]))
@@ -34,6 +34,103 @@ test('a file that repeats records of the previous file is read from after them',
   disk.install(`${directory}/log.3`, logOf([3, 4, 5]).contents(`${directory}/log.3`))
   assert.deepEqual(readZxids(disk), [1, 2, 3, 4, 5])
   assert.deepEqual(readZxids(disk, 3), [4, 5])
+})
+
+function filesOf(...files) {
+  const disk = new MemoryDisk()
+  for (const zxids of files) {
+    const path = `${directory}/log.${zxids[0].toString(16)}`
+    disk.install(path, logOf(zxids).contents(path))
+  }
+  return disk
+}
+
+test('a repetition may reach back into any earlier file', () => {
+  const disk = filesOf([1, 2], [3, 4, 5, 1, 2, 3], [4, 5, 6, 1, 2, 3, 4], [5, 6, 7])
+  for (let after = 0; after < 7; after++)
+    assert.deepEqual(readZxids(disk, after), range(after + 1, 7))
+})
+
+test('the first copy of a record in the snapshot may have been purged', () => {
+  assert.deepEqual(readZxids(filesOf([4, 5, 2, 3, 4, 5, 6]), 3), [4, 5, 6])
+})
+
+test('a tool reads one file without those that it repeats', () => {
+  const reader = new LogFileReader(filesOf([4, 5, 2, 3, 4, 5, 6]), `${directory}/log.4`)
+  const zxids = []
+  while (reader.next()) zxids.push(reader.zxid)
+  assert.deepEqual(zxids, [4, 5, 6])
+})
+
+test('the newest records are found in a file that is not the last by its name', () => {
+  assert.deepEqual(readZxids(filesOf([1, 2, 3], [4, 5, 1], range(2, 8)), 6), [7, 8])
+})
+
+test('a file that a kill has torn within a repetition leaves no gap', () => {
+  const disk = filesOf([1, 2, 3, 4, 5, 1], [2, 3, 4], [6, 7])
+  disk.install(`${directory}/log.2`, disk.contents(`${directory}/log.2`).slice(0, -20))
+  assert.deepEqual(readZxids(disk), range(1, 7))
+})
+
+test('an older record that no earlier file has is refused', () => {
+  const later = 0x1_0000_0001
+  assert.throws(() => readZxids(filesOf([1, 2], [later, 3])), { code: 'LOG_ORDER' })
+  assert.throws(() => readZxids(filesOf([later, 3]), 2), { code: 'LOG_ORDER' })
+  assert.throws(() => readZxids(filesOf([1, 2, later], [3])), { code: 'LOG_ORDER' })
+})
+
+/** A follower that synchronises several times from what it has applied, and rolls its log at random. It may stop at any point. */
+function interruptedFollower(random) {
+  const below = (limit) => Math.floor(random() * limit)
+  const files = [[]]
+  let [applied, last] = [0, 0]
+  for (let runsLeft = 1 + below(5); runsLeft > 0; runsLeft--) {
+    const end = applied + 1 + below(16)
+    for (const zxid of range(applied + 1, end)) {
+      const mayRoll = files[0].length > 0 && files.every(([first]) => first !== zxid)
+      if (mayRoll && random() < 0.2) files.push([])
+      files.at(-1).push(zxid)
+    }
+    last = Math.max(last, end)
+    if (end === last && random() < 0.3) applied += below(end - applied + 1)
+  }
+  return { files, applied, last }
+}
+
+test('whatever a follower repeats, recovery reads each record once, and later readers miss none', () => {
+  for (let seed = 1; seed <= 120; seed++) {
+    const { files, last } = interruptedFollower(randomOf(seed))
+    const disk = filesOf(...files)
+    const reader = new TxnLogReader({ disk, directory, after: 0 })
+    const zxids = []
+    while (reader.next()) zxids.push(reader.zxid)
+    assert.deepEqual(zxids, range(1, last), JSON.stringify(files))
+    for (const tail of reader.tails) settleTail(disk, directory, tail, rethrow)
+    for (let after = 0; after < last; after++)
+      assert.deepEqual(
+        readZxids(disk, after),
+        range(after + 1, last),
+        `${JSON.stringify(files)} after ${after}`,
+      )
+  }
+})
+
+test('a log that Apache ZooKeeper replays completely after a snapshot is read completely', () => {
+  for (let seed = 1; seed <= 120; seed++) {
+    const { files, applied, last } = interruptedFollower(randomOf(seed))
+    const start = Math.max(0, ...files.map(([first]) => first).filter((first) => first <= applied))
+    const readByApache = files
+      .filter(([first]) => first >= start)
+      .toSorted(([a], [b]) => a - b)
+      .flat()
+    const replayed = [...new Set(readByApache)].filter((zxid) => zxid > applied)
+    if (replayed.join() !== range(applied + 1, last).join()) continue
+    assert.deepEqual(
+      readZxids(filesOf(...files, [last + 1]), applied),
+      range(applied + 1, last + 1),
+      `${JSON.stringify(files)} after ${applied}`,
+    )
+  }
 })
 
 test('a record with a lower zxid that is not a repetition is refused with its offset', () => {
