@@ -41,6 +41,11 @@ export type Role = 'leading' | 'following' | 'observing'
 /** A server that follows or observes, as its leader sees it; valid until that leader steps down. */
 export interface Learner {
   readonly serverId: number
+  /**
+   * Whether its revalidations must be answered in request order, even those of different sessions. An Apache ZooKeeper observer master
+   * compares each answer with its oldest request only, and one mismatch blocks all later answers to its observers. Default false.
+   */
+  readonly needsOrderedRevalidations?: boolean
 }
 
 /** A client request that a learner forwards to the leader. */

@@ -2,7 +2,7 @@
  * Delays the writes that learners forward until their nodes are loaded. To the leader this is the same as a slower network.
  *
  * 1. A learner's writes, syncs and revalidations stay in order. Other learners do not wait for them.
- * 2. Heartbeats, their receipts and commits are never delayed.
+ * 2. Heartbeats and commits are never delayed. Nor are the receipts of heartbeats, unless the learner needs its revalidations in order.
  * 3. What is queued when the learner leaves or the leader steps down is dropped, as if it had been lost with the connection.
  */
 import type { ForwardedRequest, Learner, LeaderHost, Proposal } from '@quorate/consensus'
@@ -60,7 +60,8 @@ export class ColdLeaderHost implements LeaderHost {
   }
 
   revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
-    if (session === receiptSession) return this.#host.revalidationAsked(learner, session, timeoutMs)
+    if (session === receiptSession && learner.needsOrderedRevalidations !== true)
+      return this.#host.revalidationAsked(learner, session, timeoutMs)
     this.#queueOf(learner).runInOrder(() =>
       this.#host.revalidationAsked(learner, session, timeoutMs),
     )

@@ -14,7 +14,7 @@ import type {
   Proposal,
   ReconfigurationRequest,
 } from '@quorate/consensus'
-import { receiptSession } from '@quorate/consensus/internal'
+import { isUnconditionalClose } from '@quorate/consensus/internal'
 import {
   assertInvariant,
   ErrorCode,
@@ -320,8 +320,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
         created.owner = learner
         created.reportedAtMs = this.#host.nowMs
         this.#pipeline.createSession(write, timeoutMs)
-      } else if (type === OpCode.closeSession) this.#closeGlobal(write, session, learner, claim)
-      else if (type === OpCode.reconfig) {
+      } else if (type === OpCode.closeSession) {
+        if (isUnconditionalClose(request)) session.owner = learner
+        this.#closeGlobal(write, session, learner, claim)
+      } else if (type === OpCode.reconfig) {
         if (this.#passesGate(write, claim, reader))
           this.#reconfigure(write, known, this.#ownerOf(session, learner), reader)
       } else this.#submitForwarded(learner, known, write, claim)
@@ -344,9 +346,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   }
 
   revalidationAsked(learner: Learner, id: SessionId, timeoutMs: number): void {
-    if (id !== receiptSession || !this.confirmsTouches)
-      this.#globals.revalidate(learner, id, timeoutMs)
-    else this.confirmTouches(() => this.#term.answerRevalidation(learner, id, false))
+    this.#globals.revalidate(learner, id, timeoutMs)
   }
 
   sessionTouched(learner: Learner, id: SessionId): void {
@@ -443,7 +443,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
 
   /**
    * Compatibility: an Apache ZooKeeper leader closes a session at the request of any server, including one that the client has left. In
-   * Quorate only the server that the session last connected to can close it.
+   * Quorate only the server that the session last connected to can close it, or an Apache ZooKeeper learner.
    */
   #closeGlobal(write: Write, session: Session, owner: object, claim: LaneClaim | undefined): void {
     const err = this.#gate?.closeError(session.id, claim) ?? ownerError(session, owner)

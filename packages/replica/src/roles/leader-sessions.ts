@@ -3,8 +3,12 @@
  *
  * 1. A session has one owner: the connection or learner that it last connected to.
  * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that is not connected to it.
+ *
+ * Compatibility: an Apache ZooKeeper leader refuses a session at once, even if it has been deposed and does not know it yet. It does not
+ * know the sessions that its successor created, so their clients lose live sessions. In Quorate a quorum confirms the leader first.
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import { OpCode, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
@@ -14,7 +18,7 @@ import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
-import { SessionRefusals } from './session-refusals.ts'
+import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../sessions/service-observer.ts'
 
 export interface LeaderSessionsParts {
@@ -35,7 +39,7 @@ export class LeaderSessions implements SessionExpiryHost {
   readonly #host: AuthorityHost
   readonly #term: LeaderTerm
   readonly #sessions: SessionTracker
-  readonly #refusals: SessionRefusals
+  readonly #answers = new RevalidationAnswers()
   #tickedAtMs: number
 
   constructor(parts: LeaderSessionsParts) {
@@ -44,7 +48,6 @@ export class LeaderSessions implements SessionExpiryHost {
     this.#host = host
     this.#term = parts.term
     this.#sessions = parts.sessions
-    this.#refusals = new SessionRefusals(parts.term)
     this.#tickedAtMs = host.nowMs
     this.expiry = new SessionExpiry(parts.sessions, this, {
       cold: host.cold,
@@ -60,7 +63,7 @@ export class LeaderSessions implements SessionExpiryHost {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) {
-      this.#refusals.delay(id, () => this.#host.refuse(connection, id))
+      this.#term.confirmLeadership(() => this.#host.refuse(connection, id))
       return
     }
     const mustWait = this.#moveTo(connection, session, timeoutMs)
@@ -88,17 +91,16 @@ export class LeaderSessions implements SessionExpiryHost {
   }
 
   revalidate(learner: Learner, id: SessionId, timeoutMs: number): void {
+    const term = this.#term
     const session = this.#sessions.get(id)
-    if (session === undefined || session.isClosing) {
-      this.#refusals.delay(id, () => this.#term.answerRevalidation(learner, id, false))
-      return
-    }
-    const mustWait = this.#moveTo(learner, session, timeoutMs)
+    const isAlive = session !== undefined && !session.isClosing
     // Look the session up again when answering: it may end while the answer waits, and no later transaction would tell the learner.
-    const answer = (): void =>
-      this.#term.answerRevalidation(learner, id, this.#sessions.get(id) !== undefined)
-    if (mustWait) this.#refusals.delay(id, answer)
-    else this.#refusals.answer(id, answer)
+    const answer = this.#answers.reserve(learner, id, () =>
+      term.answerRevalidation(learner, id, isAlive && this.#sessions.get(id) !== undefined),
+    )
+    if (id === receiptSession && term.confirmQuorum !== undefined) term.confirmQuorum(answer)
+    else if (!isAlive || this.#moveTo(learner, session, timeoutMs)) term.confirmLeadership(answer)
+    else answer()
   }
 
   /**

@@ -22,6 +22,8 @@ export interface BroadcastParts extends Pick<RoleParts, 'ports' | 'window' | 'lo
   readonly handlers: ReadonlySet<LearnerHandler>
   /** Whether the role has ended: nothing more is committed. */
   readonly isOver: () => boolean
+  /** The proposal has its quorums, and is committed next. */
+  readonly committing: (zxid: Zxid) => void
   readonly delivered: (proposal: Proposal) => void
   /** A reconfiguration has been committed; `designated` leads from now on. */
   readonly reconfigured: (membership: Membership, designated: number) => void
@@ -93,6 +95,7 @@ export class Broadcast {
         if (!this.#hasQuorums(head.zxid)) break
         agreed = this.#agreedWith(head.zxid)
       }
+      this.#parts.committing(head.zxid)
       this.#commit(head)
     }
     this.#isCommitting = false

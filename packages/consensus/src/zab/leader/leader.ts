@@ -98,6 +98,7 @@ export class Leader implements HandlerOwner {
       logSync,
       handlers: this.#learners.handlers,
       isOver: () => this.#life.isOver,
+      committing: (zxid) => this.#confirmation.committing(zxid),
       delivered: (proposal) => this.#host?.deliver(proposal),
       reconfigured: (membership, designated) => this.#reconfigured(membership, designated),
     })

@@ -3,7 +3,9 @@
  * at that moment. So if a quorum answers pings sent after a request, no other leader can have been established before that request. Apache
  * ZooKeeper followers answer pings too, so this works with them.
  *
- * One round of pings is in flight at a time. Requests that arrive meanwhile share the next round.
+ * 1. One round of pings is in flight at a time. Requests that arrive meanwhile share the next round.
+ * 2. A request is confirmed before any later proposal is committed: the quorum that acknowledged that proposal proves as much as the pings
+ *    would. An Apache ZooKeeper learner stops answering its clients if the COMMIT of a write overtakes the SYNC that it asked for first.
  */
 import type { Zxid } from '@quorate/protocol'
 import type { LearnerHandler } from './learner-handler.ts'
@@ -21,6 +23,8 @@ export interface ConfirmationParts {
 interface Question {
   /** Everything up to here must have been delivered. */
   readonly after: Zxid
+  /** The last proposal at the time of the request. */
+  readonly lastProposed: Zxid
   readonly confirmed: () => void
 }
 
@@ -29,7 +33,7 @@ export class LeadershipConfirmation {
   /** Requests that wait for the next round. */
   #asked: Question[] = []
   /** The round in flight: its requests, and the ping sent to each learner. */
-  #round: { readonly questions: readonly Question[]; readonly pings: Map<number, Ping> } | undefined
+  #round: { readonly questions: Question[]; readonly pings: Map<number, Ping> } | undefined
   /** Confirmed requests that wait only for deliveries. */
   #confirmed: Question[] = []
 
@@ -44,7 +48,14 @@ export class LeadershipConfirmation {
   }
 
   ask(confirmed: () => void, after: Zxid = this.#parts.lastProposed()): void {
-    this.#asked.push({ after, confirmed })
+    this.#asked.push({ after, lastProposed: this.#parts.lastProposed(), confirmed })
+  }
+
+  /** A quorum has acknowledged this proposal, and all earlier ones have been delivered. */
+  committing(zxid: Zxid): void {
+    confirmBefore(this.#confirmed, zxid)
+    if (this.#round !== undefined) confirmBefore(this.#round.questions, zxid)
+    confirmBefore(this.#asked, zxid)
   }
 
   /** Sends the next round of pings, if requests are waiting and no round is in flight. */
@@ -104,6 +115,13 @@ export class LeadershipConfirmation {
     this.#confirmed = [...this.#confirmed, ...round.questions]
     if (this.#asked.length > 0) this.#parts.roundDue()
   }
+}
+
+/** Confirms and removes the requests that were made before `zxid` was proposed. */
+function confirmBefore(questions: Question[], zxid: Zxid): void {
+  let count = 0
+  while (count < questions.length && questions[count]!.lastProposed < zxid) count++
+  if (count > 0) for (const { confirmed } of questions.splice(0, count)) confirmed()
 }
 
 interface Ping {

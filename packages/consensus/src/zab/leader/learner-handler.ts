@@ -15,6 +15,7 @@ import {
   epochOf,
   JuteReader,
   learnerProtocolVersion,
+  OpCode,
   PacketType,
   PeerCapability,
   readTouches,
@@ -37,6 +38,7 @@ import {
   PacketChannel,
   type ReceivedPacket,
 } from '../../parts/peers/packet-channel.ts'
+import { unconditionalCloseBody } from '../../parts/peers/unconditional-close.ts'
 import { unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
 export type LearnerPhase =
@@ -162,6 +164,10 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   get isGone(): boolean {
     return this.phase === 'gone'
+  }
+
+  get needsOrderedRevalidations(): boolean {
+    return !this.isQuorate
   }
 
   get lastContactMs(): number {
@@ -403,7 +409,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
         )
         return this.#owner.pingAnswered(this)
       case PacketType.request: {
-        const { session, cxid, type: op, body } = decodeRequestData(bytes, start, end)
+        const { session, cxid, type: op, body: sent } = decodeRequestData(bytes, start, end)
+        const body = op === OpCode.closeSession && !this.isQuorate ? unconditionalCloseBody : sent
         const identities = authinfo ?? []
         return this.#owner.requestForwarded(this, { session, cxid, type: op, body, identities })
       }

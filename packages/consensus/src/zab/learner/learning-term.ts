@@ -2,7 +2,7 @@
  * The replica's interface to one period of following or observing. Requests from the observers that this server serves share its connection
  * to the leader.
  *
- * 1. A request from one of these servers is never executed if its session has moved to another of them.
+ * 1. A request from one of these servers is never executed if its session has moved to another of them, except an unconditional close.
  * 2. The client does not see that failure. Its server first learns that the session has moved, and closes the connection, as when a leader
  *    answers SessionMoved. The client reconnects, asks for the outcomes of its writes, and learns that this one was never applied.
  */
@@ -28,6 +28,7 @@ import { type RequestOrigin, RequestOrigins } from './request-origins.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import type { PacketChannel } from '../../parts/peers/packet-channel.ts'
+import { isUnconditionalClose } from '../../parts/peers/unconditional-close.ts'
 import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
 import { receiptSession, unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
@@ -143,7 +144,8 @@ export class LearningTerm implements LearnerTerm {
     // A local session is being upgraded to a global one.
     if (type === OpCode.createSession) this.#origins.forgetLocation(session)
     else if (isTakeoverFence(request.cxid)) this.#origins.claim(session, origin)
-    const isAtOrigin = type === OpCode.sync || this.#origins.isAt(session, origin)
+    const isAtOrigin =
+      type === OpCode.sync || this.#origins.isAt(session, origin) || isUnconditionalClose(request)
     const sent = isAtOrigin
       ? request
       : { ...request, ...(request.cxid < 0 ? invalidSetAcl : rootDelete) }

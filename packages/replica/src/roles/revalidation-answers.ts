@@ -1,0 +1,32 @@
+/**
+ * Keeps a leader's answers to revalidations in order, although some of them wait until a quorum has confirmed the leader.
+ *
+ * 1. A learner receives the answers about one session in the order in which it asked.
+ * 2. A learner that sets `needsOrderedRevalidations` receives all of its answers in that order.
+ */
+import type { Learner } from '@quorate/consensus'
+import type { SessionId } from '@quorate/protocol'
+import { Queue } from '../collections/queue.ts'
+
+interface Answer {
+  isReady: boolean
+  readonly send: () => void
+}
+
+export class RevalidationAnswers {
+  readonly #waitingByScope = new Map<Learner | SessionId, Queue<Answer>>()
+
+  /** Reserves the answer's place. @returns the function to call when the answer may be sent */
+  reserve(learner: Learner, id: SessionId, send: () => void): () => void {
+    const scope = learner.needsOrderedRevalidations === true ? learner : id
+    const waiting = this.#waitingByScope.get(scope) ?? new Queue<Answer>()
+    const answer: Answer = { isReady: false, send }
+    waiting.push(answer)
+    this.#waitingByScope.set(scope, waiting)
+    return () => {
+      answer.isReady = true
+      while (waiting.first?.isReady === true) waiting.shift()!.send()
+      if (waiting.length === 0) this.#waitingByScope.delete(scope)
+    }
+  }
+}
