@@ -26,6 +26,7 @@ import { type Fault, faultTargets } from './faults/fault.ts'
 import { allFaults, Nemesis } from './faults/nemesis.ts'
 import { letClocksDrift } from './faults/process-faults.ts'
 import { Host } from './host.ts'
+import { ZabPacketTap } from './network/zab-packet-tap.ts'
 import { PeerMessageTap } from './network/peer-message-tap.ts'
 import { Prng } from './prng.ts'
 import { Runner, type Steps } from './runner.ts'
@@ -247,12 +248,29 @@ class Simulation extends Runner {
       createMember,
       parse: parseMembership,
     }
-    if (consensus !== 'zab') network.tap = new PeerMessageTap(world)
+    network.tap =
+      consensus === 'zab'
+        ? new ZabPacketTap(world, this.#drawApacheServers())
+        : new PeerMessageTap(world)
     if (autopilot === true)
       return new AutopilotFleet(world, new AutopilotEnsemble({ world, network, turns }, options))
     return topology.isStandalone
       ? standaloneFleet(new StandaloneServer('server1', { world, network, createDriver }))
       : new EnsembleFleet(new Ensemble(world, network, options))
+  }
+
+  /** Autopilot, grants and Keeper's writes need Quorate on every server. */
+  #drawApacheServers(): ReadonlySet<string> {
+    const { autopilot, tenantClientCount = 0 } = this.#options
+    const { voterCount, observerCount } = this.#topology
+    const random = this.world.random.fork('apache learners')
+    const isPossible =
+      autopilot !== true && tenantClientCount === 0 && this.world.hasKeeperApi !== true
+    if (!isPossible || !random.chance(0.25)) return new Set()
+    const servers = Array.from({ length: voterCount + observerCount }, (_, at) => `server${at + 1}`)
+    const drawn = servers.filter(() => random.chance(0.6))
+    this.scheduler.note('operator', 'lets % pass for Apache ZooKeeper', drawn.join())
+    return new Set(drawn)
   }
 
   #createClients(): readonly ClientProcess[] {

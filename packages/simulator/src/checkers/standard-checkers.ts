@@ -5,6 +5,7 @@ import { TxnHistory } from '../history/txn-history.ts'
 import { MemberIds } from './autopilot/member-ids.ts'
 import { VoterChanges } from './autopilot/voter-changes.ts'
 import { AcknowledgedWrites } from './consensus/acknowledged-writes.ts'
+import { ApacheLearners } from './consensus/apache-learners.ts'
 import { AppliedOnce } from './consensus/applied-once.ts'
 import { BarrierPassages } from './recipes/barrier-passages.ts'
 import type { Checker } from './checker.ts'
@@ -79,6 +80,7 @@ export function standardCheckers(options: {
     new TotalOrder(history, consensus),
     ...durabilityCheckers(history, consensus),
     new StoredTransactions(history),
+    new ApacheLearners(),
     ...(options.autopilot === true
       ? [new MemberIds(history), new VoterChanges(voterChangeBounds)]
       : []),

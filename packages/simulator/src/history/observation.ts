@@ -19,6 +19,7 @@ import type { Answer, Operation } from '../client/operation.ts'
 import type { Commit } from '../partitions/model/combined-history.ts'
 import type { ConnectionObservation } from './connection-observation.ts'
 import type { JoinObservation } from './join-observation.ts'
+import type { ZabPacketSent } from './peer-observation.ts'
 import type { MemberObservation } from './member-observation.ts'
 import type { StoreChanged } from './store-observation.ts'
 import type { StreamObservation } from './stream-observation.ts'
@@ -488,6 +489,7 @@ export type Observation =
   | HardStateOnDisk
   | VoteSent
   | AckSent
+  | ZabPacketSent
   | TermStarted
   | ToleranceReported
   | TermEnded

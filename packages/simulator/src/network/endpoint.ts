@@ -26,7 +26,7 @@ export interface EndpointHandler {
   closed(cause: string): void
 }
 
-/** Sees what is sent, before any fault affects it. */
+/** Sees what is sent, and may change it, before any fault affects it. */
 export interface WireTap {
   sent(sender: Endpoint, bytes: Uint8Array): void
 }

@@ -15,6 +15,17 @@ export const readFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'commit-overtakes-sync',
+    explanation: 'A leader commits a write before it answers a `sync` that was forwarded earlier.',
+    edits: [
+      {
+        file: 'consensus/src/zab/leader/broadcast.ts',
+        original: '      this.#parts.committing(head.zxid)\n',
+        planted: '',
+      },
+    ],
+  },
+  {
     name: 'linearizable-read-unconfirmed',
     explanation:
       'A leader answers `sync` calls and linearizable reads without confirming its leadership.',

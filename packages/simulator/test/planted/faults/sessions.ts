@@ -95,8 +95,19 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: 'this.#term.answerRevalidation(learner, id, false)',
-        planted: 'this.#term.answerRevalidation(learner, id, true)',
+        original: 'isAlive && this.#sessions.get(id) !== undefined',
+        planted: '!isAlive || this.#sessions.get(id) !== undefined',
+      },
+    ],
+  },
+  {
+    name: 'revalidations-out-of-order',
+    explanation: 'A leader answers the revalidations of an Apache learner out of order.',
+    edits: [
+      {
+        file: 'replica/src/roles/revalidation-answers.ts',
+        original: 'learner.needsOrderedRevalidations === true ? learner : id',
+        planted: 'id',
       },
     ],
   },
