@@ -15,7 +15,11 @@ import {
 } from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { eventually } from '../../harness/wait.ts'
-import { assertOnlySilentSessionsExpire } from './shared-checks.ts'
+import { assertEveryMemberAnswers } from './pinned-load.ts'
+import {
+  assertCloseThroughApacheSucceeds,
+  assertOnlySilentSessionsExpire,
+} from './shared-checks.ts'
 import { AcknowledgedWriter } from '../crash/acknowledged-writer.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
@@ -102,6 +106,14 @@ for (const { voters, observers } of mixes)
         assert.equal(metrics.has('last_proposal_size'), isLeader, name)
       }
     })
+
+    test('every member answers many concurrent clients of every operation', { timeout }, () =>
+      assertEveryMemberAnswers(ensemble),
+    )
+
+    test('a close through an Apache learner ends a session that has moved', { timeout }, () =>
+      assertCloseThroughApacheSucceeds(ensemble),
+    )
 
     test('what is written through any member is the same through all', { timeout }, async () => {
       const owners = await Promise.all(

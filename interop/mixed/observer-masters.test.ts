@@ -16,7 +16,11 @@ import {
 import { freePorts } from '../../harness/ports.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { eventually } from '../../harness/wait.ts'
-import { assertOnlySilentSessionsExpire } from './shared-checks.ts'
+import { assertEveryMemberAnswers } from './pinned-load.ts'
+import {
+  assertCloseThroughApacheSucceeds,
+  assertOnlySilentSessionsExpire,
+} from './shared-checks.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { type Mix, mixedOptions } from './mixed-options.ts'
@@ -53,6 +57,14 @@ for (const { voters, observers } of mixes)
       observing = ensemble.members.slice(voters.length)
     })
     after(() => ensemble.dispose())
+
+    test('every member answers many concurrent clients of every operation', { timeout }, () =>
+      assertEveryMemberAnswers(ensemble),
+    )
+
+    test('a close through an Apache learner ends a session that has moved', { timeout }, () =>
+      assertCloseThroughApacheSucceeds(ensemble),
+    )
 
     test('what is written through any member is the same through all', { timeout }, async () => {
       for (const { port, id } of ensemble.members) {

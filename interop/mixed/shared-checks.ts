@@ -1,10 +1,12 @@
 /** Checks that apply to ensembles of several topologies. */
 import assert from 'node:assert/strict'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import type { Ensemble } from '../../harness/ensemble.ts'
 import {
   create,
   ephemeral,
   exists,
+  existsAt,
   openLongSession,
   shortSessionMs,
   sync,
@@ -42,4 +44,23 @@ export async function assertOnlySilentSessionsExpire(
   })
   for (const { id } of members) assert.ok(await exists(watcher, `/living-${id}`))
   for (const session of living) await session.close()
+}
+
+/** An Apache ZooKeeper learner forgets a session whose close it has forwarded, so the session must end on every member. */
+export async function assertCloseThroughApacheSucceeds(ensemble: Ensemble): Promise<void> {
+  const leader = await ensemble.awaitLeader()
+  for (const member of ensemble.members.filter((it) => it.kind === 'apache' && it !== leader))
+    for (const other of ensemble.members.filter((it) => it !== member)) {
+      const left = await openLongSession(member)
+      await create(left, '/closed-late', ephemeral)
+      const { sessionId, password, timeOut } = left
+      const moved = await RawSession.open(other.port, { sessionId, password, timeOut })
+      await left.close()
+      moved.abandon()
+      assert.equal(
+        await existsAt(member, '/closed-late'),
+        false,
+        `${member.name}, after a move to ${other.name}`,
+      )
+    }
 }

@@ -34,7 +34,7 @@ for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
       `  passed in ${seconds} s: ${written} writes acknowledged, ${result.kills} kills, ${result.locks} locks, ` +
         `${result.sessions} sessions and ${result.expired} expired, ${result.watched} changes and ${result.visitsSeen} ` +
         `lists watched, ${result.containers} containers, ${result.timesToLive} TTL nodes, ${result.nodeCount} nodes at the end; ` +
-        `the longest call took ${result.longestGapMs} ms`,
+        `${result.pinnedReplies} replies to pinned clients; the longest call took ${result.longestGapMs} ms`,
     )
   } catch (error) {
     if (error instanceof ApacheLogHole) {

@@ -1,9 +1,11 @@
 /**
- * Moves an ensemble of three Apache servers to ours and back, server by server, under load, with a kill -9 in each step.
+ * Moves an ensemble of three Apache servers to ours and back, server by server, under load, with a kill -9 in each step,
+ * and one of the leader before the last step of each direction.
  * In some runs observers are part of it: one of Apache's, which moves like the others, and one of ours, which is there
  * from the beginning and becomes one of Apache's in the end.
  *
- * Checked: every acknowledged write is there; no session that was heard of in time was lost, and none that fell silent
+ * Checked: every member answers its own clients after each step;
+ * every acknowledged write is there; no session that was heard of in time was lost, and none that fell silent
  * before its time; locks exclude, watches tell; the trees are equal through every member's client port at the end, and
  * what nobody has touched is as it was; Apache's members never find another digest than their leader's; containers and
  * nodes with a time to live go when they may, and not before.
@@ -21,6 +23,7 @@ import { writeSampleTree } from '../../interchange/sample-tree.ts'
 import { dumpTree, type NodeDump } from '../../interchange/tree-dump.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from '../equal-trees.ts'
 import { mixedOptions, superUser } from '../mixed-options.ts'
+import { PinnedLoad } from '../pinned-load.ts'
 import { KazooLoad, type LoadReport } from './kazoo-load.ts'
 import { awaitNothingShortLived, verifyWriters } from './load-outcome.ts'
 import { awaitShortLivedGone, leaveShortLived, prepareShortLived } from './short-lived-nodes.ts'
@@ -35,6 +38,8 @@ export interface MigrationResult extends LoadReport {
   /** Servers that were moved, there and back. */
   readonly steps: number
   readonly kills: number
+  /** The replies to clients that stay with one member. */
+  readonly pinnedReplies: number
 }
 
 /** Longer than a run: these sessions are silent and may not expire. */
@@ -71,17 +76,27 @@ export async function runMigration({ seed, print }: MigrationRun): Promise<Migra
     }),
   )
   let load: KazooLoad | undefined
+  let pinned: PinnedLoad | undefined
   try {
     const untouched = await writeUntouched(ensemble.member(1).port)
     await prepareShortLived(ensemble.member(1).port)
     load = await KazooLoad.start(ensemble.connectString)
-    const migration = new Migration(ensemble, random, print)
+    pinned = await PinnedLoad.start(ensemble, { clientsPerMember: 4, hasFaults: true })
+    const migration = new Migration(ensemble, pinned, random, print)
     await migration.moveAll('quorate')
     await migration.moveAll('apache')
+    await pinned.end()
     const report = await load.end()
     const nodeCount = await verify(ensemble, report, untouched)
-    return { ...report, nodeCount, steps: migration.steps, kills: migration.kills }
+    return {
+      ...report,
+      nodeCount,
+      steps: migration.steps,
+      kills: migration.kills,
+      pinnedReplies: pinned.replyCount,
+    }
   } finally {
+    pinned?.stop()
     await load?.dispose()
     await ensemble.dispose()
   }
@@ -89,13 +104,20 @@ export async function runMigration({ seed, print }: MigrationRun): Promise<Migra
 
 class Migration {
   readonly #ensemble: Ensemble
+  readonly #pinned: PinnedLoad
   readonly #random: Random
   readonly #print: (line: string) => void
   steps = 0
   kills = 0
 
-  constructor(ensemble: Ensemble, random: Random, print: (line: string) => void) {
+  constructor(
+    ensemble: Ensemble,
+    pinned: PinnedLoad,
+    random: Random,
+    print: (line: string) => void,
+  ) {
     this.#ensemble = ensemble
+    this.#pinned = pinned
     this.#random = random
     this.#print = print
   }
@@ -105,6 +127,7 @@ class Migration {
     while (left.length > 0) {
       const [member] = left.splice(this.#random.below(left.length), 1)
       await this.#move(member!, kind)
+      if (left.length === 1) await this.#killLeader()
     }
   }
 
@@ -128,6 +151,11 @@ class Migration {
     await assertNoDigestDiffers(this.#ensemble)
   }
 
+  async #killLeader(): Promise<void> {
+    await this.#killSoon(await this.#ensemble.awaitLeader())
+    await this.#awaitWhole()
+  }
+
   async #killSoon(member: EnsembleMember): Promise<void> {
     await delay(this.#random.below(killDelayMaxMs))
     this.#print(`    killing ${member.name}, ${(await member.state())?.mode ?? 'not serving'}`)
@@ -147,6 +175,7 @@ class Migration {
   async #awaitWhole(): Promise<void> {
     await this.#ensemble.awaitLeader()
     await this.#ensemble.awaitServing()
+    await this.#pinned.awaitRounds(1)
   }
 }
 

@@ -27,7 +27,7 @@ test(
       assert.ok(Math.min(created, deleted, counted, multis) > 0)
     // Three voters and an observer, there and back.
     assert.equal(result.steps, 8)
-    assert.equal(result.kills, 8)
+    assert.equal(result.kills, 10)
     assert.ok(result.locks > 0 && result.watched > 1 && result.visitsSeen > 1)
     assert.ok(result.sessions > 0 && result.expired > 0)
     assert.ok(result.containers > 0 && result.timesToLive > 0)
