@@ -285,6 +285,7 @@ export class Leader implements Activity, PeerOwner {
     )
       return
     peer.phase = 'ready'
+    peer.readyZxid = this.#server.log.window.lastDelivered
     peer.feed.endHandshake(Message.ready, peer.features)
   }
 
@@ -353,13 +354,17 @@ export class Leader implements Activity, PeerOwner {
   #successors(): Peer[] {
     const { quorums } = this.#server.configurations.latest
     return this.#peers.all.filter(
-      ({ isInSync, serverId }) =>
-        isInSync && quorums.isVoter(serverId) && !this.#contact.isSilent(serverId),
+      ({ isCounted, isToldToServe, serverId }) =>
+        isCounted &&
+        isToldToServe &&
+        quorums.isVoter(serverId) &&
+        !this.#contact.isSilent(serverId),
     )
   }
 
   #haveOthersQuorum(): boolean {
-    const ids = new Set(this.#successors().map(({ serverId }) => serverId))
+    const inSync = this.#successors().filter(({ isInSync }) => isInSync)
+    const ids = new Set(inSync.map(({ serverId }) => serverId))
     return this.#server.configurations.latest.quorums.isQuorum((id) => ids.has(id))
   }
 

@@ -56,6 +56,8 @@ export class Peer implements Learner, ChannelHandler {
   /** The features that both sides offer. */
   features = 0
   ackedZxid: Zxid = -1
+  /** The last zxid that was committed when the peer was told to serve. */
+  readyZxid: Zxid = Infinity
   answeredRound = 0
   lastContactMs: number
   readonly connectedAtMs: number
@@ -91,8 +93,13 @@ export class Peer implements Learner, ChannelHandler {
     channel.handler = this
   }
 
+  get isToldToServe(): boolean {
+    return this.phase === 'ready' || this.phase === 'serving'
+  }
+
+  /** `ready` is queued after the snapshot or entries that the peer lacks, so only the peer's answer shows that they have arrived. */
   get isInSync(): boolean {
-    return this.isCounted && (this.phase === 'ready' || this.phase === 'serving')
+    return this.isCounted && (this.phase === 'serving' || this.ackedZxid >= this.readyZxid)
   }
 
   get isCaughtUp(): boolean {
@@ -101,7 +108,7 @@ export class Peer implements Learner, ChannelHandler {
 
   /** Like {@link isCaughtUp}, but its confirmation that it serves may still be in flight. */
   get maySucceed(): boolean {
-    return this.isInSync && this.#lag.isCaughtUp(this.ackedZxid)
+    return this.isCounted && this.isToldToServe && this.#lag.isCaughtUp(this.ackedZxid)
   }
 
   get hasHeartbeats(): boolean {
@@ -110,8 +117,8 @@ export class Peer implements Learner, ChannelHandler {
 
   /** Sends a heartbeat if the peer expects one. A peer with a backlog is receiving that instead. */
   beat(): void {
-    const isReady = this.phase === 'ready' || this.phase === 'serving'
-    if (isReady && this.hasHeartbeats && this.feed.isLive) this.feed.send(Message.heartbeat, 0)
+    if (this.isToldToServe && this.hasHeartbeats && this.feed.isLive)
+      this.feed.send(Message.heartbeat, 0)
   }
 
   get receivedBytes(): number {
