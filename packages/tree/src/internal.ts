@@ -6,6 +6,7 @@ export {
   parseIpNetwork,
   parsePeerAddress,
 } from './acl/ip-match.ts'
+export { ancestorRequestOf, mayNameAncestor } from './acl/ancestor-acl.ts'
 export { identityName, isAuthenticated, shownIdentities, userScheme } from './acl/identity.ts'
 export { isKeeperWrite, nextOperation } from './prepare/write-request.ts'
 export { keeperPath } from './prepare/reserved-paths.ts'

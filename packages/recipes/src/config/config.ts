@@ -5,7 +5,8 @@
  * 2. Every write also stores its version in `<path>/history/<version>`, in the same transaction. A version that another client wrote
  *    without a history entry gets one on the next write, if it is still the current version.
  * 3. Every write is conditional on the version that it was based on, so that no writer unknowingly overwrites another's change.
- * 4. A history entry gets the ACL of the configuration's node. A writer that the history's ACL excludes writes only the value.
+ * 4. A history entry gets the ACL of the configuration's node. A writer that cannot create such an entry writes only the value, and
+ *    reports that.
  */
 import {
   type CallOptions,
@@ -19,12 +20,12 @@ import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
-import { grantsMore, restrict } from '../foundation/derived-acl.ts'
+import { withPerms, writeDerived } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseMs } from '../counter/conditional-write.ts'
-import { type HistoryAcl, historyAclOf, readHistoryAcl } from './history-acl.ts'
+import { type NodeAcl, ofParent, ofVersion, repairParent, repairVersions } from './history-acl.ts'
 
 /** Options of {@link config}. */
 export interface ConfigOptions<V> {
@@ -83,6 +84,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   readonly #following: Promise<void>
   #last: { readonly value: V; readonly version: number } | undefined
   #problem: unknown
+  #historyProblem: RecipeError | undefined
 
   constructor(zk: BytesClient, path: string, options: ConfigOptions<V>) {
     this.path = path
@@ -123,6 +125,14 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
    */
   get problem(): unknown {
     return this.#problem
+  }
+
+  /**
+   * A `HistoryIncomplete` error once ACLs have kept this object from recording or reading a version.
+   * It is also emitted as a process warning. The next recorded write clears it.
+   */
+  get historyProblem(): RecipeError | undefined {
+    return this.#historyProblem
   }
 
   /** Yields the current value and each later valid one. A slow reader gets the latest. */
@@ -210,6 +220,8 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     } catch (error) {
       throw limit.errorOf(error)
     }
+    if (reads.some(({ error }) => codeOf(error) === 'NoAuth'))
+      this.#reportGap(`This client may not read some versions of ${this.path}. ${this.#aclRemedy}`)
     return reads.flatMap((read, i) => {
       if (read.error !== undefined) return []
       try {
@@ -233,6 +245,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       throw new RecipeError('NoVersion', {
         path: this.path,
         message: `Version ${version} of ${this.path} is not available. Call history() to list the available versions.`,
+        cause: this.#historyProblem,
       })
     return await this.#set(encodeValue(this.#codec, this.path, found.value), undefined, limit)
   }
@@ -357,54 +370,79 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     const zk = this.#zk
     if (present === undefined) {
       const transaction = zk.transaction().create(this.path, bytes)
-      transaction.create(this.#historyPath, null, { acl: historyAclOf(zk.defaultAcl).ofParent })
+      transaction.create(this.#historyPath, null, { acl: withPerms(zk.defaultAcl, ofParent) })
       await transaction.create(this.#versionPath(0), bytes).commit(limit.call)
       return
     }
+    const obstacle = await this.#tryWithHistory(present, bytes, limit)
+    if (obstacle === undefined) this.#historyProblem = undefined
+    else {
+      await zk.set(this.path, bytes, { version: present.version, ...limit.call })
+      this.#reportGap(`${this.path} was written without a history entry. ${obstacle}`)
+    }
+  }
+
+  /** @returns the reason and the remedy if ACLs prevented the write */
+  async #tryWithHistory(
+    present: Present,
+    bytes: Uint8Array | null,
+    limit: Limit,
+  ): Promise<string | undefined> {
+    const zk = this.#zk
+    const { acl } = await zk.getAcl(this.path, limit.call)
     try {
-      await this.#commitWithHistory(present, bytes, limit)
+      const isWritten = await writeDerived(zk, acl, limit, (derive) =>
+        this.#commitWithHistory(present, bytes, { acl, derive }, limit),
+      )
+      if (isWritten) return undefined
+      return "Neither the server nor this client can copy the node's ACL. Give this client ADMIN on the node, or pass the node's ACL as its defaultAcl."
     } catch (error) {
       if (codeOf(error) !== 'NoAuth') throw error
       if (!(await zk.children(this.path, limit.call)).includes(historyName)) throw error
-      await zk.set(this.path, bytes, { version: present.version, ...limit.call })
+      return `The history's ACL excludes this client. ${this.#aclRemedy}`
     }
+  }
+
+  get #aclRemedy(): string {
+    return `Run "quorate shell setAcl -R ${this.#historyPath} ACL" with the node's ACL, and cdrw for its writers.`
+  }
+
+  #reportGap(message: string): void {
+    const error = new RecipeError('HistoryIncomplete', { path: this.path, message })
+    if (error.message !== this.#historyProblem?.message) this.#zk.world.warn?.(error)
+    this.#historyProblem = error
   }
 
   async #commitWithHistory(
     present: Present,
     bytes: Uint8Array | null,
+    nodeAcl: NodeAcl,
     limit: Limit,
   ): Promise<void> {
-    const [names, acl] = await Promise.all([
+    const parent = this.#historyPath
+    const [names] = await Promise.all([
       this.#historyNames(limit),
-      readHistoryAcl(this.#zk, this.path, limit),
+      repairParent(this.#zk, parent, nodeAcl, limit),
     ])
-    if (acl.isComplete) await this.#restrictHistory(names, acl, limit)
+    await repairVersions(this.#zk, { parent, names }, nodeAcl, limit)
+    const acl = nodeAcl.derive(ofVersion)
     const transaction = this.#zk.transaction()
     transaction.set(this.path, bytes, { version: present.version })
     if (names.length === 0 && (await this.#zk.exists(this.#historyPath, limit.call)) === null)
-      transaction.create(this.#historyPath, null, { acl: acl.ofParent })
+      transaction.create(this.#historyPath, null, { acl: nodeAcl.derive(ofParent) })
     // History entries above the current version belong to a node that this one was copied from, so the whole history is discarded.
     const isCopied = names.some((name) => Number(name) > present.version)
     if (isCopied) for (const name of names) transaction.delete(childPath(this.#historyPath, name))
     const kept = isCopied ? [] : [...names]
     if (!kept.includes(nameOf(present.version))) {
-      transaction.create(this.#versionPath(present.version), present.bytes, { acl: acl.ofVersion })
+      transaction.create(this.#versionPath(present.version), present.bytes, { acl })
       kept.push(nameOf(present.version))
     }
-    transaction.create(this.#versionPath(present.version + 1), bytes, { acl: acl.ofVersion })
+    transaction.create(this.#versionPath(present.version + 1), bytes, { acl })
     const { historyMax = historyMaxDefault } = this.#options
     const surplus = kept.slice(0, Math.max(0, kept.length + 1 - historyMax))
     for (const name of surplus) transaction.delete(childPath(this.#historyPath, name))
     await transaction.commit(limit.call)
-  }
-
-  /** The parent comes last, so that the next write continues after an interruption. */
-  async #restrictHistory(names: readonly string[], acl: HistoryAcl, limit: Limit): Promise<void> {
-    const [zk, parent] = [this.#zk, this.#historyPath]
-    if (!(await grantsMore(zk, parent, acl.ofParent, limit))) return
-    await Promise.all(names.map((it) => restrict(zk, childPath(parent, it), acl.ofVersion, limit)))
-    await restrict(zk, parent, acl.ofParent, limit)
   }
 
   #versionPath(version: number): string {

@@ -1,42 +1,69 @@
-/** The ACLs of a configuration's history, which follow that of the configuration's node. */
-import { type Acl, creatorAcl, Perms } from '@quorate/client/core'
+/**
+ * The ACLs of a configuration's history, which follow that of the configuration's node.
+ *
+ * 1. The parent holds no value, and follows every change.
+ * 2. A version keeps its ACL unless that grants more than the node's. It never becomes readable to all: it may hold a former secret.
+ */
+import { type Acl, childPath, Perms } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
-import { withPerms } from '../foundation/derived-acl.ts'
+import {
+  changeAcl,
+  type Derivation,
+  type Derive,
+  grantsMore,
+  grantsSame,
+  isMasked,
+  isWorld,
+  openPermsOf,
+  withPerms,
+} from '../foundation/derived-acl.ts'
 import type { Limit } from '../foundation/limit.ts'
 
-export interface HistoryAcl {
-  readonly ofVersion: readonly Acl[]
-  /** A client that may write the configuration may also add and remove versions. */
-  readonly ofParent: readonly Acl[]
-  /** False if some users of the configuration had to be left out. */
-  readonly isComplete: boolean
+/** A client that may write the configuration may also add and remove versions. */
+export const ofParent: Derivation = {
+  levels: 1,
+  holding: Perms.write,
+  added: Perms.create | Perms.delete,
+}
+export const ofVersion: Derivation = { levels: 2, holding: 0, added: 0 }
+
+/** The ACL of the configuration's node. */
+export interface NodeAcl {
+  readonly acl: readonly Acl[]
+  readonly derive: Derive
 }
 
-export function historyAclOf(acl: readonly Acl[], isComplete = true): HistoryAcl {
-  const added = Perms.create | Perms.delete
-  return { ofVersion: acl, ofParent: withPerms(acl, { holding: Perms.write, added }), isComplete }
-}
+/** Bounds the calls in flight for a long history. */
+const repairsAtOnce = 32
 
-/**
- * A server hides the hashes of digest users from a client without the ADMIN permission. They are then taken from the client's default ACL.
- * If that lacks one, the user is left out, and the client's own login stands in.
- */
-export async function readHistoryAcl(
+export function repairParent(
   zk: BytesClient,
-  path: string,
+  parent: string,
+  { acl, derive }: NodeAcl,
   limit: Limit,
-): Promise<HistoryAcl> {
-  const { acl } = await zk.getAcl(path, limit.call)
-  const known = acl.flatMap((entry) => unmasked(entry, zk.defaultAcl))
-  if (known.length === acl.length) return historyAclOf(known)
-  const identities = await zk.whoAmI(limit.call)
-  const hasLogin = identities.some(({ authScheme }) => authScheme === 'digest')
-  return historyAclOf(hasLogin ? [...known, ...creatorAcl] : known, false)
+): Promise<void> {
+  return changeAcl(zk, parent, limit, (found) =>
+    grantsSame(found, withPerms(acl, ofParent)) ? undefined : derive(ofParent),
+  )
 }
 
-function unmasked({ id, perms }: Acl, candidates: readonly Acl[]): readonly Acl[] {
-  if (id.scheme !== 'digest' || !id.id.endsWith(':x')) return [{ id, perms }]
-  const prefix = id.id.slice(0, -1)
-  const found = candidates.find((it) => it.id.scheme === 'digest' && it.id.id.startsWith(prefix))
-  return found === undefined ? [] : [{ id: found.id, perms }]
+/** Checks every version, because each may have another creator, which alone has ADMIN on it. */
+export async function repairVersions(
+  zk: BytesClient,
+  { parent, names }: { readonly parent: string; readonly names: readonly string[] },
+  { acl, derive }: NodeAcl,
+  limit: Limit,
+): Promise<void> {
+  if (openPermsOf(acl) === Perms.all) return
+  const repaired = (found: readonly Acl[]): readonly Acl[] | undefined => {
+    if (!grantsMore(found, acl)) return undefined
+    const wouldPublish = (openPermsOf(acl) & ~openPermsOf(found) & (Perms.read | Perms.admin)) !== 0
+    if (!wouldPublish) return derive(ofVersion)
+    const named = acl.filter((entry) => !isWorld(entry))
+    return named.length === 0 || named.some(isMasked) ? undefined : named
+  }
+  for (let at = 0; at < names.length; at += repairsAtOnce) {
+    const paths = names.slice(at, at + repairsAtOnce).map((name) => childPath(parent, name))
+    await Promise.all(paths.map((path) => changeAcl(zk, path, limit, repaired)))
+  }
 }

@@ -1,49 +1,160 @@
-/** The ACLs of the nodes that a recipe keeps for a node of the application, such as copies of its value. */
+/**
+ * The ACLs of the nodes that a recipe keeps below a node of the application, such as copies of its value.
+ *
+ * 1. A derived ACL names exactly the identities of the node's ACL. If this client cannot express all of them, it creates nothing.
+ * 2. Servers hide `digest` hashes from a client without ADMIN. Such a client asks the leader to copy the ACL. If the leader cannot, the
+ *    hashes come from the client's default ACL or its own login.
+ */
 import { type Acl, Perms } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
-import { codeOf } from './outcome.ts'
+import { codeOf, pauseBeforeRetry } from './outcome.ts'
 
-/** Every identity that has the permission `holding` also gets `added`. */
-export function withPerms(
-  acl: readonly Acl[],
-  { holding, added }: { readonly holding: number; readonly added: number },
-): readonly Acl[] {
+/** How a descendant's ACL follows from the node's. */
+export interface Derivation {
+  /** 1 for a child. */
+  readonly levels: number
+  /** Every identity with any of these permissions also gets `added`. */
+  readonly holding: number
+  readonly added: number
+}
+
+/** Returns the ACL to send for a descendant. */
+export type Derive = (derivation: Derivation) => readonly Acl[]
+
+export function withPerms(acl: readonly Acl[], { holding, added }: Derivation): readonly Acl[] {
   return acl.map(({ id, perms }) => ({ id, perms: perms & holding ? perms | added : perms }))
 }
 
-/** Whether the node's ACL grants anything that `allowed` does not. False if the node is missing or this client may not see its ACL. */
-export async function grantsMore(
+/**
+ * Runs `write`, again with another form of the ACL if the leader rejects the first.
+ * @param acl the node's ACL as this client sees it
+ * @returns false if this client cannot express the ACL
+ */
+export async function writeDerived(
   zk: BytesClient,
-  path: string,
-  allowed: readonly Acl[],
-  limit: Limit,
-): Promise<boolean> {
-  const found = await zk.getAcl(path, limit.call).catch(ignoreInaccessible)
-  return (
-    found?.acl.some(({ id, perms }) => (perms & Perms.all & ~permsOf(id, allowed)) !== 0) === true
-  )
-}
-
-/** Replaces an ACL that grants more than `acl`, if this client may. */
-export async function restrict(
-  zk: BytesClient,
-  path: string,
   acl: readonly Acl[],
   limit: Limit,
+  write: (derive: Derive) => Promise<unknown>,
+): Promise<boolean> {
+  const isAccepted = async (derive: Derive): Promise<boolean> => {
+    try {
+      await write(derive)
+      return true
+    } catch (error) {
+      if (codeOf(error) !== 'InvalidACL') throw error
+      return false
+    }
+  }
+  if (acl.some(isMasked) && (await isAccepted(ancestorAcl))) return true
+  const known = await unmask(zk, acl, limit)
+  return known !== undefined && (await isAccepted((derivation) => withPerms(known, derivation)))
+}
+
+/**
+ * Replaces a node's ACL, unless `change` returns undefined, the node is missing or this client lacks ADMIN. It never overwrites an ACL that
+ * `change` has not seen.
+ */
+export async function changeAcl(
+  zk: BytesClient,
+  path: string,
+  limit: Limit,
+  change: (found: readonly Acl[], version: number) => readonly Acl[] | undefined,
 ): Promise<void> {
-  if (await grantsMore(zk, path, acl, limit))
-    await zk.setAcl(path, acl, limit.call).catch(ignoreInaccessible)
+  for (;;) {
+    try {
+      const { acl, stat } = await zk.getAcl(path, limit.call)
+      const changed = acl.some(isMasked) ? undefined : change(acl, stat.aversion)
+      if (changed !== undefined)
+        await zk.setAcl(path, changed, { version: stat.aversion, ...limit.call })
+      return
+    } catch (error) {
+      if (codeOf(error) === 'NoNode' || codeOf(error) === 'NoAuth') return
+      if (codeOf(error) !== 'BadVersion') throw error
+    }
+  }
 }
 
-function permsOf(holder: Acl['id'], acl: readonly Acl[]): number {
-  return acl
-    .filter(
-      ({ id }) => id.scheme === 'world' || (id.scheme === holder.scheme && id.id === holder.id),
-    )
-    .reduce((all, { perms }) => all | perms, 0)
+/** Whether `acl` grants anything that `allowed` does not. A hidden hash matches any hash of that user. */
+export function grantsMore(acl: readonly Acl[], allowed: readonly Acl[]): boolean {
+  return acl.some((entry) => {
+    const granted = permsOf(allowed.filter((it) => isWorld(it) || isSameIdentity(it, entry)))
+    return (entry.perms & Perms.all & ~granted) !== 0
+  })
 }
 
-function ignoreInaccessible(error: unknown): undefined {
-  if (codeOf(error) !== 'NoNode' && codeOf(error) !== 'NoAuth') throw error
+export function grantsSame(a: readonly Acl[], b: readonly Acl[]): boolean {
+  return !grantsMore(a, b) && !grantsMore(b, a)
+}
+
+/** The permissions of every client. */
+export function openPermsOf(acl: readonly Acl[]): number {
+  return permsOf(acl.filter(isWorld))
+}
+
+export function isWorld({ id }: Acl): boolean {
+  return id.scheme === 'world'
+}
+
+export function isMasked({ id }: Acl): boolean {
+  return id.scheme === 'digest' && id.id.endsWith(':x')
+}
+
+function ancestorAcl({ levels, holding, added }: Derivation): readonly Acl[] {
+  return [{ perms: added, id: { scheme: 'ancestor', id: `${levels}:${holding}` } }]
+}
+
+async function unmask(
+  zk: BytesClient,
+  acl: readonly Acl[],
+  limit: Limit,
+): Promise<readonly Acl[] | undefined> {
+  const known: Acl[] = []
+  for (const entry of acl) {
+    const id = isMasked(entry) ? await hiddenId(zk, entry, acl, limit) : entry.id
+    if (id === undefined) return undefined
+    known.push({ id, perms: entry.perms })
+  }
+  return known
+}
+
+/** A user has several entries while its password changes. They are matched with those of the default ACL in order. */
+async function hiddenId(
+  zk: BytesClient,
+  entry: Acl,
+  acl: readonly Acl[],
+  limit: Limit,
+): Promise<Acl['id'] | undefined> {
+  const entries = acl.filter((it) => isSameIdentity(it, entry))
+  const candidates = zk.defaultAcl.filter((it) => !isMasked(it) && isSameIdentity(it, entry))
+  if (candidates.length === entries.length) return candidates[entries.indexOf(entry)]!.id
+  const isOwn = entries.length === 1 && (await isOnlyLogin(zk, userOf(entry), limit))
+  return isOwn ? { scheme: 'auth', id: '' } : undefined
+}
+
+/** `auth` stands for all of a client's logins, and so would admit others if there were several. */
+async function isOnlyLogin(zk: BytesClient, user: string, limit: Limit): Promise<boolean> {
+  try {
+    const identities = await zk.whoAmI(limit.call)
+    const logins = identities.filter(({ authScheme }) => !['ip', 'user'].includes(authScheme))
+    return logins.length === 1 && logins[0]!.authScheme === 'digest' && logins[0]!.user === user
+  } catch (error) {
+    if (codeOf(error) !== 'Unimplemented') throw error
+    // Servers before 3.7 close the connection after this reply. A request sent immediately would be lost.
+    await limit.join(pauseBeforeRetry(zk))
+    return false
+  }
+}
+
+function isSameIdentity(a: Acl, b: Acl): boolean {
+  if (a.id.scheme !== b.id.scheme) return false
+  return isMasked(a) || isMasked(b) ? userOf(a) === userOf(b) : a.id.id === b.id.id
+}
+
+function userOf({ id }: Acl): string {
+  return id.id.split(':', 1)[0]!
+}
+
+function permsOf(acl: readonly Acl[]): number {
+  return acl.reduce((all, { perms }) => all | perms, 0)
 }

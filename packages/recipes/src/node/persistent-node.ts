@@ -12,6 +12,7 @@ import {
   type CodecChoice,
   type SessionId,
   type Stat,
+  Perms,
   type ValueCodec,
   valueCodecOf,
   type ValueOf,
@@ -22,7 +23,7 @@ import { encodeValue } from '../foundation/coded-value.ts'
 import { Condition } from '../foundation/condition.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { onDeleted, untilDeleted } from '../foundation/deletion-watches.ts'
-import { restrict } from '../foundation/derived-acl.ts'
+import { changeAcl, isWorld, openPermsOf } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import {
   codeOf,
@@ -293,7 +294,9 @@ export class PersistentNode<V> implements AsyncDisposable {
         this.#own(stat)
         const { acl } = this.#settings.mode
         if (acl !== undefined && this.#held === undefined)
-          await restrict(this.#zk, this.path, acl, limit)
+          await changeAcl(this.#zk, this.path, limit, (found, version) =>
+            closedAcl(found, version, acl),
+          )
         if (this.#held !== wanted) await this.#zk.set(this.path, wanted.bytes, limit.call)
         return true
       }
@@ -338,6 +341,21 @@ export class PersistentNode<V> implements AsyncDisposable {
 }
 
 const retryAfterMs = 100
+
+/**
+ * The ACL for an existing node that is more open to the world than `wanted`. Named identities keep their entries. So does the world if
+ * an operator has set the ACL, unless anyone could have done that.
+ */
+function closedAcl(
+  found: readonly Acl[],
+  version: number,
+  wanted: readonly Acl[],
+): readonly Acl[] | undefined {
+  const openPerms = openPermsOf(found)
+  const isDeliberate = version !== 0 && (openPerms & Perms.admin) === 0
+  if (isDeliberate || (openPerms & ~openPermsOf(wanted)) === 0) return undefined
+  return [...wanted, ...found.filter((entry) => !isWorld(entry))]
+}
 
 /** Whether the same call would fail again, in this session and in another one. */
 function isRefusal(error: unknown): boolean {

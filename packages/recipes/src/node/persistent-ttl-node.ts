@@ -3,19 +3,28 @@
  * process refreshes. When the refreshes stop, the servers delete the child, and then the empty container.
  *
  * 1. The container and the child are created together, because servers never delete a container that has never had a child.
+ * 2. The child's ACL follows the container's, so that the container's other users can take it over or delete it.
  */
 import {
+  type Acl,
   type CallOptions,
   childPath,
   type CodecChoice,
   Perms,
+  readAcl,
   type ValueCodec,
   valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
-import { withPerms } from '../foundation/derived-acl.ts'
+import {
+  changeAcl,
+  type Derivation,
+  grantsSame,
+  withPerms,
+  writeDerived,
+} from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isInNextSession, isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
@@ -29,6 +38,8 @@ export interface PersistentTtlNodeOptions<C extends CodecChoice> extends Persist
 
 /** Curator's name for the child. */
 const touchedName = 'touch'
+/** A client that may create the child must also be able to refresh it. */
+const ofChild: Derivation = { levels: 1, holding: Perms.create, added: Perms.write }
 
 /**
  * Creates a node that survives the loss of the session, and expires `ttlMs` after this process last
@@ -43,11 +54,7 @@ export function persistentTtlNode<C extends CodecChoice = 'utf8'>(
   const client = bytesClient(zk)
   const codec = valueCodecOf(options.codec ?? 'utf8', client.world.platform)
   const acl = options.acl === undefined ? {} : { acl: options.acl }
-  // A client that may create the child must also be able to refresh it.
-  const childAcl = withPerms(options.acl ?? client.defaultAcl, {
-    holding: Perms.create,
-    added: Perms.write,
-  })
+  const childAcl = withPerms(options.acl ?? client.defaultAcl, ofChild)
   const node = new PersistentNode(client, path, value, {
     codec: codec as ValueCodec<ValueOf<C>>,
     mode: { container: true, ...acl },
@@ -126,29 +133,61 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
         // Refresh twice per TTL, as Curator does, so that one late refresh is harmless.
         await limit.pause(isTouched ? this.#ttlMs / 2 : Math.min(retryAfterMs, this.#ttlMs / 4))
       }
-    } catch {
-      // `ready()` reports the node's own failure.
+    } catch (error) {
+      // `ready()` reports the node's own failure, but not that it will expire.
+      if (codeOf(error) === 'NoAuth' && this.exists) this.#zk.world.warn?.(error as Error)
     }
   }
 
   /** @returns false if another attempt is needed */
   async #touchOnce(limit: Limit): Promise<boolean> {
     try {
-      await this.#zk.set(this.#child, null, limit.call)
-      return true
-    } catch (error) {
-      if (codeOf(error) === 'NoNode') return await this.#createChild(limit)
-      return this.#endIfFatal(error, limit)
-    }
-  }
-
-  async #createChild(limit: Limit): Promise<boolean> {
-    try {
-      await this.#zk.create(this.#child, null, { ttl: this.#ttlMs, ...limit.call })
+      await this.#refreshChild(limit)
       return true
     } catch (error) {
       if (codeOf(error) === 'NoNode' || codeOf(error) === 'NodeExists') return false
       return this.#endIfFatal(error, limit)
+    }
+  }
+
+  async #refreshChild(limit: Limit): Promise<void> {
+    const zk = this.#zk
+    try {
+      await zk.set(this.#child, null, limit.call)
+    } catch (error) {
+      if (codeOf(error) !== 'NoNode' && codeOf(error) !== 'NoAuth') throw error
+      return await this.#createChild({ replaces: codeOf(error) === 'NoAuth' }, limit)
+    }
+    const acl = await this.#containerAcl(limit)
+    if (acl === undefined) return
+    await writeDerived(zk, acl, limit, (derive) =>
+      changeAcl(zk, this.#child, limit, (found) =>
+        grantsSame(found, withPerms(acl, ofChild)) ? undefined : derive(ofChild),
+      ),
+    )
+  }
+
+  /** An earlier holder's child is replaced in one transaction, because the servers may delete an empty container. */
+  async #createChild({ replaces }: { readonly replaces: boolean }, limit: Limit): Promise<void> {
+    const zk = this.#zk
+    const create = (acl: readonly Acl[]): Promise<unknown> => {
+      const transaction = zk.transaction()
+      if (replaces) transaction.delete(this.#child)
+      return transaction.create(this.#child, null, { ttl: this.#ttlMs, acl }).commit(limit.call)
+    }
+    const acl = await this.#containerAcl(limit)
+    if (acl && (await writeDerived(zk, acl, limit, (derive) => create(derive(ofChild))))) return
+    // The child holds no value, and a recursive delete by the container's owner must be able to list it.
+    await create([...zk.defaultAcl, ...readAcl])
+  }
+
+  /** @returns undefined if this client may not read it */
+  async #containerAcl(limit: Limit): Promise<readonly Acl[] | undefined> {
+    try {
+      return (await this.#zk.getAcl(this.path, limit.call)).acl
+    } catch (error) {
+      if (codeOf(error) !== 'NoAuth') throw error
+      return undefined
     }
   }
 

@@ -6,8 +6,17 @@
  * 2. A request with several operations is refused as a whole, and so is one that cannot be decoded.
  * 3. Superusers, and so the servers' agents, need no grant.
  */
-import { CreateMode, ErrorCode, EventType, readInt32, slash, utf8Encode } from '@quorate/protocol'
+import {
+  CreateMode,
+  ErrorCode,
+  EventType,
+  OpCode,
+  readInt32,
+  slash,
+  utf8Encode,
+} from '@quorate/protocol'
 import { isCreate } from '@quorate/tree'
+import { ancestorRequestOf, mayNameAncestor } from '@quorate/tree/internal'
 import type { AdmittedClient, EarlyEvents } from '../admission/admitted-client.ts'
 import type { WindowClock } from '../admission/write-window.ts'
 import { type Operation, operationOf } from '../front/operations.ts'
@@ -76,7 +85,11 @@ export class AccessGate {
       return ErrorCode.Ok
     if (operation.isPathFirst && end - start >= 12) {
       const pathEnd = start + 12 + readInt32(bytes, start + 8)
-      if (pathEnd <= end && principal.hasParentOf(operation.isWrite, bytes, start + 12, pathEnd))
+      if (
+        pathEnd <= end &&
+        principal.hasParentOf(operation.isWrite, bytes, start + 12, pathEnd) &&
+        !(operation.isWrite && mayCopyAcl(readInt32(bytes, start + 4), bytes, pathEnd))
+      )
         return ErrorCode.Ok
     }
     const view = this.#view.openFrame(bytes, start, end)
@@ -154,6 +167,12 @@ export class AccessGate {
   #checkOperation(principal: Principal, view: RequestView): boolean {
     const { bytes, start, type, write } = view
     const { grant } = operationOf(type)
+    if ((isCreate(type) || type === OpCode.setACL) && mayNameAncestor(bytes, write!.aclStart)) {
+      // The copy shows the ancestor's ACL.
+      const ancestor = ancestorRequestOf(write!.readAcl(), write!)
+      if (ancestor && !this.#check(principal, Right.read, bytes, start, ancestor.pathEnd))
+        return false
+    }
     let { end } = view
     let right: Right = grant === 'probe' || grant === 'read' ? Right[grant] : Right.write
     if (view.isSequential) {
@@ -189,6 +208,12 @@ export class AccessGate {
     client.earlyEvents ??= { untilMs: this.#ports.clock.nowMs + withheldMs, bytes: 0, events: [] }
     this.#restoring.add(client)
   }
+}
+
+/** Whether a write, whose path ends at `pathEnd`, may ask for the ACL of an ancestor. */
+function mayCopyAcl(type: number, bytes: Uint8Array, pathEnd: number): boolean {
+  if (!isCreate(type)) return type === OpCode.setACL
+  return mayNameAncestor(bytes, pathEnd + 4 + Math.max(0, readInt32(bytes, pathEnd)))
 }
 
 /** The other events show no more than `exists` does. */

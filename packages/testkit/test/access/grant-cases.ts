@@ -102,6 +102,22 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
       assert.equal((await root.exists(`${top}/node`))?.version, 0)
   },
 
+  async "a copy of an ancestor's ACL needs a grant on that ancestor"({ servers, root }) {
+    await using app = await servers.client()
+    await app.addAuth('digest', 'app:first')
+    const acl = [...p.openAcl, { perms: 1, id: { scheme: 'digest', id: p.digestId('a:b') } }]
+    for (const top of ['/t/a', mine]) await root.setAcl(top, acl)
+    const [near, far] = ['1:0', '2:0'].map((id) => [{ perms: 0, id: { scheme: 'ancestor', id } }])
+    const path = `${mine}/copy`
+    await app.create(path, 'value', { acl: near })
+    assert.deepEqual((await app.getAcl(path)).acl, acl)
+    await assert.rejects(app.create(`${path}2`, 'value', { acl: far }), noAuth)
+    await assert.rejects(app.setAcl(path, far), noAuth)
+    await assert.rejects(app.transaction().create(`${path}2`, '', { acl: far }).commit(), noAuth)
+    await app.delete(path)
+    for (const top of ['/t/a', mine]) await root.setAcl(top, p.openAcl)
+  },
+
   async 'restored watches report only granted nodes, also if the login follows them'({
     open,
     root,

@@ -80,10 +80,15 @@ export function expandedBytes(
 ): number {
   const entries = requested?.filter(({ id }) => id.scheme === 'auth') ?? []
   if (entries.length === 0) return 0
-  const lengths = identities
-    .filter(isAuthenticated)
-    .map(({ scheme, id }) => entryBytes + utf8Length(scheme) + utf8Length(id))
-  return entries.length * lengths.reduce((sum, length) => sum + length, 0)
+  return entries.length * encodedBytes(identities.filter(isAuthenticated))
+}
+
+/** The encoded bytes of one entry for each of `ids`. */
+export function encodedBytes(ids: readonly Id[]): number {
+  return ids.reduce(
+    (sum, { scheme, id }) => sum + entryBytes + utf8Length(scheme) + utf8Length(id),
+    0,
+  )
 }
 
 /** Permissions and two lengths. */

@@ -17,7 +17,8 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { nullEntryError } from '../acl/null-entries.ts'
-import { expandedBytes, fixAcl, isAllowed } from '../acl/acl-check.ts'
+import { ancestorRequestOf, copyAcl } from '../acl/ancestor-acl.ts'
+import { encodedBytes, expandedBytes, fixAcl, isAllowed } from '../acl/acl-check.ts'
 import { type Identity, isSuper } from '../acl/identity.ts'
 import {
   containerOwnerHigh,
@@ -55,7 +56,7 @@ export class OpPreparer {
   readonly #sequential = new SequentialPath()
   /** The quota usage that proposals in flight add. Computed on demand, and reset by {@link pendingChanged}. */
   #pendingUseByQuota: Map<Quota, QuotaUse> | undefined
-  /** The bytes by which the transaction exceeds the request, from expanded `auth` entries and sequence suffixes. */
+  /** The bytes by which the transaction exceeds the request, from expanded ACLs and sequence suffixes. */
   #addedBytes = 0
   /** The same for the writes of ClickHouse Keeper: their result marks, and the deletes of recursive removes. */
   #keeperBytes = 0
@@ -371,9 +372,14 @@ export class OpPreparer {
     const known = acls.findVector(request.bytes, request.aclStart, request.aclEnd)
     if (known !== undefined && acls.isFinal(known)) return known
     const requested = request.readAcl()
-    this.#addedBytes += expandedBytes(requested, identities)
+    const wanted = ancestorRequestOf(requested, request)
+    const ancestor = wanted && this.#changes.find(request.bytes, request.pathStart, wanted.pathEnd)
+    const copy = wanted && ancestor && copyAcl(acls.get(ancestor.aclId), wanted)
+    this.#addedBytes += copy
+      ? encodedBytes(copy.map(({ id }) => id))
+      : expandedBytes(requested, identities)
     if (this.#addedBytes > addedBytesMax) return undefined
-    const fixed = fixAcl(requested, identities, this.#options.aclSchemes)
+    const fixed = copy ?? fixAcl(requested, identities, this.#options.aclSchemes)
     return fixed === null ? undefined : acls.intern(fixed)
   }
 

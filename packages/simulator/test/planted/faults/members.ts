@@ -86,8 +86,7 @@ const configFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'recipes/src/config/config.ts',
-        original:
-          'transaction.create(this.#versionPath(present.version + 1), bytes, { acl: acl.ofVersion })',
+        original: 'transaction.create(this.#versionPath(present.version + 1), bytes, { acl })',
         planted: '',
       },
     ],
