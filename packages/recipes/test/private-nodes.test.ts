@@ -1,19 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { type Acl, creatorAcl, Perms, readAcl, type ZooKeeper } from '@quorate/client/core'
-import { digestId } from '@quorate/protocol'
+import { creatorAcl, Perms, readAcl, type ZooKeeper } from '@quorate/client/core'
 import { until } from '../../../harness/wait.ts'
 import { config, Mutex, persistentTtlNode, queue } from '../src/index.ts'
+import { grant } from './support/shared-node-cases.ts'
 import { other as stranger, path, server, useTwoClients } from './support/shared-server.ts'
 
 useTwoClients()
 
 const schema = { parse: String }
 const withoutAdmin = Perms.all & ~Perms.admin
-
-function grant(user: string, perms: number = Perms.all): Acl {
-  return { perms, id: { scheme: 'digest', id: digestId(`${user}:secret`) } }
-}
 
 async function login(user: string): Promise<ZooKeeper> {
   const zk = await server.client()
@@ -98,12 +94,14 @@ describe("a configuration's history", () => {
     assert.deepEqual(await historyOf(stranger), ['one', 'zero'])
   })
 
-  it('neither stops a writer that was added later, nor shows it the earlier values', async () => {
+  it('neither stops a writer that was added later, nor shows it the earlier values', async (t) => {
+    const warned = t.mock.method(process, 'emitWarning', () => {})
     const [ann, bob] = [await login('ann'), await login('bob')]
     await ann.create(path, '"zero"', { acl: creatorAcl })
     await write(ann, 'one')
     await ann.setAcl(path, [grant('ann'), grant('bob')])
     await write(bob, 'two')
+    assert.match(String(warned.mock.calls[0]?.arguments[0]), /^HistoryIncomplete: /)
     await assert.rejects(historyOf(bob), { code: 'NoAuth' })
     await write(ann, 'three')
     assert.deepEqual(await historyOf(ann), ['three', 'two', 'one'])

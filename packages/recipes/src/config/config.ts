@@ -377,8 +377,14 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     const obstacle = await this.#tryWithHistory(present, bytes, limit)
     if (obstacle === undefined) this.#historyProblem = undefined
     else {
-      await zk.set(this.path, bytes, { version: present.version, ...limit.call })
-      this.#reportGap(`${this.path} was written without a history entry. ${obstacle}`)
+      const gap = `A write to ${this.path} has no history entry. ${obstacle}`
+      try {
+        await zk.set(this.path, bytes, { version: present.version, ...limit.call })
+      } catch (error) {
+        if (mayHaveBeenApplied(error)) this.#reportGap(gap)
+        throw error
+      }
+      this.#reportGap(gap)
     }
   }
 

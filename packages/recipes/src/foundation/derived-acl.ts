@@ -1,7 +1,7 @@
 /**
  * The ACLs of the nodes that a recipe keeps below a node of the application, such as copies of its value.
  *
- * 1. A derived ACL names exactly the identities of the node's ACL. If this client cannot express all of them, it creates nothing.
+ * 1. A derived ACL names exactly the identities of the node's ACL. If this client cannot express all of them, there is none.
  * 2. Servers hide `digest` hashes from a client without ADMIN. Such a client asks the leader to copy the ACL. If the leader cannot, the
  *    hashes come from the client's default ACL or its own login.
  */
@@ -109,27 +109,18 @@ async function unmask(
   acl: readonly Acl[],
   limit: Limit,
 ): Promise<readonly Acl[] | undefined> {
-  const known: Acl[] = []
-  for (const entry of acl) {
-    const id = isMasked(entry) ? await hiddenId(zk, entry, acl, limit) : entry.id
-    if (id === undefined) return undefined
-    known.push({ id, perms: entry.perms })
-  }
-  return known
+  const ids = acl.map((entry) => (isMasked(entry) ? hiddenId(entry, acl, zk.defaultAcl) : entry.id))
+  const [unknown, ...others] = acl.filter((_, i) => ids[i] === undefined)
+  if (others.length > 0 || (unknown && !(await isOnlyLogin(zk, userOf(unknown), limit))))
+    return undefined
+  return acl.map(({ perms }, i) => ({ perms, id: ids[i] ?? { scheme: 'auth', id: '' } }))
 }
 
-/** A user has several entries while its password changes. They are matched with those of the default ACL in order. */
-async function hiddenId(
-  zk: BytesClient,
-  entry: Acl,
-  acl: readonly Acl[],
-  limit: Limit,
-): Promise<Acl['id'] | undefined> {
+/** A user has several entries while its password changes. They are matched with those of `known` in order. */
+function hiddenId(entry: Acl, acl: readonly Acl[], known: readonly Acl[]): Acl['id'] | undefined {
   const entries = acl.filter((it) => isSameIdentity(it, entry))
-  const candidates = zk.defaultAcl.filter((it) => !isMasked(it) && isSameIdentity(it, entry))
-  if (candidates.length === entries.length) return candidates[entries.indexOf(entry)]!.id
-  const isOwn = entries.length === 1 && (await isOnlyLogin(zk, userOf(entry), limit))
-  return isOwn ? { scheme: 'auth', id: '' } : undefined
+  const candidates = known.filter((it) => !isMasked(it) && isSameIdentity(it, entry))
+  return candidates.length === entries.length ? candidates[entries.indexOf(entry)]!.id : undefined
 }
 
 /** `auth` stands for all of a client's logins, and so would admit others if there were several. */

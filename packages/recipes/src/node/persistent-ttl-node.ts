@@ -79,6 +79,8 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
   readonly #ttlMs: number
   readonly #closing: AbortSource = abortSource()
   readonly #touching: Promise<void>
+  /** The container's ACL when the child's was last compared with it, as JSON. */
+  #followedAcl = ''
 
   constructor(zk: BytesClient, node: PersistentNode<V>, ttlMs: number) {
     this.path = node.path
@@ -159,12 +161,13 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
       return await this.#createChild({ replaces: codeOf(error) === 'NoAuth' }, limit)
     }
     const acl = await this.#containerAcl(limit)
-    if (acl === undefined) return
+    if (acl === undefined || JSON.stringify(acl) === this.#followedAcl) return
     await writeDerived(zk, acl, limit, (derive) =>
       changeAcl(zk, this.#child, limit, (found) =>
         grantsSame(found, withPerms(acl, ofChild)) ? undefined : derive(ofChild),
       ),
     )
+    this.#followedAcl = JSON.stringify(acl)
   }
 
   /** An earlier holder's child is replaced in one transaction, because the servers may delete an empty container. */

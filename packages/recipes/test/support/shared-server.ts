@@ -33,8 +33,10 @@ export function useServer(
 /** Sets `server`, `zk` and `other`, and gives each test an unused `path` below `parent`. */
 export function useTwoClients(parent = '', settings: Settings = {}): void {
   let count = 0
-  useServer({}, settings)
+  after(() => server.close())
+  // One hook, because those at the top of a file start without waiting for each other.
   before(async () => {
+    server = await startServer({ settings })
     zk = await server.client()
     other = await server.client()
   })
