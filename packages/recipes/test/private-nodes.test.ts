@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { creatorAcl, Perms, readAcl, type ZooKeeper } from '@quorate/client/core'
+import { creatorAcl, Perms, readAcl, ZooKeeper } from '@quorate/client/core'
+import { nodeWorld } from '@quorate/client'
 import { until } from '../../../harness/wait.ts'
 import { config, Mutex, persistentTtlNode, queue } from '../src/index.ts'
 import { grant } from './support/shared-node-cases.ts'
@@ -94,14 +95,23 @@ describe("a configuration's history", () => {
     assert.deepEqual(await historyOf(stranger), ['one', 'zero'])
   })
 
-  it('neither stops a writer that was added later, nor shows it the earlier values', async (t) => {
-    const warned = t.mock.method(process, 'emitWarning', () => {})
+  it('causes one warning for consecutive writes that it excludes', async () => {
+    const warnings: string[] = []
+    const warn = (error: Error): void => void warnings.push(error.message.split(':')[0])
+    await using zk = new ZooKeeper(server.connectString, {}, { ...nodeWorld, warn })
+    await zk.create(path, '"zero"')
+    await zk.create(`${path}/history`, '', { acl: readAcl })
+    await using settings = config(zk, path, { schema })
+    for (const value of ['one', 'two']) await settings.set(value)
+    assert.deepEqual(warnings, ['HistoryIncomplete'])
+  })
+
+  it('neither stops a writer that was added later, nor shows it the earlier values', async () => {
     const [ann, bob] = [await login('ann'), await login('bob')]
     await ann.create(path, '"zero"', { acl: creatorAcl })
     await write(ann, 'one')
     await ann.setAcl(path, [grant('ann'), grant('bob')])
     await write(bob, 'two')
-    assert.match(String(warned.mock.calls[0]?.arguments[0]), /^HistoryIncomplete: /)
     await assert.rejects(historyOf(bob), { code: 'NoAuth' })
     await write(ann, 'three')
     assert.deepEqual(await historyOf(ann), ['three', 'two', 'one'])

@@ -54,7 +54,7 @@ export async function historyOf(zk: ZooKeeper, path: string): Promise<string[]> 
   return (await settings.history()).map(({ value }) => value)
 }
 
-export async function assertShared(scene: Scene, path = scene.path): Promise<void> {
+export async function assertShared(scene: Scene, path: string = scene.path): Promise<void> {
   assert.deepEqual((await scene.owner.getAcl(path)).acl, acl, path)
   await assert.rejects(scene.outsider.get(path), { code: 'NoAuth' }, path)
   for (const name of await scene.reader.children(path)) await assertShared(scene, `${path}/${name}`)
@@ -67,7 +67,7 @@ function knowing(zk: ZooKeeper): ZooKeeper {
 /** Leaves what release 0.6.0 does for a writer without ADMIN. */
 export async function lockOut(
   { owner, first, path }: Scene,
-  parentAcl = creatorAcl,
+  parentAcl: readonly Acl[] = creatorAcl,
 ): Promise<void> {
   await owner.create(path, '"zero"', { acl })
   await first.create(`${path}/history`, '', { acl: parentAcl })

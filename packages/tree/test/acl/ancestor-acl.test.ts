@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { openAcl, Perms, utf8Encode } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ancestorRequestOf, copyAcl } from '../../src/acl/ancestor-acl.ts'
 
 const node = { bytes: utf8Encode('///a/b/c'), pathStart: 2, pathEnd: 8 }
@@ -27,7 +27,7 @@ it('no request for a copy removes a permission, or adds READ or ADMIN', () => {
       const request = ancestorRequestOf([entry(id, added)], node)
       if (request === undefined) return
       const [copy] = copyAcl([{ perms, id: { scheme: 'digest', id: 'a:b' } }], request)!
-      assert.equal(copy!.perms & (perms | Perms.read | Perms.admin), perms)
+      assert.equal(copy.perms & (perms | Perms.read | Perms.admin), perms)
     }),
     { numRuns: 1000 },
   )
