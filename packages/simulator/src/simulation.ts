@@ -26,6 +26,7 @@ import { type Fault, faultTargets } from './faults/fault.ts'
 import { allFaults, Nemesis } from './faults/nemesis.ts'
 import { letClocksDrift } from './faults/process-faults.ts'
 import { Host } from './host.ts'
+import { ApacheDisguise } from './network/apache-disguise.ts'
 import { ZabPacketTap } from './network/zab-packet-tap.ts'
 import { PeerMessageTap } from './network/peer-message-tap.ts'
 import { Prng } from './prng.ts'
@@ -250,7 +251,7 @@ class Simulation extends Runner {
     }
     network.tap =
       consensus === 'zab'
-        ? new ZabPacketTap(world, this.#drawApacheServers())
+        ? new ZabPacketTap(world, this.#createDisguise())
         : new PeerMessageTap(world)
     if (autopilot === true)
       return new AutopilotFleet(world, new AutopilotEnsemble({ world, network, turns }, options))
@@ -260,17 +261,19 @@ class Simulation extends Runner {
   }
 
   /** Autopilot, grants and Keeper's writes need Quorate on every server. */
-  #drawApacheServers(): ReadonlySet<string> {
+  #createDisguise(): ApacheDisguise {
     const { autopilot, tenantClientCount = 0 } = this.#options
     const { voterCount, observerCount } = this.#topology
     const random = this.world.random.fork('apache learners')
     const isPossible =
       autopilot !== true && tenantClientCount === 0 && this.world.hasKeeperApi !== true
-    if (!isPossible || !random.chance(0.25)) return new Set()
+    if (!isPossible || !random.chance(0.25)) return new ApacheDisguise([])
     const servers = Array.from({ length: voterCount + observerCount }, (_, at) => `server${at + 1}`)
     const drawn = servers.filter(() => random.chance(0.6))
     this.scheduler.note('operator', 'lets % pass for Apache ZooKeeper', drawn.join())
-    return new Set(drawn)
+    const disguise = new ApacheDisguise(drawn)
+    this.checkers.add([disguise])
+    return disguise
   }
 
   #createClients(): readonly ClientProcess[] {

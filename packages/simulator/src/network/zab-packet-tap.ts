@@ -1,9 +1,4 @@
-/**
- * Decodes what Zab's learners exchange with their leaders and observer masters, and reports it.
- *
- * It can also make learners pass for Apache ZooKeeper servers, by erasing the capabilities from both sides of their handshakes. Their links
- * then carry only Apache ZooKeeper's protocol.
- */
+/** Decodes what Zab's learners exchange with their leaders and observer masters, and reports it. */
 import {
   decodeRequestData,
   designatedLeaderLength,
@@ -17,6 +12,7 @@ import {
 } from '@quorate/protocol'
 import type { ZabPacketSent } from '../history/peer-observation.ts'
 import type { World } from '../world.ts'
+import type { ApacheDisguise } from './apache-disguise.ts'
 import type { Endpoint, WireTap } from './endpoint.ts'
 
 /** One direction of one connection. */
@@ -27,37 +23,35 @@ interface Stream {
 
 /** Ends the raw stream of a SNAP. */
 const signature = purePlatform.utf8Encode('BenWasHere')
-const capabilitiesLength = 8
-const handshakeTypes: readonly number[] = [
-  PacketType.followerInfo,
-  PacketType.observerInfo,
-  PacketType.leaderInfo,
-]
 
 export class ZabPacketTap implements WireTap {
   readonly #world: World
-  readonly #apacheServers: ReadonlySet<string>
+  readonly #disguise: ApacheDisguise
   readonly #streamBySender = new WeakMap<Endpoint, Stream>()
 
-  /** @param apacheServers the names of the servers that pass for Apache ZooKeeper while they follow or observe */
-  constructor(world: World, apacheServers: ReadonlySet<string>) {
+  constructor(world: World, disguise: ApacheDisguise) {
     this.#world = world
-    this.#apacheServers = apacheServers
+    this.#disguise = disguise
   }
 
+  /** A write holds only whole packets, and parts of a snapshot. */
   sent(sender: Endpoint, bytes: Uint8Array): void {
     const { port, connection, isDialler: isFromLearner } = sender
     const learner = (isFromLearner ? sender : sender.peer)?.host.name
     if ((port !== 'quorum' && port !== 'observers') || learner === undefined) return
-    const isApache = this.#apacheServers.has(learner)
     const stream = this.#streamOf(sender)
     for (let at = 0; at < bytes.length;) {
       if (stream.isInSnapshot) at = snapshotEnd(bytes, at)
       if (at < 0) return
       stream.isInSnapshot = false
       at = stream.splitter.push(bytes, at, bytes.length, (packetType, zxid, data, start, end) => {
-        if (isApache && handshakeTypes.includes(packetType))
-          data.fill(0, end - capabilitiesLength, end)
+        const isApache = this.#disguise.apply(sender, {
+          type: packetType,
+          zxid,
+          bytes,
+          at,
+          dataEnd: end,
+        })
         const subject = subjectOf(packetType, data, start, end)
         this.#world.observe({
           type: 'zabPacketSent',
@@ -70,7 +64,7 @@ export class ZabPacketTap implements WireTap {
           subject,
         })
         stream.isInSnapshot = packetType === PacketType.snap
-        return !stream.isInSnapshot
+        return false
       })
     }
   }
