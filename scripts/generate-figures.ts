@@ -20,7 +20,7 @@ import type { Render } from '../bench/runner/record.ts'
 import { newestResults } from '../bench/runner/results.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTable } from '../bench/tls/tls-report.ts'
-import { renderWriteTable } from '../bench/writes/write-report.ts'
+import { renderPublishedWrites } from '../bench/writes/write-report.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 const mainPage = 'docs/performance.md'
@@ -30,7 +30,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
   [mainPage]: {
     'peers-comparison': peerTables.comparison,
     tls: renderTlsTable,
-    writes: renderWriteTable,
+    writes: renderPublishedWrites,
     'peers-leader-changes': peerTables['leader-changes'],
     'recovery-cuts': renderRecovery,
     'recovery-election': renderRecovery,

@@ -5,6 +5,7 @@ import { Trial } from '../large/trial.ts'
 import { timedStart } from '../load/zkbench.ts'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { record, type Report } from '../runner/record.ts'
+import { warmOptions } from '../runner/warm-comparison.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
 import { administeredQuorate } from '../servers/systems.ts'
 import { enforcedRules, prepare, rootOf } from './access-load.ts'
@@ -12,6 +13,7 @@ import { enforcedRules, prepare, rootOf } from './access-load.ts'
 const options = parseOptions({
   only: someOf(['rates', 'logins']),
   repetitions: count(4),
+  warmUp: warmOptions.warmUp,
   scale: positive(1),
   limitSeconds: count(90),
   save: false,
@@ -19,11 +21,12 @@ const options = parseOptions({
 const plan = { ...options, minutes: 0 }
 const system = administeredQuorate('Quorate')
 const roots = times(20, rootOf)
+const keys = { roots: roots.join(), keys: 50 }
 const loads = {
-  reads: { reads: 100 },
-  writes: { reads: 0 },
+  reads: { ...keys, reads: 100 },
+  writes: { ...keys, reads: 0 },
   // A connection remembers its last subtree, so only this load looks up a grant for every request.
-  'scattered reads': { reads: 100, alternate: 1 },
+  'scattered reads': { ...keys, reads: 100, alternate: 1 },
 }
 
 /** @param clusters in the order in which they start */
@@ -39,10 +42,7 @@ async function measureRates(
     crowd.writer.abandon()
   }
   const pair = [enforcing, clusters.find((it) => it !== enforcing)!] as const
-  for (const [name, load] of Object.entries(loads))
-    await compareRates(plan, pair, { roots: roots.join(), keys: 50, ...load }, (it) =>
-      report(name, it),
-    )
+  await compareRates(plan, pair, loads, report)
 }
 
 await record(options, { folder: 'access' }, async (reporter) => {

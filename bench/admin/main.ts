@@ -4,17 +4,23 @@
  */
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { freePort } from '../../harness/ports.ts'
-import { timedStart, zkbench } from '../load/zkbench.ts'
+import { timedStart, workloadOf, zkbench } from '../load/zkbench.ts'
 import { count, parseOptions, positive } from '../runner/options.ts'
 import { record, rounds } from '../runner/record.ts'
-import { type Cluster, withCluster } from '../servers/cluster.ts'
+import {
+  compareWarm,
+  type Contender,
+  warmOptions,
+  type Workload,
+} from '../runner/warm-comparison.ts'
+import { type Cluster, withClusters } from '../servers/cluster.ts'
 import { quorate } from '../servers/systems.ts'
 import { renderAdminTable } from './admin-report.ts'
 import { Poller } from './poller.ts'
 
 type ReportValue = (cluster: Cluster, name: string, value: number, repetition?: number) => void
 
-const options = parseOptions({ repetitions: count(5), seconds: positive(2), starts: count(21) })
+const options = parseOptions({ ...warmOptions, seconds: positive(2), starts: count(21) })
 const loads = [
   { name: 'Reads, 20 × 64 (operations/s)', reads: 100 },
   { name: 'Writes, 20 × 64 (operations/s)', reads: 0 },
@@ -48,25 +54,24 @@ async function measureMemory(clusters: readonly Cluster[], report: ReportValue):
   await measure('after console requests')
 }
 
-async function measureThroughput(clusters: readonly Cluster[], report: ReportValue): Promise<void> {
-  const common = { conns: 20, pipeline: 64, size: 1_024, secs: options.seconds, warm: 0.3 }
-  // Repetition 0 warms the servers up. The servers take turns to go first.
-  for (let repetition = 0; repetition <= options.repetitions; repetition++)
-    for (const { name, reads } of loads)
-      for (const cluster of repetition % 2 === 0 ? clusters.toReversed() : clusters) {
-        const running = zkbench(cluster, 'load', { ...common, reads })
-        const figures = await (cluster.system === on ? poller.pollDuring(running) : running)
-        if (repetition > 0) report(cluster, name, figures['ops_s']!, repetition)
-      }
+function contenderOf(cluster: Cluster): Contender {
+  const common = { conns: 20, pipeline: 64, size: 1_024 }
+  const workloads = loads.map((load) =>
+    workloadOf(cluster, { ...common, ...load }, (figures) => ({ value: figures['ops_s']! })),
+  )
+  return cluster.contender(cluster.system === on ? workloads.map(polled) : workloads)
+}
+
+function polled(workload: Workload): Workload {
+  return { name: workload.name, run: (seconds) => poller.pollDuring(workload.run(seconds)) }
 }
 
 await record(options, { folder: 'admin', render: renderAdminTable }, (reporter) => {
   const report: ReportValue = ({ system }, name, value, repetition) =>
     reporter(system.name, repetition)(name, { value })
-  return withCluster(options, quorate('off'), 1, (plain) =>
-    withCluster(options, on, 1, async (polled) => {
-      for (const measure of [measureStarts, measureMemory, measureThroughput])
-        await measure([plain, polled], report)
-    }),
-  )
+  return withClusters(options, [quorate('off'), on], 1, async (clusters) => {
+    await measureStarts(clusters, report)
+    await measureMemory(clusters, report)
+    await compareWarm(options, clusters.map(contenderOf), reporter)
+  })
 })

@@ -2,19 +2,25 @@
 import { quorateBench } from '../load/quorate-bench.ts'
 import { loads as standardLoads } from '../load/standard-loads.ts'
 import { count, type Option, positive, someOf, type Values } from '../runner/options.ts'
-import { record, type Recording } from '../runner/record.ts'
+import { record, type Recording, type Report } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
-import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
+import {
+  compareWarm,
+  type Contender,
+  warmOptions,
+  type Workload,
+} from '../runner/warm-comparison.ts'
+import { type Cluster, compare, type Measure, withClusters } from '../servers/cluster.ts'
 import { quorate, snapshotEvery, zooKeeper } from '../servers/systems.ts'
 import { serverNames } from './apache-report.ts'
 
 type ComparisonOptions = Readonly<
-  Record<'repetitions' | 'seconds' | 'keys' | 'snapCount', Option<number>> &
+  Record<'warmUp' | 'repetitions' | 'seconds' | 'keys' | 'snapCount', Option<number>> &
     Record<'java' | 'apacheClasspath', string> & { servers: Option<readonly string[]> }
 >
 
 export const comparisonOptions: ComparisonOptions = {
-  repetitions: count(3),
+  ...warmOptions,
   seconds: positive(4),
   keys: count(1_000_000),
   snapCount: count(100_000),
@@ -30,22 +36,63 @@ export const loads: readonly (readonly [string, Figures])[] = standardLoads.map(
 
 export const largeValueBytes = 100
 
+/** Rates, which are measured on one warm cluster of each system. */
+export interface Rates {
+  readonly clusterSize: number
+  /** Starts the cluster. */
+  prepare(cluster: Cluster, report: Report): Promise<readonly Workload[]>
+  finish?(cluster: Cluster, report: Report): Promise<void>
+}
+
+/** A mode of `quorate bench` that runs for a given time. */
+export function timedWorkload(
+  cluster: Cluster,
+  [name, load]: readonly [string, Figures],
+  mode: string = 'load',
+  bench: (cluster: Cluster, mode: string, load: Figures) => Promise<Figures> = quorateBench,
+): Workload {
+  return {
+    name,
+    async run(seconds) {
+      const figures = await bench(cluster, mode, { ...load, seconds })
+      return { rate: Number(figures['operationsPerSecond']), figures }
+    },
+  }
+}
+
+export function sessionWorkload(cluster: Cluster): Workload {
+  return timedWorkload(cluster, ['sessions, 32 at a time', { connections: 32 }], 'sessions')
+}
+
 export function compareWithApache(
   options: Values<ComparisonOptions>,
   recording: Recording,
-  measures: readonly Measure[],
+  parts: readonly (Measure | Rates)[],
 ): Promise<void> {
   const settings = snapshotEvery(options.snapCount)
   const systems = [
     { ...zooKeeper(options, { settings }), name: 'apache' },
     quorate('quorate', { settings }),
   ].filter(({ name }) => options.servers.includes(name))
-  return record(options, recording, (reporter) => compare(options, systems, measures, reporter))
+  return record(options, recording, async (reporter) => {
+    for (const part of parts)
+      if ('run' in part) await compare(options, systems, [part], reporter)
+      else
+        await withClusters(options, systems, part.clusterSize, async (clusters) => {
+          const contenders: Contender[] = []
+          for (const cluster of clusters) {
+            const workloads = await part.prepare(cluster, reporter(cluster.system.name))
+            contenders.push(cluster.contender(workloads))
+          }
+          await compareWarm(options, contenders, reporter)
+          for (const cluster of clusters)
+            await part.finish?.(cluster, reporter(cluster.system.name))
+        })
+  })
 }
 
-/** Lets the JIT compilers optimize the hot code before anything is measured. */
-export async function warmUp(cluster: Cluster, seconds: number): Promise<void> {
-  await quorateBench(cluster, 'load', { connections: 20, depth: 16, reads: 50, seconds })
+export async function reportLoadedMemory(cluster: Cluster, report: Report): Promise<void> {
+  report('loaded', await quorateBench(cluster, 'probe'))
 }
 
 /** The last node that `quorate bench fill` creates. */

@@ -1,8 +1,9 @@
 /** Compares three Quorate servers with three Apache ZooKeeper servers in detail, all on one machine. */
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { probe, quorateBench } from '../load/quorate-bench.ts'
-import { parseOptions, someOf, zeroOrMore } from '../runner/options.ts'
+import { parseOptions, someOf } from '../runner/options.ts'
 import type { Report } from '../runner/record.ts'
+import type { Workload } from '../runner/warm-comparison.ts'
 import type { Cluster, Measure } from '../servers/cluster.ts'
 import { renderEnsembles } from './apache-report.ts'
 import {
@@ -11,13 +12,13 @@ import {
   largeValueBytes,
   lastPath,
   loads,
-  warmUp,
+  reportLoadedMemory,
+  sessionWorkload,
+  timedWorkload,
 } from './comparison.ts'
 
 const options = parseOptions({
   ...comparisonOptions,
-  // Three JVMs that share two cores take this long to compile their hot code.
-  warmUp: zeroOrMore(60),
   parts: someOf(['loads', 'kill', 'freeze', 'join']),
 })
 const { seconds, keys } = options
@@ -29,23 +30,23 @@ async function start({ members }: Cluster): Promise<void> {
 }
 
 /** Memory, loads and sessions. */
-async function measureLoads(cluster: Cluster, report: Report): Promise<void> {
+async function prepareLoads(cluster: Cluster, report: Report): Promise<readonly Workload[]> {
   await start(cluster)
   await elapsed(3_000)
   report('idle', { ...(await quorateBench(cluster, 'probe')), version: await cluster.version() })
-  await warmUp(cluster, options.warmUp)
-  for (const [name, load] of loads)
-    report(name, await quorateBench(cluster, 'load', { ...load, seconds }))
-  const sessions = await quorateBench(cluster, 'sessions', { connections: 32, seconds })
-  report('sessions, 32 at a time', sessions)
-  report('loaded', await quorateBench(cluster, 'probe'))
+  return [...loads.map((load) => timedWorkload(cluster, load)), sessionWorkload(cluster)]
+}
+
+/** Gives new servers some work before a fault. */
+async function exercise(cluster: Cluster): Promise<void> {
+  await quorateBench(cluster, 'load', { connections: 20, depth: 16, reads: 50, seconds })
 }
 
 /** The time without acknowledged writes after the leader gets the signal. */
 function failover(name: string, signal: NodeJS.Signals): Measure['run'] {
   return async (cluster, report) => {
     await start(cluster)
-    await warmUp(cluster, seconds)
+    await exercise(cluster)
     const leader = await cluster.awaitLeader()
     const outage = quorateBench(cluster, 'outage', { connections: 12, seconds: 20 })
     await elapsed(6_000)
@@ -59,7 +60,7 @@ async function measureJoin(cluster: Cluster, report: Report): Promise<void> {
   const [joining, ...others] = cluster.members
   for (const server of others) await server.start()
   await cluster.awaitLeader()
-  await warmUp(cluster, seconds)
+  await exercise(cluster)
   const fill = { connections: 8, depth: 128, keys, size: largeValueBytes }
   report('fill 8 × 128', await quorateBench(cluster, 'fill', fill))
   const write = (duration: number, end?: AbortSignal) =>
@@ -78,10 +79,10 @@ async function measureJoin(cluster: Cluster, report: Report): Promise<void> {
 }
 
 const parts = {
-  loads: measureLoads,
-  kill: failover('kill -9 of the leader', 'SIGKILL'),
-  freeze: failover('SIGSTOP of the leader', 'SIGSTOP'),
-  join: measureJoin,
+  loads: { prepare: prepareLoads, finish: reportLoadedMemory },
+  kill: { run: failover('kill -9 of the leader', 'SIGKILL') },
+  freeze: { run: failover('SIGSTOP of the leader', 'SIGSTOP') },
+  join: { run: measureJoin },
 }
-const measures = options.parts.map((name) => ({ clusterSize: 3, run: parts[name] }))
+const measures = options.parts.map((name) => ({ clusterSize: 3, ...parts[name] }))
 await compareWithApache(options, { folder: 'ensembles', render: renderEnsembles }, measures)

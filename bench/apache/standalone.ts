@@ -7,6 +7,7 @@ import { sum } from '../runner/medians.ts'
 import { parseOptions, someOf } from '../runner/options.ts'
 import type { Report } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
+import type { Workload } from '../runner/warm-comparison.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { renderStandalone } from './apache-report.ts'
 import {
@@ -15,34 +16,45 @@ import {
   largeValueBytes,
   lastPath,
   loads,
-  warmUp,
+  reportLoadedMemory,
+  sessionWorkload,
+  timedWorkload,
 } from './comparison.ts'
 
 const options = parseOptions({ ...comparisonOptions, parts: someOf(['small', 'large']) })
-const { seconds, keys } = options
+const { keys } = options
+const tree = { keys, size: largeValueBytes }
+const fill = { ...tree, connections: 8, depth: 128 }
 
-/** Start-up, loads, sessions and watches on an empty server. */
-async function small(cluster: Cluster, report: Report): Promise<void> {
-  const measure = async (name: string, mode: string, load?: Figures): Promise<void> =>
-    report(name, await quorateBench(cluster, mode, load))
+async function startUp(cluster: Cluster, report: Report): Promise<void> {
   report('start-up', await timedStart(cluster))
   await elapsed(3_000)
   report('idle', { ...(await quorateBench(cluster, 'probe')), version: await cluster.version() })
-  await warmUp(cluster, 2 * seconds)
-  for (const [name, load] of loads)
-    report(name, await withSnapshotCount(cluster, 'load', { ...load, seconds }))
-  const creates = { connections: 20, depth: 16, size: 100, keys: Math.round(5_000 * seconds) }
-  await measure('create 20 × 16', 'create', creates)
-  await measure('sessions, 32 at a time', 'sessions', { connections: 32, seconds })
-  await measure('watch 100 × 100', 'watch', { connections: 100, keys: 100 })
-  await measure('loaded', 'probe')
 }
 
-/** A large tree: memory, disk space, loads, and a restart after a crash. */
-async function large(cluster: Cluster, report: Report): Promise<void> {
-  const tree = { keys, size: largeValueBytes }
+/** Loads, sessions and watches on an empty server. */
+async function prepareSmall(cluster: Cluster): Promise<readonly Workload[]> {
   await timedStart(cluster)
-  const fill = { ...tree, connections: 8, depth: 128 }
+  const create: Workload['run'] = async (seconds) => {
+    const load = { connections: 20, depth: 16, size: 100, keys: Math.round(5_000 * seconds) }
+    const figures = await quorateBench(cluster, 'create', load)
+    return { rate: Number(figures['operationsPerSecond']), figures }
+  }
+  const watch: Workload['run'] = async () => {
+    const figures = await quorateBench(cluster, 'watch', { connections: 100, keys: 100 })
+    return { rate: (100 * 100 * 1_000) / Number(figures['medianRoundMs']), figures }
+  }
+  return [
+    ...loads.map((load) => timedWorkload(cluster, load, 'load', withSnapshotCount)),
+    { name: 'create 20 × 16', run: create },
+    sessionWorkload(cluster),
+    { name: 'watch 100 × 100', run: watch },
+  ]
+}
+
+/** A large tree: memory, disk space and loads. */
+async function prepareLarge(cluster: Cluster, report: Report): Promise<readonly Workload[]> {
+  await timedStart(cluster)
   report('large: fill 8 × 128', await withSnapshotCount(cluster, 'fill', fill))
   await elapsed(3_000)
   report('large: filled', {
@@ -51,14 +63,20 @@ async function large(cluster: Cluster, report: Report): Promise<void> {
     diskMb: sum(dataFiles(cluster).map((path) => statSync(path).blocks)) / 2_048,
     version: await cluster.version(),
   })
-  for (const [name, load] of loads.filter(([, { reads }]) => reads !== 0)) {
-    const figures = await withSnapshotCount(cluster, 'load', { ...load, ...tree, seconds })
-    report(`large: ${name}`, figures)
+  return loads
+    .filter(([, { reads }]) => reads !== 0)
+    .map(([name, load]) =>
+      timedWorkload(cluster, [`large: ${name}`, { ...load, ...tree }], 'load', withSnapshotCount),
+    )
+}
+
+async function restart(cluster: Cluster, report: Report): Promise<void> {
+  for (let i = 0; i < options.repetitions; i++) {
+    await cluster.first.kill()
+    report('large: restart', await timedStart(cluster, { path: lastPath(keys), timeout: 300 }))
+    await elapsed(3_000)
+    report('large: restarted', await quorateBench(cluster, 'probe'))
   }
-  await cluster.first.kill()
-  report('large: restart', await timedStart(cluster, { path: lastPath(keys), timeout: 300 }))
-  await elapsed(3_000)
-  report('large: restarted', await quorateBench(cluster, 'probe'))
 }
 
 /** Starts the server while the probe is already running, so that the probe's own start-up time does not count. */
@@ -81,5 +99,11 @@ function dataFiles({ first }: Cluster): readonly string[] {
   return readdirSync(directory).map((name) => join(directory, name))
 }
 
-const measures = options.parts.map((name) => ({ clusterSize: 1, run: { small, large }[name] }))
+const parts = {
+  small: [{ run: startUp }, { prepare: prepareSmall, finish: reportLoadedMemory }],
+  large: [{ prepare: prepareLarge, finish: restart }],
+}
+const measures = options.parts.flatMap((name) =>
+  parts[name].map((it) => ({ clusterSize: 1, ...it })),
+)
 await compareWithApache(options, { folder: '.', render: renderStandalone }, measures)

@@ -53,7 +53,7 @@ function renderOverhead(medians: Medians): string {
   const rows = clusterSizes
     .flatMap((servers) => valueSizes.map((size) => writeCase(servers, size)))
     .map((name) => ({ title: name, case: name, figure: 'perSecond' }))
-  return `${medians.conditions}\n\n${medians.table('Pipelined writes per second', rows, { showsRange: true })}`
+  return `${medians.conditions}\n\n${medians.relativeTo('History off').table('Pipelined writes ÷ history off', rows, { showsRange: true })}`
 }
 
 export const changeTables: Readonly<Record<PartName, Render>> = {

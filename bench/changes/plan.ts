@@ -3,14 +3,12 @@ import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { zkbench } from '../load/zkbench.ts'
 import { sum } from '../runner/medians.ts'
 import type { Figures } from '../runner/results.ts'
+import type { WarmPlan } from '../runner/warm-comparison.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { quorate, type System } from '../servers/systems.ts'
 
-export interface Plan {
+export interface Plan extends WarmPlan {
   readonly scratch: string
-  readonly repetitions: number
-  readonly seconds: number
-  readonly warmUp: number
   readonly size: number
   readonly rate: number
   readonly nodes: number

@@ -35,16 +35,24 @@ function costRows(what: string, figure: string): readonly Figure[] {
   }))
 }
 
+/** The comparison with the peers has the rates of Zab and etcd, so this one only relates the other engines to Zab. */
+function renderEngineLoads(medians: Medians): readonly string[] {
+  const others = medians.servers.filter((server) => server !== 'Zab' && server !== 'etcd')
+  if (others.length === 0 || !medians.servers.includes('Zab'))
+    return renderLoadTables(medians, engineLoads)
+  const headings = ['Operations per second ÷ Zab', 'p99 latency ÷ Zab'] as const
+  return renderLoadTables(medians.relativeTo('Zab', others), engineLoads, headings)
+}
+
 export function renderEngineTables(medians: Medians): string {
   const withRange = { showsRange: true }
   const outages = faults.map(({ name }) => ({ title: name, case: name, figure: 'outageMs' }))
   return [
     medians.conditions,
-    ...renderLoadTables(medians, engineLoads),
+    ...renderEngineLoads(medians),
     medians.table('Cost, all servers together', [
       ...costRows('Messages per commit', 'messagesPerCommit'),
       ...costRows('Log fsyncs per commit', 'fsyncsPerCommit'),
-      { title: 'Memory after the loads, MB', case: 'loaded', figure: 'memoryMb' },
     ]),
     medians.table(
       'Recovery, ms',
@@ -55,15 +63,12 @@ export function renderEngineTables(medians: Medians): string {
 }
 
 export function renderEngineChart(medians: Medians): string {
-  const rate = 'operationsPerSecond'
   const [crash, freeze] = faults.map(({ name }) => ({ case: name, figure: 'outageMs' }))
   const figures = [
-    { title: 'Writes per second, 50 × 1', case: 'Writes, 50 × 1', figure: rate },
-    { title: 'Writes per second, 20 × 64', case: 'Writes, 20 × 64', figure: rate },
     {
-      title: 'p99 of writes, 50 × 1, ms (lower is better)',
-      case: 'Writes, 50 × 1',
-      figure: 'p99Ms',
+      title: 'Messages per commit, 50 × 1 (lower is better)',
+      case: 'cost, 50 × 1',
+      figure: 'messagesPerCommit',
     },
     { title: 'Catch-up, ms (lower is better)', ...catchUp },
     { title: 'Outage after a crash, ms (lower is better)', ...crash! },

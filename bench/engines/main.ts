@@ -1,40 +1,40 @@
 /** Compares the consensus engines with each other and with etcd: speed, cost per commit, outages, and the time to catch up. */
 import { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { runChecked } from '../../harness/run-program.ts'
-import { measureLoads } from '../load/standard-loads.ts'
+import { compareLoads } from '../load/standard-loads.ts'
 import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
 import { sum } from '../runner/medians.ts'
-import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
+import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
+import { warmOptions, type Workload } from '../runner/warm-comparison.ts'
 import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
 import { etcd, quorate, type System } from '../servers/systems.ts'
 import { engineLoads, faults, renderEngineTables, writerCounts } from './engine-report.ts'
 
 const options = parseOptions({
-  repetitions: count(3),
-  seconds: positive(3),
-  warmUp: zeroOrMore(4),
+  ...warmOptions,
+  seconds: positive(2),
   nodes: count(100_000),
   only: someOf(['Zab', 'Raft', 'Paxos', 'etcd']),
   etcd: 'etcd',
 })
 
-const speed: Measure = {
-  clusterSize: 3,
-  async run(cluster, report) {
-    await measureLoads(cluster, engineLoads, options, report)
-    const fsyncCount = async () =>
-      sum(await Promise.all(cluster.members.map((server) => cluster.system.fsyncCount(server))))
-    for (const conns of writerCounts) {
+function costWorkloads(cluster: Cluster): readonly Workload[] {
+  const fsyncCount = async () =>
+    sum(await Promise.all(cluster.members.map((server) => cluster.system.fsyncCount(server))))
+  return writerCounts.map((conns) => ({
+    name: `cost, ${conns} × 1`,
+    async run(secs) {
       const [fsyncs, messages] = [await fsyncCount(), await peerSegmentCount(cluster)]
-      const load = { conns, pipeline: 1, reads: 0, size: 1_024, nosetup: 1, warm: 0, secs: 1 }
+      const load = { conns, pipeline: 1, reads: 0, size: 1_024, nosetup: 1, warm: 0, secs }
       const commits = (await zkbench(cluster, 'load', load))['ops']!
-      report(`cost, ${conns} × 1`, {
+      const figures = {
         fsyncsPerCommit: ((await fsyncCount()) - fsyncs) / commits,
         messagesPerCommit: ((await peerSegmentCount(cluster)) - messages) / commits,
-      })
-    }
-  },
+      }
+      return { rate: commits / secs, figures }
+    },
+  }))
 }
 
 const recovery: Measure = {
@@ -76,6 +76,12 @@ function systemNamed(name: string): System {
   return quorate(name, { settings })
 }
 
-await record(options, { folder: 'engines', render: renderEngineTables }, (reporter) =>
-  compare(options, options.only.map(systemNamed), [speed, recovery], reporter),
-)
+await record(options, { folder: 'engines', render: renderEngineTables }, async (reporter) => {
+  const systems = options.only.map(systemNamed)
+  await compareLoads(
+    options,
+    { systems, loads: engineLoads, furtherWorkloads: costWorkloads },
+    reporter,
+  )
+  await compare(options, systems, [recovery], reporter)
+})

@@ -2,11 +2,12 @@
 import { ZooKeeper } from '@quorate/client'
 import { digestId } from '@quorate/protocol'
 import { formatLimits, limitsPath } from '@quorate/replica/internal'
-import { timedStart, zkbench } from '../load/zkbench.ts'
-import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
-import { recordParts } from '../runner/record.ts'
+import { startAll, timedStart, zkbench } from '../load/zkbench.ts'
+import { parseOptions, positive, someOf } from '../runner/options.ts'
+import { recordParts, type Reporter } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
-import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
+import { compareWarm, warmOptions, type Workload } from '../runner/warm-comparison.ts'
+import { type Cluster, compare, type Measure, withClusters } from '../servers/cluster.ts'
 import { etcd, javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { type FloodKind, floodKinds, floods, writeBytes } from './flood-kinds.ts'
 import { floodTables } from './flood-report.ts'
@@ -17,19 +18,21 @@ const options = parseOptions({
   kinds: someOf(floodKinds),
   follower: false,
   seconds: positive(4),
-  warmUp: zeroOrMore(5),
-  repetitions: count(1),
+  ...warmOptions,
   ...javaOptions,
   etcd: 'etcd',
 })
 
+/** As many as `zkbench flood` uses. */
+const keyCount = 16
 const childCount = 10_000
 /** The time that zkbench has to connect before the flood starts. */
 const setUpMs = 300
 const login = 'super:bench'
 
-function schedule(): Figures {
-  return { since: Date.now() + setUpMs, warm: options.warmUp, secs: options.seconds }
+/** @param warm the unmeasured seconds in which the flood fills the queues, or uses up a limit's burst */
+function schedule(secs: number, warm: number = secs / 2): Figures {
+  return { since: Date.now() + setUpMs, warm, secs }
 }
 
 /** The address of the quiet client's server, and that of a follower other than it. */
@@ -39,11 +42,12 @@ async function addresses(cluster: Cluster): Promise<{ own: string; other: string
   return { own: (options.follower ? second! : leader).address, other: first!.address }
 }
 
-async function besideFlood(cluster: Cluster, kind: FloodKind): Promise<Figures> {
-  if (kind === 'listings')
-    await zkbench(cluster, 'fill', { count: childCount, fanout: childCount, size: 0 })
+async function besideFlood(cluster: Cluster, kind: FloodKind, seconds: number): Promise<Figures> {
+  // Another flood may have left larger values.
+  if (kind === 'reads')
+    await zkbench(cluster, 'load', { keys: keyCount, size: 100, reads: 0, warm: 0, secs: 0.3 })
   const { own, other } = await addresses(cluster)
-  const times = schedule()
+  const times = schedule(seconds)
   const hosts = kind === 'remote-writes' ? other : own
   const [flood, quiet] = await Promise.all([
     zkbench(cluster, 'flood', { ...times, ...floods[kind], hosts }),
@@ -63,19 +67,32 @@ async function besideFlood(cluster: Cluster, kind: FloodKind): Promise<Figures> 
   }
 }
 
-function fairness(kind: FloodKind): Measure {
+function floodWorkload(cluster: Cluster, kind: FloodKind): Workload {
   return {
-    clusterSize: 3,
-    async run(cluster, report) {
-      await timedStart(cluster)
-      report('version', { version: await cluster.version() })
-      const figures = await besideFlood(cluster, kind).catch((error: unknown) => {
+    name: kind,
+    async run(seconds) {
+      const figures = await besideFlood(cluster, kind, seconds).catch((error: unknown): Figures => {
         console.error(error)
         return { abortedRuns: 1 }
       })
-      report(kind, { ...figures, exitedServers: cluster.members.length - cluster.running.length })
+      const exited = cluster.members.filter(({ isRunning }) => !isRunning)
+      for (const server of exited) console.error(`${server.name} has exited:\n${server.logTail()}`)
+      if (exited.length > 0) await timedStart(cluster, exited)
+      const rate = Number(figures['sharedPerSecond'] ?? 0)
+      return { rate, figures: { ...figures, exitedServers: exited.length } }
     },
   }
+}
+
+async function fairness(clusters: readonly Cluster[], reporter: Reporter): Promise<void> {
+  await startAll(clusters, reporter)
+  if (options.kinds.includes('listings'))
+    for (const cluster of clusters)
+      await zkbench(cluster, 'fill', { count: childCount, fanout: childCount, size: 0 })
+  const contenders = clusters.map((cluster) =>
+    cluster.contender(options.kinds.map((kind) => floodWorkload(cluster, kind))),
+  )
+  await compareWarm(options, contenders, reporter)
 }
 
 /** @param unitsPerRequest how much of the limit one request of this flood uses */
@@ -95,7 +112,11 @@ function accuracy(
         { kind: 'path', subject: '/zkb', [measure]: limit, isReportOnly: false },
       ])
       await zk.create(limitsPath, text, { createParents: true })
-      const flood = await zkbench(cluster, 'flood', { ...schedule(), ...floods[kind], hosts: own })
+      const flood = await zkbench(cluster, 'flood', {
+        ...schedule(options.seconds, 5),
+        ...floods[kind],
+        hosts: own,
+      })
       const measured = (unitsPerRequest * (flood['alone_s']! + flood['shared_s']!)) / 2
       report(measure, { limit, measured, failures: flood['failed']! + flood['disconnects']! })
     },
@@ -116,11 +137,12 @@ const settings = [`DigestAuthenticationProvider.superDigest=${digestId(login)}`]
 const systems = {
   Quorate: quorate('Quorate', { settings }),
   ZooKeeper: zooKeeper(options),
-  etcd: etcd(options.etcd),
+  // By default, etcd keeps 100,000 log entries in memory, however large their values are.
+  etcd: etcd(options.etcd, { settings: ['--snapshot-count=10000'] }),
 }
 const chosen = options.systems.map((name) => systems[name])
 await recordParts(options, { folderPrefix: 'floods', tables: floodTables }, (part, reporter) =>
   part === 'fairness'
-    ? compare(options, chosen, options.kinds.map(fairness), reporter)
+    ? withClusters(options, chosen, 3, (clusters) => fairness(clusters, reporter))
     : compare(options, [systems.Quorate], accuracies, reporter),
 )

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { record, type Report } from '../runner/record.ts'
+import { warmOptions } from '../runner/warm-comparison.ts'
 import { withCluster } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { renderLoads } from './large-report.ts'
@@ -20,6 +21,7 @@ const options = parseOptions({
   systems: someOf(['Quorate', 'ZooKeeper', 'Other'], ['Quorate', 'ZooKeeper']),
   other: '',
   settings: '',
+  warmUp: warmOptions.warmUp,
   scale: positive(1),
   limitSeconds: count(90),
   minutes: positive(30),

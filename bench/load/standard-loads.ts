@@ -1,7 +1,10 @@
 /** The mixes of reads and writes that most benchmarks use. "50 × 1" means 50 connections with one request in flight on each. */
-import type { Report } from '../runner/record.ts'
-import type { Cluster } from '../servers/cluster.ts'
-import { cpuUsPerOperation, timedStart, zkbench, type ZkbenchFigures } from './zkbench.ts'
+import type { Reporter } from '../runner/record.ts'
+import type { Figures } from '../runner/results.ts'
+import { compareWarm, type WarmPlan, type Workload } from '../runner/warm-comparison.ts'
+import { type Cluster, withClusters } from '../servers/cluster.ts'
+import type { System } from '../servers/systems.ts'
+import { cpuUsPerOperation, startAll, workloadOf, type ZkbenchFigures } from './zkbench.ts'
 
 export interface Load {
   readonly name: string
@@ -25,26 +28,48 @@ export const unmixedLoads: readonly Load[] = loads.filter(({ reads }) => reads !
 /** With `serializable`, etcd serves reads locally, without asking a quorum, as ZooKeeper does. */
 const common = { size: 1_024, serializable: 1 }
 
-/** Starts the cluster, warms it up, and reports each load and the memory after the last. */
-export async function measureLoads(
-  cluster: Cluster,
-  chosen: readonly Load[],
-  { seconds, warmUp }: { readonly seconds: number; readonly warmUp: number },
-  report: Report,
+export interface LoadComparison {
+  readonly systems: readonly System[]
+  readonly loads: readonly Load[]
+  readonly furtherWorkloads?: (cluster: Cluster) => readonly Workload[]
+}
+
+/** Compares three servers of each system. The case `loaded` has the memory at the end of each round's last load. */
+export function compareLoads(
+  plan: WarmPlan & { readonly scratch: string },
+  { systems, loads: chosen, furtherWorkloads = () => [] }: LoadComparison,
+  reporter: Reporter,
 ): Promise<void> {
-  await timedStart(cluster)
-  report('version', { version: await cluster.version() })
-  await zkbench(cluster, 'load', { ...common, conns: 20, pipeline: 16, reads: 50, secs: warmUp })
-  let last: ZkbenchFigures = {}
-  for (const { name, ...load } of chosen) {
-    last = await zkbench(cluster, 'load', { ...common, ...load, secs: seconds, warm: 0.7 })
-    report(name, {
-      operationsPerSecond: last['ops_s']!,
-      p99Ms: last['p99']! / 1_000,
-      cpuUsPerOperation: cpuUsPerOperation(last),
-      generatorCpus: last['client_cpu_s']! / seconds,
-      otherCpus: last['sys_other_util']!,
-    })
+  return withClusters(plan, systems, 3, async (clusters) => {
+    await startAll(clusters, reporter)
+    const contenders = clusters.map((cluster) =>
+      cluster.contender([
+        ...chosen.map((load, i) =>
+          workloadOf(cluster, { ...common, ...load, ...(i > 0 && { nosetup: 1 }) }, figuresOf),
+        ),
+        ...furtherWorkloads(cluster),
+      ]),
+    )
+    await compareWarm(
+      plan,
+      contenders,
+      (server, repetition) =>
+        (name, { memoryMb, ...figures }) => {
+          const report = reporter(server, repetition)
+          report(name, figures)
+          if (name === chosen.at(-1)!.name) report('loaded', { memoryMb: memoryMb! })
+        },
+    )
+  })
+}
+
+function figuresOf(figures: ZkbenchFigures): Figures {
+  return {
+    operationsPerSecond: figures['ops_s']!,
+    p99Ms: figures['p99']! / 1_000,
+    cpuUsPerOperation: cpuUsPerOperation(figures),
+    generatorCpus: figures['client_util']!,
+    otherCpus: figures['sys_other_util']!,
+    memoryMb: figures['rss_kb']! / 1_024,
   }
-  report('loaded', { memoryMb: last['rss_kb']! / 1_024 })
 }

@@ -4,8 +4,10 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { toArguments } from '../runner/options.ts'
+import type { Reporter } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
+import type { Workload } from '../runner/warm-comparison.ts'
 import type { Cluster } from '../servers/cluster.ts'
 
 /** The numeric fields of the JSON line that zkbench prints. */
@@ -80,9 +82,43 @@ export async function timedStart(
   return figures['last_ms']!
 }
 
+/** Starts one cluster after the other, and reports their versions. */
+export async function startAll(clusters: readonly Cluster[], reporter: Reporter): Promise<void> {
+  for (const cluster of clusters) {
+    await timedStart(cluster)
+    reporter(cluster.system.name)('version', { version: await cluster.version() })
+  }
+}
+
+/**
+ * Runs `zkbench load` with these options. The first run creates the keys, unless `nosetup` is set.
+ * @param figuresOf chooses what the results file keeps
+ */
+export function workloadOf(
+  cluster: Cluster,
+  { name, ...load }: Figures & { readonly name: string },
+  figuresOf: (figures: ZkbenchFigures) => Figures = rateOf,
+): Workload {
+  let nosetup = 0
+  return {
+    name,
+    async run(secs) {
+      // The unmeasured start fills the pipelines.
+      const figures = await zkbench(cluster, 'load', { nosetup, ...load, secs, warm: secs / 3 })
+      nosetup = 1
+      return { rate: figures['ops_s']!, figures: figuresOf(figures) }
+    },
+  }
+}
+
 /** The figures that results files keep of a run of `zkbench load`. */
 export function rateOf(figures: ZkbenchFigures): Figures {
-  return { perSecond: figures['ops_s']!, otherCpus: figures['sys_other_util']! }
+  return {
+    perSecond: figures['ops_s']!,
+    cpuUsPerOperation: cpuUsPerOperation(figures),
+    serverCpus: figures['srv_util']!,
+    otherCpus: figures['sys_other_util']!,
+  }
 }
 
 export function cpuUsPerOperation(figures: ZkbenchFigures): number {

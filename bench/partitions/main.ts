@@ -1,6 +1,7 @@
 /** Measures partitioned ensembles beside unpartitioned ones. bench/README.md describes the parts. */
 import { count, counts, parseOptions, someOf } from '../runner/options.ts'
 import { recordParts } from '../runner/record.ts'
+import { warmOptions } from '../runner/warm-comparison.ts'
 import { balancer } from './balancer.ts'
 import { move } from './move.ts'
 import { type PartName, partitionTables } from './partition-report.ts'
@@ -11,7 +12,7 @@ const parts = { throughput, 'slow-disk': slowDisk, move, balancer, simulation }
 const options = parseOptions({
   only: someOf(Object.keys(parts) as PartName[]),
   seconds: count(2),
-  repetitions: count(3),
+  ...warmOptions,
   nodes: count(100_000),
   groups: counts([1, 4, 16, 64]),
 })

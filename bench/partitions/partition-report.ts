@@ -60,7 +60,8 @@ function figureTable(
 
 function throughputTable(medians: Medians): string {
   const rows = throughputLoads.map(({ name }) => ({ title: name, case: name, figure: 'perSecond' }))
-  return `${medians.conditions}\n\n${medians.table('Requests per second', rows)}`
+  const ratios = medians.relativeTo(accessPatterns.unpartitioned)
+  return `${medians.conditions}\n\n${ratios.table('Requests per second ÷ unpartitioned', rows)}`
 }
 
 function slowDiskTable(medians: Medians): string {

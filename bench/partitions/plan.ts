@@ -1,14 +1,13 @@
 /** What the parts of the partitioning benchmark share. */
 import { timedStart } from '../load/zkbench.ts'
 import type { Reporter } from '../runner/record.ts'
+import type { WarmPlan } from '../runner/warm-comparison.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
 import { quorate, type System, type SystemOptions } from '../servers/systems.ts'
 import { PartitionOperator } from './partition-operator.ts'
 
 /** The options, which bench/README.md describes. */
-export interface Plan {
-  readonly seconds: number
-  readonly repetitions: number
+export interface Plan extends WarmPlan {
   readonly nodes: number
   readonly simulatedGroupCounts: readonly number[]
   readonly scratch: string
@@ -45,6 +44,18 @@ export function withEnsemble(
     if (groups !== undefined) await settle(operator, groups, units)
     await use(cluster, operator)
   })
+}
+
+/** As `withEnsemble`, with one ensemble for each setup. */
+export function withEnsembles(
+  plan: Pick<Plan, 'scratch'>,
+  [setup, ...others]: readonly Setup[],
+  use: (clusters: readonly Cluster[]) => Promise<void>,
+): Promise<void> {
+  if (setup === undefined) return use([])
+  return withEnsemble(plan, setup, (first) =>
+    withEnsembles(plan, others, (rest) => use([first, ...rest])),
+  )
 }
 
 function systemOf(setup: Setup): System {

@@ -1,13 +1,12 @@
 /** The parts that measure request rates. */
 import { slowDiskWrapper } from '../../harness/slow-disk.ts'
-import { cpuUsPerOperation, rateOf, zkbench } from '../load/zkbench.ts'
-import type { Report } from '../runner/record.ts'
+import { workloadOf } from '../load/zkbench.ts'
 import type { Figures } from '../runner/results.ts'
+import { compareWarm, type Contender } from '../runner/warm-comparison.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { accessPatterns, throughputLoads } from './partition-report.ts'
-import { type Part, type Setup, unitPaths, withEnsemble } from './plan.ts'
+import { type Part, type Setup, unitPaths, withEnsembles } from './plan.ts'
 
-const warmUpSeconds = 3
 const slowDiskBytesPerSecond = 250_000
 
 /** What the gateway costs a client that stays in one unit, in both placements of the groups, and one that changes group with every request. */
@@ -21,30 +20,22 @@ export const throughput: Part = async (plan, reporter) => {
     groups: 2,
     settings: [`quorate.partitions.threads=${hasThreads}`],
   })
-  const measure = async (cluster: Cluster, paths: Figures, report: Report): Promise<void> => {
-    const run = (load: Figures) =>
-      zkbench(cluster, 'load', { size: 1_024, keys: 1_000, ...paths, ...load })
-    // Creates the keys and warms up the servers. Each load has paths of its own to compile, on cores that the three servers share.
-    await run({ conns: 50, pipeline: 4, reads: 50, secs: warmUpSeconds })
-    for (const { name: _, ...load } of throughputLoads)
-      if (load.conns > 1) await run({ ...load, secs: plan.seconds, warm: 0, nosetup: 1 })
-    for (const { name, ...load } of throughputLoads) {
-      const figures = await run({ ...load, secs: plan.seconds, warm: 0.3, nosetup: 1 })
-      report(name, { ...rateOf(figures), cpuUs: cpuUsPerOperation(figures) })
-    }
-  }
-  for (let repetition = 1; repetition <= plan.repetitions; repetition++) {
-    await withEnsemble(plan, { units }, (cluster) =>
-      measure(cluster, oneUnit, reporter(unpartitioned, repetition)),
-    )
-    await withEnsemble(plan, partitioned(false), async (cluster) => {
-      await measure(cluster, oneUnit, reporter(staying, repetition))
-      await measure(cluster, bothUnits, reporter(switching, repetition))
-    })
-    await withEnsemble(plan, partitioned(true), (cluster) =>
-      measure(cluster, oneUnit, reporter(threaded, repetition)),
-    )
-  }
+  const setups = [{ units }, partitioned(false), partitioned(true)]
+  await withEnsembles(plan, setups, ([plain, shared, withThreads]) => {
+    const contenders = [
+      contenderOf(unpartitioned, plain!, oneUnit),
+      contenderOf(staying, shared!, oneUnit),
+      contenderOf(switching, shared!, bothUnits),
+      contenderOf(threaded, withThreads!, oneUnit),
+    ]
+    return compareWarm(plan, contenders, reporter)
+  })
+}
+
+function contenderOf(name: string, cluster: Cluster, paths: Figures): Contender {
+  const common = { size: 1_024, keys: 1_000, ...paths }
+  const workloads = throughputLoads.map((load) => workloadOf(cluster, { ...common, ...load }))
+  return cluster.contender(workloads, name)
 }
 
 /** Whether groups add write capacity where each group's log, not the CPU, is the limit. */
@@ -59,16 +50,15 @@ export const slowDisk: Part = async (plan, reporter) => {
     // A direct log writes its last block again for each fsync.
     settings: ['quorate.directLog=false'],
   }
-  for (const [name, setup] of [
-    ['Unpartitioned', slow],
-    ['1 group', { ...slow, groups: 1 }],
-    ['4 groups', { ...slow, groups: 4 }],
-  ] as const)
-    await withEnsemble(plan, setup, async (cluster) => {
-      for (let repetition = 1; repetition <= plan.repetitions; repetition++) {
-        const figures = await zkbench(cluster, 'load', { ...load, secs: 2 * plan.seconds, warm: 1 })
-        const serverCpus = figures['srv_util']!
-        reporter(name, repetition)('writes', { ...rateOf(figures), serverCpus })
-      }
-    })
+  const setups = {
+    Unpartitioned: slow,
+    '1 group': { ...slow, groups: 1 },
+    '4 groups': { ...slow, groups: 4 },
+  }
+  await withEnsembles(plan, Object.values(setups), (clusters) => {
+    const contenders = clusters.map((cluster, i) =>
+      cluster.contender([workloadOf(cluster, { ...load, name: 'writes' })], Object.keys(setups)[i]),
+    )
+    return compareWarm({ ...plan, seconds: 2 * plan.seconds }, contenders, reporter)
+  })
 }

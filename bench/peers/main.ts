@@ -1,32 +1,33 @@
 /** Compares Quorate with Apache ZooKeeper and etcd. bench/README.md describes the method. */
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { loads, measureLoads } from '../load/standard-loads.ts'
+import { compareLoads, loads } from '../load/standard-loads.ts'
 import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
-import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
+import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { recordParts } from '../runner/record.ts'
-import { compare, type Measure } from '../servers/cluster.ts'
+import { warmOptions, type Workload } from '../runner/warm-comparison.ts'
+import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
 import { administeredQuorate, etcd, javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { failover, leaderChanges } from './leader-changes.ts'
 import { peerTables } from './peer-report.ts'
 
 const options = parseOptions({
   only: someOf(['comparison', 'leader-changes']),
-  repetitions: count(3),
-  seconds: positive(3),
-  warmUp: zeroOrMore(15),
+  ...warmOptions,
+  seconds: positive(2),
   nodes: count(1_000_000),
   ...javaOptions,
   etcd: 'etcd',
 })
 
-const throughput: Measure = {
-  clusterSize: 3,
-  async run(cluster, report) {
-    await measureLoads(cluster, loads, options, report)
-    if (cluster.system.name === 'etcd') return
-    const sessions = await zkbench(cluster, 'connect', { conns: 32, secs: options.seconds })
-    report('sessions', { perSecond: sessions['sessions_s']! })
-  },
+/** etcd has no sessions. */
+function sessionWorkloads(cluster: Cluster): readonly Workload[] {
+  const run: Workload['run'] = async (secs) => {
+    const rate = (await zkbench(cluster, 'connect', { conns: 32, secs, warm: secs / 3 }))[
+      'sessions_s'
+    ]!
+    return { rate, figures: { perSecond: rate } }
+  }
+  return cluster.system.name === 'etcd' ? [] : [{ name: 'sessions', run }]
 }
 
 const startUp: Measure = {
@@ -52,13 +53,11 @@ const largeTree: Measure = {
 }
 
 const others = [zooKeeper(options), etcd(options.etcd)]
-await recordParts(options, { folderPrefix: 'peers', tables: peerTables }, (part, reporter) =>
-  part === 'comparison'
-    ? compare(
-        options,
-        [quorate('Quorate'), ...others],
-        [throughput, failover, startUp, largeTree],
-        reporter,
-      )
-    : compare(options, [administeredQuorate('Quorate'), ...others], leaderChanges, reporter),
-)
+const recording = { folderPrefix: 'peers', tables: peerTables }
+await recordParts(options, recording, async (part, reporter) => {
+  if (part === 'leader-changes')
+    return compare(options, [administeredQuorate('Quorate'), ...others], leaderChanges, reporter)
+  const systems = [quorate('Quorate'), ...others]
+  await compareLoads(options, { systems, loads, furtherWorkloads: sessionWorkloads }, reporter)
+  return compare(options, systems, [failover, startUp, largeTree], reporter)
+})

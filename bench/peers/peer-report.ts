@@ -12,16 +12,18 @@ function loadRows(chosen: readonly Load[], figure: string): readonly Figure[] {
   return chosen.map(({ name }) => ({ title: name, case: name, figure }))
 }
 
-export function renderThroughput(medians: Medians, chosen: readonly Load[]): string {
-  const rows = loadRows(chosen, 'operationsPerSecond')
-  return medians.table('Operations per second', rows, { showsRange: true })
-}
-
 /** The tables of throughput and latency, with one row per load. */
-export function renderLoadTables(medians: Medians, chosen: readonly Load[]): readonly string[] {
+export function renderLoadTables(
+  medians: Medians,
+  chosen: readonly Load[],
+  [rateHeading, latencyHeading]: readonly [string, string] = [
+    'Operations per second',
+    'p99 latency, ms',
+  ],
+): readonly string[] {
   return [
-    renderThroughput(medians, chosen),
-    medians.table('p99 latency, ms', loadRows(chosen, 'p99Ms')),
+    medians.table(rateHeading, loadRows(chosen, 'operationsPerSecond'), { showsRange: true }),
+    medians.table(latencyHeading, loadRows(chosen, 'p99Ms')),
   ]
 }
 

@@ -1,5 +1,5 @@
 /** The figures of one results file, reduced over its repetitions, and their Markdown form. */
-import type { Environment, Measurement, ResultLine } from './results.ts'
+import { type Environment, type Measurement, type ResultLine, warmUpCase } from './results.ts'
 
 /** Names one figure of one case. */
 export interface FigureKey {
@@ -19,13 +19,16 @@ export class Medians {
   /** In the order in which they were measured, as are `cases`. */
   readonly servers: readonly string[]
   readonly cases: readonly string[]
+  readonly #warmUps: readonly Measurement[]
   readonly #statedMachine: string | undefined
 
   /** @param statedMachine the machine that the page already names, which `conditions` does not repeat */
   constructor(lines: readonly ResultLine[], statedMachine?: string) {
     this.#statedMachine = statedMachine
     this.environment = lines.find((line) => line.type === 'environment')
-    this.measurements = lines.filter((line) => line.type === 'measurement')
+    const all = lines.filter((line) => line.type === 'measurement')
+    this.#warmUps = all.filter((line) => line.case === warmUpCase)
+    this.measurements = all.filter((line) => line.case !== warmUpCase)
     this.servers = [...new Set(this.measurements.map(({ server }) => server))]
     this.cases = [...new Set(this.measurements.map((line) => line.case))]
   }
@@ -64,12 +67,43 @@ export class Medians {
     return `${cpuCount} cores (${model}, ${memoryGb} GB, Linux ${linux}, Node ${node.slice(1)})`
   }
 
-  /** A caption with the number of repetitions, the machine and the date. */
+  /** A caption with the number of repetitions, the machine, the date and the warm-up. */
   get conditions(): string {
     const repetitions = Math.max(...this.measurements.map(({ repetition }) => repetition))
     const runs = repetitions === 1 ? 'One run' : `Medians of ${repetitions} runs`
     const place = this.machine === this.#statedMachine ? '' : ` on ${this.machine}`
-    return `${runs}${place}, ${this.environment!.startedAt.slice(0, 10)}.`
+    return `${runs}${place}, ${this.environment!.startedAt.slice(0, 10)}. ${this.#warmUpNote}`.trim()
+  }
+
+  get #warmUpNote(): string {
+    const hasColdPeer = this.servers.some(
+      (server) =>
+        /^(?:ZooKeeper|etcd)/.test(server) && !this.#warmUps.some((it) => it.server === server),
+    )
+    if (hasColdPeer || this.#warmUps.some(({ figures }) => figures['hasLevelled'] !== 1))
+      return 'Includes warm-up.'
+    if (this.#warmUps.length === 0) return ''
+    const seconds = this.#warmUps.map(({ figures }) => Math.round(Number(figures['seconds'])))
+    return `Warmed for ${Math.min(...seconds)}–${Math.max(...seconds)} s.`
+  }
+
+  /** The figures of `servers`, each divided by that of `base` in the same round. */
+  relativeTo(
+    base: string,
+    servers: readonly string[] = this.servers.filter((it) => it !== base),
+  ): Medians {
+    const runsOf = (server: string, name: string): readonly Measurement[] =>
+      this.measurements.filter((line) => line.server === server && line.case === name)
+    const divided = (line: Measurement, round: number): Measurement => {
+      const divisors = runsOf(base, line.case)[round]?.figures ?? {}
+      const entries = Object.entries(line.figures)
+        .map(([name, value]) => [name, Number(value) / Number(divisors[name])] as const)
+        .filter(([name, value]) => name !== 'version' && Number.isFinite(value))
+      return { ...line, figures: Object.fromEntries(entries) }
+    }
+    return new Medians(
+      servers.flatMap((server) => this.cases.flatMap((name) => runsOf(server, name).map(divided))),
+    )
   }
 
   /** A table with one row per figure and one column per server. */

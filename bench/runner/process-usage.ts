@@ -1,10 +1,17 @@
-/** The CPU time and memory of this process. */
+/** The CPU time and memory of processes. */
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 
 /** In microseconds, of all threads, including the compiler and the garbage collector. */
 export function cpuUsSince(start: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(start)
   return user + system
+}
+
+/** In milliseconds, since the process started. Linux counts in ticks of 10 ms. */
+export function cpuMsOf(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')
+  return 10 * (Number(fields[11]) + Number(fields[12]))
 }
 
 export function memoryAfterGc(): NodeJS.MemoryUsage {

@@ -4,7 +4,7 @@ import { arch, cpus, platform, release, totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Medians } from './medians.ts'
 import type { CommonOptions } from './options.ts'
-import type { Environment, Figures, ResultLine } from './results.ts'
+import { type Environment, type Figures, type ResultLine, shortcomings } from './results.ts'
 
 export type Report = (name: string, figures: Figures) => void
 export type Reporter = (server: string, repetition?: number) => Report
@@ -53,6 +53,7 @@ export async function record(
     throw error
   }
   process.stdout.write(`${render(new Medians(lines))}\n\n`)
+  for (const reason of shortcomings(lines)) process.stderr.write(`Not published: ${reason}\n`)
   if (!saves) return
   renameSync(partialPath, path)
   process.stderr.write(`The results are in ${path}.\n`)

@@ -1,10 +1,17 @@
 /** The servers of one system during a measurement. The harness starts and stops their processes. */
+import { setTimeout as elapsed } from 'node:timers/promises'
 import { ServerGroup } from '../../harness/server-group.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
+import { sum } from '../runner/medians.ts'
+import { cpuMsOf } from '../runner/process-usage.ts'
 import type { Report, Reporter } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
+import type { Contender, Workload } from '../runner/warm-comparison.ts'
 import { type ConditionOptions, Conditions } from './conditions.ts'
 import type { System } from './systems.ts'
+
+/** Servers are idle once they use no more than a fifth of a core. Heartbeats take less. */
+const idle = { intervalMs: 200, cpuMsMax: 40, waitMsMax: 5_000 }
 
 export class Cluster extends ServerGroup<ServerProcess> {
   readonly system: System
@@ -23,6 +30,21 @@ export class Cluster extends ServerGroup<ServerProcess> {
 
   version(): Promise<string> {
     return this.system.version(this.first)
+  }
+
+  contender(workloads: readonly Workload[], name: string = this.system.name): Contender {
+    return { name, isJvm: this.system.isJvm === true, workloads, settle: () => this.#settle() }
+  }
+
+  /** Waits for compilers, garbage collectors and snapshots. Suspending the servers instead would cause elections. */
+  async #settle(): Promise<void> {
+    await this.system.compact?.(this.first)
+    const cpuMs = (): number => sum(this.running.map(({ pid }) => cpuMsOf(pid)))
+    for (let waitedMs = 0; waitedMs < idle.waitMsMax; waitedMs += idle.intervalMs) {
+      const beforeMs = cpuMs()
+      await elapsed(idle.intervalMs)
+      if (cpuMs() - beforeMs <= idle.cpuMsMax) return
+    }
   }
 
   override async leader(): Promise<ServerProcess | undefined> {
@@ -53,6 +75,19 @@ export async function withCluster<Result>(
   }
 }
 
+/** As `withCluster`, with one cluster of each system. */
+export function withClusters(
+  options: ConditionOptions & { readonly scratch: string },
+  [system, ...others]: readonly System[],
+  size: number,
+  use: (clusters: readonly Cluster[]) => Promise<void>,
+): Promise<void> {
+  if (system === undefined) return use([])
+  return withCluster(options, system, size, (first) =>
+    withClusters(options, others, size, (rest) => use([first, ...rest])),
+  )
+}
+
 export interface Measure {
   readonly clusterSize: number
   /** The setup is too slow for every repetition, so `run` repeats the measurement itself. */
@@ -60,7 +95,7 @@ export interface Measure {
   run(cluster: Cluster, report: Report): Promise<void>
 }
 
-/** Runs every measure on a new cluster of every system. The systems take turns, so that changes in the machine's speed affect all. */
+/** Runs every measure on a new cluster of every system, in turns. Rates are compared with `compareWarm` instead. */
 export async function compare(
   options: { readonly scratch: string; readonly repetitions: number },
   systems: readonly System[],

@@ -14,6 +14,7 @@ import type { Conditions } from './conditions.ts'
 export interface System {
   /** The name in results files and tables. */
   readonly name: string
+  readonly isJvm?: boolean
   /** Writes the files of `size` servers under `directory`, and starts none of them. */
   create(size: number, directory: string, conditions: Conditions): Promise<readonly ServerProcess[]>
   /** What zkbench needs to reach these servers, unless that is the ZooKeeper protocol on their client ports. */
@@ -21,6 +22,8 @@ export interface System {
   isLeader(server: ServerProcess): Promise<boolean>
   /** Returns a function that moves the leadership to `successor`. Absent if the system has no such command. */
   prepareTransfer?(leader: ServerProcess, successor: ServerProcess): Promise<() => Promise<unknown>>
+  /** Discards old revisions, in a system that would otherwise keep them all. */
+  compact?(server: ServerProcess): Promise<void>
   version(server: ServerProcess): Promise<string>
   /** The fsyncs of the server's log since it started. */
   fsyncCount(server: ServerProcess): Promise<number>
@@ -81,7 +84,10 @@ export function zooKeeper(
 ): System {
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
   const command = [java, `-Xmx${options.heapMb ?? 1_000}m`, '-cp', apacheClasspath, main]
-  return zooKeeperCompatible('ZooKeeper', command, /version: ([\d.]+\d)/, options)
+  return {
+    ...zooKeeperCompatible('ZooKeeper', command, /version: ([\d.]+\d)/, options),
+    isJvm: true,
+  }
 }
 
 function zooKeeperCompatible(
@@ -159,6 +165,12 @@ export function etcd(
       const status = await etcdCall(successor, 'maintenance/status')
       const targetID = (status as { header: { member_id: string } }).header.member_id
       return () => etcdCall(leader, 'maintenance/transfer-leadership', { targetID })
+    },
+    async compact(server) {
+      // etcd refuses to compact a revision twice, so this makes a new one.
+      const put = await etcdCall(server, 'kv/put', { key: btoa('compacted') })
+      const { revision } = (put as { header: { revision: string } }).header
+      await etcdCall(server, 'kv/compaction', { revision, physical: true })
     },
     version: async () =>
       /Version: (\S+)/.exec(await runChecked([program, '--version']))?.[1] ?? 'unknown',

@@ -1,6 +1,7 @@
 /** Measures both storage modes beside Apache ZooKeeper, etcd and Valkey. bench/README.md describes the parts. */
 import { count, counts, parseOptions, someOf } from '../runner/options.ts'
 import { recordParts } from '../runner/record.ts'
+import { warmOptions } from '../runner/warm-comparison.ts'
 import { javaOptions } from '../servers/systems.ts'
 import { limit } from './limit.ts'
 import { cached, durable } from './rates.ts'
@@ -18,7 +19,7 @@ const options = parseOptions({
   valueBytes: count(4_096),
   keys: count(50_000),
   seconds: count(3),
-  repetitions: count(2),
+  ...warmOptions,
   ...javaOptions,
   etcd: 'etcd',
   valkey: '',

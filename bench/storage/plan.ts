@@ -1,17 +1,16 @@
 /** What the parts of the storage benchmark share. */
 import type { Reporter } from '../runner/record.ts'
+import type { WarmPlan } from '../runner/warm-comparison.ts'
 import { type JavaOptions, quorate, type System, type SystemOptions } from '../servers/systems.ts'
 
 /** The options, which bench/README.md describes. */
-export interface Plan extends JavaOptions {
+export interface Plan extends JavaOptions, WarmPlan {
   readonly nodes: readonly number[]
   readonly cacheMb: number
   readonly limitMb: number
   readonly treeMb: number
   readonly valueBytes: number
   readonly keys: number
-  readonly seconds: number
-  readonly repetitions: number
   readonly scratch: string
   readonly etcd: string
   /** The directory of Valkey's programs; empty for the PATH. */

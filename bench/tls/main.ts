@@ -4,18 +4,17 @@ import { join } from 'node:path'
 import { DevelopmentCa } from '@quorate/server'
 import { freePort } from '../../harness/ports.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
-import { measureLoads, unmixedLoads } from '../load/standard-loads.ts'
-import { count, parseOptions, positive, zeroOrMore } from '../runner/options.ts'
+import { compareLoads, unmixedLoads } from '../load/standard-loads.ts'
+import { parseOptions, positive } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
-import { compare, type Measure } from '../servers/cluster.ts'
+import { warmOptions } from '../runner/warm-comparison.ts'
 import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems.ts'
 import { renderTlsTable } from './tls-report.ts'
 
 const options = parseOptions({
-  repetitions: count(2),
-  seconds: positive(3),
-  warmUp: zeroOrMore(12),
+  ...warmOptions,
+  seconds: positive(2),
   ...javaOptions,
 })
 
@@ -63,12 +62,8 @@ function overTls(system: System): System {
 const systems = [
   overTls(quorate('Quorate', { settings })),
   overTls(zooKeeper(options, { settings })),
-  { ...quorate('Quorate without TLS'), version: () => Promise.resolve('') },
+  quorate('Quorate without TLS'),
 ]
-const throughput: Measure = {
-  clusterSize: 3,
-  run: (cluster, report) => measureLoads(cluster, unmixedLoads, options, report),
-}
 await record(options, { folder: 'tls', render: renderTlsTable }, (reporter) =>
-  compare(options, systems, [throughput], reporter),
+  compareLoads(options, { systems, loads: unmixedLoads }, reporter),
 )

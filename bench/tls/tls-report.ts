@@ -1,8 +1,24 @@
 /** The table of the comparison with TLS. */
 import { unmixedLoads } from '../load/standard-loads.ts'
-import { renderThroughput } from '../peers/peer-report.ts'
-import type { Medians } from '../runner/medians.ts'
+import { type Medians, table } from '../runner/medians.ts'
 
 export function renderTlsTable(medians: Medians): string {
-  return `${medians.conditions}\n\n${renderThroughput(medians, unmixedLoads)}`
+  const [own, other, plain] = medians.servers as [string, string, string]
+  const shares = medians.relativeTo(plain)
+  const rows = unmixedLoads.map(({ name }) => {
+    const rate = { case: name, figure: 'operationsPerSecond' }
+    return [
+      name,
+      medians.withRange(own, rate),
+      medians.withRange(other, rate),
+      shares.withRange(own, rate),
+    ]
+  })
+  const heading = [
+    'Operations per second',
+    medians.label(own),
+    medians.label(other),
+    'Quorate, TLS ÷ plaintext',
+  ]
+  return `${medians.conditions}\n\n${table([heading, ...rows])}`
 }

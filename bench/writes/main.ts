@@ -2,11 +2,17 @@
 import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
-import { cpuUsPerOperation, rateOf, timedStart, zkbench } from '../load/zkbench.ts'
+import { rateOf, timedStart, workloadOf } from '../load/zkbench.ts'
 import { median } from '../runner/medians.ts'
 import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
-import { record, type Reporter, rounds } from '../runner/record.ts'
-import { type Cluster, withCluster } from '../servers/cluster.ts'
+import { record } from '../runner/record.ts'
+import {
+  compareWarm,
+  type Contender,
+  warmOptions,
+  type Workload,
+} from '../runner/warm-comparison.ts'
+import { type Cluster, withClusters } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { renderWriteTable } from './write-report.ts'
 
@@ -31,7 +37,7 @@ const options = parseOptions({
   loads: someOf(Object.keys(loads) as (keyof typeof loads)[]),
   pairs: count(6),
   seconds: positive(2),
-  warmUp: zeroOrMore(10),
+  warmUp: warmOptions.warmUp,
   size: zeroOrMore(1_024),
   ...javaOptions,
 })
@@ -56,35 +62,30 @@ async function writeLightly(cluster: Cluster, done: AbortSignal): Promise<number
   return median(latenciesMs)!
 }
 
-async function measure(
-  place: string,
-  clusters: readonly Cluster[],
-  reporter: Reporter,
-): Promise<void> {
-  for (const cluster of clusters) await timedStart(cluster)
-  // In turns, so that neither system has been idle for longer than the other.
-  for (const [cluster] of rounds(4, clusters))
-    await zkbench(cluster, 'load', {
-      ...writes,
-      ...loads['20x64'],
-      warm: 0,
-      secs: options.warmUp / 4,
-    })
-  for (const name of options.loads)
-    for (const [cluster, pair] of rounds(options.pairs, clusters)) {
+function besideLightWriter(cluster: Cluster, workload: Workload): Workload {
+  return {
+    name: workload.name,
+    async run(seconds) {
       const done = new AbortController()
-      const load = { ...writes, ...loads[name], nosetup: 1, warm: 0.7, secs: options.seconds }
-      const [figures, lightMs] = await Promise.all([
-        zkbench(cluster, 'load', load).finally(() => done.abort()),
-        name.endsWith('+light') ? writeLightly(cluster, done.signal) : undefined,
+      const [{ rate, figures }, lightMs] = await Promise.all([
+        workload.run(seconds).finally(() => done.abort()),
+        writeLightly(cluster, done.signal),
       ])
-      reporter(cluster.system.name, pair)(`${place}, ${name}`, {
-        version: await cluster.version(),
-        ...rateOf(figures),
-        cpuUsPerWrite: cpuUsPerOperation(figures),
-        ...(lightMs !== undefined && { lightMs }),
-      })
-    }
+      return { rate, figures: { ...figures, lightMs } }
+    },
+  }
+}
+
+async function start(place: string, cluster: Cluster): Promise<Contender> {
+  await timedStart(cluster)
+  const version = await cluster.version()
+  return cluster.contender(
+    options.loads.map((name) => {
+      const load = { name: `${place}, ${name}`, ...writes, ...loads[name] }
+      const workload = workloadOf(cluster, load, (figures) => ({ version, ...rateOf(figures) }))
+      return name.endsWith('+light') ? besideLightWriter(cluster, workload) : workload
+    }),
+  )
 }
 
 await record(
@@ -93,11 +94,10 @@ await record(
   async (reporter) => {
     for (const place of options.only) {
       const setup = { ...options, ...places[place] }
-      await withCluster(setup, own, setup.servers, (first) =>
-        withCluster(setup, other, setup.servers, (second) =>
-          measure(place, [first, second], reporter),
-        ),
-      )
+      await withClusters(setup, [own, other], setup.servers, async (clusters) => {
+        const contenders = await Promise.all(clusters.map((cluster) => start(place, cluster)))
+        await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
+      })
     }
   },
 )

@@ -1,18 +1,22 @@
 /** The table of the `writes` benchmark. */
-import { median, type Medians, table } from '../runner/medians.ts'
+import { type Medians, table } from '../runner/medians.ts'
 
-export function renderWriteTable(medians: Medians): string {
+/** Omits the loads for which `peers` and `storage` give the manual's figure. */
+export function renderPublishedWrites(medians: Medians): string {
+  const cases = medians.cases.filter((name) => !/^(?:local|standalone), (?:50x1|20x64)$/.test(name))
+  return renderWriteTable(medians, cases)
+}
+
+export function renderWriteTable(
+  medians: Medians,
+  cases: readonly string[] = medians.cases,
+): string {
   const [own, other] = medians.servers as [string, string]
-  const rows = medians.cases.map((name) => {
-    const valuesOf = (server: string): number[] =>
-      medians.measurements
-        .filter((it) => it.server === server && it.case === name)
-        .map(({ figures }) => figures['perSecond'] as number)
-    const ratio = median(valuesOf(own).map((rate, pair) => rate / valuesOf(other)[pair]!))!
-    const rates = [own, other].map((server) =>
-      medians.withRange(server, { case: name, figure: 'perSecond' }),
-    )
-    return [name, ...rates, ratio.toFixed(2)]
+  const ratios = medians.relativeTo(other)
+  const rows = cases.map((name) => {
+    const rate = { case: name, figure: 'perSecond' }
+    const rates = [own, other].map((server) => medians.withRange(server, rate))
+    return [name, ...rates, ratios.median(own, rate)?.toFixed(2) ?? '–']
   })
   const heading = ['Writes per second', medians.label(own), medians.label(other), 'Median ratio']
   return `${medians.conditions}\n\n${table([heading, ...rows])}`
