@@ -44,6 +44,8 @@ export class QuorumContact {
   readonly #beatsMax: number
   /** For each recently connected server. */
   readonly #heardByServerId = new Map<number, Heard>()
+  /** The contacts since the last one with a quorum, including those of learners that have left. */
+  readonly #contactMsByServerId = new Map<number, number>()
   #beat = 0
   #beatMs: number
   #contactMs: number
@@ -85,14 +87,15 @@ export class QuorumContact {
    */
   update(): number {
     const { serverId, clock, contacts, isQuorum } = this.#parts
-    const newestFirst = contacts()
-      .map((it) => ({ serverId: it.serverId, lastContactMs: this.#contactMsOf(it) }))
-      .toSorted((a, b) => b.lastContactMs - a.lastContactMs)
+    const latest = this.#contactMsByServerId
+    for (const it of contacts())
+      latest.set(it.serverId, Math.max(this.#contactMsOf(it), latest.get(it.serverId) ?? -Infinity))
+    latest.set(serverId, clock.nowMs)
     const heard = new Set<number>()
-    for (const contact of [{ serverId, lastContactMs: clock.nowMs }, ...newestFirst]) {
-      if (contact.lastContactMs <= this.#contactMs) break
-      heard.add(contact.serverId)
-      if (isQuorum((id) => heard.has(id))) this.#contactMs = contact.lastContactMs
+    for (const [heardId, contactMs] of [...latest].toSorted((a, b) => b[1] - a[1])) {
+      heard.add(heardId)
+      if (contactMs <= this.#contactMs) latest.delete(heardId)
+      else if (isQuorum((id) => heard.has(id))) this.#contactMs = contactMs
     }
     return this.#contactMs
   }

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { engineDefaults, MajorityQuorums } from '@quorate/consensus'
+import { heartbeatTiming } from '../../src/parts/liveness/heartbeats.ts'
+import { QuorumContact } from '../../src/parts/liveness/quorum-contact.ts'
+
+test('the last messages of learners count together, although they leave one by one', () => {
+  const clock = { nowMs: 0 }
+  const quorums = new MajorityQuorums([1, 2, 3, 4, 5])
+  const learners = [2, 3, 4].map((serverId) => ({
+    serverId,
+    lastContactMs: 0,
+    receivedBytes: 0,
+    hasHeartbeats: false,
+  }))
+  const contact = new QuorumContact({
+    serverId: 1,
+    clock,
+    timing: heartbeatTiming(engineDefaults),
+    contacts: () => learners,
+    isQuorum: (isIn) => quorums.isQuorum(isIn),
+  })
+  const contactsMs = [500, 510, 520].map((atMs) => {
+    learners[0].lastContactMs = clock.nowMs = atMs
+    const contactMs = contact.update()
+    learners.shift()
+    return contactMs
+  })
+  assert.deepEqual(contactsMs, [0, 500, 510])
+})
