@@ -48,7 +48,7 @@ interface Session {
  *    applied that transaction, and the new leader would accept a delayed write from the resumed connection.
  *
  * A local session that reconnects to its server is exempt from 1 and 2. It does not involve the leader, so its earlier requests may still
- * arrive.
+ * arrive. So is a close that an Apache ZooKeeper learner forwards, which `apache-learners` requires to succeed.
  */
 export class SessionMoves implements Checker {
   readonly name = 'session-moves'
@@ -66,6 +66,7 @@ export class SessionMoves implements Checker {
     'released',
     'resumed',
     'proposed',
+    'zabPacketSent',
   ]
   readonly #cursor: CommittedCursor
   readonly #leaders = new Set<string>()
@@ -108,6 +109,12 @@ export class SessionMoves implements Checker {
           observation.connection,
         )
         return undefined
+      case 'zabPacketSent': {
+        const { isApache, isFromLearner, subject } = observation
+        if (isApache && isFromLearner && subject?.op === OpCode.closeSession)
+          this.#session(subject.session).connectionByXid.delete(subject.cxid)
+        return undefined
+      }
       case 'arrived': {
         const { connection, isFromDialler } = observation
         if (!isFromDialler && !this.#welcomedAtUs.has(connection))
