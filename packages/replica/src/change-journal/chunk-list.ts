@@ -149,19 +149,23 @@ export class ChunkList {
     this.prefetch(next.filter(({ content }) => content === undefined))
   }
 
-  /** Undefined if the chunk is lost. */
-  contentOf(chunk: Chunk): ChunkContent | undefined {
+  /**
+   * Undefined if the chunk is lost.
+   * @param scratch supplies the buffer for a read from the disk, whose result is then not cached
+   */
+  contentOf(chunk: Chunk, scratch?: (length: number) => Uint8Array): ChunkContent | undefined {
     if (chunk.content !== undefined || chunk.place === undefined) return chunk.content
-    const bytes = this.#parts.files!.read(chunk)
+    const bytes = this.#parts.files!.read(chunk, scratch?.(chunk.length))
     this.readCount++
     this.readBytes += chunk.length
-    chunk.content = bytes && readChunkContent(bytes, chunk, this.#parts.platform)
-    if (chunk.content === undefined) this.#lose(chunk, 'a file is damaged or cannot be read')
-    else {
+    const content = bytes && readChunkContent(bytes, chunk, this.#parts.platform)
+    if (content === undefined) this.#lose(chunk, 'a file is damaged or cannot be read')
+    else if (scratch === undefined) {
+      chunk.content = content
       this.cache(chunk)
       this.#evictWritten(chunk)
     }
-    return chunk.content
+    return content
   }
 
   /** The values that the chunk has borrowed. Undefined if they cannot be read. */

@@ -55,6 +55,8 @@ export class JournalReader {
   previousValueEnd = -1
   /** Where {@link nextChange} continues. It may be set to an earlier value within the entry. */
   nextChangeAt = 0
+  /** See `ChunkList.contentOf`. */
+  scratch: ((length: number) => Uint8Array) | undefined
   readonly #chunks: ChunkList
   readonly #step: 1 | -1
   readonly #needsValue: PathTest | undefined
@@ -235,7 +237,7 @@ export class JournalReader {
     }
     if (chunk.content === undefined) this.scannedBytes += chunk.length - chunk.entriesEnd
     chunks.readAhead(chunk, this.#step)
-    const content = chunks.contentOf(chunk)
+    const content = chunks.contentOf(chunk, this.scratch)
     if (content === undefined) return this.#end(true)
     this.#chunk = chunk
     this.#content = content

@@ -20,6 +20,8 @@ export class ReplayCheck {
   /** Stands at the next expected entry. Undefined until the tree has reached a position of the journal. */
   #reader: JournalReader | undefined
   #hasExpected = false
+  /** One buffer serves all chunks. Otherwise a load would turn the whole journal into garbage. */
+  #buffer = new Uint8Array(0)
 
   constructor(chunks: ChunkList) {
     this.#chunks = chunks
@@ -30,6 +32,7 @@ export class ReplayCheck {
     if (this.#reader === undefined) {
       if (!this.#chunks.has(before)) return !wasExact || after.zxid <= this.#chunks.begin.zxid
       this.#reader = new JournalReader(this.#chunks, before.zxid, 1)
+      this.#reader.scratch = (length) => this.#bufferFor(length)
       this.#hasExpected = this.#reader.nextEntry()
     }
     const reader = this.#reader
@@ -38,5 +41,10 @@ export class ReplayCheck {
     if (!isSamePosition(reader.position, after) || reader.timeMs !== timeMs) return false
     this.#hasExpected = reader.nextEntry()
     return true
+  }
+
+  #bufferFor(length: number): Uint8Array {
+    if (length > this.#buffer.length) this.#buffer = new Uint8Array(2 * length)
+    return this.#buffer
   }
 }

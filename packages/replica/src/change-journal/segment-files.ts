@@ -123,14 +123,14 @@ export class SegmentFiles {
   }
 
   /** Undefined after an error. */
-  read(chunk: Chunk): Uint8Array | undefined {
-    return this.#attempt(() => this.readFrom(this.view ?? this.#parts.disk, chunk))
+  read(chunk: Chunk, buffer?: Uint8Array): Uint8Array | undefined {
+    return this.#attempt(() => this.readFrom(this.view ?? this.#parts.disk, chunk, buffer))
   }
 
   /** Like {@link read}, but it throws the disk's errors. */
-  readFrom(disk: Disk, { place, length }: Chunk): Uint8Array {
+  readFrom(disk: Disk, { place, length }: Chunk, buffer?: Uint8Array): Uint8Array {
     return readFile(disk, this.#pathOf(place!.segment), (file) =>
-      readSpan(file, place!.offset, length),
+      readSpan(file, place!.offset, length, buffer),
     )
   }
 
@@ -334,7 +334,11 @@ export class SegmentFiles {
   }
 }
 
-function readSpan(file: DiskFile, offset: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(length)
+function readSpan(
+  file: DiskFile,
+  offset: number,
+  length: number,
+  bytes: Uint8Array = new Uint8Array(length),
+): Uint8Array {
   return bytes.subarray(0, file.read(bytes, 0, length, offset))
 }

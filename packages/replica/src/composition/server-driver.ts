@@ -17,8 +17,10 @@ import type { ReplicaReport } from '../driver-port.ts'
 
 /** Is notified of every step of a replica's history. Bytes are valid during the call. */
 export interface HistoryObserver {
-  /** Whether `applied` is skipped for replayed transactions, so that a load need not keep copies of them. Default false. */
+  /** Whether `applied` is skipped for replayed transactions, which a load must otherwise keep in memory until it ends. Default false. */
   readonly ignoresReplay?: boolean
+  /** A load has just replayed this transaction. The load may still fail, or start again from an earlier checkpoint. */
+  replaying?(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
   /** The transaction `bytes[start, end)` was appended to the log. */
   appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
   /** The transaction was applied to the tree: on delivery or, with `isReplay`, during a load. */

@@ -56,6 +56,8 @@ export class EnsembleDeployment implements Deployment {
       ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
+      // The engine copies them, and both copies must fit.
+      recentBytesMax: parts.engine.commitLogBytesMax && parts.engine.commitLogBytesMax / 2,
       keepsEpochFiles: parts.consensus === 'zab',
       // With a damaged store, wait for a leader's snapshot only if the other servers form a quorum. Otherwise fail; a restart retries.
       awaitsLostState: parts.peers.memberships.committed.quorums.isQuorum(

@@ -28,6 +28,8 @@ export interface DiskHistoryOptions extends LoadPacing {
   readonly platform: Platform
   /** Transactions kept in `DiskHistory.recent` (`commitLogCount`). */
   readonly recentCountMax: number
+  /** The most memory that they take. Default: 32 MiB. */
+  readonly recentBytesMax?: number | undefined
   readonly logOptions?: Partial<TxnLogOptions>
   /** Options for the snapshot that the first startup writes. */
   readonly snapshotOptions?: Partial<SnapshotWriterOptions>
@@ -60,12 +62,4 @@ export interface DiskHistoryOptions extends LoadPacing {
   readonly awaitsLostState?: boolean
   /** Is notified of each change to this history, except for the transactions that are applied while the server leads or follows. */
   readonly observer?: HistoryObserver | undefined
-}
-
-/** Decides which of the replayed transactions a load keeps in memory. */
-export function loaderOptionsOf({ recentCountMax, observer }: DiskHistoryOptions): {
-  readonly recentCountMax: number
-  readonly keepsAll: boolean
-} {
-  return { recentCountMax, keepsAll: observer !== undefined && observer.ignoresReplay !== true }
 }

@@ -174,6 +174,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   ticked(): void {
+    // The engine has its own copy, and this one is useless once the log has grown.
+    if ((this.#recent.at(-1)?.zxid ?? Infinity) < this.lastZxid) this.#recent = []
     this.#keeper.flusher?.ticked()
     this.changeJournal?.ticked()
   }

@@ -18,7 +18,7 @@ import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
-import { type DiskHistoryOptions, loaderOptionsOf } from './disk-history-options.ts'
+import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
@@ -71,8 +71,8 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   }
 
   start(done: () => void): void {
-    const { treeOptions, observer } = this.#options
-    const loader = new HistoryLoader(treeOptions, loaderOptionsOf(this.#options))
+    const { observer } = this.#options
+    const loader = new HistoryLoader(this.#options)
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
     recover(options, (error, recovery) => {
       if (recovery === undefined) return this.#fail(error ?? new Error('recovery returned no data'))

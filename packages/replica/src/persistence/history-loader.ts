@@ -3,25 +3,25 @@ import type { RecoveryTarget } from '@quorate/log'
 import type { Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import { Tree, type TreeOptions } from '@quorate/tree'
+import type { DiskHistoryOptions } from './disk-history-options.ts'
+import { ObservedReplay } from './observed-replay.ts'
 import { RecentProposals } from './recent-proposals.ts'
 
 export class HistoryLoader implements RecoveryTarget {
   readonly #treeOptions: TreeOptions
-  readonly #recentCountMax: number
-  readonly #keepsAll: boolean
-  #tree: Tree | undefined
   readonly #recent: RecentProposals
-  readonly #all: Proposal[] = []
+  readonly #observed: ObservedReplay
+  #tree: Tree | undefined
 
-  /** @param options `keepsAll` must be set if {@link replayed} will be read */
   constructor(
-    treeOptions: TreeOptions,
-    options: { readonly recentCountMax: number; readonly keepsAll: boolean },
+    options: Pick<
+      DiskHistoryOptions,
+      'treeOptions' | 'recentCountMax' | 'recentBytesMax' | 'observer'
+    >,
   ) {
-    this.#treeOptions = treeOptions
-    this.#recentCountMax = options.recentCountMax
-    this.#keepsAll = options.keepsAll
-    this.#recent = new RecentProposals(options.recentCountMax)
+    this.#treeOptions = options.treeOptions
+    this.#recent = new RecentProposals(options)
+    this.#observed = new ObservedReplay(options.observer)
   }
 
   /** The tree, which has at least the system nodes. */
@@ -39,7 +39,7 @@ export class HistoryLoader implements RecoveryTarget {
   }
 
   get replayed(): readonly Proposal[] {
-    return this.#all
+    return this.#observed.kept
   }
 
   newLoader(): ReturnType<Tree['loader']> {
@@ -49,9 +49,7 @@ export class HistoryLoader implements RecoveryTarget {
 
   replay(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     this.tree.apply(bytes, start, end)
-    if (this.#recentCountMax === 0 && !this.#keepsAll) return
-    const proposal = { zxid, bytes: bytes.slice(start, end) }
-    if (this.#keepsAll) this.#all.push(proposal)
-    this.#recent.add(proposal)
+    this.#recent.add(zxid, bytes, start, end)
+    this.#observed.add(zxid, bytes, start, end)
   }
 }

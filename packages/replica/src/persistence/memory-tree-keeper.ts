@@ -9,7 +9,7 @@ import {
 } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import { type DiskHistoryOptions, loaderOptionsOf } from './disk-history-options.ts'
+import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import type { HistoryLogOptions } from './history-log-reader.ts'
@@ -75,7 +75,7 @@ export class MemoryTreeKeeper implements TreeKeeper {
   }
 
   #recover(options: DiskHistoryOptions, done: (result: LoadedTree | Error) => void): void {
-    const loader = new HistoryLoader(options.treeOptions, loaderOptionsOf(options))
+    const loader = new HistoryLoader(options)
     recover({ ...options, target: loader }, (error, recovery) => {
       if (this.#isAbandoned) return
       if (recovery === undefined) return done(error ?? new Error('recovery returned no data'))

@@ -214,6 +214,14 @@ test('a replay does not bring back changes that have expired', () => {
   assert.deepEqual(server.journal.begin, begin)
 })
 
+test('a load does not cache the chunks that it compares with the log', () => {
+  const server = new JournalServer({ cacheBytes: 10_000_000 })
+  for (const write of [create('/a'), ...writes(600)]) server.commit(write)
+  server.killAndStart()
+  const { diskBytes, memoryBytes } = server.journal.status()
+  assert.ok(memoryBytes < diskBytes / 2, `${memoryBytes} of ${diskBytes} bytes`)
+})
+
 test('the files and the memory stay within their limits', () => {
   const server = new JournalServer({ bytesMax: 32_000 })
   server.commit(create('/a'))

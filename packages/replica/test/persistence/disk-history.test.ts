@@ -52,6 +52,28 @@ test('what was synced is there after a crash, with the newest transactions in me
   assert.deepEqual(history.replayed.replayedCount, 30)
 })
 
+test('each load reports its replay, and keeps a bounded part of it until the log grows', () => {
+  const disk = new MemoryDisk()
+  started(disk).log(proposals(1, range(1, 30)))
+  const zxids: Zxid[] = []
+  const observer = {
+    ignoresReplay: true,
+    replaying: (zxid: Zxid) => void zxids.push(zxid),
+    applied: () => assert.fail('the log was kept'),
+    appended() {},
+    synced() {},
+    loaded() {},
+  }
+  const { history } = started(disk, { observer, recentCountMax: 30, recentBytesMax: 500 })
+  history.truncate(makeZxid(1, 20), assert.ok)
+  history.ticked()
+  assert.equal(zxids.length, 30 + 20)
+  assert.equal(history.recent.at(-1)?.bytes.buffer.byteLength, 500)
+  for (const one of proposals(1, [21])) history.append(one)
+  history.ticked()
+  assert.deepEqual(history.recent, [])
+})
+
 test('neither a transaction nor an epoch reaches the disk before earlier membership changes', () => {
   const disk = new MemoryDisk()
   const { history, membershipWrites } = started(disk)

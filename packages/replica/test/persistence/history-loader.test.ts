@@ -13,7 +13,7 @@ function setData(zxid: number, data: Uint8Array): Uint8Array {
 }
 
 test('loading large transactions keeps no more in memory than a leader would send from memory', () => {
-  const loader = new HistoryLoader(treeOptions, { recentCountMax: 500, keepsAll: false })
+  const loader = new HistoryLoader({ treeOptions, recentCountMax: 500 })
   const data = new Uint8Array(1_000_000)
   for (let zxid = 1; zxid <= 100; zxid++) {
     const bytes = setData(zxid, data)

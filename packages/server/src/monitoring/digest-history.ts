@@ -21,7 +21,10 @@ export class DigestHistory {
     this.add([zxid, view.getBigInt64(end - digestLength)])
   }
 
+  /** A load can return to an earlier zxid. The entries from there on are then dropped. */
   add(digest: Digest): void {
+    if (digest[0] <= (this.#entries.last?.[0] ?? -1))
+      for (const entry of this.take()) if (entry[0] < digest[0]) this.#entries.add(entry)
     this.#entries.add(digest)
   }
 
@@ -46,12 +49,11 @@ export interface ObservedHistoryOptions {
 
 /** Feeds the proposal sizes and tree digests that the four-letter words report. */
 export class ObservedHistory implements HistoryObserver {
-  readonly ignoresReplay: boolean
+  readonly ignoresReplay = true
   readonly #options: ObservedHistoryOptions
 
   constructor(options: ObservedHistoryOptions) {
     this.#options = options
-    this.ignoresReplay = options.ensemble === undefined
   }
 
   appended(_zxid: Zxid, _bytes: Uint8Array, start: number, end: number): void {
@@ -60,6 +62,10 @@ export class ObservedHistory implements HistoryObserver {
 
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     this.#options.digests?.record(zxid, bytes, start, end)
+  }
+
+  replaying(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#options.ensemble !== undefined) this.applied(zxid, bytes, start, end)
   }
 
   synced(): void {}

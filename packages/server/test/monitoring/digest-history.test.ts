@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { DigestHistory } from '../../src/monitoring/digest-history.ts'
+import { DigestHistory, ObservedHistory } from '../../src/monitoring/digest-history.ts'
 
 function txn(digest: bigint): Uint8Array {
   const bytes = Buffer.alloc(40)
@@ -19,6 +19,15 @@ describe('DigestHistory', () => {
         [256, -256n],
       ],
     )
+  })
+
+  it('lists a zxid once if a load replays it again, and needs no copy of the log', () => {
+    const digests = new DigestHistory()
+    const observer = new ObservedHistory({ digests, ensemble: { appended() {} } })
+    for (const zxid of [128, 256, 384]) observer.applied(zxid, txn(1n), 0, 40)
+    observer.replaying(256, txn(2n), 0, 40)
+    assert.equal(digests.entries().join(' '), '128,1 256,2')
+    assert.ok(observer.ignoresReplay)
   })
 
   it('forgets the oldest', () => {

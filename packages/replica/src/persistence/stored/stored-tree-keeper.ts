@@ -1,5 +1,4 @@
 /** Keeps the tree in a store. It opens the store for each load, and closes it before the log is truncated, replaced or closed. */
-import type { Proposal } from '@quorate/consensus'
 import {
   adoptStore,
   type Done,
@@ -23,9 +22,10 @@ import {
 import { adoptReceivedStore } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import { type DiskHistoryOptions, loaderOptionsOf } from '../disk-history-options.ts'
+import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.ts'
 import type { HistoryLogOptions } from '../history-log-reader.ts'
+import { ObservedReplay } from '../observed-replay.ts'
 import { RecentProposals } from '../recent-proposals.ts'
 import type { LoadedTree, TreeKeeper } from '../tree-keeper.ts'
 import type { FileSpool } from './files/file-spool.ts'
@@ -92,20 +92,13 @@ export class StoredTreeKeeper implements TreeKeeper {
   }
 
   load(progressed: (() => void) | undefined, done: (result: LoadedTree | Error) => void): void {
-    const { recentCountMax, keepsAll } = loaderOptionsOf(this.#options)
-    const recent = new RecentProposals(recentCountMax)
-    const replayed: Proposal[] = []
-    const keepRecent = (zxid: Zxid, bytes: Uint8Array, start: number, end: number): void =>
-      recent.add({ zxid, bytes: bytes.slice(start, end) })
-    const keepReplayed = (zxid: Zxid, bytes: Uint8Array, start: number, end: number): void => {
-      if (zxid <= (replayed.at(-1)?.zxid ?? -1)) replayed.length = 0
-      replayed.push({ zxid, bytes: bytes.slice(start, end) })
-    }
+    const recent = new RecentProposals(this.#options)
+    const observed = new ObservedReplay(this.#options.observer)
     const options = {
       ...this.#options,
       ...this.#loads.pacing(progressed),
-      logged: recentCountMax > 0 ? keepRecent : undefined,
-      replayed: keepsAll ? keepReplayed : undefined,
+      logged: recent.add.bind(recent),
+      replayed: observed.add.bind(observed),
       keptZxid: this.#host.keptZxid,
       flushing: (flushed: () => void) => this.#host.flushJournal(flushed),
     }
@@ -120,7 +113,7 @@ export class StoredTreeKeeper implements TreeKeeper {
       }
       this.#open = open
       this.#startFlushing(open, result.replayedCount)
-      done({ tree: open.tree, recovery: result, recent: recent.newest(), replayed })
+      done({ tree: open.tree, recovery: result, recent: recent.newest(), replayed: observed.kept })
     })
   }
 

@@ -1,0 +1,23 @@
+/** Passes the transactions that one load replays to the history's observer. */
+import type { Proposal } from '@quorate/consensus'
+import type { Zxid } from '@quorate/protocol'
+import type { HistoryObserver } from '../composition/server-driver.ts'
+
+export class ObservedReplay {
+  /** For `HistoryObserver.applied`, once the load has succeeded. Empty with `ignoresReplay`. */
+  readonly kept: Proposal[] = []
+  readonly #observer: HistoryObserver | undefined
+
+  constructor(observer: HistoryObserver | undefined) {
+    this.#observer = observer
+  }
+
+  add(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#observer === undefined) return
+    this.#observer.replaying?.(zxid, bytes, start, end)
+    if (this.#observer.ignoresReplay === true) return
+    // The load has fallen back to a checkpoint.
+    if (zxid <= (this.kept.at(-1)?.zxid ?? -1)) this.kept.length = 0
+    this.kept.push({ zxid, bytes: bytes.slice(start, end) })
+  }
+}
