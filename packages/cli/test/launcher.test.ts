@@ -121,6 +121,25 @@ describe('the launcher', () => {
     }
   })
 
+  it("sizes each thread's heap by the machine on Linux, unless the user has chosen a size", () => {
+    const machine = join(scratch, 'machine.cjs')
+    writeFileSync(
+      machine,
+      `Object.defineProperty(process, 'platform', { value: 'linux' })
+      require('os').totalmem = () => 3000 * 2 ** 20
+      process.constrainedMemory = () => 2 ** 27`,
+    )
+    const program = `
+      import { getHeapStatistics } from 'node:v8'
+      import { isMainThread, Worker } from 'node:worker_threads'
+      console.log('%s', 100 * Math.floor(getHeapStatistics().heap_size_limit / 2 ** 20 / 100))
+      if (isMainThread) new Worker(new URL(import.meta.url))`
+    const args = ['--require', machine, install({ program }), 'server']
+    assert.equal(launch(process.execPath, args).stdout, '1500\n1500\n')
+    const env = { NODE_OPTIONS: '--max_old_space_size=300' }
+    assert.equal(launch(process.execPath, args, { env }).stdout, '300\n300\n')
+  })
+
   it('says in one sentence which Node it needs', () => {
     const { status, stderr } = launch(install({ oldestNode: '999.0' }))
     assert.equal(

@@ -448,6 +448,8 @@ export class Server implements RunningServer {
 
   /** A member opens its ports before it loads its data, and a standalone server afterwards, as in Apache ZooKeeper. */
   async #open(reloader: ServerOptions['reloader']): Promise<void> {
+    // The monitor also frees the garbage of the load.
+    this.#memory.start()
     await this.#ensemble?.openPorts(this.#clientPort)
     await this.#recover()
     if (this.#ensemble === undefined) this.#bound = await this.#clientPort.listen()
@@ -458,7 +460,7 @@ export class Server implements RunningServer {
     // Also on a full disk: purging may free the space that the server is waiting for.
     this.#files.snapshots.purger.start(this.#driver.replica.changeJournal)
     for (const agent of [this.operations.autopilot, this.operations.load]) agent?.start()
-    for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.start()
+    this.operations.loadHistory.start()
     this.#ticker = new Ticker({
       intervalMs: tickerIntervalMs(this.#config),
       ticked: () => {
@@ -550,5 +552,6 @@ export class Server implements RunningServer {
     await this.#files.close(this.#driver.replica)
     if (this.#ownsSecurity) this.#security.close()
     this.#lock?.release()
+    await this.#memory.limitRead
   }
 }

@@ -60,7 +60,11 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
   app.removeContentTypeParser('text/plain')
   app.decorate('authenticator', new Authenticator(context))
   app.addHook('onRequest', async (request) => checkRouteAccess(request))
-  const unread = new UnreadReplies(memoryBudgetOf(context.config).httpBytes, context.log)
+  const unread = new UnreadReplies(
+    () =>
+      (context.operations()?.memory?.pressure.budget ?? memoryBudgetOf(context.config)).httpBytes,
+    context.log,
+  )
   app.decorate('unreadReplies', unread)
   app.addHook('onSend', (request, reply, payload, done) => {
     // The socket keeps both the text and its encoded copy.

@@ -19,21 +19,21 @@ interface Backlog {
 }
 
 export class UnreadReplies {
-  readonly #bytesMax: number
+  readonly #bytesMax: () => number
   readonly #log: LogSink<LogCode>
   /** The reader that has waited longest comes first. */
   readonly #backlogsByReader = new Map<Reader, Backlog>()
   readonly #known = new WeakSet<Reader>()
   #bytes = 0
 
-  constructor(bytesMax: number, log: LogSink<LogCode>) {
+  constructor(bytesMax: () => number, log: LogSink<LogCode>) {
     this.#bytesMax = bytesMax
     this.#log = log
   }
 
   /** Whether the lower bound is exceeded. New streams are refused then. */
   get isCrowded(): boolean {
-    return this.#exceeds(Math.min(this.#bytesMax / 2, stalledBytesMax))
+    return this.#exceeds(Math.min(this.#bytesMax() / 2, stalledBytesMax))
   }
 
   /** Counts `bytes` until the returned function is called, once, or the connection closes. */
@@ -42,7 +42,7 @@ export class UnreadReplies {
     const backlog = this.#backlogsByReader.get(reader) ?? this.#add(reader)
     backlog.bytes += bytes
     this.#bytes += bytes
-    while (this.#exceeds(this.#bytesMax)) this.#close(this.#backlogsByReader.keys().next().value!)
+    while (this.#exceeds(this.#bytesMax())) this.#close(this.#backlogsByReader.keys().next().value!)
     return () => {
       if (this.#backlogsByReader.get(reader) !== backlog) return
       backlog.bytes -= bytes

@@ -7,7 +7,7 @@ import { UnreadReplies } from '../../src/app/unread-replies.ts'
 const log = { write() {} }
 
 it('closes the reader that has waited longest when the bound is exceeded, but never the last', () => {
-  const unread = new UnreadReplies(100, log)
+  const unread = new UnreadReplies(() => 100, log)
   const [quick, slow, large] = [new Socket(), new Socket(), new Socket()]
   const release = unread.hold(quick, 40)
   unread.hold(slow, 40)
@@ -22,7 +22,7 @@ it('closes the reader that has waited longest when the bound is exceeded, but ne
 
 it('closes stalled readers only while they are crowded, and forgets those that leave', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] })
-  const unread = new UnreadReplies(100, log)
+  const unread = new UnreadReplies(() => 100, log)
   const readers = [new Socket(), new Socket(), new Socket(), new Socket()]
   for (const reader of readers) unread.hold(reader, 20)
   await once(readers.pop()!.destroy(), 'close')

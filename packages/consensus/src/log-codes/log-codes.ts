@@ -170,6 +170,7 @@ const table = {
   WATCH_LIMIT_REACHED: { area: 'clients', level: 'warn', meaning: 'A watch on a long path was refused (logged once per connection), or a connection was closed because its watches could not be restored.', action: 'Use shorter paths or raise `quorate.longWatchPathBytes`. After `MEMORY_FULL`, free or add memory.' },
   MEMORY_LOW: { area: 'clients', level: 'warn', meaning: 'The server uses 80% of its memory budget, or of the usable JavaScript heap.', action: 'Delete nodes, move clients to other servers, or add memory.' },
   MEMORY_FULL: { area: 'clients', level: 'error', meaning: 'Memory use has reached 90%, and the server refuses new load until it falls.', action: 'Proceed as for `MEMORY_LOW`.' },
+  MEMORY_BUDGET_CHANGED: { area: 'clients', level: 'info', meaning: 'The memory limit of the container or machine has changed, and the memory budget with it.' },
   MEMORY_RECOVERED: { area: 'clients', level: 'info', meaning: 'Memory has been freed after `MEMORY_FULL` or `MEMORY_LOW`.' },
   ACCESS_CHANGED: { area: 'clients', level: 'info', meaning: 'Changed users and grants now apply.' },
   ACCESS_UNREADABLE: { area: 'clients', level: 'error', meaning: 'The stored users and grants cannot be read, so the server gives nodes only to superusers.', action: 'Upgrade the server, or delete `/zookeeper/cluster/access` as a superuser.' },

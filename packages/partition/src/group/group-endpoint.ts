@@ -78,7 +78,7 @@ class EndpointCore implements GroupMode, ChannelHost {
   readonly platform: Platform
   readonly replica: ServerReplica
   readonly queries: AnyQueries
-  readonly queuedBytesTotalMax: number
+  queuedBytesTotalMax: number
   served: ServedGroup | undefined
   readonly #parts: GroupEndpointParts
   readonly #clock: Clock
@@ -265,6 +265,8 @@ class EndpointCore implements GroupMode, ChannelHost {
   #scheduleTick(): void {
     this.#tickTimer ??= this.#clock.after(tickMs, () => {
       this.#tickTimer = undefined
+      this.queuedBytesTotalMax =
+        this.#parts.parts.options.memory?.outputBytes ?? this.queuedBytesTotalMax
       this.served?.expire()
       for (const channel of this.#channels) channel.ticked(tickMs)
       if (this.served !== undefined || this.#channels.size > 0) this.#scheduleTick()

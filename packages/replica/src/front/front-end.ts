@@ -158,6 +158,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
 
   /** Call it every half tick, before sessions are expired. */
   ticked(): void {
+    this.#unread.bytesMax = this.#options.memory?.outputBytes ?? this.#unread.bytesMax
     for (const connection of this.#unread.takers())
       if (connection.flow.isBacklogged && connection.sessionId !== 0n && !connection.isClosed) {
         this.#backend.backlogShrank(connection)
@@ -349,13 +350,13 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   /** The connection's input or unread output has grown. It may drop any connection, including this one. */
   boundMemory(connection: Connection): void {
     if (connection.flow.isClosed) return
-    const { queuedReplyBytesMax, queuedBytesTotalMax } = this.#options
+    const { queuedReplyBytesMax } = this.#options
     const bytes = Math.max(connection.memoryBytes, connection.link.queuedBytes)
     // A lane reports output that its gateway has, and counts, already.
     if (bytes <= queuedReplyBytesMax && (bytes <= countedBytesMin || connection.link.lane)) return
     this.#unread.grew(connection)
     for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
-      this.#dropSlow(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
+      this.#dropSlow(it, `all clients together exceed the limit of ${this.#unread.bytesMax}`)
   }
 
   #flushPostponed(countMax: number): void {

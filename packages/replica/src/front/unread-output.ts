@@ -29,7 +29,7 @@ interface Backlog {
 const fewBacklogsMax = 64
 
 export class UnreadOutput<Connection extends UnreadConnection> {
-  readonly #bytesMax: number
+  bytesMax: number
   readonly #backlogs = new Map<Connection, Backlog>()
   #bytes = 0
   /** The growth since the backlogs were last ranked, and their order while victims are chosen, with the worst last. */
@@ -37,7 +37,7 @@ export class UnreadOutput<Connection extends UnreadConnection> {
   #ranking: (readonly [Connection, Backlog])[] = []
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
   }
 
   /** Output was added for a client that has a backlog. */
@@ -66,8 +66,8 @@ export class UnreadOutput<Connection extends UnreadConnection> {
 
   /** The client to disconnect next; undefined if the total is within the limit. Forget each one, and ask until there is none. */
   victim(): Connection | undefined {
-    if (this.#bytes > this.#bytesMax && this.#ranking.length === 0) this.#rank()
-    if (this.#bytes <= this.#bytesMax) this.#ranking.length = 0
+    if (this.#bytes > this.bytesMax && this.#ranking.length === 0) this.#rank()
+    if (this.#bytes <= this.bytesMax) this.#ranking.length = 0
     const connection = this.#ranking.pop()?.[0]
     if (connection === undefined) return undefined
     // A single reply may exceed the limit while no other client has a backlog.
@@ -96,11 +96,11 @@ export class UnreadOutput<Connection extends UnreadConnection> {
   }
 
   #rank(): void {
-    if (this.#backlogs.size > fewBacklogsMax && this.#grownBytes < this.#bytesMax / fewBacklogsMax)
+    if (this.#backlogs.size > fewBacklogsMax && this.#grownBytes < this.bytesMax / fewBacklogsMax)
       return
     this.#measureAll()
     this.#grownBytes = 0
-    if (this.#bytes > this.#bytesMax)
+    if (this.#bytes > this.bytesMax)
       this.#ranking = [...this.#backlogs].toSorted(([, a], [, b]) => compare(b, a)).toReversed()
   }
 

@@ -6,6 +6,8 @@ export interface MemoryPressure {
   readonly fullCount: number
   /** How much a replica's watches may still grow while the memory is full. */
   readonly watchReserveBytes: number
+  /** The current share for unread output. It replaces the option `queuedBytesTotalMax`. */
+  readonly outputBytes?: number
   /** Counts a refusal. */
   refused(): void
 }

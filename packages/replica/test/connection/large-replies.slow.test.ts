@@ -215,6 +215,18 @@ test('at the total limit, a stalled client is disconnected before one that reads
   assert.deepEqual([stalled.isClosed, reading.isClosed, late.isClosed], [true, false, false])
 })
 
+test('the total limit follows the memory budget', () => {
+  const memory = { isFull: false, fullCount: 0, watchReserveBytes: 0, outputBytes: 0, refused() {} }
+  const world = worldWithLongList({ memory })
+  const openCounts = [5_000_000, 1_000_000].map((bytes) => {
+    memory.outputBytes = bytes
+    world.replica.ticked()
+    return [1, 2, 3, 4].map(() => askForList(world)).filter(({ isClosed }) => !isClosed).length
+  })
+  assert.equal(openCounts[0], 4)
+  assert.ok(openCounts[1] <= 1)
+})
+
 test('one reply may exceed the total limit, but only one', () => {
   const world = worldWithLongList({ queuedBytesTotalMax: 1_000_000 })
   const first = askForList(world)

@@ -1,8 +1,8 @@
 /** The memory budget of a server, and the shares of it that bound its queues and caches (ADR 0058). */
-import { totalmem } from 'node:os'
 import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from '@quorate/config'
 import type { LogSink } from '../logging/server-log.ts'
+import { memoryLimitBytes } from './memory-limit.ts'
 import { heapBytesMax } from './process-memory.ts'
 
 const mebibyte = 1_048_576
@@ -26,16 +26,13 @@ export interface MemoryBudget {
   readonly watchReserveBytes: number
 }
 
-let machineBytes: number | undefined
-
+/** Without `memoryBytesMax`, the result changes with the process's memory limit. */
 export function memoryBudgetOf({
   memoryBytesMax,
   partitions,
   juteMaxBuffer,
 }: Pick<ServerConfig, 'memoryBytesMax' | 'partitions' | 'juteMaxBuffer'>): MemoryBudget {
-  // Without a limit, the constrained memory is 0 or nearly 2^64.
-  machineBytes ??= Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity)
-  const totalBytes = memoryBytesMax ?? machineBytes
+  const totalBytes = memoryBytesMax ?? memoryLimitBytes()
   const groups = partitions?.groups ?? 0
   const replicaCount = 1 + (groups === 'auto' ? partitions!.groupsMax : groups)
   const share = (divisor: number, mebibytesMax = Infinity): number =>

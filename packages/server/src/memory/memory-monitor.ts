@@ -4,10 +4,12 @@
  * 1. Garbage is not load: the level rises only after memory has been reclaimed, unless there is no time left for that.
  * 2. The level falls at a lower share than it rises at, so it does not flap.
  * 3. Far from its limits, the monitor takes one sample per second and reclaims nothing.
+ * 4. Unless the budget is configured, it follows the process's memory limit, which is read in the background.
  */
 import type { LogCode } from '@quorate/consensus'
 import type { LogSink } from '../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf } from './memory-budget.ts'
+import { refreshMemoryLimit } from './memory-limit.ts'
 import { type MemoryGauge, processMemory } from './process-memory.ts'
 import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
 
@@ -19,6 +21,7 @@ const [sampleMsMin, sampleMsMax] = [20, 1_000]
 /** Unless the memory has grown by `reclaimGrowthShare`, a reclaim waits this many times as long as the last one took. */
 const reclaimPauseFactors = { low: 200, full: 10 }
 const reclaimGrowthShare = 0.025
+const limitIntervalMs = 1_000
 
 export interface MonitorParts {
   readonly config: Parameters<typeof memoryBudgetOf>[0]
@@ -30,10 +33,12 @@ export interface MonitorParts {
 }
 
 export class MemoryMonitor {
-  readonly budgetBytes: number
   readonly pressure: SharedPressure
   /** What counted against the budget at the last sample. */
   usedBytes = 0
+  /** Resolves when the monitor has no file call in flight. */
+  limitRead: Promise<void> = Promise.resolve()
+  readonly #config: MonitorParts['config']
   readonly #log: LogSink<LogCode>
   readonly #gauge: MemoryGauge
   readonly #isGroup: boolean
@@ -43,18 +48,23 @@ export class MemoryMonitor {
   #isReclaiming = false
   /** The sum of the sampling intervals, which is all the clock that the monitor needs. */
   #elapsedMs = 0
+  #limitReadAtMs = 0
   #reclaimed = { share: 0, atMs: 0, durationMs: 0 }
 
   constructor({ config, slots, log, gauge = processMemory }: MonitorParts) {
-    const budget = memoryBudgetOf(config)
-    this.budgetBytes = budget.totalBytes
+    this.#config = config
     this.#isGroup = slots !== undefined
-    this.pressure = new SharedPressure(budget, slots)
+    this.pressure = new SharedPressure(memoryBudgetOf(config), slots)
     this.#log = log
     this.#gauge = gauge
   }
 
+  get budgetBytes(): number {
+    return this.pressure.budget.totalBytes
+  }
+
   start(): void {
+    if (this.#config.memoryBytesMax === undefined) this.#followLimit()
     const { share, freeBytes } = this.#sample(false)
     if (this.#isReclaimDue(share)) void this.#reclaim()
     const idleMs = Math.min(Math.max(freeBytes / growthBytesPerMs, sampleMsMin), sampleMsMax)
@@ -67,6 +77,21 @@ export class MemoryMonitor {
     this.#isStopped = true
     clearTimeout(this.#timer)
     this.#setLevel('ok')
+  }
+
+  /** Adopts the limit that the process read last. */
+  updateBudget(): void {
+    const budget = memoryBudgetOf(this.#config)
+    if (budget.totalBytes === this.budgetBytes || this.#isStopped) return
+    const message = `The memory limit has changed, so the memory budget is ${inMebibytes(budget.totalBytes)} instead of ${inMebibytes(this.budgetBytes)}.`
+    if (!this.#isGroup) this.#log.write({ level: 'info', code: 'MEMORY_BUDGET_CHANGED', message })
+    this.pressure.budget = budget
+  }
+
+  #followLimit(): void {
+    if (this.#isGroup || this.#elapsedMs - this.#limitReadAtMs < limitIntervalMs) return
+    this.#limitReadAtMs = this.#elapsedMs
+    this.limitRead = refreshMemoryLimit().then(() => this.updateBudget())
   }
 
   #isReclaimDue(share: number): boolean {

@@ -1,5 +1,6 @@
 /** The memory level of one server, in memory that its threads share. The highest level of any thread applies to all. */
 import type { MemoryPressure } from '@quorate/replica/internal'
+import type { MemoryBudget } from './memory-budget.ts'
 
 /** At `low` the server warns, and at `full` it also refuses new load. */
 export type MemoryLevel = 'ok' | 'low' | 'full'
@@ -8,16 +9,24 @@ export type MemoryLevel = 'ok' | 'low' | 'full'
 const Slot = { low: 0, full: 1, fullCount: 2, refusedCount: 3 } as const
 
 export class SharedPressure implements MemoryPressure {
-  readonly watchReserveBytes: number
+  budget: MemoryBudget
   /** Pass it to the constructor on another thread. */
   readonly slots: Uint32Array
 
   constructor(
-    { watchReserveBytes }: Pick<MemoryPressure, 'watchReserveBytes'>,
+    budget: MemoryBudget,
     slots: Uint32Array = new Uint32Array(new SharedArrayBuffer(16)),
   ) {
-    this.watchReserveBytes = watchReserveBytes
+    this.budget = budget
     this.slots = slots
+  }
+
+  get watchReserveBytes(): number {
+    return this.budget.watchReserveBytes
+  }
+
+  get outputBytes(): number {
+    return this.budget.outputBytes
   }
 
   get isFull(): boolean {

@@ -179,17 +179,18 @@ export class GroupServer {
     const { config } = this.#setup
     const { replica } = this.#driver
     const startedAtMs = performance.now()
+    // The server's own monitor watches the main thread's heap.
+    if (!isMainThread) this.#memory.start()
     replica.start(() => {
       if (this.#isStopping) return
       this.#isRecovered = true
       this.#meters.recoveryMs = Math.round(performance.now() - startedAtMs)
       this.#reports.recovered(config.dataDir, { lastZxid: replica.lastZxid })
       this.#files.snapshots.purger.start(replica.changeJournal)
-      // The server's own monitor watches the main thread's heap.
-      if (!isMainThread) this.#memory.start()
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
         ticked: () => {
+          this.#memory.updateBudget()
           this.#driver.ticked()
           this.enter(() => this.#reportFigures())
         },

@@ -87,8 +87,9 @@ export class ReleaseOrder {
 
   hold(lane: GroupLane, held: Held): void {
     const { options, held: total } = this.#session.shared
+    const totalBytesMax = options.memory?.outputBytes ?? options.queuedBytesTotalMax
     // Above the total limit, a connection may still hold one item.
-    const bytesMax = total.bytes > options.queuedBytesTotalMax ? 0 : options.queuedBytesMax
+    const bytesMax = total.bytes > totalBytesMax ? 0 : options.queuedBytesMax
     if (this.#heldBytes > bytesMax) {
       const reason = `${this.#heldBytes} bytes of replies and events are waiting for another group, and ${total.bytes} for all clients together`
       return this.#session.drop('GROUP_UNAVAILABLE', reason)

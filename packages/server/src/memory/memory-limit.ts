@@ -1,0 +1,65 @@
+/** The most memory that the kernel lets this process use: the machine's, or its control group's limit. All threads share the figure. */
+import { readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { totalmem } from 'node:os'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { CgroupLimit, type FileReads } from './cgroup-limit.ts'
+
+const limitKey = 'quorate.memoryLimitBytes'
+/** Holds 0 until the limit has been read. */
+const limit =
+  (getEnvironmentData(limitKey) as BigInt64Array | undefined) ??
+  new BigInt64Array(new SharedArrayBuffer(8))
+setEnvironmentData(limitKey, limit)
+
+const unavailableCodes = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED'])
+const cgroup = new CgroupLimit()
+let machineBytes: number | undefined
+let refreshing: Promise<void> | undefined
+
+/** Only the first call in a process reads files. A server makes it before it opens its ports. */
+export function memoryLimitBytes(): number {
+  if (Atomics.load(limit, 0) === 0n) {
+    const reads = updateLimit()
+    for (let step = reads.next(); step.done !== true;) step = reads.next(textOrEmpty(step.value))
+  }
+  return Number(Atomics.load(limit, 0))
+}
+
+/** Reads the limit again, on one thread of the pool at a time. Never rejects. */
+export function refreshMemoryLimit(): Promise<void> {
+  return (refreshing ??= refresh().finally(() => (refreshing = undefined)))
+}
+
+async function refresh(): Promise<void> {
+  try {
+    const reads = updateLimit()
+    for (let step = reads.next(); step.done !== true;)
+      step = reads.next(await readFile(step.value, 'utf8').catch(emptyIfUnavailable))
+  } catch {
+    // A temporary failure, such as a lack of file descriptors, must not lift the limit.
+  }
+}
+
+function* updateLimit(): FileReads<void> {
+  let bytes = (machineBytes ??= totalmem() || Number.MAX_SAFE_INTEGER)
+  if (process.platform === 'linux') {
+    // A virtual machine or a system container can be resized too.
+    const kibibytes = Number(/^MemTotal:\s+(\d+)/m.exec(yield '/proc/meminfo')?.[1])
+    bytes = Math.min(1_024 * kibibytes || bytes, yield* cgroup.read())
+  }
+  Atomics.store(limit, 0, BigInt(Math.ceil(bytes)))
+}
+
+function textOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+function emptyIfUnavailable(error: NodeJS.ErrnoException): string {
+  if (unavailableCodes.has(error.code ?? '')) return ''
+  throw error
+}
