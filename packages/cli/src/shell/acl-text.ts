@@ -11,16 +11,19 @@ const letters: readonly (readonly [string, number])[] = [
 ]
 
 /**
+ * Ignores empty entries and white space among the permissions, which scripts leave when they build a list.
+ *
  * Compatibility: zkCli ends an entry at every comma, even within a certificate subject, and applies the entries that it can read. Here a
  * subject stays whole, and one invalid entry fails the list.
  * @throws CommandError
  */
 export function parseAcl(text: string): readonly Acl[] {
+  if (isBlank(text))
+    throw new CommandError(`The ACL "${text}" has no entry of the form scheme:id:perm`)
   return entriesOf(text).map((entry) => {
     const first = entry.indexOf(':')
     const last = entry.lastIndexOf(':')
-    if (first === last)
-      throw new CommandError(`${entry || 'An empty entry'} does not have the form scheme:id:perm`)
+    if (first === last) throw new CommandError(`${entry} does not have the form scheme:id:perm`)
     const id = { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) }
     return { perms: parsePerms(entry.slice(last + 1)), id }
   })
@@ -28,7 +31,7 @@ export function parseAcl(text: string): readonly Acl[] {
 
 /** Reads the last words of a shell command. Ignoring a second word would apply a part of what the user typed. */
 export function parseAclWords([text, ...surplus]: readonly string[]): readonly Acl[] {
-  if (surplus.length === 0) return parseAcl(text!)
+  if (surplus.every(isBlank)) return parseAcl(text!)
   throw new CommandError(
     `Expected one ACL, but found ${surplus.length + 1} words. Separate entries with commas, and quote text that contains spaces.`,
   )
@@ -61,7 +64,11 @@ function entriesOf(text: string): readonly string[] {
     entries.push(
       continuesSubject(entries.at(-1) ?? '', piece) ? `${entries.pop()},${piece}` : piece,
     )
-  return entries
+  return entries.filter((entry) => !isBlank(entry))
+}
+
+function isBlank(text: string): boolean {
+  return /^[\s,]*$/.test(text)
 }
 
 /** In a distinguished name (RFC 2253), a comma is escaped, is quoted, or precedes an attribute such as `O=`. No scheme has an equals sign. */
@@ -71,7 +78,7 @@ function continuesSubject(entry: string, piece: string): boolean {
   if (/\\$|="[^"]*$/.test(entry.replaceAll(/\\./g, '_'))) return true
   const attribute = attributeOf(piece)
   // `x509:CN=a:r,CN=b:r` is a list whose second entry lacks its scheme.
-  return attribute !== undefined && !(attribute === firstAttribute && /:[cdrwa]+$/.test(entry))
+  return attribute !== undefined && !(attribute === firstAttribute && /:[cdrwa\s]+$/.test(entry))
 }
 
 function attributeOf(text: string): string | undefined {
@@ -80,7 +87,7 @@ function attributeOf(text: string): string | undefined {
 
 function parsePerms(text: string): number {
   let perms = 0
-  for (const letter of text) {
+  for (const letter of text.replaceAll(/\s/g, '')) {
     const bit = letters.find(([known]) => known === letter)?.[1]
     if (bit === undefined) throw new CommandError(`Unknown perm type: ${letter}`)
     perms |= bit

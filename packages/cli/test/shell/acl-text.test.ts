@@ -14,6 +14,7 @@ const ids = [
   ['x509', 'CN=app, O=Example'],
   ['x509', 'CN=app,O=Example\\, Inc.'],
   ['x509', 'CN=app,O="Example, Inc."'],
+  ['x509', 'CN=app,O="a,, ,b"'],
   ['x509', 'CN=a\\,world:anyone,O=b\\\\'],
   ['x509', 'CN=system:node:a,O=system:nodes'],
   ['x509', 'CN=app+UID=7,1.2.840.113549.1.9.1=#1603614062'],
@@ -29,10 +30,27 @@ it('any list of entries is read back from its text', () => {
   )
 })
 
+it('empty entries and white space after the permissions are ignored', () => {
+  const filler = fc.string({ unit: fc.constantFrom(',', ' ', '\t', '\r', '\n') })
+  const entries = fc.array(fc.tuple(fc.constantFrom(...ids), filler), { minLength: 1 })
+  fc.assert(
+    fc.property(fc.array(filler), entries, (blanks, list) => {
+      const texts = list.map(([{ scheme, id }, end]) => `${scheme}:${id}:r${end}`)
+      assert.deepEqual(
+        parseAclWords([[...blanks, ...texts].join(','), ...blanks]),
+        list.map(([id]) => ({ perms: 1, id })),
+      )
+    }),
+  )
+})
+
 it('one invalid entry fails the whole list', () => {
   for (const text of [
     '',
-    'world:anyone:r,',
+    ',',
+    ' , ',
+    'x509:CN=a:r ,CN=b:r',
+    'x509:CN=app,,O=Example:r',
     'world:anyone:r,bad',
     'bad,world:anyone:r',
     'world:anyone:rq',
