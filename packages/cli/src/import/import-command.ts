@@ -9,7 +9,7 @@ import { withInputFile } from '../backup/piped-input.ts'
 import type { ExportedNode } from '../export/export-format.ts'
 import { ExportFile, type Outline, parentOf } from './export-file.ts'
 import { type ImportArguments, importSyntax } from './import-arguments.ts'
-import { MissingSequences, sequenceAfter } from './sequence-counters.ts'
+import { MissingSequences, sequenceAfter } from './missing-sequences.ts'
 import { hasCode, nodeExists, SubtreeWriter } from './subtree-writer.ts'
 import { startProgress } from '../terminal/progress.ts'
 
@@ -28,6 +28,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
         options.existing,
         (digest ?? sasl ?? tls?.cert) !== undefined,
       )
+      const sequences = new MissingSequences(outline)
       const total = outline.childCountByPath.size
       const progress = startProgress('Importing')
       try {
@@ -37,7 +38,6 @@ async function work(path: string, options: ImportArguments, messages: Messages):
             `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
           )
         await createAncestors(writer, root, options, messages)
-        const sequences = new MissingSequences(outline)
         for (const node of file.nodes()) {
           if (writer.failure !== undefined) break
           await writer.write(
@@ -58,10 +58,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
         await writer.finish()
         progress.end()
       }
-      for (const low of writer.lowCounters)
-        messages.warn(
-          `Could not restore the sequence counter of ${low.path}, so new sequential nodes there may fail or sort before old ones. ${low.reason}`,
-        )
+      warnOfCounters(writer, sequences, messages)
       if (writer.failure !== undefined) throw incomplete(writer, options)
       const verb = options.existing === 'overwrite' ? 'overwrote' : 'kept'
       const others =
@@ -136,8 +133,23 @@ async function createAncestors(
   { say }: Messages,
 ): Promise<void> {
   const path = parentOf(root)
-  if (await writer.writeAncestor({ path, acl, sequence: sequenceAfter(root, false) }))
+  if (await writer.writeAncestor({ path, acl, sequence: sequenceAfter(root) }))
     say(`Created the missing parent ${path} with ${acl ? 'the given' : 'an open'} ACL.`)
+}
+
+function warnOfCounters(
+  { lowCounters }: SubtreeWriter,
+  { doubtfulPaths }: MissingSequences,
+  messages: Messages,
+): void {
+  for (const low of lowCounters)
+    messages.warn(
+      `Could not restore the sequence counter of ${low.path}, so new sequential nodes there may fail or sort before old ones. ${low.reason}`,
+    )
+  if (doubtfulPaths.length > 0)
+    messages.warn(
+      `Below ${counted(doubtfulPaths.length, 'node')}, names such as ${doubtfulPaths[0]} seem to end in a time or an ID, and did not raise the sequence counter. If they are sequential nodes, add "sequence" with the next number to their parent in the file, and repeat the import with --existing skip.`,
+    )
 }
 
 /** The counters for a file of version 1 are only guessed from names, so a warning is enough there. */

@@ -4,10 +4,9 @@
  * for each missing number.
  */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
-import { sequenceMarker, sequenceMax } from '@quorate/tree/internal'
+import { sequenceMarker } from '@quorate/tree/internal'
 import type { Client } from '../connection/tool-session.ts'
-import { type ExportedNode, sequenceOf } from '../export/export-format.ts'
-import { type Outline, parentOf } from './export-file.ts'
+import { sequenceOf } from '../export/export-format.ts'
 import type { WriteLimits } from './write-limits.ts'
 
 export interface CounterLimits extends WriteLimits {
@@ -19,36 +18,6 @@ const stepsPerTransactionMax = 250
 const stepBytes = 65
 /** These concern one node, and do not end the import. */
 const refusals = new Set(['NoAuth', 'QuotaExceeded', 'NodeExists', 'NoChildrenForEphemerals'])
-
-/** The counter that a node's name implies for its parent, or 0. @param isGuessed whether a number that may be a time or an ID counts */
-export function sequenceAfter(path: string, isGuessed: boolean): number {
-  const [digits] = (isGuessed ? /(?:00\d{8}|(?<!\d|--)\d{10})$/ : /00\d{8}$/).exec(path) ?? []
-  return digits !== undefined && Number(digits) < sequenceMax ? Number(digits) + 1 : 0
-}
-
-/** Finds the counters that creating the nodes of a file leaves too low. */
-export class MissingSequences {
-  readonly #outline: Outline
-  readonly #impliedByPath = new Map<string, number>()
-
-  constructor(outline: Outline) {
-    this.#outline = outline
-    for (const path of outline.childCountByPath.keys()) {
-      const implied = sequenceAfter(path, outline.version === 1)
-      if (implied > (this.#impliedByPath.get(parentOf(path)) ?? 0))
-        this.#impliedByPath.set(parentOf(path), implied)
-    }
-  }
-
-  /** @returns the counter to raise the node's to, or 0 */
-  of({ path, type, sequence = 0 }: ExportedNode): number {
-    const childCount = this.#outline.childCountByPath.get(path) ?? 0
-    // The server would delete an empty container that has had a child.
-    if (type === 'container' && childCount === 0) return 0
-    const wanted = Math.max(sequence, this.#impliedByPath.get(path) ?? 0)
-    return wanted > childCount ? wanted : 0
-  }
-}
 
 /**
  * Never lowers a counter.

@@ -56,7 +56,10 @@ for (const [at, [version, name, next]] of (
   [
     [1, 'job-0000000041', 42],
     [1, 'host70000000041', 42],
-    [1, 'job-1500000000', 1_500_000_001],
+    [1, 'host70012345678', 12_345_679],
+    [1, 'job-0150000000', 150_000_001],
+    [1, 'at-1790098765432', 1],
+    [2, 'at-1790098765432', 1],
     [1, 'id-9999999999', 1],
     [1, 'at-1791234567890', 1],
     [2, 'job-0000000041', 42],
@@ -67,6 +70,45 @@ for (const [at, [version, name, next]] of (
     assert.equal(await imported(version, [{ path: `/q${at}` }, { path: `/q${at}/${name}` }]), '')
     assert.equal(await nextIn(`/q${at}`), next)
   })
+
+for (const [at, [names, next]] of (
+  [
+    [['run-1798675200'], 1],
+    [['1798675200', '1798675201'], 2],
+    [['hour-2026123114', 'job-0000000041'], 42],
+  ] as const
+).entries())
+  it(`does not mistake ${names[0]} for a sequential node, unless the file is given a counter`, async () => {
+    const path = `/times${at}`
+    const children = names.map((name) => ({ path: `${path}/${name}` }))
+    assert.match(await imported(1, [{ path }, ...children]), new RegExp(`${names[0]} .*"sequence"`))
+    assert.equal(await nextIn(path), next)
+    assert.equal(await imported(1, [{ path, sequence: 2_100_000_000 }, ...children]), '')
+    assert.equal(await nextIn(path), 2_100_000_000)
+  })
+
+it('passes the items of a queue whose numbers have outgrown their padding', async () => {
+  const paths = ['/old', '/old/job-1000000000', '/old/job-1000000007', '/old/job-0999999999']
+  assert.equal(
+    await imported(
+      1,
+      paths.map((path) => ({ path })),
+    ),
+    '',
+  )
+  assert.equal(await nextIn('/old'), 1_000_000_008)
+})
+
+it('prefers the counter in the file to a distant number in a name', async () => {
+  await imported(2, [{ path: '/stated', sequence: 7 }, { path: '/stated/invoice-0098765432' }])
+  assert.equal(await nextIn('/stated'), 7)
+})
+
+it('leaves the counter above an imported root whose name is a time', async () => {
+  for (const time of ['1798675200', '1790098765432'])
+    await imported(1, [{ path: `/above/${time}` }])
+  assert.equal(await nextIn('/above'), 2)
+})
 
 it('raises the counter above a single imported item, and never lowers it', async () => {
   await imported(1, [{ path: '/single/job-0000000009' }])
