@@ -33,10 +33,10 @@ export interface Reading {
   readonly httpsExpiresAtMs: number | undefined
   /** Undefined unless autoscaling is on. */
   readonly load: ReturnType<NonNullable<ServerOperations['load']>['status']> | undefined
-  readonly memory: ServerOperations['memory']
+  readonly memory?: ServerOperations['memory']
   readonly shedding: ServerOperations['shedding'] | undefined
   readonly admissions: ServerOperations['admission']['counters'] | undefined
-  readonly access: ServerOperations['diagnosis']['replica']['inspection']['access'] | undefined
+  readonly access?: ServerOperations['diagnosis']['replica']['inspection']['access'] | undefined
   /** A number that `mntr` also prints, by its name there without `zk_`. */
   figure(name: string): number | undefined
 }

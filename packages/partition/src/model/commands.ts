@@ -221,7 +221,16 @@ export interface ExtensionQueries {
 export interface Commands extends RootCommands, GroupCommands, CopyCommands {}
 export type CommandName = keyof Commands
 export interface Calls
-  extends Commands, GroupQueries, CopyQueries, BackupQueries, ExtensionQueries, ChangeQueries {}
+  extends
+    Commands,
+    GroupQueries,
+    CopyQueries,
+    BackupQueries,
+    ExtensionQueries,
+    Omit<ChangeQueries, 'readSubtreeHistory'> {
+  /** The pattern lets a table of calls for 0.5.0 leave this one out. With an optional member, `Calls[Name]['args']` would not compile. */
+  [name: `readSubtreeHistory${string}`]: ChangeQueries['readSubtreeHistory']
+}
 export type CallName = keyof Calls
 
 /**
@@ -233,9 +242,14 @@ export type CallName = keyof Calls
  */
 export type Refusal = 'unavailable' | 'busy' | 'stale' | 'moved' | 'closed' | 'invalid'
 
+/** `Outcome<never>` is a refusal of any call. Without `Pick`, it would match the pattern in {@link Calls}. */
 export type Outcome<Name extends CallName> =
   /** `payload` carries bulk bytes, such as a page of nodes. */
-  | { readonly ok: true; readonly value: Calls[Name]['result']; readonly payload?: Uint8Array }
+  | {
+      readonly ok: true
+      readonly value: Pick<Calls, Name>[Name]['result']
+      readonly payload?: Uint8Array
+    }
   | { readonly ok: false; readonly refusal: Refusal; readonly message: string }
 
 /** Error codes with which a group answers a client's request on a lane. The gateway never passes them to a client. */

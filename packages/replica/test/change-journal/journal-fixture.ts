@@ -17,13 +17,16 @@ import {
   utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
-import type { DiskHistoryOptions, JournalSettings } from '@quorate/replica'
+import type { DiskHistoryOptions } from '@quorate/replica'
 import { absent, type Tree } from '@quorate/tree'
 import type { Prng } from '../../../simulator/src/prng.ts'
 import { ChangeJournal, type ChangeJournalParts } from '../../src/change-journal/change-journal.ts'
 import type { JournalPosition } from '../../src/change-journal/chunk.ts'
 import type { JournalReader } from '../../src/change-journal/journal-reader.ts'
-import { journalSettingsOf } from '../../src/change-journal/journal-settings.ts'
+import {
+  type JournalSettings,
+  journalSettingsOf,
+} from '../../src/change-journal/journal-settings.ts'
 import { root, TestHistory, treeOf } from '../persistence/disk-history-fixture.ts'
 
 export const startMs = 1_700_000_000_000
