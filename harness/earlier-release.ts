@@ -8,6 +8,20 @@ import { scratchDirectory } from './scratch.ts'
 
 /** @throws Error if the clone does not have the commit */
 export async function quorateAt(commit: string): Promise<QuorateProgram> {
+  return quorateIn(await packagesAt(commit), `quorate ${commit}`)
+}
+
+/** The command whose source is in a `packages` directory. */
+export function quorateIn(packages: string, name?: string): QuorateProgram {
+  const main = join(packages, 'cli/src/main.ts')
+  return new QuorateProgram([process.execPath, '--conditions=source', main], name)
+}
+
+/**
+ * @returns a temporary copy of the commit's `packages` directory. A program in it imports those packages under `--conditions=source`.
+ * @throws Error if the clone does not have the commit
+ */
+export async function packagesAt(commit: string): Promise<string> {
   const root = scratchDirectory('release')
   const [archive, packages] = [join(root, 'source.tar'), join(root, 'packages')]
   await runChecked(['git', '-C', repositoryRoot, 'archive', '-o', archive, commit, 'packages'])
@@ -18,6 +32,5 @@ export async function quorateAt(commit: string): Promise<QuorateProgram> {
   const names = readdirSync(packages)
   mkdirSync(scope, { recursive: true })
   for (const name of names) symlinkSync(join(packages, name), join(scope, name))
-  const main = join(packages, 'cli/src/main.ts')
-  return new QuorateProgram([process.execPath, '--conditions=source', main], `quorate ${commit}`)
+  return packages
 }

@@ -1,0 +1,51 @@
+/** Matches the differences between a release and this checkout against the list of corrections. */
+import type { Results } from './observe.ts'
+
+export const commitsByRelease = { '0.5.0': 'fc11eed2', '0.6.0': '78128781' } as const
+export type Release = keyof typeof commitsByRelease
+
+/** The value of a result that a version does not have, such as a node that it did not create. */
+export const absent = '(absent)'
+
+export interface Correction {
+  readonly reason: string
+  /** The releases that had other results. */
+  readonly releases: readonly Release[]
+  /** A pattern for the names of results, and their correct value or a release that had it. */
+  readonly results: readonly (readonly [
+    names: RegExp,
+    correct: string | { readonly asIn: Release },
+  ])[]
+}
+
+/** @returns the differences that are not listed, and the listed ones that do not occur */
+export function problemsWith(
+  release: Release,
+  resultsByVersion: Readonly<Record<Release | 'current', Results>>,
+  corrections: readonly Correction[],
+): string[] {
+  const valueIn = (version: Release | 'current', name: string): string =>
+    resultsByVersion[version].get(name) ?? absent
+  const names = new Set([...resultsByVersion[release].keys(), ...resultsByVersion.current.keys()])
+  const changed = [...names].filter((name) => valueIn(release, name) !== valueIn('current', name))
+  const unlisted = new Set(changed)
+  const problems: string[] = []
+  for (const { reason, results } of corrections.filter(({ releases }) =>
+    releases.includes(release),
+  ))
+    for (const [pattern, correct] of results) {
+      const corrected = changed.filter(
+        (name) =>
+          pattern.test(name) &&
+          valueIn('current', name) ===
+            (typeof correct === 'string' ? correct : valueIn(correct.asIn, name)),
+      )
+      if (corrected.length === 0) problems.push(`No longer corrected: ${pattern.source}. ${reason}`)
+      for (const name of corrected) unlisted.delete(name)
+    }
+  for (const name of unlisted)
+    problems.push(
+      `Not listed: ${name} was ${valueIn(release, name)}, and is ${valueIn('current', name)}`,
+    )
+  return problems
+}
