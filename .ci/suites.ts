@@ -132,6 +132,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/packages', 265, 'light', interop('install/{client-package,windows}')],
     ['interop/partitions', 325, 'light', interop('partitions/*')],
     ['interop/recipes', 275, 'light', interop('recipes/*')],
+    ['interop/releases', 80, 'heavy', interop('releases/*')],
     ['interop/scaling', 80, 'heavy', interop('scaling/*')],
     ['interop/security', 220, 'light', interop('security/!(client-tls)')],
     ['interop/shadow', 230, 'heavy', interop('shadow/*')],
