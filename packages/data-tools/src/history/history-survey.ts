@@ -238,7 +238,7 @@ class Survey {
 }
 
 export function logAfter(disk: Disk, directory: string, after: Zxid): TxnLogReader {
-  return new TxnLogReader({ disk, directory, after, platform: nativePlatform })
+  return new TxnLogReader({ disk, directory, after, platform: nativePlatform, mayOverlap: true })
 }
 
 /** A missing epoch file defaults to the value that a starting server would write. */

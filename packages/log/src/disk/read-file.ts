@@ -17,3 +17,10 @@ export function readHead(disk: Disk, path: string, lengthMax: number): Uint8Arra
   const length = readFile(disk, path, (file) => file.read(bytes, 0, lengthMax, 0))
   return bytes.subarray(0, length)
 }
+
+/** The errors from opening another user's file or a broken symbolic link. */
+const unreadableCodes: readonly unknown[] = ['EACCES', 'EPERM', 'ENOENT', 'ELOOP']
+
+export function isUnreadable(error: unknown): boolean {
+  return unreadableCodes.includes((error as { readonly code?: unknown }).code)
+}

@@ -11,7 +11,7 @@ import {
   type SnapshotFile,
 } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
-import { readFile } from '../disk/read-file.ts'
+import { isUnreadable, readFile } from '../disk/read-file.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
 
 /** Fewer would leave nothing to fall back to. Apache ZooKeeper has the same minimum. */
@@ -27,13 +27,6 @@ export interface PurgeOptions {
   readonly retainCount: number
   /** The log is also kept from this transaction on. */
   readonly keptZxid?: number | undefined
-}
-
-/** The errors from opening another user's file or a broken symbolic link. */
-const unreadableCodes: readonly unknown[] = ['EACCES', 'EPERM', 'ENOENT', 'ELOOP']
-
-function isUnreadable(error: unknown): boolean {
-  return unreadableCodes.includes((error as { readonly code?: unknown }).code)
 }
 
 /** A permanently unreadable snapshot counts as damaged. Other errors may be transient, so they are thrown and nothing is purged. */

@@ -160,7 +160,9 @@ class RecoveryRun {
 
   *#loadState(): SlicedLoad<void> {
     const loaded = yield* this.#loadNewest()
-    const reader = yield* this.#replay(loaded?.snapshot.zxid ?? 0)
+    // Only Quorate writes markers and outcomes, and it has settled the files of Apache ZooKeeper before that.
+    const mayOverlap = loaded?.sections !== undefined && loaded.sections.hasOutcomes !== true
+    const reader = yield* this.#replay(loaded?.snapshot.zxid ?? 0, mayOverlap)
     assertInvariant(
       this.#failed.every(({ zxid }) => zxid <= reader.zxid),
       'recovery reaches the zxid of every snapshot that it skipped',
@@ -289,13 +291,14 @@ class RecoveryRun {
     }
   }
 
-  *#replay(after: Zxid): SlicedLoad<TxnLogReader> {
+  *#replay(after: Zxid, mayOverlap: boolean): SlicedLoad<TxnLogReader> {
     const { disk, platform, loadSliceBytes = loadSliceBytesDefault } = this.#options
     const directory = this.#log
     const reader = new TxnLogReader({
       disk,
       directory,
       after,
+      mayOverlap,
       platform: platform ?? purePlatform,
     })
     try {

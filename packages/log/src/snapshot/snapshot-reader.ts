@@ -60,6 +60,8 @@ export interface SnapshotSections {
   readonly lastZxid: Zxid | undefined
   /** In the backup of a partitioned ensemble: the record of where each group's log continues. */
   readonly cut?: Uint8Array
+  /** Set if the snapshot records the outcomes of writes, as only Quorate's do. */
+  readonly hasOutcomes?: boolean
 }
 
 const checkBytes = 16
@@ -212,18 +214,21 @@ class SnapshotParser {
     let digest: SnapshotSections['digest']
     let lastZxid: Zxid | undefined
     let cut: Uint8Array | undefined
+    let hasOutcomes = false
     while (chunks.ensure(1)) {
       if (lastZxid === undefined && this.#isSealAt(zxidSectionLength)) {
         lastZxid = readLong(chunks.bytes, chunks.position)
         chunks.position += zxidSectionLength
       } else if (digest === undefined && this.#isSealAt(digestSectionLength)) {
         digest = this.#takeDigest()
-      } else if (isOutcomeSection(chunks)) this.#readOutcomes()
-      else if (isCutSection(chunks)) cut = readCutSection(chunks, (length) => this.#need(length))
+      } else if (isOutcomeSection(chunks)) {
+        this.#readOutcomes()
+        hasOutcomes = true
+      } else if (isCutSection(chunks)) cut = readCutSection(chunks, (length) => this.#need(length))
       else this.#skipUnknown()
       this.#readSeal()
     }
-    return { digest, lastZxid, ...(cut && { cut }) }
+    return { digest, lastZxid, ...(cut && { cut }), ...(hasOutcomes && { hasOutcomes }) }
   }
 
   #takeDigest(): SnapshotSections['digest'] {

@@ -2,7 +2,9 @@
 import type { Platform, Zxid } from '@quorate/protocol'
 import type { DataFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
-import { repeatedRecordsIn } from './log-file-reader.ts'
+import { isUnreadable } from '../disk/read-file.ts'
+import { LogError } from '../log-error.ts'
+import { LogFileReader, repeatedRecordsIn } from './log-file-reader.ts'
 import { isUnreadableWrite, type LoggedRecord, type RepeatedRecords } from './repeated-records.ts'
 
 export interface OverlapParts {
@@ -13,6 +15,34 @@ export interface OverlapParts {
   readonly index: number
   /** Records up to this zxid are not replayed, and the files with their first copies may have been purged. */
   readonly after: Zxid
+}
+
+/**
+ * Searches backwards from the file before `index`, for as long as each file has a record after `after`.
+ * @returns the first such record of the earliest of those files
+ */
+export function findEarlierCopy(
+  parts: OverlapParts,
+): { readonly index: number; readonly offset: number } | undefined {
+  const index = parts.index - 1
+  const offset = index < 0 ? undefined : offsetAfter({ ...parts, index })
+  return offset === undefined
+    ? undefined
+    : (findEarlierCopy({ ...parts, index }) ?? { index, offset })
+}
+
+function offsetAfter({ disk, platform, files, index, after }: OverlapParts): number | undefined {
+  let reader: LogFileReader | undefined
+  try {
+    reader = new LogFileReader(disk, files[index]!.path, platform, undefined, () => true)
+    while (reader.next()) if (reader.zxid > after) return reader.offset
+  } catch (error) {
+    // Nothing shows that this file is needed, so its damage must not prevent a start.
+    if (!(error instanceof LogError) && !isUnreadable(error)) throw error
+  } finally {
+    reader?.close()
+  }
+  return undefined
 }
 
 export class FileOverlap {

@@ -13,8 +13,10 @@ import {
   ErrorCode,
   OpCode,
   readInt32,
+  txnDigestLength,
   txnHeaderLength,
   txnType,
+  writeInt32,
   type Zxid,
 } from '@quorate/protocol'
 
@@ -61,7 +63,7 @@ export class RepeatedRecords {
     this.#open = open
   }
 
-  /** Whether a file has an identical record. Duplicates come in ascending runs, so the search first continues from the previous match. */
+  /** Whether a file has the same transaction. Duplicates come in ascending runs, so the search first continues from the previous match. */
   hold(record: LoggedRecord): boolean {
     if (this.#earlier !== undefined && reaches(this.#earlier, record)) return true
     for (const { path, zxid } of this.#files.toReversed()) {
@@ -81,13 +83,33 @@ export class RepeatedRecords {
 
 function reaches(earlier: EarlierRecords, record: LoggedRecord): boolean {
   while (earlier.zxid < record.zxid) if (!earlier.next()) return false
-  return isEqual(earlier, record)
+  return earlier.zxid === record.zxid && isSameTxn(comparable(earlier), comparable(record))
 }
 
-function isEqual(one: LoggedRecord, other: LoggedRecord): boolean {
-  const length = one.end - one.start
-  if (one.zxid !== other.zxid || length !== other.end - other.start) return false
-  for (let i = 0; i < length; i++)
-    if (one.bytes[one.start + i] !== other.bytes[other.start + i]) return false
+/** A leader that does not know digests sends its copy without one. */
+function isSameTxn(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.length > other.length) return isSameTxn(other, one)
+  const extraLength = other.length - one.length
+  if (extraLength !== 0 && extraLength !== txnDigestLength) return false
+  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false
   return true
+}
+
+/**
+ * When Apache ZooKeeper applies a failed multi, it changes the type of each operation to `error`, and logs or sends that form from then on.
+ *
+ *     multi = TxnHeader · int count · {int type · buffer body} × count
+ */
+function comparable({ bytes, start, end }: LoggedRecord): Uint8Array {
+  const txn = bytes.subarray(start, end)
+  if (txnType(txn) !== OpCode.multi) return txn
+  const applied = new Uint8Array(txn)
+  let hasFailed = false
+  let at = txnHeaderLength + 4
+  for (let left = readInt32(txn, txnHeaderLength); left > 0 && at + 8 <= txn.length; left--) {
+    hasFailed ||= readInt32(txn, at) === OpCode.error
+    writeInt32(applied, at, OpCode.error)
+    at += 8 + Math.max(0, readInt32(txn, at + 4))
+  }
+  return hasFailed ? applied : txn
 }

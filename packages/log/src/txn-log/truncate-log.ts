@@ -12,6 +12,7 @@ import { listLogs, listSnapshots, removeFiles } from '../disk/data-directories.t
 import type { Disk, Done } from '../disk/disk.ts'
 import { whenRead } from '../disk/fetched-disk.ts'
 import { LogError } from '../log-error.ts'
+import { findEarlierCopy } from './file-overlap.ts'
 import { isSuccessor, logHeaderLength } from './log-format.ts'
 import type { LogPlaces } from './log-places.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
@@ -99,7 +100,17 @@ function findCut(options: TruncateLogOptions): Cut | undefined {
       options,
       `the log does not contain it, and the closest earlier zxid is 0x${last.toString(16)}`,
     )
-  return cut
+  return cut && earliestCopyOf(cut, options, base.zxid)
+}
+
+/** Apache ZooKeeper may also have logged the records in files before those that were read from `base` on. */
+function earliestCopyOf(cut: Cut, options: TruncateLogOptions, base: Zxid): Cut {
+  const { disk, zxid: after, platform = purePlatform } = options
+  const files = listLogs(disk, options.logDirectory)
+  const index = files.findIndex(({ path }) => path === cut.file)
+  if (files[index]!.zxid > base + 1) return cut
+  const copy = findEarlierCopy({ disk, platform, files, index, after })
+  return copy === undefined ? cut : { file: files[copy.index]!.path, offset: copy.offset }
 }
 
 /**

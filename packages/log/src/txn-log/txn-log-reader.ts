@@ -12,7 +12,7 @@ import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
-import { FileOverlap } from './file-overlap.ts'
+import { FileOverlap, findEarlierCopy, type OverlapParts } from './file-overlap.ts'
 import { LogFileReader } from './log-file-reader.ts'
 import { isSuccessor } from './log-format.ts'
 import type { LogPlaces } from './log-places.ts'
@@ -29,6 +29,8 @@ export interface TxnLogReaderOptions {
   readonly platform?: Platform
   /** An index of record offsets from earlier readers. This reader adds the records that it skips. */
   readonly places?: LogPlaces | undefined
+  /** Whether Apache ZooKeeper may have written the files. Like its recovery, the reader then also searches the file that holds `after`. */
+  readonly mayOverlap?: boolean
 }
 
 export class TxnLogReader {
@@ -61,6 +63,8 @@ export class TxnLogReader {
     this.#files = listLogs(options.disk, options.directory)
     const first = this.#files.findLastIndex((file) => file.zxid <= options.after + 1)
     this.#fileIndex = Math.max(first, 0)
+    const mayRepeat = options.mayOverlap === true && this.#files[first]?.zxid === options.after + 1
+    if (mayRepeat && findEarlierCopy(this.#overlapParts) !== undefined) this.#fileIndex--
   }
 
   /** The file and offset of the current record. */
@@ -97,18 +101,21 @@ export class TxnLogReader {
     this.#fileIndex = this.#files.length
   }
 
-  #open(): LogFileReader | undefined {
-    const file = this.#files[this.#fileIndex]
-    if (file === undefined) return undefined
-    const from = this.#places?.find(file.path, this.#after)
-    const overlap = new FileOverlap({
+  get #overlapParts(): OverlapParts {
+    return {
       disk: this.#disk,
       platform: this.#platform,
       files: this.#files,
       index: this.#fileIndex,
       after: this.#after,
-    })
-    this.#overlap = overlap
+    }
+  }
+
+  #open(): LogFileReader | undefined {
+    const file = this.#files[this.#fileIndex]
+    if (file === undefined) return undefined
+    const from = this.#places?.find(file.path, this.#after)
+    const overlap = (this.#overlap = new FileOverlap(this.#overlapParts))
     this.#current = new LogFileReader(this.#disk, file.path, this.#platform, from, (record) =>
       overlap.repeatsAnyFile(record),
     )
@@ -158,17 +165,11 @@ export class TxnLogReader {
     }
   }
 
-  /**
-   * Reads on from a file before those read so far, if that can hold newer records: a repetition continues there, or a gap follows and the
-   * first file read may be a repetition of it.
-   */
-  #restartsEarlier({ lastRepeatedZxid = NaN }: FileOverlap): boolean {
-    const files = this.#files
-    const first = this.#fileIndex - this.tails.length
-    const next = files[this.#fileIndex]?.zxid ?? 0
-    const isGapNext = next > this.zxid && !isSuccessor(this.zxid, next)
-    let index = files.slice(0, first).findIndex(({ zxid }) => zxid === lastRepeatedZxid + 1)
-    if (index < 0 && isGapNext && files[first]!.zxid > this.#after) index = first - 1
+  /** If a repetition continues in a file that is named before all those read so far, reads on from there: it can hold newer records. */
+  #restartsEarlier({ lastRepeatedZxid }: FileOverlap): boolean {
+    if (lastRepeatedZxid === undefined) return false
+    const unread = this.#files.slice(0, this.#fileIndex - this.tails.length)
+    const index = unread.findIndex(({ zxid }) => zxid === lastRepeatedZxid + 1)
     if (index < 0) return false
     this.#fileIndex = index
     this.#earlierZxid = -1

@@ -14,7 +14,7 @@ import {
   writeSnapshot,
 } from '@quorate/log'
 import { listLogs } from '../../src/disk/data-directories.ts'
-import { createTxn, fixture, range, writeLog } from '../log-builder.ts'
+import { createTxn, fixture, range, readZxids, writeLog } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'
 
 const data = '/log/version-2'
@@ -287,6 +287,36 @@ test('a truncation takes the history back to its zxid, newer snapshots included'
     assert.equal(recovery.lastZxid, zxid)
     assert.equal(recovery.snapshotZxid, zxid < 7 ? 2 : 7)
   }
+})
+
+test('a file of repeated records hides none of the file before it', () => {
+  const snapshot = 4
+  for (const later of [[], [11], [0x1_0000_0001]]) {
+    const disk = new MemoryDisk()
+    putSnapshots(disk, snapshot)
+    for (const zxids of [range(1, 10), [5, 6], later]) writeLog(disk, [zxids])
+    const expected = [...range(snapshot + 1, 10), ...later]
+    assert.deepEqual(recovered(disk).replayed, expected)
+    disk.crash()
+    assert.deepEqual(readZxids(disk, snapshot), expected)
+  }
+})
+
+test('damage in the file before the first needed one does not prevent a start', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 4)
+  disk.install(`${data}/log.1`, new Uint8Array(100).fill(1))
+  writeLog(disk, [[5, 6]])
+  assert.deepEqual(recovered(disk).replayed, [5, 6])
+})
+
+test('a truncation removes the copies of its records from earlier files', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 4)
+  for (const zxids of [range(1, 10), range(5, 10)]) writeLog(disk, [zxids])
+  truncateLog({ disk, dataDirectory: data, logDirectory: data, zxid: 7 }, rethrow)
+  assert.deepEqual(recovered(disk).replayed, [5, 6, 7])
+  assert.deepEqual(readZxids(disk), range(1, 7))
 })
 
 test('a truncation that cannot end at its zxid touches nothing', () => {

@@ -63,7 +63,7 @@ test('a tail becomes the sections of a snapshot file, in whatever parts it comes
     assert.equal(got.tree.outcomes.find(session, changeCount + 1, 0).type, 'neverApplied')
     const { high, low } = tree.digest
     const digest = { zxid: changeCount, halves: { high, low } }
-    assert.deepEqual(got.sections, { digest, lastZxid: changeCount })
+    assert.deepEqual(got.sections, { digest, lastZxid: changeCount, hasOutcomes: true })
   }
 })
 

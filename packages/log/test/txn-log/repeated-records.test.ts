@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encode, OpCode, type SessionId, txn, txnType, type Zxid } from '@quorate/protocol'
+import {
+  encode,
+  OpCode,
+  type SessionId,
+  txn,
+  type TxnBody,
+  txnType,
+  type Zxid,
+} from '@quorate/protocol'
 import { LogFileReader, MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
 import { createTxn, directory, randomOf, range, readZxids, writeLog } from '../log-builder.ts'
 
@@ -36,7 +44,7 @@ test('a file that repeats records of the previous file is read from after them',
   assert.deepEqual(readZxids(disk, 3), [4, 5])
 })
 
-function filesOf(...files) {
+function filesOf(...files: readonly Zxid[][]) {
   const disk = new MemoryDisk()
   for (const zxids of files) {
     const path = `${directory}/log.${zxids[0].toString(16)}`
@@ -80,16 +88,16 @@ test('an older record that no earlier file has is refused', () => {
 })
 
 /** A follower that synchronises several times from what it has applied, and rolls its log at random. It may stop at any point. */
-function interruptedFollower(random) {
-  const below = (limit) => Math.floor(random() * limit)
-  const files = [[]]
+function interruptedFollower(random: () => number) {
+  const below = (limit: number) => Math.floor(random() * limit)
+  const files: Zxid[][] = [[]]
   let [applied, last] = [0, 0]
   for (let runsLeft = 1 + below(5); runsLeft > 0; runsLeft--) {
     const end = applied + 1 + below(16)
     for (const zxid of range(applied + 1, end)) {
       const mayRoll = files[0].length > 0 && files.every(([first]) => first !== zxid)
       if (mayRoll && random() < 0.2) files.push([])
-      files.at(-1).push(zxid)
+      files.at(-1)!.push(zxid)
     }
     last = Math.max(last, end)
     if (end === last && random() < 0.3) applied += below(end - applied + 1)
@@ -125,9 +133,18 @@ test('a log that Apache ZooKeeper replays completely after a snapshot is read co
       .flat()
     const replayed = [...new Set(readByApache)].filter((zxid) => zxid > applied)
     if (replayed.join() !== range(applied + 1, last).join()) continue
+    const later = [[], [[last + 1]], [[0x1_0000_0001]]][seed % 3]
+    const reader = new TxnLogReader({
+      disk: filesOf(...files, ...later),
+      directory,
+      after: applied,
+      mayOverlap: true,
+    })
+    const zxids = []
+    while (reader.next()) zxids.push(reader.zxid)
     assert.deepEqual(
-      readZxids(filesOf(...files, [last + 1]), applied),
-      range(applied + 1, last + 1),
+      zxids,
+      [...replayed, ...later.flat()],
       `${JSON.stringify(files)} after ${applied}`,
     )
   }
@@ -147,6 +164,44 @@ test('another record under the same zxid is refused', () => {
   log.append(3, createTxn(2, new Uint8Array(8).fill(8)))
   log.close(rethrow)
   assert.throws(() => readZxids(disk), { code: 'LOG_ORDER' })
+})
+
+/** A multi that deletes a node, and whose second operation is `last`. */
+function multi(last: TxnBody): Buffer {
+  const header = { clientId: 1n as SessionId, cxid: 9, zxid: 1, time: 1_000, type: OpCode.multi }
+  const txns = [{ type: OpCode.delete, path: '/a' } as const, last]
+  return Buffer.from(encode(txn, { header, body: { type: OpCode.multi, txns }, digest: undefined }))
+}
+
+function withFirstOperationAsError(bytes: Buffer): Buffer {
+  const changed = Buffer.from(bytes)
+  changed.writeInt32BE(OpCode.error, 36)
+  return changed
+}
+
+function readCopies(...copies: readonly Uint8Array[]): Zxid[] {
+  const disk = new MemoryDisk()
+  const log = new TxnLog(disk, directory)
+  for (const [at, bytes] of copies.entries()) log.append(at + 1, bytes)
+  log.close(rethrow)
+  return readZxids(disk)
+}
+
+test('a failed multi is the same before and after Apache ZooKeeper has applied it', () => {
+  const failed = multi({ type: OpCode.error, err: -103 })
+  assert.deepEqual(readCopies(failed, withFirstOperationAsError(failed)), [1])
+  assert.deepEqual(readCopies(withFirstOperationAsError(failed), failed), [1])
+  const succeeded = multi({ type: OpCode.delete, path: '/b' })
+  assert.throws(() => readCopies(succeeded, withFirstOperationAsError(succeeded)), {
+    code: 'LOG_ORDER',
+  })
+})
+
+test('a copy may lack the digest, but not have another', () => {
+  const plain = multi({ type: OpCode.delete, path: '/b' })
+  const [one, other] = [1, 2].map((byte) => Buffer.concat([plain, Buffer.alloc(12, byte)]))
+  assert.deepEqual(readCopies(one, plain), [1])
+  assert.throws(() => readCopies(one, other), { code: 'LOG_ORDER' })
 })
 
 /** What Apache 3.9 logs of a create whose bytes end too early, under the zxid that it gave last. */

@@ -148,7 +148,8 @@ export class TxnApplier {
       else
         this.#observer.operationApplied(
           OpCode.error,
-          type === OpCode.error ? this.#op.err : ErrorCode.Ok,
+          // Apache ZooKeeper can relabel the operations before the failed one as errors. Their bodies begin with a path's length.
+          type === OpCode.error && this.#op.err < 0 ? this.#op.err : ErrorCode.Ok,
           absent,
           reader.bytes,
           0,
