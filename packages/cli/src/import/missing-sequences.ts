@@ -2,7 +2,7 @@
  * Decides which sequence counters an import raises. Ten digits at the end of a name may also be a time or an ID, and a counter can never be
  * lowered. So a name counts in only two cases:
  *
- * 1. The file has no counter for the parent, and the number is padded with zeros.
+ * 1. The file has no counter for the parent, and the number is padded with zeros. A large one also needs a sibling near it.
  * 2. The number is just above the counter, so that passing it costs little, and a new node could soon collide with it.
  */
 import { sequenceMax } from '@quorate/tree/internal'
@@ -11,6 +11,8 @@ import { type Outline, parentOf } from './export-file.ts'
 
 /** A two-thousandth of a counter's range. */
 const nearbyMax = 1_000_000
+/** An eighth of a counter's range. */
+const loneMax = 2 ** 28
 /** Not the end of a longer number, nor the negative number of a counter that has overflowed. A prefix may be like `host7`. */
 const wholeNumber = /(?<!\d|--)\d{10}$|(?<!\d{3})00\d{8}$/
 
@@ -51,9 +53,18 @@ export class MissingSequences {
 }
 
 function afterPadded(paths: readonly string[], padding: string): number {
-  return paths
-    .filter((path) => wholeNumber.exec(path)?.[0].startsWith(padding) === true)
-    .reduce((highest, path) => Math.max(highest, following(path)), 0)
+  const sorted = paths
+    .map((path) => ({ path, next: following(path) }))
+    .toSorted((a, b) => b.next - a.next)
+  const found = sorted.find(({ path, next }, at) => {
+    const hasNeighbour = [sorted[at - 1], sorted[at + 1]].some(
+      (it) => it !== undefined && Math.abs(it.next - next) <= nearbyMax,
+    )
+    return (
+      wholeNumber.exec(path)?.[0].startsWith(padding) === true && (next <= loneMax || hasNeighbour)
+    )
+  })
+  return found?.next ?? 0
 }
 
 function passingNearby(counter: number, paths: readonly string[]): number {

@@ -74,6 +74,7 @@ for (const [at, [version, name, next]] of (
 for (const [at, [names, next]] of (
   [
     [['run-1798675200'], 1],
+    [['tel-0912345678'], 1],
     [['1798675200', '1798675201'], 2],
     [['hour-2026123114', 'job-0000000041'], 42],
   ] as const
