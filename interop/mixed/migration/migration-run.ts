@@ -72,6 +72,8 @@ export async function runMigration({ seed, print }: MigrationRun): Promise<Migra
     mixedOptions({
       voters: ['apache', 'apache', 'apache'],
       observers,
+      // Frequent snapshots make the servers roll their logs while they synchronise.
+      configuration: seed % 2 === 0 ? ['snapCount=1000'] : [],
       properties: { 'znode.container.checkIntervalMs': '2000' },
     }),
   )

@@ -26,7 +26,7 @@ export class ApacheLearners implements Checker {
     let link = this.#linkByConnection.get(packet.connection)
     if (link === undefined)
       this.#linkByConnection.set(packet.connection, (link = new LearnerLink(packet)))
-    if (packet.isFromLearner) return void link.asked(packet)
+    if (packet.isFromLearner) return link.asked(packet)
     const problem = link.answered(packet)
     return problem && `${packet.learner} is sent ${problem} on n${packet.connection}`
   }
@@ -60,7 +60,7 @@ class LearnerLink {
     this.#whileServing = packetType === PacketType.observerInfo ? toObservers : toFollowers
   }
 
-  asked({ packetType, subject }: ZabPacketSent): void {
+  asked({ packetType, subject }: ZabPacketSent): undefined {
     if (packetType === PacketType.request) this.#requests.push(subject!)
     else if (packetType === revalidate && this.#isApache) this.#revalidations.push(subject!.session)
   }
