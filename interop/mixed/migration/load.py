@@ -22,6 +22,7 @@ from kazoo.exceptions import (
     SessionExpiredError,
 )
 from kazoo.handlers.threading import KazooTimeoutError
+from kazoo.recipe.lock import Lock
 
 from extended_nodes import TIME_TO_LIVE_MS, create_container, create_with_ttl
 from silent_session import leave_ephemeral
@@ -44,6 +45,15 @@ def start(client):
     if not client.start_async().wait(START_TIMEOUT):
         client.stop()
         raise KazooTimeoutError("no connection in %d s" % START_TIMEOUT)
+
+
+class SettledLock(Lock):
+    """After a lost connection, kazoo looks for its node with a plain read. That misses a create that is still in flight, also with
+    Apache ZooKeeper alone, and kazoo then waits behind its own node. A write settles the create first."""
+
+    def _find_node(self):
+        self.client.set(self.path, b"")
+        return super()._find_node()
 
 
 class Load:
@@ -171,7 +181,7 @@ class Load:
         """Whoever holds the lock leaves its name and finds it again."""
         client = self.client(name)
         while not self.stopping.is_set():
-            lock = client.Lock("/load/lock", name)
+            lock = SettledLock(client, "/load/lock", name)
             try:
                 if not lock.acquire(timeout=15):
                     continue
