@@ -328,9 +328,9 @@ impl Engine {
                                 }
                             }
                             3 => {
-                                // RST_STREAM
+                                // RST_STREAM, which gRPC may also send after a complete reply
                                 let idx = (sid.wrapping_sub(c.base_sid) / 2) as usize;
-                                if idx < c.pending.len() {
+                                if idx < c.pending.len() && !c.pending[idx].fin {
                                     let pe = PendingRequest { fin: true, ..c.pending[idx] };
                                     c.pending[idx].fin = true;
                                     c.inflight -= 1;
