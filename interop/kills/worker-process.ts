@@ -60,7 +60,9 @@ export class WorkerProcess {
   /** The output of a worker that ended by itself or printed an unexpected warning. */
   get problem(): string | undefined {
     const output = this.#program.output.trim()
-    if (!this.isRunning && !this.#isMeantToEnd) return `${this.name} ended by itself: ${output}`
+    const { signalCode, exitCode } = this.#program.child
+    if (!this.isRunning && !this.#isMeantToEnd)
+      return `${this.name} ended by itself (${signalCode ?? exitCode}): ${output}`
     const unexpected = output.replaceAll(unreachableWarning, '').trim()
     return unexpected === '' ? undefined : `${this.name} says ${unexpected}`
   }
