@@ -11,7 +11,7 @@ interface Pair<T> {
   readonly after: T
 }
 
-/** Who makes a value: a user's program, as for options and ports, or Quorate, as for results. */
+/** The origin of a value. A user's program constructs options and ports, and Quorate constructs results. */
 type Maker = 'user' | 'quorate'
 
 interface Manifest {
