@@ -3,20 +3,19 @@ export type LogErrorCode =
   /** A log file lacks the magic "ZKLG". Move it away if it is not a log, or proceed as for `LOG_HOLE`. */
   | 'LOG_BAD_HEADER'
   /**
-   * A corrupt record precedes durable ones. In an ensemble, empty this server's data directories so that it resynchronises. Otherwise
-   * restore a backup, or run `quorate log --recover`, which loses everything after the damage.
+   * A record that was durable is corrupt. A member repairs itself from a quorum of its peers. Without one, put the file back, restore a
+   * backup, or run `quorate accept-loss`.
    */
   | 'LOG_DAMAGED'
+  /** The log's folder or an epoch has been lost, or a repair is unfinished. Proceed as for `LOG_HOLE`. */
+  | 'DATA_DAMAGED'
   /** An intact record is too short, or its epoch is too large. Proceed as for `LOG_DAMAGED`. */
   | 'LOG_BAD_RECORD'
   /** A record has a transaction type that ZooKeeper 3.9 does not define. Start the version that wrote it. */
   | 'LOG_UNKNOWN_TYPE'
   /** The log's zxids do not increase. Proceed as for `LOG_DAMAGED`. */
   | 'LOG_ORDER'
-  /**
-   * Transactions are missing after the snapshot or between logs. Restore the log file or, in an ensemble, resynchronise as for
-   * `LOG_DAMAGED`.
-   */
+  /** Transactions are missing from the log. Check `dataLogDir` and its volume, then proceed as for `LOG_DAMAGED`. */
   | 'LOG_HOLE'
   /** A log file is empty or torn, and the next does not continue it. Proceed as for `LOG_HOLE`. */
   | 'LOG_CUT'
@@ -34,7 +33,7 @@ export type LogErrorCode =
   | 'LOG_CLOSED'
   /** The log begins after the truncation point. A follower requests a snapshot instead. */
   | 'LOG_TRUNCATE_IMPOSSIBLE'
-  /** A snapshot is malformed. Delete it if an older snapshot and all later logs are present. */
+  /** A snapshot is malformed. A server uses an older snapshot if all later logs are present. */
   | 'SNAPSHOT_DAMAGED'
   /** A snapshot's Adler-32 checksum is wrong. Proceed as for `SNAPSHOT_DAMAGED`. */
   | 'SNAPSHOT_SEAL'
@@ -44,14 +43,11 @@ export type LogErrorCode =
   | 'SNAPSHOT_COMPRESSION'
   /** A snapshot was harmlessly cancelled, because its history is being replaced. */
   | 'SNAPSHOT_REVOKED'
-  /**
-   * No snapshot loads, or the logs do not reach the damaged newest one. Restore that snapshot or, in an ensemble, resynchronise as for
-   * `LOG_DAMAGED`.
-   */
+  /** No snapshot loads, or the logs do not reach the damaged newest one. Proceed as for `LOG_DAMAGED`. */
   | 'SNAPSHOT_NONE_USABLE'
-  /** An epoch file does not hold a decimal number. Write the epoch of the last zxid into it, if you know it. */
+  /** An epoch file does not hold a decimal number. Proceed as for `LOG_DAMAGED`. */
   | 'EPOCH_FILE_BAD'
-  /** `acceptedEpoch` is below `currentEpoch`. Restore both from one backup, or resynchronise as for `LOG_DAMAGED`. */
+  /** `acceptedEpoch` is below `currentEpoch`. Proceed as for `LOG_DAMAGED`. */
   | 'EPOCH_ORDER'
   /** The leader's snapshot is malformed, and was not installed. Check the leader's log. */
   | 'STATE_STREAM_BAD'

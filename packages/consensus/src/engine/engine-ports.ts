@@ -67,7 +67,7 @@ export interface LogStore {
   readonly recent: readonly Proposal[]
   /** The text of the configuration in the state, if there is one. */
   readonly membershipText: string | undefined
-  /** Set if the state is lost, so that a leader can synchronise this server only with a snapshot. */
+  /** Set while this server may lack something that it acknowledged. It has no vote, and a leader must send it a snapshot. */
   readonly needsSnapshot?: boolean
   /** Takes a copy of the transaction. */
   append(proposal: Proposal): void
@@ -109,6 +109,9 @@ export interface EpochStore {
   readonly acceptedEpoch: number
   /** The file is durable, and the property has changed, when `done` is called. */
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void
+  /** The peers that are known to have had data. They are stored in the background. Default: nothing is remembered. */
+  readonly peersWithData?: readonly number[] | undefined
+  setPeersWithData?(serverIds: readonly number[]): void
 }
 
 /** What an engine must remember besides the log. */

@@ -118,9 +118,5 @@ export function checkDataEngine(
 }
 
 function unreadable(reason: string): EngineError {
-  return new EngineError(
-    'HARD_STATE_BAD',
-    `cannot read the file ${hardStateFileName}: ${reason}. ` +
-      'If the other servers have a quorum, empty the data directories of this server so that it rejoins',
-  )
+  return new EngineError('HARD_STATE_BAD', `cannot read the file ${hardStateFileName}: ${reason}`)
 }

@@ -20,6 +20,8 @@ export class DurableState {
   #lastVote = { durationMs: 0, storedAtMs: -Infinity }
   #current: HardState
   #isBlank: boolean
+  /** A damaged server has given up its vote. That is stored only with the next update, since its data may yet turn up. */
+  #isUnstored = false
   #isWriting = false
   /** Callbacks for the write in flight, and for the one after it. */
   #waiting: (() => void)[] = []
@@ -28,7 +30,7 @@ export class DurableState {
   constructor(
     engine: HardState['engine'],
     options: EngineOptions,
-    { hardState: store, clock }: EnginePorts,
+    { hardState: store, clock, log }: EnginePorts,
   ) {
     this.#store = store
     this.#isDiskless = options.isDiskless
@@ -43,6 +45,15 @@ export class DurableState {
       votedFor: -1,
       acceptedEpoch: 0,
     }
+    if (log.needsSnapshot !== true) return
+    const { clusterId, isClusterFinal } = this.identity
+    this.#current = {
+      ...this.#current,
+      standing: 'joining',
+      clusterId: isClusterFinal ? clusterId : '',
+    }
+    this.#isBlank = false
+    this.#isUnstored = true
   }
 
   get current(): HardState {
@@ -75,12 +86,12 @@ export class DurableState {
 
   /** Rewrites the loaded hard state, because the previous process may have been killed before it was fsynced. */
   start(): void {
-    if (!this.#isBlank && !this.#isDiskless) this.#write()
+    if (!this.#isBlank && !this.#isDiskless && !this.#isUnstored) this.#write()
   }
 
   /** Rewrites the hard state to measure how long a vote takes to store now. */
   rehearseVote(): void {
-    if (this.#isBlank || this.#isDiskless || this.#isWriting) return
+    if (this.#isBlank || this.#isDiskless || this.#isUnstored || this.#isWriting) return
     this.#write()
     this.#timeVote()
   }
@@ -93,8 +104,9 @@ export class DurableState {
   update(change: Partial<Omit<HardState, 'engine'>>): void {
     const before = this.#current
     const next = { ...before, ...change }
-    if (Object.entries(change).every(([key, value]) => before[key as keyof HardState] === value))
-      return
+    const isSame = ([key, value]: [string, unknown]): boolean =>
+      before[key as keyof HardState] === value
+    if (!this.#isUnstored && Object.entries(change).every(isSame)) return
     assertInvariant(
       next.epoch >= before.epoch,
       'the epoch never decreases',
@@ -108,7 +120,7 @@ export class DurableState {
       next.clusterId,
     )
     this.#current = next
-    this.#isBlank = false
+    this.#isBlank = this.#isUnstored = false
     if (this.#isDiskless) return
     if (this.#isWriting) this.#waitingForNext ??= []
     else this.#write()

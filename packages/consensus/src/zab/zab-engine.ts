@@ -13,6 +13,7 @@ import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-lin
 import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
+import { dataCapability, forgetRemovedPeers, isEmptied, rememberPeer } from './emptied-voters.ts'
 import { awaitsFirstSync, waitingMembership } from './first-sync.ts'
 import { alignMembershipWithHistory } from './history-membership.ts'
 import { Leader } from './leader/leader.ts'
@@ -64,6 +65,7 @@ export class ZabEngine {
   #givesWayUntilMs = 0
   /** Restarts the election when this server may again vote for itself, or for servers that it was avoiding. */
   #retryTimer: Appointment | undefined
+  #dataTimer: Appointment | undefined
   #transfer: TransferWatch | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
@@ -107,9 +109,12 @@ export class ZabEngine {
           if (this.#role instanceof Learner) this.#role.leaderLeft()
         },
         membershipSeen: (text) => this.#adoptMembership(text),
-        mayLead: (id) => this.#mayLead(id),
+        mayLead: (id, epoch = -1) =>
+          this.#mayLead(id) && !(history.currentEpoch > 0 && isEmptied(ports, id, epoch)),
         capabilities: () =>
-          grants.capability | (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
+          grants.capability |
+          dataCapability(ports) |
+          (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
       },
     })
   }
@@ -204,6 +209,7 @@ export class ZabEngine {
   notificationReceived(from: number, notification: Notification): void {
     if (this.#isStopped) return
     if (this.#grants.refuses(from, notification)) return this.#election.unreachable(from)
+    rememberPeer(this.#ports, from, notification.capabilities ?? 0)
     this.#withdrawRefusedVote(notification)
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
@@ -236,6 +242,7 @@ export class ZabEngine {
   stop(done: () => void): void {
     this.#isStopped = true
     this.#retryTimer?.cancel()
+    this.#dataTimer?.cancel()
     this.#newerLeader.stop()
     this.#election.stop()
     this.#leave('the server is shutting down', done)
@@ -267,8 +274,8 @@ export class ZabEngine {
   #look(): void {
     if (this.#isStopped) return
     this.#state = 'looking'
-    if (this.#options.reconfigEnabled) alignMembershipWithHistory(this.#ports)
-    const { lastZxid, currentEpoch } = this.#ports.history
+    const { lastZxid, currentEpoch, needsSnapshot = false } = this.#ports.history
+    if (this.#options.reconfigEnabled && !needsSnapshot) alignMembershipWithHistory(this.#ports)
     assertInvariant(
       this.#logSync.durable >= lastZxid,
       'a server votes with a log that is durable',
@@ -279,7 +286,8 @@ export class ZabEngine {
     const givesWayMs = this.#givesWayUntilMs - this.#ports.clock.nowMs
     const elector = givesWayMs > 0 || avoided.has(this.#options.serverId) ? 'elector' : 'candidate'
     const isWaiting = awaitsFirstSync(this.#options, this.#ports)
-    const part = this.#options.isDiskless || isWaiting ? 'bystander' : elector
+    const member = needsSnapshot ? 'repairing' : elector
+    const part = this.#options.isDiskless || isWaiting ? 'bystander' : member
     if (isWaiting) this.#reportWaitingLater()
     else this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
     this.#election.start({ part, avoided, lastZxid, currentEpoch })
@@ -309,6 +317,7 @@ export class ZabEngine {
       this.#role === undefined && !this.#isSettling,
       'a role begins only after the last one has settled',
     )
+    const hadData = dataCapability(this.#ports)
     const parts: RoleParts = {
       options: this.#options,
       ports: this.#ports,
@@ -327,12 +336,17 @@ export class ZabEngine {
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
         if (this.#role instanceof Leader) this.#announceLater(this.#role)
+        if (dataCapability(this.#ports) !== hadData) this.#announceDataLater()
+        forgetRemovedPeers(this.#ports)
       },
       servedBy: (epoch, peerId) => {
         if (epoch !== this.#served.epoch) this.#served = { epoch, peerIds: new Set() }
         return this.#served.peerIds.add(peerId)
       },
-      activated: () => this.#election.restartConnections(),
+      activated: () => {
+        forgetRemovedPeers(this.#ports)
+        this.#election.restartConnections()
+      },
     }
     this.#state = state
     this.#leaderId = leaderId
@@ -355,6 +369,13 @@ export class ZabEngine {
     this.#retryTimer = this.#ports.clock.after(announcementDelayMs, () => {
       if (this.#role === role)
         this.#election.announce(Array.from(role.handlers, (it) => it.serverId))
+    })
+  }
+
+  /** The delay lets the first membership become active, which restarts the connections. */
+  #announceDataLater(): void {
+    this.#dataTimer = this.#ports.clock.after(this.#options.minNotificationIntervalMs, () => {
+      if (this.#isServing) this.#election.announce()
     })
   }
 
@@ -386,7 +407,9 @@ export class ZabEngine {
       if (end.givesWay === true) this.giveWay()
       else if (end.givesWayMs !== undefined)
         this.#givesWayUntilMs = this.#ports.clock.nowMs + end.givesWayMs
-      const mayNotLead = isDiskless && end.designatedLeader === serverId
+      const mayNotLead =
+        (isDiskless || this.#ports.history.needsSnapshot === true) &&
+        end.designatedLeader === serverId
       if (end.designatedLeader === undefined || mayNotLead) return this.#lookAfter(lookDelayMs)
       this.#followDesignated(end.designatedLeader)
       if (end.isTransfer === true) this.#limitTransfer()

@@ -151,7 +151,13 @@ export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistor
     get acceptedEpoch() {
       return hardState.acceptedEpoch
     },
-    needsSnapshot: log.needsSnapshot === true,
+    get needsSnapshot() {
+      return log.needsSnapshot === true
+    },
+    get peersWithData() {
+      return hardState.peersWithData
+    },
+    setPeersWithData: (serverIds) => hardState.setPeersWithData?.(serverIds),
     append: (proposal) => log.append(proposal),
     sync: (done) => log.sync(done),
     apply: (proposal) => log.apply(proposal),

@@ -3,7 +3,7 @@
  *
  * 1. Unless the caller opts out, the recovered state is durable before `done`. A record that a killed process wrote without an fsync
  *    may be only in the page cache, and must not disappear after others have seen it.
- * 2. Nothing is skipped. A gap, damage or a missing file fails the start with the location and a remedy.
+ * 2. Nothing is skipped. A gap, damage or a missing file fails the start with the location, before any log file is changed.
  * 3. An older snapshot is used only if the log reaches from it to the zxid of every newer snapshot that failed to load.
  *
  * Compatibility: Apache ZooKeeper falls back to an older snapshot without checking that the log in between is complete, stops silently
@@ -40,6 +40,7 @@ import {
   readSnapshotInSlices,
   type SnapshotSections,
 } from '../snapshot/snapshot-reader.ts'
+import { mayBeDamage } from './stored/open-store.ts'
 import { inSteps } from '../disk/steps.ts'
 import { type LogTail, settleTail } from '../txn-log/torn-tail.ts'
 import { TxnLogReader } from '../txn-log/txn-log-reader.ts'
@@ -67,6 +68,8 @@ export interface RecoveryOptions extends LoadPacing {
   readonly settlesLog?: boolean
   /** Whether a store checkpoint's marker file counts as a loaded snapshot. If false (default), a marker fails with STORE_REQUIRED. */
   readonly acceptsMarkers?: boolean
+  /** Transactions that were durable, in ascending order. Recovery fails unless the state includes them. */
+  readonly expectedZxids?: readonly Zxid[] | undefined
 }
 
 /** A problem that recovery was able to work around. */
@@ -93,6 +96,8 @@ export interface Recovery {
   /** Length of what was replayed, without the framing of the log. */
   readonly replayedBytes: number
   readonly reports: readonly RecoveryReport[]
+  /** The transactions after which the replayed log continues in another epoch. */
+  readonly epochEnds?: readonly Zxid[]
 }
 
 export type RecoveryDone = (error: Error | undefined, recovery?: Recovery) => void
@@ -112,6 +117,9 @@ class RecoveryRun {
   readonly #reports: RecoveryReport[] = []
   /** Snapshots that failed, the newest first. */
   readonly #failed: SnapshotFile[] = []
+  readonly #epochEnds: Zxid[] = []
+  /** Set if a snapshot failed for a reason that says nothing about the file, such as its permissions. */
+  #environmentError: unknown
   #tails: readonly LogTail[] = []
   #replayedCount = 0
   #replayedBytes = 0
@@ -176,6 +184,7 @@ class RecoveryRun {
       replayedCount: this.#replayedCount,
       replayedBytes: this.#replayedBytes,
       reports: this.#reports,
+      ...(this.#epochEnds.length > 0 && { epochEnds: this.#epochEnds }),
     }
     this.#tails = reader.tails
   }
@@ -233,8 +242,8 @@ class RecoveryRun {
     if (failed !== undefined) {
       throw new LogError(
         'SNAPSHOT_NONE_USABLE',
-        `none of the ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason}). Restore the newest one from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
-        { file: failed.path },
+        `none of the ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason})`,
+        { file: failed.path, cause: this.#environmentError },
       )
     }
     const [log] = listLogs(this.#options.disk, this.#log)
@@ -284,6 +293,7 @@ class RecoveryRun {
       // A bug is not a damaged file, and no reason to fall back to an older snapshot.
       if (error instanceof InvariantError) throw error
       this.#failed.push(snapshot)
+      if (!mayBeDamage(error)) this.#environmentError = error
       const { message } = asError(error)
       const offset = error instanceof LogError ? error.offset : undefined
       this.#reports.push({ type: 'snapshotFailed', file: snapshot.path, offset, reason: message })
@@ -299,6 +309,7 @@ class RecoveryRun {
       directory,
       after,
       mayOverlap,
+      expectedZxids: this.#options.expectedZxids,
       platform: platform ?? purePlatform,
     })
     try {
@@ -307,7 +318,23 @@ class RecoveryRun {
       reader.close()
     }
     this.#refuseGap(reader.zxid, Infinity)
+    this.#refuseLostEnd(reader)
     return reader
+  }
+
+  #refuseLostEnd({ zxid, tails }: TxnLogReader): void {
+    const tail = tails.at(-1)
+    if (tail?.corruptAfter === zxid || tail?.corruptAfter === -1) {
+      const message = `${tail.reason}. It was written in full, so it may have been acknowledged`
+      throw new LogError('LOG_DAMAGED', message, tail)
+    }
+    const expected = this.#options.expectedZxids?.at(-1) ?? 0
+    if (zxid >= expected) return
+    throw new LogError(
+      tail?.kind === 'torn' ? 'LOG_DAMAGED' : 'LOG_HOLE',
+      `the intact history ends at zxid 0x${zxid.toString(16)}, but this server had stored 0x${expected.toString(16)}`,
+      tail ?? { file: this.#log },
+    )
   }
 
   /** @returns whether there may be more transactions */
@@ -317,6 +344,7 @@ class RecoveryRun {
       const before = reader.zxid
       if (!reader.next()) return false
       this.#refuseGap(before, reader.zxid)
+      if (reader.zxid !== before + 1 && before > 0) this.#epochEnds.push(before)
       target.replay(reader.zxid, reader.bytes, reader.start, reader.end)
       this.#replayedCount++
       this.#replayedBytes += reader.end - reader.start
@@ -336,8 +364,8 @@ class RecoveryRun {
     const reason = this.#reports.find(({ file }) => file === lost.path)!.reason
     throw new LogError(
       'SNAPSHOT_NONE_USABLE',
-      `the snapshot at zxid 0x${lost.zxid.toString(16)} cannot be loaded (${reason}), and the log lacks the transactions between 0x${before.toString(16)} and that zxid. Restore the snapshot from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
-      { file: lost.path },
+      `the snapshot at zxid 0x${lost.zxid.toString(16)} cannot be loaded (${reason}), and the log lacks the transactions between 0x${before.toString(16)} and that zxid`,
+      { file: lost.path, cause: this.#environmentError },
     )
   }
 }

@@ -5,13 +5,13 @@
  *
  * 1. Of the data that was not fsynced, a crash leaves a prefix or any subset of its sectors, and the other sectors remain zero. All of this
  *    lies in the last {@link unsyncedBytesMax} bytes of the data, because no more is ever written without an fsync.
- * 2. A broken record with no intact record after it is therefore torn, and ends the log. Bytes in its own payload that look like a record
- *    do not count.
+ * 2. A broken record with no intact record after it ends the log. Bytes in its own payload that look like a record do not count. If all
+ *    of its sectors were written, it is corrupt, and may have been acknowledged.
  * 3. A broken record with intact records after it is torn only if rule 1 explains it: it is near the end, and a whole sector between it and
  *    the next intact record is zero. Several records share one write, whose sectors reach the disk in any order. A record may itself
- *    contain such zeros, so a mismatch that one flipped bit explains is never attributed to a crash.
- * 4. Everything else is damage, and is rejected. An fsynced sector that turned into zeros would be mistaken for a torn write. A log without
- *    a second copy cannot protect against disks that do this.
+ *    contain such zeros, so a mismatch that one flipped bit in another sector explains is never attributed to a crash.
+ * 4. Everything else is damage, and is rejected. An fsynced sector that turned into zeros looks like a torn write here. The durable mark
+ *    (durable-mark.ts) tells them apart.
  */
 import { type Platform, readInt32, readUint32, txnHeaderLength, txnType } from '@quorate/protocol'
 import { chunkBytesDefault } from '../disk/chunk-reader.ts'
@@ -47,6 +47,8 @@ export interface LogTail {
   readonly discardedBytes: number
   /** Whether a crash cannot explain the torn record: too many bytes are affected, or the record is intact except for one bit. */
   readonly isUnexplained?: boolean
+  /** Set if the torn record was written in full and has changed since: the zxid of the record before it, or −1. */
+  readonly corruptAfter?: number
   /** Whether earlier files hold all of this file's records, and newer ones that a reader which starts at this file would miss. */
   readonly isSuperseded?: boolean
 }
@@ -74,9 +76,13 @@ export function classifyTail(broken: BrokenRecord): LogTail {
       : { ...tail, kind: 'padding', reason: 'only zeros follow' }
   }
   const next = findRecord(broken, { from: offsetAfterBroken(broken, dataEnd), dataEnd })
-  const isUnexplained =
-    dataEnd - offset > unsyncedBytesMax || isBitFlipped(broken, next < 0 ? dataEnd : next)
-  if (next < 0) return { ...tail, kind: 'torn', reason, isUnexplained }
+  const isTooLong = dataEnd - offset > unsyncedBytesMax
+  if (next < 0) {
+    const isCorrupt = isWritten(broken) || (!isTooLong && isBitFlipped(broken, dataEnd))
+    const corruption = isCorrupt && { corruptAfter: broken.lastZxid }
+    return { ...tail, kind: 'torn', reason, isUnexplained: isTooLong || isCorrupt, ...corruption }
+  }
+  const isUnexplained = isTooLong || isBitFlipped(broken, next)
   const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(broken, next)
     ? { ...tail, kind: 'torn', reason: `${follows}; sectors of the last write are missing` }
@@ -220,6 +226,18 @@ function hasLostSector(broken: BrokenRecord, nextRecord: number): boolean {
   return false
 }
 
+/** Whether the broken record has its end marker where its length says, and no sector of it is missing. */
+function isWritten(broken: BrokenRecord): boolean {
+  const { file, offset } = broken
+  const bytes = new Uint8Array(frameStartLength)
+  file.read(bytes, 0, frameStartLength, offset)
+  const length = readInt32(bytes, 8)
+  const end = offset + frameLength + length
+  if (length < txnHeaderLength || end > file.size()) return false
+  file.read(bytes, 0, 1, end - 1)
+  return bytes[0] === endMarker && !hasLostSector(broken, end)
+}
+
 /** Whether the broken record, taken to extend to the next one, is intact except for one bit in its payload, checksum or framing. */
 function isBitFlipped({ file, offset, platform }: BrokenRecord, nextRecord: number): boolean {
   const record = new Uint8Array(nextRecord - offset)
@@ -229,7 +247,14 @@ function isBitFlipped({ file, offset, platform }: BrokenRecord, nextRecord: numb
   const stored = readUint32(record, 4)
   const found = platform.adler32(1, record, frameStartLength, end)
   const flipped = (stored ^ found) >>> 0
-  if ((flipped & (flipped - 1)) === 0) return true
+  // A lost sector may have had only one bit set.
+  const isInWrittenSector = (at: number): boolean => {
+    const start = at - ((offset + at) % sectorBytes)
+    return record.subarray(Math.max(start, 0), start + sectorBytes).some((byte) => byte !== 0)
+  }
+  if (flipped === 0) return true
+  if (record[end] !== endMarker || readInt32(record, 8) !== end - frameStartLength) return false
+  if ((flipped & (flipped - 1)) === 0) return isInWrittenSector(4 + (Math.clz32(flipped) >> 3))
   // Adler-32 consists of two sums: that of the bytes, and that of each byte times its distance from the end.
   const sum = differenceOf(found & 0xffff, stored & 0xffff)
   const weighted = differenceOf(found >>> 16, stored >>> 16)
@@ -239,7 +264,7 @@ function isBitFlipped({ file, offset, platform }: BrokenRecord, nextRecord: numb
     const change = sum < 256 ? sum : sum - adlerModulus
     const before = byte - change
     const bits = before ^ byte
-    if (before >= 0 && before < 256 && (bits & (bits - 1)) === 0) return true
+    if (before >= 0 && before < 256 && (bits & (bits - 1)) === 0) return isInWrittenSector(at)
   }
   return false
 }

@@ -8,7 +8,7 @@
  *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
-import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { counterOf, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
@@ -31,6 +31,8 @@ export interface TxnLogReaderOptions {
   readonly places?: LogPlaces | undefined
   /** Whether Apache ZooKeeper may have written the files. Like its recovery, the reader then also searches the file that holds `after`. */
   readonly mayOverlap?: boolean
+  /** Transactions that the log must not skip. The zxids alone do not show that the last records of an epoch are missing. */
+  readonly expectedZxids?: readonly Zxid[] | undefined
 }
 
 export class TxnLogReader {
@@ -46,6 +48,7 @@ export class TxnLogReader {
   readonly #platform: Platform
   readonly #files: readonly DataFile[]
   readonly #places: LogPlaces | undefined
+  readonly #expectedZxids: readonly Zxid[]
   #fileIndex = 0
   #current: LogFileReader | undefined
   #overlap: FileOverlap | undefined
@@ -59,6 +62,7 @@ export class TxnLogReader {
     this.#after = options.after
     this.zxid = options.after
     this.#places = options.places
+    this.#expectedZxids = options.expectedZxids ?? []
     this.#platform = options.platform ?? purePlatform
     this.#files = listLogs(options.disk, options.directory)
     const first = this.#files.findLastIndex((file) => file.zxid <= options.after + 1)
@@ -147,11 +151,7 @@ export class TxnLogReader {
     this.tails.push(isSuperseded ? { ...tail, isSuperseded } : tail)
     this.#earlierZxid = Math.max(this.#earlierZxid, file.zxid)
     if (tail.kind === 'damaged') {
-      throw new LogError(
-        'LOG_DAMAGED',
-        `${tail.reason}. The log is damaged before its end. Restore the file from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
-        tail,
-      )
+      throw new LogError('LOG_DAMAGED', `${tail.reason}. The log is damaged before its end`, tail)
     }
     if (this.#restartsEarlier(overlap)) return
     const next = this.#files[this.#fileIndex]
@@ -184,6 +184,8 @@ export class TxnLogReader {
   #take(file: LogFileReader): true {
     const before = this.zxid
     if (this.#isFirst && !isSuccessor(before, file.zxid)) this.#refuse(file, before)
+    if (file.zxid !== before + 1 && this.#skipsExpected(before, file.zxid))
+      this.#refuse(file, before)
     this.#isFirst = false
     this.zxid = file.zxid
     this.bytes = file.bytes
@@ -192,13 +194,17 @@ export class TxnLogReader {
     return true
   }
 
+  #skipsExpected(before: Zxid, next: Zxid): boolean {
+    return this.#expectedZxids.some((zxid) => before < zxid && zxid < next && counterOf(zxid) !== 0)
+  }
+
   #refuse(file: LogFileReader, before: Zxid): never {
     if (file.zxid <= before) {
       throw new LogError('LOG_ORDER', `zxid ${hex(file.zxid)} follows ${hex(before)}`, this.place)
     }
     throw new LogError(
       'LOG_HOLE',
-      `the log jumps from zxid ${hex(before)} to ${hex(file.zxid)}; the transactions in between are missing. Restore the missing log file or, in an ensemble, empty this server's data directories so that it resynchronises`,
+      `the log jumps from zxid ${hex(before)} to ${hex(file.zxid)}; the transactions in between are missing`,
       this.place,
     )
   }

@@ -72,6 +72,8 @@ export const PeerCapability = {
   grants: 262_144,
   /** Only in a notification: the sender enforces grants, and knows of a server that cannot. */
   needsGrants: 524_288,
+  /** In a notification: the sender has been in sync with a leader. */
+  hasData: 16_777_216,
 } as const
 
 export interface LearnerInfo {

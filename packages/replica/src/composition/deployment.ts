@@ -1,6 +1,7 @@
 /** Everything in which a standalone server and a member of an ensemble differ. The rest of the replica is the same for both. */
 import type { Engine, Term } from '@quorate/consensus'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import type { DiskHistory } from '../persistence/disk-history.ts'
 import type { ReplicaHistory } from '../persistence/member-history.ts'
 import type { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 
@@ -9,8 +10,14 @@ export interface Deployment {
   readonly history: ReplicaHistory
   /** Undefined if the history is in memory only. */
   readonly snapshots: PeriodicSnapshots | undefined
+  /** Undefined if the history is in memory only. */
+  readonly repair?: DiskHistory['repair'] | undefined
+  /** Whether other servers can replace this one's data. */
+  readonly canRepair?: boolean
+  /** See `DiskHistory.condemn`. */
+  condemn?(reason: string, done: () => void): void
   /**
-   * Called once, when the history is loaded.
+   * Called when the history is loaded, and again after it has been condemned.
    * @throws EngineError if the engine refuses the data directory or the configuration
    */
   createEngine(): Engine

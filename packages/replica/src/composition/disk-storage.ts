@@ -62,6 +62,7 @@ export function historyOptionsOf(
     changeJournal,
     platform: options.platform,
     observer: driver.historyObserver,
+    after: (delayMs, run) => driver.after(delayMs, run),
     abortSnapshot: () => terms.historyChanges(),
     applied: (proposal) => terms.appliedBetweenTerms(proposal),
     reported: ({ type, file, offset, reason }) => {

@@ -2,7 +2,7 @@
  * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an ensemble
  * are the same replica with different engines. The driver's calls into it never overlap, except for `keepAlive`.
  *
- * 1. The engine is created once, after the history is loaded.
+ * 1. The engine is created after the history is loaded, and replaced only for a repair.
  * 2. After `stop` the replica takes no new input, and starts no new service.
  */
 import {
@@ -18,6 +18,7 @@ import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
+import type { Damage } from '../persistence/damage/history-repair.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
@@ -49,6 +50,8 @@ export class ServerReplica {
   readonly #deployment: Deployment
   #engine: Engine | undefined
   #isStopped = false
+  /** Set while {@link repair} replaces the engine. */
+  #condemning: (Damage & { stopped?: () => void }) | undefined
 
   constructor(parts: ServerReplicaParts) {
     const { options, driver, isDiskless = false } = parts
@@ -96,6 +99,38 @@ export class ServerReplica {
     return this.#deployment.history.replayed?.replayedCount ?? 0
   }
 
+  /** Set while this member distrusts its data. It then neither votes nor serves, and waits for a leader to repair it. */
+  get damage(): Damage | undefined {
+    const damage = this.#condemning ?? this.#deployment.repair?.damage
+    return damage && { reason: damage.reason }
+  }
+
+  /** How often damaged files have been set aside in this replica's directories. */
+  get repairCount(): number {
+    return this.#deployment.repair?.count ?? 0
+  }
+
+  /**
+   * Makes this member leave its role, and replace its data with a leader's.
+   * @returns false if the other voters are not a quorum, or this server is not running or cannot write to its disk
+   */
+  repair(reason: string): boolean {
+    const [deployment, engine] = [this.#deployment, this.#engine]
+    if (engine === undefined || this.#isStopped || deployment.canRepair !== true) return false
+    if (this.damage !== undefined) return true
+    this.#condemning = { reason }
+    const restart = (): void => {
+      const { stopped } = this.#condemning!
+      this.#condemning = undefined
+      if (stopped !== undefined) return deployment.close(stopped)
+      this.#engine = deployment.createEngine()
+      deployment.start(this.#engine)
+    }
+    // The caller may be in the middle of an event.
+    this.terms.driver.after(0, () => engine.stop(() => deployment.condemn!(reason, restart)))
+    return true
+  }
+
   /** Undefined until the history is loaded. */
   engineStatus(): EngineStatus | undefined {
     const status = this.#engine?.status()
@@ -105,7 +140,8 @@ export class ServerReplica {
 
   /** See {@link Engine.offerMembership}. */
   offerMembership(membership: Membership): void {
-    if (!this.#isStopped) this.#engine?.offerMembership?.(membership)
+    if (!this.#isStopped && this.#condemning === undefined)
+      this.#engine?.offerMembership?.(membership)
   }
 
   /** Undefined unless the tree is kept in a store, and that store is open. */
@@ -176,7 +212,8 @@ export class ServerReplica {
     this.terms.stopTimers()
     deployment.drain(() => {
       this.terms.stop()
-      if (this.#engine === undefined) deployment.close(done)
+      if (this.#condemning !== undefined) this.#condemning.stopped = done
+      else if (this.#engine === undefined) deployment.close(done)
       else this.#engine.stop(() => deployment.close(done))
     })
   }
@@ -241,7 +278,7 @@ export class ServerReplica {
 
   /** Expires sessions, and deletes empty containers and expired TTL nodes. Call it every half tick. */
   ticked(): void {
-    if (this.#isStopped || this.#engine === undefined) return
+    if (this.#isStopped || this.#engine === undefined || this.#condemning !== undefined) return
     this.terms.entered()
     this.terms.service?.ticked()
     this.#deployment.ticked?.(this.#engine)

@@ -34,6 +34,10 @@ export class StandaloneDeployment implements Deployment {
     })
   }
 
+  get repair(): Deployment['repair'] {
+    return this.history instanceof DiskHistory ? this.history.repair : undefined
+  }
+
   createEngine(): Engine {
     const { history } = this
     checkDataEngine('standalone', history.hardState, history.lastZxid > 0)

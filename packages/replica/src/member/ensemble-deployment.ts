@@ -1,5 +1,6 @@
 /** A replica with peers: it runs a replicated engine, shows the membership to clients, and may serve reads while it has no leader. */
 import {
+  type Appointment,
   type ConsensusName,
   createEngine,
   type Engine,
@@ -19,7 +20,6 @@ import type { MemberHistory } from '../persistence/member-history.ts'
 import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
 import { HeldLink } from './held-link.ts'
-import { type HistoryPorts, RepairingEngine } from './repairing-engine.ts'
 
 export interface EnsembleParts {
   readonly consensus: ConsensusName
@@ -46,6 +46,8 @@ export class EnsembleDeployment implements Deployment {
   readonly #terms: TermHost
   readonly #parts: EnsembleParts
   readonly #isDiskless: boolean
+  readonly #diskHistory: DiskHistory | undefined
+  #startTimer: Appointment | undefined
   #lookingSinceMs: number | undefined
 
   constructor(terms: TermHost, storage: DiskStorage, parts: EnsembleParts, isDiskless: boolean) {
@@ -59,42 +61,46 @@ export class EnsembleDeployment implements Deployment {
       // The engine copies them, and both copies must fit.
       recentBytesMax: parts.engine.commitLogBytesMax && parts.engine.commitLogBytesMax / 2,
       keepsEpochFiles: parts.consensus === 'zab',
-      // With a damaged store, wait for a leader's snapshot only if the other servers form a quorum. Otherwise fail; a restart retries.
-      awaitsLostState: parts.peers.memberships.committed.quorums.isQuorum(
-        (id) => id !== parts.engine.serverId,
-      ),
+      consensus: parts.consensus,
+      get awaitsLostState() {
+        return hasQuorumOfPeers(parts)
+      },
+      // An observer may follow a server that lags, and Raft and Paxos never elect a leader that lacks a committed transaction.
+      get keepsCommitted() {
+        const isVoter = parts.peers.memberships.committed.quorums.isVoter(parts.engine.serverId)
+        return parts.consensus === 'zab' && isVoter && hasQuorumOfPeers(parts)
+      },
       failed: (error) => terms.driver.failed(error),
     }
     if (isDiskless) this.history = new DisklessHistory(options)
     else {
       const history = new DiskHistory(options)
-      this.history = history
+      this.history = this.#diskHistory = history
       this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, history)
     }
   }
 
-  createEngine(): Engine {
-    const { history } = this
-    if (!(history instanceof DiskHistory && history.isStateLost))
-      return this.#createEngine(history, this.#isDiskless)
-    const { driver } = this.#terms
-    const message = 'Installed a snapshot from the leader. This server resumes its role.'
-    return new RepairingEngine({
-      history,
-      createEngine: (ports, isDiskless) => this.#createEngine(ports, isDiskless),
-      later: (run) => driver.after(0, run),
-      repaired: () => driver.report({ level: 'info', code: 'STORE_REPAIRED', message }),
-    })
+  get repair(): Deployment['repair'] {
+    return this.#diskHistory?.repair
   }
 
-  #createEngine(history: HistoryPorts, isDiskless: boolean): Engine {
+  get canRepair(): boolean {
+    return !this.#isDiskless && hasQuorumOfPeers(this.#parts)
+  }
+
+  condemn(reason: string, done: () => void): void {
+    this.#diskHistory!.condemn(reason, done)
+  }
+
+  createEngine(): Engine {
+    const { history } = this
     const { consensus, engine, peers } = this.#parts
     const { options } = this.#terms
     const driver: ServerDriver = this.#terms.driver
     const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
     return create(
       consensus,
-      { ...engine, isDiskless },
+      { ...engine, isDiskless: this.#isDiskless },
       {
         // A literal with a getter would be slow to read.
         clock: new (class {
@@ -118,8 +124,17 @@ export class EnsembleDeployment implements Deployment {
     )
   }
 
+  /**
+   * A Zab server that has forgotten its promises waits until every prospective leader that counts on one has timed out. With three voters
+   * there can be none, since both others must follow the leader that repairs it. Raft and Paxos wait when they admit a server.
+   */
   start(engine: Engine): void {
-    engine.start()
+    const { consensus, peers, engine: options } = this.#parts
+    const hasManyVoters = peers.memberships.committed.quorums.voterIds.length > 3
+    if (consensus === 'zab' && hasManyVoters && this.#diskHistory?.hasLostPromises === true) {
+      const delayMs = options.initLimit * options.tickTimeMs
+      this.#startTimer = this.#terms.driver.after(delayMs, () => engine.start())
+    } else engine.start()
   }
 
   /** The service goes first, so that the requests it resumes share this iteration's fsync and packets. */
@@ -142,7 +157,7 @@ export class EnsembleDeployment implements Deployment {
     const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
     if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
     // Do not serve yet if the engine may still change or reload the tree.
-    if (engine.isSettling) return
+    if (engine.isSettling || this.history.needsSnapshot === true) return
     // Clients may have seen the end of the log on other servers.
     engine.applyLog?.()
     this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
@@ -154,6 +169,7 @@ export class EnsembleDeployment implements Deployment {
   }
 
   close(done: () => void): void {
+    this.#startTimer?.cancel()
     this.history.close(done)
   }
 
@@ -163,6 +179,7 @@ export class EnsembleDeployment implements Deployment {
 
   termStarted(): void {
     this.#lookingSinceMs = undefined
+    this.#diskHistory?.endRepair()
     const { driver, tree } = this.#terms
     const { lostAclIds } = tree
     if (lostAclIds.length > 0)
@@ -205,4 +222,9 @@ export class EnsembleDeployment implements Deployment {
       report: (report) => this.#terms.report(report),
     })
   }
+}
+
+/** Whether the other voters can elect a leader. */
+function hasQuorumOfPeers({ peers, engine }: EnsembleParts): boolean {
+  return peers.memberships.committed.quorums.isQuorum((id) => id !== engine.serverId)
 }

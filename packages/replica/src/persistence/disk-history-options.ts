@@ -1,4 +1,4 @@
-import type { LogCode, Proposal } from '@quorate/consensus'
+import type { Appointment, ConsensusName, LogCode, Proposal } from '@quorate/consensus'
 import type {
   Decompressor,
   Disk,
@@ -58,8 +58,14 @@ export interface DiskHistoryOptions extends LoadPacing {
   imageOpening?(): void
   /** A write to the store has ended. The owner should call `DiskHistory.maintainStore` soon. */
   storeFlushed?(): void
-  /** Whether an unusable store leaves the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
+  /** Whether damaged files leave the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
   readonly awaitsLostState?: boolean
+  /** Whether the files are set aside if a leader has committed transactions removed from them. Default false. */
+  readonly keepsCommitted?: boolean
+  /** The engine whose files are compared with the durable mark. */
+  readonly consensus?: ConsensusName
+  /** Without a timer, the durable mark is not raised. */
+  readonly after?: (delayMs: number, run: () => void) => Appointment
   /** Is notified of each change to this history, except for the transactions that are applied while the server leads or follows. */
   readonly observer?: HistoryObserver | undefined
 }

@@ -8,6 +8,7 @@
  *    file (ZOOKEEPER-1154, 1489).
  * 4. After a disk failure, `failed` is called once, and nothing else is called or written (ZOOKEEPER-3701).
  * 5. A membership that this server accepts is on disk before any later transaction or epoch is (ADR 18).
+ * 6. A history that may have lost what it acknowledged is empty and `needsSnapshot`, or fails (ADR 64).
  */
 import type {
   Appointment,
@@ -19,26 +20,28 @@ import type {
   StateReceiver,
 } from '@quorate/consensus'
 import {
-  adoptReceivedState,
   asError,
-  type Disk,
+  type Done,
+  inSteps,
   LogError,
   LogPlaces,
-  type OpenStore,
   type Recovery,
   storeFailed,
-  StoreUnusableError,
+  type Step,
   versionDirectory,
 } from '@quorate/log'
-import { truncateLogTail, whenDiskIdle, whenRead } from '@quorate/log/internal'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { readDurableMark, truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
+import { assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { Replayed } from './snapshot-schedule.ts'
-import { FetchedLogReader } from './fetched-log-reader.ts'
-import { HardStateFile } from './hard-state-file.ts'
-import { HistoryEpochs } from './history-epochs.ts'
+import { HistoryRepair } from './damage/history-repair.ts'
+import { MarkKeeper } from './damage/mark-keeper.ts'
+import { examine, isDamage, leaderLacks, withWaysOut } from './damage/verdict.ts'
+import { EngineFiles } from './engine-files.ts'
+import { surveyHistoryLog } from './fetched-log-reader.ts'
+import { HistoryInstaller } from './history-installer.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
 import { HistoryLog } from './history-log.ts'
 import {
@@ -47,28 +50,32 @@ import {
   indexHistoryLog,
   openHistoryLog,
 } from './history-log-reader.ts'
-import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
-import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { MemberHistory } from './member-history.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { MemoryTreeKeeper } from './memory-tree-keeper.ts'
-import { fileStreamMark } from './stored/files/file-stream.ts'
-import type { FileTransfers } from './stored/files/file-transfers.ts'
 import type { StoreStatus } from './stored/store-options.ts'
 import { StoredTreeKeeper } from './stored/stored-tree-keeper.ts'
 import type { TreeKeeper } from './tree-keeper.ts'
 
 export type { DiskHistoryOptions }
 
-type LoadCause = Parameters<HistoryObserver['loaded']>[1]
+interface Load {
+  readonly cause: 'recovered' | 'truncated'
+  readonly progressed?: (() => void) | undefined
+  readonly expectedZxids?: readonly Zxid[]
+  /** Default: the history fails. */
+  readonly refused?: (error: Error) => void
+}
 
 export class DiskHistory extends DeprecatedHistoryMembers implements MemberHistory {
   readonly changeJournal: ChangeJournal | undefined
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
   readonly #directories: HistoryLogOptions
-  readonly #epochs: HistoryEpochs
-  readonly #hardState: HardStateFile
+  readonly #files: EngineFiles
+  readonly #mark: MarkKeeper
+  readonly #repair: HistoryRepair
+  readonly #installer: HistoryInstaller
   readonly #log: HistoryLog
   readonly #keeper: TreeKeeper
   readonly #images = new HistoryImageGate(() => this.#options.imageOpening?.())
@@ -78,7 +85,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #recent: readonly Proposal[] = []
   #replayed: Replayed = { replayedCount: 0, replayedBytes: 0 }
   #recovery: Recovery | undefined
-  #receivedCount = 0
+  /** A leader has asked for the truncation of committed transactions. It sends a snapshot instead, so that the files can be kept. */
+  #hasDiverged = false
   #hasFailed = false
   #isStateLost = false
 
@@ -89,24 +97,26 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.changeJournal = options.changeJournal
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
     const places = new LogPlaces()
+    this.#mark = new MarkKeeper(options)
     this.#directories = {
       disk,
       platform,
       dataDirectory: versionDirectory(dataDirectory),
       logDirectory: versionDirectory(logDirectory),
       places,
+      expectedZxids: this.#mark.epochEnds,
     }
-    this.#epochs = new HistoryEpochs(disk, this.#directories.dataDirectory, (error) =>
-      this.#fail(error),
-    )
-    this.#hardState = new HardStateFile(disk, this.#directories.dataDirectory)
+    this.#files = new EngineFiles(options, (error) => this.#fail(error))
+    this.#repair = new HistoryRepair(options, this.#directories)
     this.#keeper = this.#newKeeper()
+    this.#installer = this.#newInstaller()
     this.#noTree = new Tree(options.treeOptions)
     this.#noTree.createSystemNodes()
     this.#tree = this.#noTree
     this.#log = new HistoryLog(options, places, {
       synced: (acknowledge) => {
         const { flusher } = this.#keeper
+        this.#mark.synced(this.#log.durableZxid)
         if (flusher === undefined) acknowledge()
         else flusher.logSynced(this.#guarded(acknowledge))
       },
@@ -129,15 +139,15 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   get currentEpoch(): number {
-    return this.#epochs.currentEpoch
+    return this.#files.epochs.currentEpoch
   }
 
   get acceptedEpoch(): number {
-    return this.#epochs.acceptedEpoch
+    return this.#files.epochs.acceptedEpoch
   }
 
   get hardState(): HardState | undefined {
-    return this.#hardState.state
+    return this.#files.hardState.state
   }
 
   get recent(): readonly Proposal[] {
@@ -160,9 +170,26 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     return this.#recovery
   }
 
-  /** The store is unusable, and the tree is empty. Nothing may be appended until a snapshot has been installed. */
+  /** The files are damaged, and the tree is empty. Nothing may be appended until a snapshot has been installed. */
   get isStateLost(): boolean {
     return this.#isStateLost
+  }
+
+  get needsSnapshot(): boolean {
+    return this.#repair.damage !== undefined
+  }
+
+  /** It is unsupported, and may change in any release. */
+  get repair(): Pick<HistoryRepair, 'damage' | 'count'> {
+    return this.#repair
+  }
+
+  get hasLostPromises(): boolean {
+    return this.#files.isLost
+  }
+
+  get peersWithData(): readonly number[] {
+    return this.#mark.peers
   }
 
   storeStatus(): StoreStatus | undefined {
@@ -170,6 +197,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   maintainStore(isCommitted: boolean): void {
+    if (isCommitted) this.#mark.commitSeen(this.#tree.lastZxid)
     this.#keeper.flusher?.maintain(isCommitted)
   }
 
@@ -189,12 +217,12 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   start(done: () => void): void {
     const { logDirectory: directory, places } = this.#directories
     this.changeJournal?.start({ directory, places: places!, writer: this })
-    this.#exclusively((finish) =>
-      this.#load('recovered', undefined, () => this.#openEngineFiles(() => finish(done))),
-    )
+    this.#exclusively((finish) => this.#recover(() => finish(done)))
   }
 
   append(proposal: Proposal): void {
+    assertInvariant(!this.#isStateLost, 'nothing is appended to a damaged log')
+    if (proposal.zxid !== this.#log.lastZxid + 1) this.#mark.epochEnded(this.#log.lastZxid)
     this.#log.append(proposal)
     this.#keeper.flusher?.appended()
   }
@@ -218,18 +246,35 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, written: () => void): void {
-    const done = this.#guarded(written)
-    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))
+    const lower: Step = (next) =>
+      name === 'currentEpoch' ? this.#mark.lowerEpoch(epoch, next) : next()
+    this.#writeEngineFile([lower, (next) => this.#files.writeEpoch(name, epoch, next)], written)
   }
 
   writeHardState(state: HardState, done: () => void): void {
-    this.#options.membershipWrites.whenIdle(() => {
-      if (this.#hasFailed) return
-      this.#hardState.write(state, (error) => {
-        if (error !== undefined) this.#fail(error)
-        if (!this.#hasFailed) this.#guarded(done)()
-      })
-    })
+    this.#writeEngineFile([(next) => this.#files.hardState.write(state, next)], done)
+  }
+
+  setPeersWithData(serverIds: readonly number[]): void {
+    this.#mark.setPeers(serverIds)
+  }
+
+  /** Gives up the tree and the log until a leader replaces them, also across restarts. The engine must have stopped. */
+  condemn(reason: string, done: () => void): void {
+    this.#exclusively((finish) =>
+      this.#closeLog(() => {
+        this.#loseState(new LogError('DATA_DAMAGED', reason))
+        this.#repair.beforeChange(this.#unlessFailed(() => finish(done)))
+      }),
+    )
+  }
+
+  /** A leader has sent everything that this server may have acknowledged, or the engine itself now withholds its vote until then. */
+  endRepair(): void {
+    this.#repair.end(
+      (flushed) => this.sync(flushed),
+      this.#unlessFailed(() => {}),
+    )
   }
 
   /** Starts a new log file with the next append. Called when a snapshot is taken. */
@@ -240,6 +285,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
+    this.#hasDiverged = this.#dropsCommitted(zxid)
+    if (this.#hasDiverged || this.#isStateLost) return done(false)
     this.#exclusively((end) => {
       const finish = (isDone: boolean): void => {
         const isCut = !isDone || this.#log.lastZxid <= zxid
@@ -251,36 +298,39 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
         )
         end(() => done(isDone))
       }
-      if (zxid === this.#tree.lastZxid && zxid < this.#log.lastZxid)
-        return this.#log.close(() => this.#truncateTail(zxid, finish), { isTreeKept: true })
-      this.#closeLog(() =>
-        this.#keeper.truncate(zxid, (error) => {
-          if (this.#hasFailed) return
-          if (error === undefined) return this.#load('truncated', progressed, () => finish(true))
-          if (!isImpossible(error)) return this.#fail(error)
-          if (!this.#keeper.isTreeKept)
-            return this.#load('truncated', progressed, () => finish(false))
-          this.#log.reopen()
-          finish(false)
-        }),
+      this.#mark.lowerZxid(
+        zxid,
+        this.#unlessFailed(() => this.#truncate(zxid, finish, progressed)),
       )
     })
   }
 
-  receiveState(zxid: Zxid): StateReceiver {
-    return new HistoryStateReceiver(this.#options, (firstByte) =>
-      firstByte === fileStreamMark && this.#files !== undefined
-        ? this.#receiveFiles(this.#files, zxid)
-        : this.#receiveSnapshot(zxid),
+  #truncate(zxid: Zxid, finish: (isDone: boolean) => void, progressed?: () => void): void {
+    const load: Load = { cause: 'truncated', progressed }
+    if (zxid === this.#tree.lastZxid && zxid < this.#log.lastZxid)
+      return this.#log.close(() => this.#truncateTail(zxid, finish), { isTreeKept: true })
+    this.#closeLog(() =>
+      this.#keeper.truncate(zxid, (error) => {
+        if (this.#hasFailed) return
+        if (error === undefined) return this.#load(load, () => finish(true))
+        if (!isImpossible(error)) return this.#fail(error)
+        if (!this.#keeper.isTreeKept) return this.#load(load, () => finish(false))
+        this.#log.reopen()
+        finish(false)
+      }),
     )
   }
 
+  receiveState(zxid: Zxid): StateReceiver {
+    return this.#installer.receive(zxid)
+  }
+
   get acceptsStoreFiles(): boolean {
-    return this.#files?.isAccepting === true
+    return this.#installer.files?.isAccepting === true
   }
 
   openFileImage(ready: (image: StateImage) => void): Appointment | undefined {
-    return this.#files?.openImage(ready, () => this.openImage(ready))
+    return this.#installer.files?.openImage(ready, () => this.openImage(ready))
   }
 
   openImage(ready: (image: GatedImage) => void): Appointment {
@@ -306,25 +356,13 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   surveyAfter(after: Zxid, ready: (log: OlderLog) => void): void {
     const options = this.backgroundFiles
     if (options.disk.background === undefined) return ready(this)
-    const range = { after, upTo: this.#log.durableZxid }
-    const survey = (disk: Disk): OlderLog => {
-      const sizes = historySizes({ ...options, disk }, after)
-      const isReadable = openHistoryLog({ ...options, disk }, range) !== undefined
-      return {
-        sizesAfter: () => ({
-          ...sizes,
-          snapshotBytes: this.storeStatus()?.diskBytes ?? sizes.snapshotBytes,
-        }),
-        readAfter: () =>
-          isReadable
-            ? new FetchedLogReader(options, { after, upTo: this.#log.durableZxid })
-            : undefined,
-      }
+    const sizes = {
+      durableZxid: () => this.#log.durableZxid,
+      storeBytes: () => this.storeStatus()?.diskBytes,
     }
-    whenRead(options.disk, survey, (error, log) => {
-      if (error !== undefined) this.#fail(error)
-      if (!this.#hasFailed) this.#guarded(() => ready(log!))()
-    })
+    surveyHistoryLog(options, { after, ...sizes }, (error, log) =>
+      this.#unlessFailed(this.#guarded(() => ready(log!)))(error),
+    )
   }
 
   /** For reads that must not block. It is unsupported, and may change in any release. */
@@ -337,7 +375,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#exclusively(() =>
       this.#closeLog(() => {
         this.changeJournal?.close()
-        done()
+        this.#repair.whenIdle(() => this.#mark.close(done))
       }),
     )
   }
@@ -361,13 +399,56 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     })
   }
 
-  #openEngineFiles(done: () => void): void {
-    this.#attempt(() => this.#hardState.read())
-    if (this.#hasFailed) return
-    // Do not create Zab's epoch files in a directory that has Raft or Paxos state: Zab is going to refuse that directory.
-    if (this.#options.keepsEpochFiles === false || this.hardState !== undefined) return done()
-    this.#attempt(() => this.#epochs.read(this.#log.lastZxid))
-    this.#epochs.writeDerived(done)
+  #recover(done: () => void): void {
+    const { disk, dataDirectory } = this.#directories
+    const mark = readDurableMark(disk, dataDirectory)
+    if (mark !== undefined) this.#mark.found(mark)
+    const refused = (error: Error): void => {
+      if (!isDamage(error, mark !== undefined)) return this.#fail(error)
+      if (this.#options.awaitsLostState !== true) return this.#fail(withWaysOut(error))
+      this.#loseState(error)
+      done()
+    }
+    let expectedZxids: readonly Zxid[]
+    try {
+      this.#repair.start()
+      expectedZxids = examine(this.#options, mark, this.#files)
+    } catch (error) {
+      return refused(asError(error))
+    }
+    this.#mark.epochsStored(this.#files.marked)
+    this.#load({ cause: 'recovered', expectedZxids, refused }, () => {
+      const { epochs, hasEpochFiles } = this.#files
+      if (!hasEpochFiles) return done()
+      this.#attempt(() => epochs.read(this.#log.lastZxid))
+      this.#writeEngineFile([(next) => epochs.writeDerived(next)], done)
+    })
+  }
+
+  #writeEngineFile(steps: readonly Step[], written: () => void): void {
+    const stored = this.#unlessFailed(() => {
+      this.#mark.epochsStored(this.#files.marked)
+      this.#guarded(written)()
+    })
+    const write = this.#unlessFailed(() => inSteps([this.#repair.beforeChange, ...steps], stored))
+    this.#options.membershipWrites.whenIdle(write)
+  }
+
+  #newInstaller(): HistoryInstaller {
+    return new HistoryInstaller(this.#options, {
+      keeper: this.#keeper,
+      directories: this.#directories,
+      exclusively: (task) => this.#exclusively(task),
+      leave: (left) =>
+        this.#closeLog(() => {
+          this.#leaveTree()
+          left()
+        }),
+      replacing: (zxid, ready) => this.#replacing(zxid, ready),
+      replaced: (state, installed) => this.#replaced(state, installed),
+      unlessFailed: (next) => this.#unlessFailed(next),
+      failed: (error) => this.#fail(error),
+    })
   }
 
   #newKeeper(): TreeKeeper {
@@ -405,6 +486,13 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     )
   }
 
+  #unlessFailed(next: () => void): Done {
+    return (error) => {
+      if (error !== undefined) this.#fail(error)
+      if (!this.#hasFailed) next()
+    }
+  }
+
   /** Wraps a disk callback so that a failed read of the store fails this history, because the callback has no caller to catch it. */
   #guarded(run: () => void): () => void {
     return () => {
@@ -419,32 +507,35 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   /** Loads what is on disk into a new tree and begins a new log after it. */
-  #load(cause: LoadCause, progressed: (() => void) | undefined, loaded: () => void): void {
+  #load(
+    { cause, progressed, expectedZxids = this.#mark.epochEnds, refused }: Load,
+    loaded: () => void,
+  ): void {
     const { observer } = this.#options
     this.#leaveTree()
-    this.#keeper.load(progressed, (result) => {
+    this.#keeper.load({ progressed, expectedZxids }, (result) => {
       if (this.#hasFailed) return
-      if (result instanceof StoreUnusableError && cause === 'recovered')
-        return this.#loseState(result, loaded)
-      if (result instanceof Error) return this.#fail(result)
+      if (result instanceof Error) return refused ? refused(result) : this.#fail(result)
       const { tree, recovery, recent, replayed } = result
       for (const report of recovery.reports) this.#options.reported?.(report)
       for (const { zxid, bytes } of replayed) observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#replayed = recovery
       this.#recovery = recovery
+      for (const zxid of recovery.epochEnds ?? []) this.#mark.epochEnded(zxid)
       this.#adopt(tree, recovery.lastZxid, recent)
       observer?.loaded(this.#tree, cause)
       loaded()
     })
   }
 
-  #loseState(error: StoreUnusableError, started: () => void): void {
-    if (this.#options.awaitsLostState !== true) return this.#fail(error)
+  #loseState(evidence: Error): void {
     this.#isStateLost = true
-    this.#log.continueAt(error.lastZxid)
-    const message = `The store and its checkpoints are damaged (${error.reason}). This server does not vote or serve clients until it has a snapshot from the leader. Check the disk.`
-    this.#options.report?.({ level: 'error', code: 'STORE_LOST', message })
-    started()
+    this.#recent = []
+    this.#leaveTree()
+    this.#log.continueAt(0)
+    this.#mark.suspend()
+    this.#mark.epochsStored(this.#files.marked)
+    this.#repair.begin(evidence)
   }
 
   #leaveTree(): void {
@@ -455,6 +546,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
     this.#log.continueAt(lastZxid)
+    this.#mark.loaded(lastZxid)
     this.#tree = tree
     this.#isStateLost = false
     this.#recent = recent
@@ -462,77 +554,30 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#images.enterTree(tree)
   }
 
-  get #files(): FileTransfers | undefined {
-    return this.#keeper instanceof StoredTreeKeeper ? this.#keeper.files : undefined
+  /** Whether a leader's history that ends at this zxid lacks transactions which this server has seen committed. */
+  #dropsCommitted(zxid: Zxid): boolean {
+    const { committed } = this.#mark
+    return zxid < committed && counterOf(committed) !== 0 && this.#options.keepsCommitted === true
   }
 
-  #receiveSnapshot(zxid: Zxid): Reception {
-    const attempt = ++this.#receivedCount
-    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => this.#fail(error) })
-    const install: Reception['install'] = (done, progressed) =>
-      this.#exclusively((finish) =>
-        spool.seal(() =>
-          this.#install({ temporary: spool.path, zxid }, progressed, () => finish(done)),
-        ),
-      )
-    return { spool, install }
-  }
-
-  #receiveFiles(files: FileTransfers, zxid: Zxid): Reception {
-    const keeper = this.#keeper as StoredTreeKeeper
-    const spool = files.newSpool(zxid)
-    const adopt = (received: OpenStore, installed: () => void): void => {
-      this.#leaveTree()
-      keeper.adoptFiles(received, (failure) =>
-        this.#replaced(failure, { tree: received.tree, zxid }, installed),
-      )
-    }
-    const install: Reception['install'] = (done, progressed) =>
-      this.#exclusively((finish) =>
-        keeper.loadFiles(spool, progressed, (result) => {
-          if (result instanceof Error) finish(() => done(result))
-          else this.#closeLog(() => adopt(result, () => finish(done)))
-        }),
-      )
-    return { spool, install }
-  }
-
-  /** @param state the received snapshot, in a durable temporary file */
-  #install(
-    state: { readonly temporary: string; readonly zxid: Zxid },
-    progressed: (() => void) | undefined,
-    installed: () => void,
-  ): void {
-    const { disk } = this.#options
-    const { temporary: path, zxid } = state
-    this.#closeLog(() => {
-      this.#leaveTree()
-      // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
-      this.#keeper.loadReceived({ disk, path, zxid }, progressed, (tree) => {
-        if (tree instanceof Error) return this.#fail(tree)
-        adoptReceivedState(disk, this.#directories, state, (error) => {
-          if (error !== undefined) this.#fail(error)
-          if (this.#hasFailed) return
-          this.#keeper.adoptReceived((failure) =>
-            this.#replaced(failure, { tree, zxid }, installed),
-          )
-        })
-      })
-    })
+  #replacing(zxid: Zxid, ready: () => void): void {
+    if (!this.needsSnapshot && (this.#hasDiverged || this.#dropsCommitted(zxid)))
+      this.#repair.begin(leaderLacks(this.#mark.committed))
+    this.#hasDiverged = false
+    const lower: Step = (next) => this.#mark.lowerZxid(this.needsSnapshot ? 0 : zxid, next)
+    inSteps([this.#repair.beforeInstallation, lower], this.#unlessFailed(ready))
   }
 
   /** Ends an installation. */
   #replaced(
-    failure: Error | undefined,
     { tree, zxid }: { readonly tree: Tree; readonly zxid: Zxid },
     installed: () => void,
   ): void {
-    if (failure !== undefined) this.#fail(failure)
-    if (this.#hasFailed) return
     this.#replayed = { replayedCount: 0, replayedBytes: 0 }
     this.changeJournal?.logRemoved()
     this.#adopt(tree, zxid, [])
     this.#options.observer?.loaded(tree, 'replaced')
+    if (this.hardState?.standing === 'joining') this.endRepair()
     installed()
   }
 
@@ -549,7 +594,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #fail(error: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#epochs.stop()
+    this.#files.epochs.stop()
+    this.#mark.suspend()
     this.changeJournal?.abandon()
     this.#keeper.abandon()
     this.#log.abandon()

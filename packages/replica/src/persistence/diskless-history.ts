@@ -13,13 +13,15 @@ import type {
   ProposalReader,
   StateReceiver,
 } from '@quorate/consensus'
-import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quorate/log'
-import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
+import { asError, recover, StateSpool, versionDirectory } from '@quorate/log'
+import { readDurableMark } from '@quorate/log/internal'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
-import { HardStateFile } from './hard-state-file.ts'
+import { examine } from './damage/verdict.ts'
+import { EngineFiles } from './engine-files.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import { HistoryStateReceiver } from './history-state-receiver.ts'
@@ -32,7 +34,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   readonly changeJournal: ChangeJournal | undefined
   readonly #options: DiskHistoryOptions
   readonly #loads: HistoryLoadPacer
-  readonly #hardState: HardStateFile
+  readonly #files: EngineFiles
   #tree: Tree
   #lastZxid: Zxid = 0
   #recent: readonly Proposal[] = []
@@ -44,7 +46,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     this.#options = options
     this.changeJournal = options.changeJournal
     this.#loads = new HistoryLoadPacer(options)
-    this.#hardState = new HardStateFile(options.disk, versionDirectory(options.dataDirectory))
+    this.#files = new EngineFiles(options, (error) => this.#fail(error))
     this.#tree = this.#emptyTree()
   }
 
@@ -57,7 +59,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   }
 
   get hardState(): HardState | undefined {
-    return this.#hardState.state
+    return this.#files.hardState.state
   }
 
   get recent(): readonly Proposal[] {
@@ -71,16 +73,19 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   }
 
   start(done: () => void): void {
-    const { observer } = this.#options
+    const { disk, dataDirectory, observer } = this.#options
+    const mark = readDurableMark(disk, versionDirectory(dataDirectory))
+    let expectedZxids: readonly Zxid[] = []
+    if (!this.#attempt(() => (expectedZxids = examine(this.#options, mark, this.#files)))) return
     const loader = new HistoryLoader(this.#options)
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
-    recover(options, (error, recovery) => {
+    recover({ ...options, expectedZxids }, (error, recovery) => {
       if (recovery === undefined) return this.#fail(error ?? new Error('recovery returned no data'))
       for (const report of recovery.reports) this.#options.reported?.(report)
       for (const { zxid, bytes } of loader.replayed)
         observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
-      if (!this.#attempt(() => this.#readEngineFiles())) return
+      if (!this.#attempt(() => this.#readEpochs())) return
       observer?.loaded(this.#tree, 'held')
       done()
     })
@@ -162,15 +167,11 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     done()
   }
 
-  #readEngineFiles(): void {
-    const { disk, dataDirectory, keepsEpochFiles = true } = this.#options
-    this.#hardState.read()
-    if (!keepsEpochFiles) return
-    const directory = versionDirectory(dataDirectory)
-    const epoch = epochOf(this.#lastZxid)
-    this.currentEpoch = readEpoch(disk, directory, 'currentEpoch') ?? epoch
-    const accepted = readEpoch(disk, directory, 'acceptedEpoch') ?? this.currentEpoch
-    this.acceptedEpoch = Math.max(accepted, epoch)
+  #readEpochs(): void {
+    const { epochs, hasEpochFiles } = this.#files
+    if (hasEpochFiles) epochs.read(this.#lastZxid)
+    this.currentEpoch = epochs.currentEpoch
+    this.acceptedEpoch = epochs.acceptedEpoch
   }
 
   #install(state: ReceivedSnapshot, progressed: (() => void) | undefined, done: () => void): void {

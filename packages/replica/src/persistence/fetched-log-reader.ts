@@ -1,13 +1,40 @@
 /** Reads a member's log as `openHistoryLog` does, in the disk's background. A log that cannot be opened ends at once. */
-import type { ProposalReader } from '@quorate/consensus'
-import { FetchedDisk } from '@quorate/log/internal'
+import type { OlderLog, ProposalReader } from '@quorate/consensus'
+import type { Disk, Reply } from '@quorate/log'
+import { FetchedDisk, whenRead } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import {
   type HistoryLogOptions,
   type HistoryLogReader,
   type HistoryRange,
+  historySizes,
   openHistoryLog,
 } from './history-log-reader.ts'
+
+interface Survey {
+  readonly after: Zxid
+  readonly durableZxid: () => Zxid
+  readonly storeBytes: () => number | undefined
+}
+
+/** See `LogStore.surveyAfter`. */
+export function surveyHistoryLog(
+  options: HistoryLogOptions,
+  { after, durableZxid, storeBytes }: Survey,
+  done: Reply<OlderLog>,
+): void {
+  const range = { after, upTo: durableZxid() }
+  const survey = (disk: Disk): OlderLog => {
+    const sizes = historySizes({ ...options, disk }, after)
+    const isReadable = openHistoryLog({ ...options, disk }, range) !== undefined
+    return {
+      sizesAfter: () => ({ ...sizes, snapshotBytes: storeBytes() ?? sizes.snapshotBytes }),
+      readAfter: () =>
+        isReadable ? new FetchedLogReader(options, { after, upTo: durableZxid() }) : undefined,
+    }
+  }
+  whenRead(options.disk, survey, done)
+}
 
 export class FetchedLogReader implements ProposalReader {
   zxid: Zxid

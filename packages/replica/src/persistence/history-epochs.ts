@@ -50,7 +50,7 @@ export class HistoryEpochs {
     if (accepted !== undefined && accepted < this.currentEpoch) {
       throw new LogError(
         'EPOCH_ORDER',
-        `acceptedEpoch is ${accepted}, but currentEpoch is ${this.currentEpoch}; it must not be lower. Restore both files from the same backup, or empty this server's data directories so that it resynchronises`,
+        `acceptedEpoch is ${accepted}, but currentEpoch is ${this.currentEpoch}; it must not be lower`,
         { file: `${this.#directory}/acceptedEpoch` },
       )
     }

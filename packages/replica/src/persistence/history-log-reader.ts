@@ -27,6 +27,8 @@ export interface HistoryLogOptions {
   readonly logDirectory: string
   readonly platform: Platform
   readonly places?: LogPlaces
+  /** The last transactions of recent epochs, which the log must not skip. */
+  readonly expectedZxids?: readonly Zxid[]
 }
 
 export interface HistoryRange {
@@ -146,9 +148,23 @@ export class HistoryLogReader implements ProposalReader {
   constructor(options: HistoryLogOptions, range: HistoryRange) {
     this.zxid = range.after
     this.#upTo = range.upTo
-    const { disk, dataDirectory, logDirectory: directory, platform, places } = options
+    const {
+      disk,
+      dataDirectory,
+      logDirectory: directory,
+      platform,
+      places,
+      expectedZxids,
+    } = options
     this.#snapshotZxids = listSnapshots(disk, dataDirectory).map(({ zxid }) => zxid)
-    this.#reader = new TxnLogReader({ disk, directory, platform, places, after: range.after })
+    this.#reader = new TxnLogReader({
+      disk,
+      directory,
+      platform,
+      places,
+      expectedZxids,
+      after: range.after,
+    })
   }
 
   get bytes(): Uint8Array {

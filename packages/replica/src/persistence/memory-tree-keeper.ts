@@ -13,7 +13,7 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import type { HistoryLogOptions } from './history-log-reader.ts'
-import type { LoadedTree, TreeKeeper } from './tree-keeper.ts'
+import type { LoadedTree, LoadRequest, TreeKeeper } from './tree-keeper.ts'
 
 export class MemoryTreeKeeper implements TreeKeeper {
   readonly flusher: undefined = undefined
@@ -34,8 +34,11 @@ export class MemoryTreeKeeper implements TreeKeeper {
     return undefined
   }
 
-  load(progressed: (() => void) | undefined, done: (result: LoadedTree | Error) => void): void {
-    const options = { ...this.#options, ...this.#loads.pacing(progressed) }
+  load(
+    { progressed, expectedZxids }: LoadRequest,
+    done: (result: LoadedTree | Error) => void,
+  ): void {
+    const options = { ...this.#options, ...this.#loads.pacing(progressed), expectedZxids }
     const { store } = options
     if (store === undefined || this.#isMigrated) return this.#recover(options, done)
     migrateToMemory({ ...options, store }, (error, zxid) => {

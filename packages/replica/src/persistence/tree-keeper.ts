@@ -18,6 +18,12 @@ export interface LoadedTree {
 
 type Progressed = (() => void) | undefined
 
+export interface LoadRequest {
+  readonly progressed: Progressed
+  /** See `RecoveryOptions.expectedZxids`. */
+  readonly expectedZxids: readonly Zxid[]
+}
+
 /** One operation is in flight at a time, and the log is closed meanwhile. */
 export interface TreeKeeper {
   /** Set while a stored tree is open. */
@@ -27,7 +33,7 @@ export interface TreeKeeper {
   /** Undefined unless a stored tree is open. */
   status(): StoreStatus | undefined
   /** Loads what is on disk into a new tree. */
-  load(progressed: Progressed, done: (result: LoadedTree | Error) => void): void
+  load(request: LoadRequest, done: (result: LoadedTree | Error) => void): void
   /** Loads a snapshot into a new tree, and changes nothing that {@link load} would find. */
   loadReceived(
     state: ReceivedSnapshot,

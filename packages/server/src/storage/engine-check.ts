@@ -1,6 +1,7 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quorate/log'
+import { readDurableMark } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
@@ -59,11 +60,17 @@ export async function claimDirectory(
  * @throws ServerError DATA_DIRECTORY_UNUSABLE, and as {@link checkDirectoryEngine}
  */
 export async function claimEngine(disk: Disk, config: EngineClaim): Promise<void> {
-  checkDirectoryEngine(disk, config)
   const { dataDir, ensemble } = config
   const consensus = ensemble?.consensus ?? 'zab'
-  if ((ifReadable(() => readEngineMarker(disk, dataDir)) ?? 'zab') === consensus) return
   const directory = versionDirectory(dataDir)
+  try {
+    checkDirectoryEngine(disk, config)
+    if ((ifReadable(() => readEngineMarker(disk, dataDir)) ?? 'zab') === consensus) return
+  } catch (error) {
+    // With a mark from the same engine, the replica finds this damage too, and can repair it.
+    const isOwn = consensus !== 'zab' && readDurableMark(disk, directory)?.engine === consensus
+    if (!isOwn || (error as ServerError).code !== 'HARD_STATE_BAD') throw error
+  }
   const mark: Step = (done) => {
     if (consensus === 'zab') {
       // Another engine was configured before, but never stored anything.

@@ -2,7 +2,8 @@
  * Looks, before recovery, for signs that a server is about to start without some of its data.
  *
  * Each sign also has an innocent cause, such as a restore or a member that was wiped on purpose, so it leads to a warning. Recovery
- * refuses what cannot be innocent: logs without a snapshot, a gap in the log, and files in the wrong one of the two directories.
+ * refuses what cannot be innocent: less data than the durable mark says, logs without a snapshot, a gap in the log, and files in the
+ * wrong one of the two directories.
  *
  * Compatibility: Quorate warns at startup when log files are missing or the data seems to be in another directory. ZooKeeper serves
  * the older or empty data without a message.
@@ -20,6 +21,7 @@ import {
   type SnapshotFile,
   versionDirectory,
 } from '@quorate/log'
+import { readDurableMark } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '../disk/node-disk.ts'
 import type { LogLine } from '../logging/server-log.ts'
@@ -50,7 +52,9 @@ export function missingDataWarnings({
     if (newestLogZxid === undefined && listLogs(disk, versionDirectory(dataDir)).length > 0)
       return []
     const found = { disk, dataDir, dataLogDir, marker, newestSnapshot, newestLogZxid }
-    return [dataElsewhere(found), newestSnapshot ? logMissing(found) : dataMissing(found)].filter(
+    const isMarked = (readDurableMark(disk, versionDirectory(dataDir))?.durable ?? 0) > 0
+    const missing = newestSnapshot ? logMissing : dataMissing
+    return [dataElsewhere(found), isMarked ? undefined : missing(found)].filter(
       (line) => line !== undefined,
     )
   } catch {

@@ -16,7 +16,7 @@ export function openImageFor(
 /** The log code and the reason with which a role ends because a `StateReceiver` has refused its stream. */
 export function describeRefusal(error: Error): [LogCode, string] {
   const { code } = error as { readonly code?: unknown }
-  return code === 'STORE_COPY_FAILED' || code === 'SNAP_BEHIND'
+  return code === 'STORE_COPY_FAILED'
     ? [code, error.message]
     : ['SNAP_UNREADABLE', `cannot read the received snapshot: ${error.message}`]
 }

@@ -126,7 +126,7 @@ export class Follower implements Activity, ReceiverOwner {
     if (epoch > state.current.epoch || state.current.votedFor === -1)
       state.update({ epoch, votedFor: this.leader.id })
     if (isClusterFinal) this.#finaliseClusterId()
-    else if (state.current.standing === 'founding') state.update({ clusterId })
+    else state.update(state.current.standing === 'founding' ? { clusterId } : {})
     this.#whenDurable(() => this.#receiver.beginMatching())
   }
 

@@ -19,16 +19,16 @@ export interface ElectionHost {
   /** A notification carries a membership newer than the committed one, while looking and with reconfiguration enabled. */
   membershipSeen(text: string): void
   /** Whether this server may vote for that one. Default: true. */
-  mayLead?(serverId: number): boolean
+  mayLead?(serverId: number, currentEpoch?: number): boolean
   /** What this server's notifications announce. */
   capabilities?(): number
 }
 
 /**
  * A server's part in an election: a `candidate` starts by proposing itself; an `elector` votes for the best of the others; a `bystander`
- * does not reveal its vote, and only finds out who leads.
+ * does not reveal its vote, and only finds out whom to observe; a `repairing` server does the same, but then follows if it is a voter.
  */
-export type ElectionPart = 'candidate' | 'elector' | 'bystander'
+export type ElectionPart = 'candidate' | 'elector' | 'bystander' | 'repairing'
 
 export interface ElectionStart {
   /** Default: `candidate`. */

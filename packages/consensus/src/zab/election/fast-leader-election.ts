@@ -315,7 +315,8 @@ export class FastLeaderElection {
   }
 
   #notificationOf(vote: Vote): Notification {
-    const isHidden = this.#part === 'bystander' && this.#state === 'looking'
+    const isHidden =
+      (this.#part === 'bystander' || this.#part === 'repairing') && this.#state === 'looking'
     const { leader, zxid, peerEpoch } = isHidden ? noCandidate : vote
     return {
       state: peerStateOf(this.#state),
@@ -416,7 +417,7 @@ export class FastLeaderElection {
   }
 
   #maySupport(candidate: Candidate): boolean {
-    if (this.#host.mayLead?.(candidate.leader) === false) return false
+    if (this.#host.mayLead?.(candidate.leader, candidate.peerEpoch) === false) return false
     if (this.#reserve?.isAheadOf(candidate) === true) return false
     if (this.#avoided?.has(candidate.leader) === true) return false
     return this.#fallback?.isActive !== true || this.#electorate.isActiveVoter(candidate.leader)

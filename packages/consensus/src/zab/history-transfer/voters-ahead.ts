@@ -19,6 +19,10 @@ export class VotersAhead {
     this.#graceMs = Math.min(2 * finalizeWaitMs, tickTimeMs)
   }
 
+  get hasAny(): boolean {
+    return this.#sourceByServerId.size > 0
+  }
+
   add(source: HistorySource, nowMs: number): void {
     this.#sourceByServerId.set(source.handler.serverId, source)
     this.#sinceMs ??= nowMs

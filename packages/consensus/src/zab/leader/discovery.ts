@@ -5,6 +5,7 @@
  *    before announcing it (ZOOKEEPER-335, 1081).
  * 2. The epoch is agreed when a quorum of voters has accepted it and none of them is ahead of the leader.
  * 3. A non-voter can raise the epoch, but does not count towards a quorum (ZOOKEEPER-2959).
+ * 4. A voter that has lost its data counts only if all voters have accepted, since an absent one may have the last copy of a write.
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
@@ -16,12 +17,15 @@ export interface DiscoveryParts {
   readonly acceptedEpoch: number
   readonly currentEpoch: number
   readonly lastZxid: Zxid
+  /** Whether a learner with this currentEpoch has lost its data. Default: false. */
+  readonly isEmptied?: (serverId: number, currentEpoch: number) => boolean
 }
 
 export class Discovery {
   readonly #parts: DiscoveryParts
   readonly #reported: Set<number>
   readonly #accepted: Set<number>
+  readonly #emptied = new Set<number>()
   #highest: number
   #epoch: number | undefined
   #isAgreed = false
@@ -40,6 +44,11 @@ export class Discovery {
 
   get isAgreed(): boolean {
     return this.#isAgreed
+  }
+
+  /** The emptied voters, if the epoch would be agreed with them but is not without them. */
+  get doubtedIds(): readonly number[] {
+    return !this.#isAgreed && this.#hasQuorum(this.#accepted) ? [...this.#emptied] : []
   }
 
   /** A learner has reported its acceptedEpoch. */
@@ -78,6 +87,11 @@ export class Discovery {
       learner.currentEpoch > currentEpoch ||
       (learner.currentEpoch === currentEpoch && learner.lastZxid > lastZxid)
     if (isAhead) return false
+    if (
+      currentEpoch > 0 &&
+      this.#parts.isEmptied?.(learner.serverId, learner.currentEpoch) === true
+    )
+      this.#emptied.add(learner.serverId)
     if (learner.lastZxid !== -1) this.#accepted.add(learner.serverId)
     return true
   }
@@ -86,6 +100,9 @@ export class Discovery {
   agree(): boolean {
     if (this.#isAgreed || this.#epoch === undefined || !this.#hasQuorum(this.#accepted))
       return false
+    const isUnanimous = this.#parts.quorums().voterIds.every((id) => this.#accepted.has(id))
+    const intact = [...this.#accepted].filter((id) => !this.#emptied.has(id))
+    if (!isUnanimous && !this.#hasQuorum(new Set(intact))) return false
     this.#isAgreed = true
     return true
   }

@@ -26,6 +26,7 @@ import { type Membership, staysLeader, withVersion } from '../../quorum/membersh
 import { Broadcast } from './broadcast.ts'
 import { Departures } from './departures.ts'
 import { Discovery } from './discovery.ts'
+import { isEmptied, waitingForVoters } from '../emptied-voters.ts'
 import { Handover } from './handover.ts'
 import { HistoryFetch } from '../history-transfer/history-fetch.ts'
 import { VotersAhead } from '../history-transfer/voters-ahead.ts'
@@ -37,6 +38,7 @@ import { LearnerSync } from './learner-sync.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import { QuorumContact, reconnectGraceMs } from '../../parts/liveness/quorum-contact.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'
+import { ReportLimiter } from '../../parts/report-limiter.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from './served-learners.ts'
@@ -68,6 +70,7 @@ export class Leader implements HandlerOwner {
   readonly #handover: Handover
   readonly #departures: Departures
   readonly #contact: QuorumContact
+  readonly #reports: ReportLimiter
 
   constructor(parts: RoleParts) {
     this.#parts = parts
@@ -75,6 +78,7 @@ export class Leader implements HandlerOwner {
     const { serverId } = options
     const { acceptedEpoch, currentEpoch, lastZxid } = ports.history
     this.#life = new RoleLife(ports.clock)
+    this.#reports = new ReportLimiter(ports)
     this.#startedAtMs = ports.clock.nowMs
     this.#learners = new ServedLearners(parts, this)
     this.#departures = new Departures(parts)
@@ -89,6 +93,7 @@ export class Leader implements HandlerOwner {
       acceptedEpoch: Math.max(acceptedEpoch, parts.epochHeard),
       currentEpoch,
       lastZxid,
+      isEmptied: (id, epoch) => isEmptied(ports, id, epoch),
     })
     this.#votersAhead = new VotersAhead(options)
     this.#broadcast = new Broadcast({
@@ -386,6 +391,10 @@ export class Leader implements HandlerOwner {
   #fetchIfNeeded(): void {
     if (this.#isFetching || this.#discovery.isAgreed) return
     const { handlers } = this.#learners
+    const { doubtedIds } = this.#discovery
+    if (doubtedIds.length > 0 && this.#votersAhead.hasAny)
+      return this.#end('LEADER_WITHOUT_QUORUM', 'a voter with a later history has returned')
+    if (doubtedIds.length > 0) this.#reports.report(waitingForVoters(doubtedIds))
     const source = this.#votersAhead.neededSource(this.#quorums, handlers, this.nowMs)
     if (source === undefined) return
     this.#isFetching = true

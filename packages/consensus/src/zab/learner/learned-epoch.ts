@@ -59,11 +59,12 @@ export class LearnedEpoch {
   accept(): void {
     const { history } = this.#parts.ports
     const accepted = history.acceptedEpoch
-    // A server votes for an epoch only once, and never without a disk.
+    // A server votes for an epoch only once, and never without a disk or with damaged data.
+    const hasVote = !this.#parts.options.isDiskless && history.needsSnapshot !== true
     if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
     this.#connection.busy(
       (done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),
-      () => this.#acceptEpoch(this.#parts.options.isDiskless ? -1 : history.currentEpoch),
+      () => this.#acceptEpoch(hasVote ? history.currentEpoch : -1),
     )
   }
 

@@ -71,7 +71,7 @@ export class StoreUnusableError extends LogError {
   constructor(file: string, reason: string, lastZxid: Zxid) {
     super(
       'STORE_UNUSABLE',
-      `neither the store nor any of its checkpoints can be read (${reason}). Check the disk, and restore the data from a backup`,
+      `neither the store nor any of its checkpoints can be read (${reason}). Check the disk`,
       { file },
     )
     this.lastZxid = lastZxid
@@ -239,7 +239,7 @@ class StoredRecoveryRun {
   }
 
   *#replay(log: Recovery): SlicedLoad<void> {
-    const { disk, dataDirectory, logDirectory, platform } = this.#options
+    const { disk, dataDirectory, logDirectory, platform, expectedZxids } = this.#options
     const { tree, storage } = this.#open!
     if (tree.znodes.count === 0) throw new Error('it contains no nodes')
     const after = tree.lastZxid
@@ -253,7 +253,13 @@ class StoredRecoveryRun {
     if (after >= lastZxid) return
     // The log alone cannot show that an epoch's last transactions are missing, but a checkpoint at one of their zxids can.
     const markers = saved.filter((zxid) => zxid > after && counterOf(zxid) !== 0)
-    const reader = new TxnLogReader({ disk, directory, after, ...(platform && { platform }) })
+    const reader = new TxnLogReader({
+      disk,
+      directory,
+      after,
+      expectedZxids,
+      ...(platform && { platform }),
+    })
     try {
       for (let sliceEnd = this.#sliceBytes; reader.zxid < lastZxid && reader.next();) {
         const { zxid, bytes, start, end } = reader
@@ -335,7 +341,7 @@ class StoredRecoveryRun {
 function storeAheadOfLog(file: string, lastZxid: Zxid, storedZxid: Zxid): LogError {
   return new LogError(
     'STORE_AHEAD_OF_LOG',
-    `the log ends at zxid 0x${formatZxid(lastZxid)}, but the store is at 0x${formatZxid(storedZxid)}, so log files are missing or damaged. Check dataLogDir, restore the files or, in an ensemble, empty this server's data directories so that it resynchronises`,
+    `the log ends at zxid 0x${formatZxid(lastZxid)}, but the store is at 0x${formatZxid(storedZxid)}, so log files are missing or damaged. Check dataLogDir`,
     { file },
   )
 }
@@ -344,7 +350,7 @@ function storeAheadOfLog(file: string, lastZxid: Zxid, storedZxid: Zxid): LogErr
 function markersMissing(dataDirectory: string): LogError {
   return new LogError(
     'LOG_WITHOUT_SNAPSHOT',
-    'there are log files and a store, but the snapshot.* files that mark its checkpoints are missing. Restore them from a backup or, in an ensemble, empty the data directories of this server so that it resynchronises',
+    'there are log files and a store, but the snapshot.* files that mark its checkpoints are missing. Restore them from a backup',
     { file: versionDirectory(dataDirectory) },
   )
 }

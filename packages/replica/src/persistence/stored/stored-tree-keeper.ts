@@ -27,7 +27,7 @@ import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.t
 import type { HistoryLogOptions } from '../history-log-reader.ts'
 import { ObservedReplay } from '../observed-replay.ts'
 import { RecentProposals } from '../recent-proposals.ts'
-import type { LoadedTree, TreeKeeper } from '../tree-keeper.ts'
+import type { LoadedTree, LoadRequest, TreeKeeper } from '../tree-keeper.ts'
 import type { FileSpool } from './files/file-spool.ts'
 import { FileTransfers } from './files/file-transfers.ts'
 import { type FlushCounters, type FlusherHost, StoreFlusher } from './store-flusher.ts'
@@ -91,12 +91,16 @@ export class StoredTreeKeeper implements TreeKeeper {
     return { ...store.statistics(), ...this.#counters, storedZxid: storage.storedZxid }
   }
 
-  load(progressed: (() => void) | undefined, done: (result: LoadedTree | Error) => void): void {
+  load(
+    { progressed, expectedZxids }: LoadRequest,
+    done: (result: LoadedTree | Error) => void,
+  ): void {
     const recent = new RecentProposals(this.#options)
     const observed = new ObservedReplay(this.#options.observer)
     const options = {
       ...this.#options,
       ...this.#loads.pacing(progressed),
+      expectedZxids,
       logged: recent.add.bind(recent),
       replayed: observed.add.bind(observed),
       keptZxid: this.#host.keptZxid,

@@ -1,0 +1,71 @@
+/**
+ * The file `durableMark`, in the version-2 folder of dataDir, says how much this server is known to have stored. The other files cannot
+ * show that their own end is missing. Its first line is the Adler-32 of a JSON object in hexadecimal, a space, and that object:
+ *
+ *     5c1e2b7a {"version":1,"engine":"zab","epoch":2,"currentEpoch":2,"durable":8589934601,"committed":8589934600,"epochEnds":[],"peers":[2]}
+ *
+ * 1. Every value is a lower bound, so an older mark is only weaker evidence. An unreadable one counts as absent.
+ * 2. Apache ZooKeeper and earlier releases leave the file unchanged. They never remove committed transactions, and they truncate others
+ *    only for a new leader. So `durable` is evidence only while the epoch on disk is still `epoch`.
+ */
+import { counterOf, purePlatform, type Zxid } from '@quorate/protocol'
+import type { Disk } from '../disk/disk.ts'
+import { readHead } from '../disk/read-file.ts'
+
+export const durableMarkName = 'durableMark'
+
+/** What an engine has stored besides the log. */
+export interface MarkedEpochs {
+  /** `none` on a standalone server, and until Raft or Paxos has stored its state. */
+  readonly engine: string
+  /** Zab's acceptedEpoch, Raft's term or the promised Paxos ballot. */
+  readonly epoch: number
+  /** 0 unless the engine is Zab. */
+  readonly currentEpoch: number
+}
+
+export interface DurableMark extends MarkedEpochs {
+  /** The log was fsynced up to this transaction. */
+  readonly durable: Zxid
+  /** A committed transaction, at most `durable`. */
+  readonly committed: Zxid
+  /** The last transactions of the most recent epochs. */
+  readonly epochEnds: readonly Zxid[]
+  /** The Zab peers that are known to have had data. */
+  readonly peers: readonly number[]
+}
+
+const fileBytesMax = 8_192
+
+export function formatDurableMark(mark: DurableMark): Uint8Array {
+  const json = JSON.stringify({ version: 1, ...mark })
+  return purePlatform.utf8Encode(`${checksumOf(json)} ${json}\n`)
+}
+
+/** @param directory the version-2 folder of dataDir */
+export function readDurableMark(disk: Disk, directory: string): DurableMark | undefined {
+  try {
+    const head = readHead(disk, `${directory}/${durableMarkName}`, fileBytesMax)
+    const [, checksum, json = ''] = /^([0-9a-f]+) (.*)\n/.exec(String.fromCharCode(...head)) ?? []
+    if (checksum !== checksumOf(json)) return undefined
+    const { version, ...mark } = JSON.parse(json) as DurableMark & { readonly version: number }
+    return version === 1 ? mark : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** The transactions that the history must contain, in ascending order. @param found the epochs that are on disk now */
+export function expectedZxidsOf(mark: DurableMark | undefined, found: MarkedEpochs): Zxid[] {
+  if (mark === undefined) return []
+  const isCurrent = mark.engine === found.engine && mark.epoch === found.epoch
+  const last = isCurrent ? mark.durable : mark.committed
+  return [...mark.epochEnds, mark.committed, last]
+    .filter((zxid) => zxid <= last && (counterOf(zxid) !== 0 || zxid === last) && zxid > 0)
+    .toSorted((a, b) => a - b)
+}
+
+function checksumOf(text: string): string {
+  const bytes = purePlatform.utf8Encode(text)
+  return (purePlatform.adler32(1, bytes, 0, bytes.length) >>> 0).toString(16)
+}

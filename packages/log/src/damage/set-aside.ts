@@ -1,0 +1,66 @@
+/**
+ * Files that a repair has replaced stay in their folder as `damaged.<number of the repair>.<name>`, which no server reads. The empty file
+ * `damaged.<number>` in dataDir's folder counts a repair that had nothing to keep.
+ */
+import { inBackground } from '../disk/background.ts'
+import type { Disk, DiskCall, Done } from '../disk/disk.ts'
+import { inSteps, type Step } from '../disk/steps.ts'
+import type { HistoryDirectories } from '../transfer/received-state.ts'
+
+/** The files of older repairs are removed. */
+const keptRepairCount = 2
+
+/** @param names the files in the version-2 folder of dataDir */
+export function repairCountOf(names: readonly string[]): number {
+  return names.reduce((count, name) => Math.max(count, repairOf(name) ?? 0), 0)
+}
+
+/** Durably renames the chosen files of both folders. After a crash, a call with the same number completes it. */
+export function setAside(
+  disk: Disk,
+  { dataDirectory, logDirectory }: HistoryDirectories,
+  repair: { readonly number: number; readonly isChosen: (name: string) => boolean },
+  done: Done,
+): void {
+  const prefix = `damaged.${repair.number}`
+  const count: Step = (next) =>
+    inBackground(
+      disk,
+      ['openForWrite', `${dataDirectory}/${prefix}`, { truncate: true }],
+      (error, file) => {
+        file?.close()
+        next(error)
+      },
+    )
+  const callsFor = (directory: string, name: string): DiskCall[] => {
+    const path = `${directory}/${name}`
+    if ((repairOf(name) ?? Infinity) <= repair.number - keptRepairCount) return [['remove', path]]
+    return repair.isChosen(name) ? [['rename', path, `${directory}/${prefix}.${name}`]] : []
+  }
+  const stepsIn = (directory: string): Step[] => [
+    (next) =>
+      inBackground(disk, ['list', directory], (error, names) => {
+        if (names === undefined) return next(error)
+        const calls = names.flatMap((name) => callsFor(directory, name))
+        callAll(disk, calls, next)
+      }),
+    (next) => disk.syncNames(directory, next),
+  ]
+  inSteps([count, ...[...new Set([logDirectory, dataDirectory])].flatMap(stepsIn)], done)
+}
+
+function callAll(disk: Disk, calls: readonly DiskCall[], done: Done): void {
+  let pendingCount = calls.length + 1
+  let failure: Error | undefined
+  const ended: Done = (error) => {
+    failure ??= error
+    if (--pendingCount === 0) done(failure)
+  }
+  for (const call of calls) inBackground(disk, call, ended)
+  ended()
+}
+
+function repairOf(name: string): number | undefined {
+  const number = /^damaged\.(\d{1,9})(\.|$)/.exec(name)?.[1]
+  return number === undefined ? undefined : Number(number)
+}

@@ -1,0 +1,175 @@
+/**
+ * Keeps the durable mark up to date in the background, so that no write waits for it.
+ *
+ * 1. The mark on disk never claims more than the other files hold: it is raised after they are durable, and lowered durably before they
+ *    are truncated or replaced.
+ * 2. A failure to raise it is ignored. The next change tries again.
+ */
+import type { Appointment } from '@quorate/consensus'
+import { closing, type Done, inSteps, type Step, StepQueue, versionDirectory } from '@quorate/log'
+import {
+  type DurableMark,
+  durableMarkName,
+  formatDurableMark,
+  inBackground,
+  type MarkedEpochs,
+} from '@quorate/log/internal'
+import { counterOf, type Zxid } from '@quorate/protocol'
+import type { DiskHistoryOptions } from '../disk-history-options.ts'
+
+/** How far the mark may be behind after the end of the process, and after a power failure. */
+export const markDelays = { writeMs: 200, syncMs: 5_000 } as const
+
+/** With these, the mark fits into one sector, which a disk writes atomically. */
+const epochEndCountMax = 16
+
+export class MarkKeeper {
+  /** In ascending order. Readers of the log share the array. */
+  readonly epochEnds: Zxid[] = []
+  readonly #options: DiskHistoryOptions
+  readonly #writes = new StepQueue()
+  #epochs: MarkedEpochs = { engine: 'none', epoch: 0, currentEpoch: 0 }
+  #peers: readonly number[] = []
+  #durable: Zxid = 0
+  #committed: Zxid = 0
+  /** The most that any version of the file on disk claims. */
+  #claimed = { zxid: 0, currentEpoch: 0 }
+  #writeTimer: Appointment | undefined
+  #syncTimer: Appointment | undefined
+  #isActive = false
+  #isNameDurable = false
+
+  constructor(options: DiskHistoryOptions) {
+    this.#options = options
+  }
+
+  get committed(): Zxid {
+    return Math.min(this.#committed, this.#durable)
+  }
+
+  get peers(): readonly number[] {
+    return this.#peers
+  }
+
+  /** Continues from the mark that was found at startup. */
+  found(mark: DurableMark): void {
+    this.#peers = mark.peers
+    this.#durable = this.#committed = mark.committed
+    // A killed process may have lowered the mark only in the page cache.
+    this.#claimed = { zxid: Infinity, currentEpoch: mark.currentEpoch }
+    this.epochEnds.push(...mark.epochEnds.filter((zxid) => zxid <= mark.committed))
+  }
+
+  /** The history has been loaded or installed, and is durable. */
+  loaded(lastZxid: Zxid): void {
+    this.#isActive = true
+    this.synced(lastZxid)
+  }
+
+  epochEnded(zxid: Zxid): void {
+    if (counterOf(zxid) === 0 || zxid <= (this.epochEnds.at(-1) ?? 0)) return
+    if (this.epochEnds.push(zxid) > epochEndCountMax) this.epochEnds.shift()
+  }
+
+  synced(zxid: Zxid): void {
+    this.#durable = this.#options.logOptions?.isSyncForced === false ? 0 : zxid
+    this.#changed()
+  }
+
+  commitSeen(zxid: Zxid): void {
+    if (zxid <= this.#committed || counterOf(zxid) === 0) return
+    this.#committed = zxid
+    this.#changed()
+  }
+
+  epochsStored(epochs: MarkedEpochs): void {
+    this.#epochs = epochs
+    this.#changed()
+  }
+
+  setPeers(peers: readonly number[]): void {
+    this.#peers = peers
+    this.#changed()
+  }
+
+  /** Call this before the transactions after `zxid` are removed. */
+  lowerZxid(zxid: Zxid, done: Done): void {
+    this.#durable = Math.min(this.#durable, zxid)
+    this.#committed = Math.min(this.#committed, zxid)
+    while ((this.epochEnds.at(-1) ?? 0) > zxid) this.epochEnds.pop()
+    if (this.#claimed.zxid > zxid) this.#write(true, done)
+    else done()
+  }
+
+  /** Call this before currentEpoch is written. An observer may return to the leader of an older epoch. */
+  lowerEpoch(currentEpoch: number, done: Done): void {
+    if (currentEpoch < this.#epochs.currentEpoch) this.#epochs = { ...this.#epochs, currentEpoch }
+    if (this.#claimed.currentEpoch > currentEpoch) this.#write(true, done)
+    else done()
+  }
+
+  /** Records a clean stop, after which nothing is torn. */
+  close(done: () => void): void {
+    const isDue = this.#isActive && this.#options.after !== undefined
+    this.suspend()
+    if (isDue) this.#write(true, () => done())
+    else this.#writes.whenIdle(done)
+  }
+
+  /** Stops raising the mark until the next load. */
+  suspend(): void {
+    this.#isActive = false
+    this.#writeTimer?.cancel()
+    this.#syncTimer?.cancel()
+    this.#writeTimer = this.#syncTimer = undefined
+  }
+
+  #changed(): void {
+    if (this.#writeTimer !== undefined || !this.#isActive) return
+    const { after } = this.#options
+    this.#writeTimer = after?.(markDelays.writeMs, () => {
+      this.#writeTimer = undefined
+      // Writes must not pile up on a slow disk.
+      if (this.#writes.isIdle) this.#write(false, () => {})
+      else this.#changed()
+    })
+    this.#syncTimer ??= after?.(markDelays.syncMs, () =>
+      this.#writes.whenIdle(() => {
+        this.#syncTimer = undefined
+        if (this.#isActive) this.#write(true, () => {})
+      }),
+    )
+  }
+
+  #write(isSynced: boolean, done: Done): void {
+    this.#writes.add((next) => {
+      const { committed, epochEnds, peers } = this
+      const mark = { ...this.#epochs, durable: this.#durable, committed, epochEnds, peers }
+      this.#claimed = {
+        zxid: Math.max(this.#claimed.zxid, mark.durable),
+        currentEpoch: Math.max(this.#claimed.currentEpoch, mark.currentEpoch),
+      }
+      this.#overwrite(formatDurableMark(mark), isSynced, (error) => {
+        if (error === undefined && isSynced) {
+          this.#claimed = { zxid: mark.durable, currentEpoch: mark.currentEpoch }
+          this.#isNameDurable = true
+        }
+        next(error)
+      })
+    }, done)
+  }
+
+  /** In place, so that it needs neither free space nor a change of the file system's metadata. */
+  #overwrite(bytes: Uint8Array, isSynced: boolean, done: Done): void {
+    const disk = this.#options.backgroundDisk ?? this.#options.disk
+    const directory = versionDirectory(this.#options.dataDirectory)
+    const path = `${directory}/${durableMarkName}`
+    inBackground(disk, ['openForWrite', path, { truncate: false }], (error, file) => {
+      if (file === undefined) return done(error)
+      const steps: Step[] = [(next) => file.write(bytes, 0, bytes.length, 0, next)]
+      if (isSynced) steps.push((next) => file.sync(next))
+      if (isSynced && !this.#isNameDurable) steps.push((next) => disk.syncNames(directory, next))
+      inSteps(steps, closing(file, done))
+    })
+  }
+}

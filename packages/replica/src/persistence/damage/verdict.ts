@@ -1,0 +1,73 @@
+/**
+ * Decides at startup whether a server may have lost something that it acknowledged (ADR 64). Nothing that a crash can leave behind is
+ * evidence of that, because a power failure hits all servers at once.
+ *
+ * Compatibility: Quorate does not serve or vote with a history that is shorter than the one it had stored. Apache ZooKeeper does.
+ */
+import { listLogs, LogError, mayBeDamage, versionDirectory } from '@quorate/log'
+import { type DurableMark, expectedZxidsOf, readRepairNote } from '@quorate/log/internal'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import type { EngineFiles } from '../engine-files.ts'
+
+const damageCodes: ReadonlySet<unknown> = new Set([
+  'DATA_DAMAGED',
+  'EIO',
+  'EPOCH_FILE_BAD',
+  'EPOCH_ORDER',
+  'HARD_STATE_BAD',
+  'LOG_BAD_HEADER',
+  'LOG_CUT',
+  'LOG_DAMAGED',
+  'LOG_HOLE',
+  'LOG_ORDER',
+  'SNAPSHOT_NONE_USABLE',
+  'STORE_AHEAD_OF_LOG',
+  'STORE_UNUSABLE',
+])
+
+/**
+ * Whether a load failed because of the files, and not because of the configuration, the machine or a bug.
+ * @param hasMark false if the data may be from ZooKeeper 3.4, which has logs without a snapshot
+ */
+export function isDamage(error: Error, hasMark: boolean): boolean {
+  const { code } = error as { readonly code?: unknown }
+  return code === 'LOG_WITHOUT_SNAPSHOT' ? hasMark : damageCodes.has(code) && mayBeDamage(error)
+}
+
+/**
+ * Reads the engine's files, and checks what can be checked without loading the history.
+ * @returns the transactions that the load must find
+ * @throws an error that {@link isDamage} may accept
+ */
+export function examine(
+  { disk, dataDirectory, logDirectory }: DiskHistoryOptions,
+  mark: DurableMark | undefined,
+  files: EngineFiles,
+): Zxid[] {
+  files.read(mark)
+  const directory = versionDirectory(dataDirectory)
+  const note = readRepairNote(disk, directory)
+  if (note !== undefined) throw new LogError('DATA_DAMAGED', note.reason)
+  const hasFolder = (parent: string): boolean => disk.list(parent).includes('version-2')
+  const isFolderLost = mark !== undefined && hasFolder(dataDirectory) && !hasFolder(logDirectory)
+  // Recovery refuses logs that are in the wrong directory, and its message is more precise.
+  if (isFolderLost && listLogs(disk, directory).length === 0)
+    throw new LogError(
+      'DATA_DAMAGED',
+      'the folder of the transaction log is missing. Check dataLogDir, and that its volume is mounted',
+      { file: versionDirectory(logDirectory) },
+    )
+  return expectedZxidsOf(mark, files.marked)
+}
+
+export function leaderLacks(committed: Zxid): Error {
+  const message = `it has committed transactions up to zxid 0x${formatZxid(committed)} that the leader lacks, because the other servers were restored or have lost data`
+  return new LogError('DATA_DAMAGED', message)
+}
+
+/** Adds the ways out to the error of a server that has no quorum of peers to repair it. */
+export function withWaysOut(error: Error): Error {
+  error.message += `. No quorum of other servers can repair this one, so its files stay as they are. Put the affected files back, restore a backup with "quorate restore", or run "quorate accept-loss" to continue with the data that is intact`
+  return error
+}

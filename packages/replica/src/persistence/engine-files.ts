@@ -1,0 +1,70 @@
+/** What an engine stores besides the log: Zab's two epochs, or the hard state of Raft and Paxos. */
+import { hardStateFileName } from '@quorate/consensus'
+import { type EpochName, LogError, versionDirectory } from '@quorate/log'
+import type { DurableMark, MarkedEpochs } from '@quorate/log/internal'
+import type { DiskHistoryOptions } from './disk-history-options.ts'
+import { HardStateFile } from './hard-state-file.ts'
+import { HistoryEpochs } from './history-epochs.ts'
+
+export class EngineFiles {
+  readonly epochs: HistoryEpochs
+  readonly hardState: HardStateFile
+  /** Whether {@link read} has failed, so that this server may have forgotten a promise. */
+  isLost = false
+  readonly #options: DiskHistoryOptions
+  readonly #directory: string
+
+  constructor(options: DiskHistoryOptions, failed: (error: Error) => void) {
+    this.#options = options
+    this.#directory = versionDirectory(options.dataDirectory)
+    this.epochs = new HistoryEpochs(options.disk, this.#directory, failed)
+    this.hardState = new HardStateFile(options.disk, this.#directory)
+  }
+
+  /** Zab's epoch files are not created in a directory that has Raft or Paxos state: Zab is going to refuse that directory. */
+  get hasEpochFiles(): boolean {
+    return this.#options.keepsEpochFiles !== false && this.hardState.state === undefined
+  }
+
+  get marked(): MarkedEpochs {
+    const { acceptedEpoch, currentEpoch } = this.epochs
+    if (this.hasEpochFiles) return { engine: 'zab', epoch: acceptedEpoch, currentEpoch }
+    const { engine = 'none', epoch = 0 } = this.hardState.state ?? {}
+    return { engine, epoch, currentEpoch: 0 }
+  }
+
+  /** @throws if a file is unreadable, or has less than the mark says */
+  read(mark: DurableMark | undefined): void {
+    const expected = mark?.engine === this.#options.consensus ? mark : undefined
+    try {
+      this.hardState.read()
+      if (this.hasEpochFiles) this.epochs.read(0)
+      if (expected !== undefined) this.#compare(expected)
+    } catch (error) {
+      this.isLost = true
+      this.epochs.acceptedEpoch = Math.max(this.epochs.acceptedEpoch, expected?.epoch ?? 0)
+      this.epochs.currentEpoch = 0
+      throw error
+    }
+  }
+
+  writeEpoch(name: EpochName, epoch: number, done: () => void): void {
+    // The leader's epoch may be the one in the mark, which Zab would not store again.
+    if (this.isLost && name === 'currentEpoch')
+      this.epochs.write('acceptedEpoch', this.epochs.acceptedEpoch, () => {})
+    this.isLost = false
+    this.epochs.write(name, epoch, done)
+  }
+
+  #compare(expected: MarkedEpochs): void {
+    const found = this.marked
+    const field = found.currentEpoch < expected.currentEpoch ? 'currentEpoch' : 'epoch'
+    if (found[field] >= expected[field]) return
+    const promises = this.hasEpochFiles ? 'acceptedEpoch' : hardStateFileName
+    throw new LogError(
+      'DATA_DAMAGED',
+      `the file is missing or has an earlier epoch than ${expected[field]}, which this server had stored`,
+      { file: `${this.#directory}/${field === 'epoch' ? promises : field}` },
+    )
+  }
+}

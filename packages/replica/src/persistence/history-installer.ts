@@ -1,0 +1,104 @@
+/** Replaces a history with the snapshot, or the files of the store, that another server sends. */
+import type { StateReceiver } from '@quorate/consensus'
+import { adoptReceivedState, type HistoryDirectories, type OpenStore } from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
+import type { DiskHistoryOptions } from './disk-history-options.ts'
+import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
+import { fileStreamMark } from './stored/files/file-stream.ts'
+import type { FileTransfers } from './stored/files/file-transfers.ts'
+import { StoredTreeKeeper } from './stored/stored-tree-keeper.ts'
+import type { TreeKeeper } from './tree-keeper.ts'
+
+/** The history that is replaced. After a failure, it calls no callback. */
+export interface InstallerHost {
+  readonly keeper: TreeKeeper
+  readonly directories: HistoryDirectories
+  exclusively(task: (finish: (done: () => void) => void) => void): void
+  /** Closes the log, and drops the tree. */
+  leave(left: () => void): void
+  /** The new state has been loaded, and the old files are about to be removed. */
+  replacing(zxid: Zxid, ready: () => void): void
+  replaced(state: { readonly tree: Tree; readonly zxid: Zxid }, installed: () => void): void
+  /** Returns a callback that fails the history, or continues with `next`. */
+  unlessFailed(next: () => void): (error?: Error) => void
+  failed(error: Error): void
+}
+
+export class HistoryInstaller {
+  readonly #options: DiskHistoryOptions
+  readonly #host: InstallerHost
+  #receivedCount = 0
+
+  constructor(options: DiskHistoryOptions, host: InstallerHost) {
+    this.#options = options
+    this.#host = host
+  }
+
+  /** Undefined unless the tree is in a store whose files can be copied. */
+  get files(): FileTransfers | undefined {
+    const { keeper } = this.#host
+    return keeper instanceof StoredTreeKeeper ? keeper.files : undefined
+  }
+
+  receive(zxid: Zxid): StateReceiver {
+    return new HistoryStateReceiver(this.#options, (firstByte) =>
+      firstByte === fileStreamMark && this.files !== undefined
+        ? this.#receiveFiles(this.files, zxid)
+        : this.#receiveSnapshot(zxid),
+    )
+  }
+
+  #receiveSnapshot(zxid: Zxid): Reception {
+    const host = this.#host
+    const attempt = ++this.#receivedCount
+    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => host.failed(error) })
+    const install: Reception['install'] = (done, progressed) =>
+      host.exclusively((finish) =>
+        spool.seal(() =>
+          this.#install({ temporary: spool.path, zxid }, progressed, () => finish(done)),
+        ),
+      )
+    return { spool, install }
+  }
+
+  #receiveFiles(files: FileTransfers, zxid: Zxid): Reception {
+    const host = this.#host
+    const keeper = host.keeper as StoredTreeKeeper
+    const spool = files.newSpool(zxid)
+    const adopt = (received: OpenStore, installed: () => void): void => {
+      const replaced = host.unlessFailed(() =>
+        host.replaced({ tree: received.tree, zxid }, installed),
+      )
+      host.leave(() => host.replacing(zxid, () => keeper.adoptFiles(received, replaced)))
+    }
+    const install: Reception['install'] = (done, progressed) =>
+      host.exclusively((finish) =>
+        keeper.loadFiles(spool, progressed, (result) => {
+          if (result instanceof Error) finish(() => done(result))
+          else adopt(result, () => finish(done))
+        }),
+      )
+    return { spool, install }
+  }
+
+  /** @param state the received snapshot, in a durable temporary file */
+  #install(
+    state: { readonly temporary: string; readonly zxid: Zxid },
+    progressed: (() => void) | undefined,
+    installed: () => void,
+  ): void {
+    const host = this.#host
+    const { disk } = this.#options
+    const { temporary: path, zxid } = state
+    host.leave(() =>
+      // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
+      host.keeper.loadReceived({ disk, path, zxid }, progressed, (tree) => {
+        if (tree instanceof Error) return host.failed(tree)
+        const replaced = host.unlessFailed(() => host.replaced({ tree, zxid }, installed))
+        const adopted = host.unlessFailed(() => host.keeper.adoptReceived(replaced))
+        host.replacing(zxid, () => adoptReceivedState(disk, host.directories, state, adopted))
+      }),
+    )
+  }
+}
