@@ -1,6 +1,7 @@
 /**
  * The file `durableMark`, in the version-2 folder of dataDir, says how much this server is known to have stored. The other files cannot
- * show that their own end is missing. Its first line is the Adler-32 of a JSON object in hexadecimal, a space, and that object:
+ * show that their own end is missing. It holds two copies of one line, each padded with spaces to whole sectors: the Adler-32 of a JSON
+ * object in hexadecimal, and that object. The first intact copy counts.
  *
  *     5c1e2b7a {"version":1,"engine":"zab","epoch":2,"currentEpoch":2,"durable":8589934601,"committed":8589934600,"epochEnds":[],"peers":[2]}
  *
@@ -11,6 +12,7 @@
 import { counterOf, purePlatform, type Zxid } from '@quorate/protocol'
 import type { Disk } from '../disk/disk.ts'
 import { readHead } from '../disk/read-file.ts'
+import { sectorBytes } from '../txn-log/log-format.ts'
 
 export const durableMarkName = 'durableMark'
 
@@ -39,15 +41,18 @@ const fileBytesMax = 8_192
 
 export function formatDurableMark(mark: DurableMark): Uint8Array {
   const json = JSON.stringify({ version: 1, ...mark })
-  return purePlatform.utf8Encode(`${checksumOf(json)} ${json}\n`)
+  const line = `${checksumOf(json)} ${json}`
+  const length = Math.ceil((line.length + 1) / sectorBytes) * sectorBytes
+  return purePlatform.utf8Encode(`${line.padEnd(length - 1)}\n`.repeat(2))
 }
 
 /** @param directory the version-2 folder of dataDir */
 export function readDurableMark(disk: Disk, directory: string): DurableMark | undefined {
   try {
     const head = readHead(disk, `${directory}/${durableMarkName}`, fileBytesMax)
-    const [, checksum, json = ''] = /^([0-9a-f]+) (.*)\n/.exec(String.fromCharCode(...head)) ?? []
-    if (checksum !== checksumOf(json)) return undefined
+    const copies = String.fromCharCode(...head).matchAll(/([0-9a-f]{1,8}) (\{[^{}]*\})/g)
+    const json = [...copies].find(([, checksum, text]) => checksum === checksumOf(text!))?.[2]
+    if (json === undefined) return undefined
     const { version, ...mark } = JSON.parse(json) as DurableMark & { readonly version: number }
     return version === 1 ? mark : undefined
   } catch {

@@ -82,7 +82,7 @@ export function classifyTail(broken: BrokenRecord): LogTail {
     const corruption = isCorrupt && { corruptAfter: broken.lastZxid }
     return { ...tail, kind: 'torn', reason, isUnexplained: isTooLong || isCorrupt, ...corruption }
   }
-  const isUnexplained = isTooLong || isBitFlipped(broken, next)
+  const isUnexplained = isTooLong || isWritten(broken) || isBitFlipped(broken, next)
   const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(broken, next)
     ? { ...tail, kind: 'torn', reason: `${follows}; sectors of the last write are missing` }
@@ -226,16 +226,17 @@ function hasLostSector(broken: BrokenRecord, nextRecord: number): boolean {
   return false
 }
 
-/** Whether the broken record has its end marker where its length says, and no sector of it is missing. */
+/** Whether the broken record ends where its length says, and no sector of it is missing. */
 function isWritten(broken: BrokenRecord): boolean {
   const { file, offset } = broken
-  const bytes = new Uint8Array(frameStartLength)
-  file.read(bytes, 0, frameStartLength, offset)
+  const bytes = new Uint8Array(headLength)
+  file.read(bytes, 0, headLength, offset)
+  const hasHead = looksLikeRecord(bytes, 0, broken.lastZxid)
   const length = readInt32(bytes, 8)
   const end = offset + frameLength + length
   if (length < txnHeaderLength || end > file.size()) return false
   file.read(bytes, 0, 1, end - 1)
-  return bytes[0] === endMarker && !hasLostSector(broken, end)
+  return (hasHead ? bytes[0] !== 0 : bytes[0] === endMarker) && !hasLostSector(broken, end)
 }
 
 /** Whether the broken record, taken to extend to the next one, is intact except for one bit in its payload, checksum or framing. */

@@ -144,16 +144,14 @@ export class SimulatedDisk implements Disk {
     return this.#memory.has(path) ? this.#memory.contents(path) : undefined
   }
 
-  /** Flips a bit in one file of this directory. Returns the file's path, or undefined if all files are empty. */
-  flipBit(directory: string): string | undefined {
-    const paths = this.#memory.paths.filter(
-      (path) => path.startsWith(directory) && this.#memory.contents(path).length > 0,
-    )
-    if (paths.length === 0) return undefined
-    const path = this.#random.pick(paths)
-    const { length } = this.#memory.contents(path)
-    this.#memory.flip(path, this.#random.below(length), 1 << this.#random.below(8))
-    return path
+  get paths(): readonly string[] {
+    return this.#memory.paths
+  }
+
+  /** Removes a file durably and at once. */
+  uninstall(path: string): void {
+    this.#memory.remove(path)
+    this.#memory.syncDirectory(path.slice(0, path.lastIndexOf('/')))
   }
 
   usedBytes(): number {

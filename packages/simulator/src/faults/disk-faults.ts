@@ -1,6 +1,6 @@
 /** Disk faults in a running server. For the effects of a power failure, see process-faults.ts. */
 import { calmDisk } from '../disk/simulated-disk.ts'
-import type { EnsembleServer } from '../server/ensemble-server.ts'
+import { type DamageKind, damageKinds } from '../disk/file-damage.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault } from './fault.ts'
 
@@ -49,8 +49,8 @@ const full: Fault = {
   },
 }
 
-/** A fault that loses or corrupts a server's data. It is injected only when the simulated operator says that this is safe. */
-function dataLoss(name: string, damage: (server: EnsembleServer) => void): Fault {
+/** Loses or corrupts the data of one server, and sometimes takes another down with it, so that its vote is wanted. */
+function dataLoss(name: 'disk.lost' | DamageKind): Fault {
   return {
     name,
     weight: 6,
@@ -59,7 +59,11 @@ function dataLoss(name: string, damage: (server: EnsembleServer) => void): Fault
     begin({ ensemble }, random) {
       if (ensemble === undefined) return undefined
       const server = random.pick(ensemble.servers)
-      if (ensemble.mayLoseDisk(server)) damage(server)
+      const other = random.chance(0.3) ? ensemble.leader : undefined
+      if (!ensemble.mayLoseDisk(server)) return undefined
+      if (name !== 'disk.lost') server.damage(name)
+      else if (ensemble.isKnownToHaveData(server)) server.loseDisk()
+      other?.end(true)
       return undefined
     },
   }
@@ -70,6 +74,6 @@ export const diskFaults: readonly Fault[] = [
   ioErrors('disk.sync-error', 'syncErrorChance'),
   ioErrors('disk.write-error', 'writeErrorChance'),
   full,
-  dataLoss('disk.lost', (server) => server.loseDisk()),
-  dataLoss('disk.bit-flip', (server) => server.flipBit()),
+  dataLoss('disk.lost'),
+  ...damageKinds.map((kind) => dataLoss(kind)),
 ]

@@ -181,6 +181,8 @@ export interface HardStateOnDisk {
   readonly state: HardState
   /** The machine that the server voted for. The default is `server` plus the ID in the state. */
   readonly candidate?: string
+  /** The server has found its data damaged, and so gives up its vote. */
+  readonly isRepairing?: boolean
 }
 
 /** A Raft or Paxos server has sent a vote or a promise. A request for votes implies one for the sender. */
@@ -228,6 +230,8 @@ export interface ServerEnded {
   readonly losesPower: boolean
   /** The machine restarts with an empty disk, or with a replacement for a damaged one. */
   readonly losesDisk: boolean
+  /** Only some files are damaged. The server must still have all its transactions if it starts from them. */
+  readonly isDamaged?: boolean
 }
 
 /** A server truncated its log after `zxid`, as its leader instructed. */

@@ -160,7 +160,6 @@ export class PartitionedEnsemble {
     }
     const dataGroups = {
       mayLoseDisk: (server: EnsembleServer) => this.#mayLoseDisk(server),
-      mayReturn: (server: EnsembleServer) => this.#mayReturn(server),
     }
     return this.#addGroup(0, { otherGroups: dataGroups }, (id, operator, world) => {
       const placeIn = (group: GroupId): DataGroupServer => this.#placeOf(id, group)
@@ -209,13 +208,6 @@ export class PartitionedEnsemble {
       if (founders.length > 0 || change !== undefined) return false
       const place = this.#placeOf(serverId, id)
       return !hosts.includes(serverId) || this.#groups.get(id)!.ensemble.mayLoseDisk(place)
-    })
-  }
-
-  #mayReturn({ serverId }: EnsembleServer): boolean {
-    return [...this.history.groupRecords.keys()].every((group) => {
-      const place = this.#placeOf(serverId, group)
-      return place.dataLostAtUs === undefined || this.#groups.get(group)!.ensemble.mayReturn(place)
     })
   }
 }

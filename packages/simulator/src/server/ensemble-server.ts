@@ -1,8 +1,10 @@
 /** A machine whose process is a member of an ensemble. */
 import type { ConsensusName, Membership, Role } from '@quorate/consensus'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
-import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
+import { type DurableMark, readDurableMark, repairNoteName } from '@quorate/log/internal'
+import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
+import { damageFiles, type DamageKind, stateDirectory } from '../disk/file-damage.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
@@ -22,8 +24,6 @@ import { type MembershipParser, SimulatedMemberships } from './simulated-members
 /** The free disk space that a server needs to resume writing. */
 const freeBytesMin = 65_536
 
-const epochPath = '/data/version-2/currentEpoch'
-
 /** What the operator of an ensemble knows and decides. */
 export interface EnsembleOperator {
   readonly consensus: ConsensusName
@@ -36,8 +36,6 @@ export interface EnsembleOperator {
   initialMembership(server: EnsembleServer): string
   /** A disk is about to be lost. */
   diskLost(): void
-  /** Whether a server that lost its data may restart now. */
-  mayReturn(server: EnsembleServer): boolean
   createMember(driver: MemberDriver, options: EnsembleMemberOptions): Member
 }
 
@@ -57,8 +55,10 @@ export class EnsembleServer extends Machine implements MemberListener {
   #epochOnDisk: number | undefined
   /** When the server's disk was lost or damaged. Cleared once the server has synchronised with a leader. */
   #dataLostAtUs: number | undefined
-  /** Whether the disk has a flipped bit that has not been detected or repaired yet. */
-  #isFlipped = false
+  /** Whether a file is damaged and has not been replaced. The server may not need that file. */
+  #isDamaged = false
+  /** Damage can turn the file into any epoch. The checkers see it again when the server trusts its files. */
+  #isEpochDoubtful = false
   /** Whether the disk was full when the process ended. The server then serves without its disk until there is free space. */
   #isDiskless = false
   #crashInSyncAfter = 0
@@ -75,7 +75,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     )
     this.disk.onDirectorySynced = (directory) => {
       this.#reportEpochOnDisk()
-      this.#hardState.directorySynced(directory)
+      this.#hardState.directorySynced(directory, this.#isRepairing)
     }
   }
 
@@ -96,6 +96,10 @@ export class EnsembleServer extends Machine implements MemberListener {
   /** Whether it could vote after a restart. A Raft or Paxos server that started empty cannot until a leader has admitted it. */
   get mayVote(): boolean {
     return this.#operator.consensus === 'zab' || this.#hardState.state?.standing === 'member'
+  }
+
+  get mark(): DurableMark | undefined {
+    return readDurableMark(this.disk, stateDirectory)
   }
 
   /** The zxid up to which the server's log is durable. */
@@ -206,26 +210,66 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.disk.wipe()
     this.storage.wipe()
     this.#epochOnDisk = undefined
+    this.#isDamaged = this.#isEpochDoubtful = false
     this.#durableZxid = 0
+  }
+
+  /** Stops or crashes the server, and then damages its files. */
+  damage(kind: DamageKind): void {
+    const member = this.#driver?.member
+    const crashes = this.random.chance(kind === 'disk.bit-flip' ? 0.5 : 0.1)
+    const ended = (): void => {
+      this.end(this.random.chance(0.5))
+      this.damageFiles(kind)
+    }
+    if (crashes || !this.isServing || !(member instanceof ServerReplica)) return ended()
+    this.#dataLostAtUs = this.world.scheduler.nowUs
+    this.host.after(0, 'input', 'is asked to stop', () => {
+      this.#dataLostAtUs = this.world.scheduler.nowUs
+      member.stop(() => this.host.after(0, 'input', 'has stopped', ended))
+    })
+  }
+
+  /** The server must be down. */
+  damageFiles(kind: DamageKind): void {
+    const { mark, disk } = this
+    const epoch = this.#hardState.state?.epoch ?? this.#epochIn('acceptedEpoch')
+    const isMarkCurrent =
+      mark?.durable === this.#durableZxid &&
+      mark.epoch === epoch &&
+      mark.currentEpoch === (this.#epochIn('currentEpoch') ?? 0)
+    const what = damageFiles(disk, { kind, isMarkCurrent }, this.random)
+    if (what === undefined) return
+    this.world.faults.hit(kind)
+    this.host.note('suffers % in %', kind, what)
+    this.#damaged()
   }
 
   /** Cuts the power and flips a bit on the disk. */
   flipBit(): void {
-    this.#operator.diskLost()
-    this.#endWithoutDisk()
-    this.#dataLostAtUs = this.world.scheduler.nowUs
-    const path = this.disk.flipBit('/data')
-    if (path === undefined) return
-    this.host.note('has a flipped bit in %', path)
-    this.#isFlipped = true
+    this.end(true)
+    this.damageFiles('disk.bit-flip')
   }
 
-  /** A power failure that damages the store and its newest checkpoints. The server may have to start empty. */
+  /** A power failure that damages the store and its newest checkpoints. */
   damageStore(checkpointCount: number): void {
-    this.#operator.diskLost()
-    this.#endWithoutDisk()
-    this.#dataLostAtUs = this.world.scheduler.nowUs
+    this.end(true)
     this.storage.store.damage(checkpointCount)
+    this.#damaged()
+  }
+
+  #damaged(): void {
+    const server = this.host.name
+    this.#hardState.forget()
+    this.#dataLostAtUs = this.world.scheduler.nowUs
+    this.#isDamaged = this.#isEpochDoubtful = true
+    this.world.observe({
+      type: 'serverEnded',
+      server,
+      losesPower: true,
+      losesDisk: true,
+      isDamaged: true,
+    })
   }
 
   /** Reports the server's local sessions to the checkers. */
@@ -253,17 +297,8 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   override failed(error: Error): void {
-    if (this.#isFlipped && this.phase === 'recovering') {
-      // Refusing to start is correct here. The operator replaces the disk.
-      this.world.faults.hit('disk.bit-flip')
-      this.host.note('refuses to start from its disk: %', error.message)
-      this.#isFlipped = false
-      this.end(false, true)
-      this.disk.wipe()
-      this.storage.wipe()
-      this.#epochOnDisk = undefined
-      return
-    }
+    // A damaged server cannot run without its disk, and waits for free space.
+    if (this.#isDamaged && this.#isDiskless && this.phase === 'recovering') return this.end(false)
     // Only a tree in memory can be served without the disk.
     const isFull = codeOf(error) === 'ENOSPC' && !this.#isDiskless && !this.storage.usesStore
     super.failed(error)
@@ -280,15 +315,14 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   loaded(tree: Tree, cause: LoadCause): void {
     if (cause !== 'held') this.#durableZxid = tree.lastZxid
+    if (cause === 'recovered') this.#trustEpoch()
   }
 
   termStarted(role: Role, epoch: number): void {
     this.#role = role
     this.#epoch = epoch
     // A diskless server has not written to its disk, so the disk still counts as lost or damaged.
-    if (this.#isDiskless) return
-    this.#dataLostAtUs = undefined
-    this.#isFlipped = false
+    if (!this.#isDiskless && !this.#isRepairing) this.#dataLostAtUs = undefined
   }
 
   termEnded(): void {
@@ -296,12 +330,24 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   reported(code: string): void {
-    if (code !== 'LOG_TAIL_CUT' && code !== 'SNAPSHOT_SKIPPED') return
-    this.world.faults.hit(this.#isFlipped ? 'disk.bit-flip' : 'disk.torn-write')
-  }
-
-  protected override mayStart(): boolean {
-    return this.#dataLostAtUs === undefined || this.#operator.mayReturn(this)
+    if (code === 'LOG_TAIL_CUT' && !this.#isDamaged) this.world.faults.hit('disk.torn-write')
+    if (code === 'STORE_LOST') this.#isDamaged ||= this.storage.store.hasFailedRead
+    if (code === 'DATA_REPAIRED' || code === 'STORE_REPAIRED') {
+      this.#isDamaged = false
+      if (this.#role !== undefined) this.#dataLostAtUs = undefined
+      this.#trustEpoch()
+    }
+    if (code !== 'DATA_DAMAGED' && code !== 'STORE_LOST') return
+    this.#dataLostAtUs ??= this.world.scheduler.nowUs
+    if (this.#isDamaged) return
+    const message = 'it distrusts files that no fault has damaged'
+    this.world.observe({
+      type: 'serverFailed',
+      server: this.host.name,
+      phase: 'recovering',
+      code,
+      message,
+    })
   }
 
   /** The name of the machine that this server associates with an ID. */
@@ -407,11 +453,22 @@ export class EnsembleServer extends Machine implements MemberListener {
     }
   }
 
+  get #isRepairing(): boolean {
+    return this.disk.contents(`${stateDirectory}/${repairNoteName}`) !== undefined
+  }
+
+  #epochIn(name: string): number | undefined {
+    const bytes = this.disk.contents(`${stateDirectory}/${name}`)
+    return bytes && Number(utf8Decode(bytes))
+  }
+
+  #trustEpoch(): void {
+    if (this.#isEpochDoubtful) this.#epochOnDisk = undefined
+    this.#isEpochDoubtful = false
+  }
+
   #reportEpochOnDisk(): void {
-    // A flipped bit can turn the file into any epoch. The server itself must decide whether to trust it.
-    if (this.#isFlipped && this.phase === 'recovering') return
-    const bytes = this.disk.contents(epochPath)
-    const epoch = bytes === undefined ? undefined : Number(utf8Decode(bytes))
+    const epoch = this.#isEpochDoubtful ? undefined : this.#epochIn('currentEpoch')
     if (epoch === undefined || epoch === this.#epochOnDisk) return
     this.#epochOnDisk = epoch
     this.world.observe({ type: 'epochOnDisk', server: this.host.name, epoch })

@@ -1,24 +1,16 @@
 /**
  * The servers of an ensemble, and their operator.
  *
- * The protocol's guarantees hold only while a majority of the voters remembers its promises. So only one voter at a time may lose its disk,
- * and it restarts only when both of these hold:
- *
- * 1. A quorum without it serves under one leader, and has on disk everything that was in any server's log when the disk was lost. Any
- *    quorum in which the empty server votes then includes another server that knows all committed transactions.
- * 2. Any leader that still relies on an epoch that the server had accepted must have timed out.
- *
- * No other server loses its disk until this one has synchronised. During a reconfiguration, these conditions apply to both memberships. A
- * Raft or Paxos server counts towards these quorums only once its disk says that it may vote.
+ * The guarantees hold while a quorum of the voters has intact disks. So only one server at a time may lose data, and the other voters must
+ * be a quorum, during a reconfiguration in both memberships. They may lag or be down. The server restarts like any other.
  *
  * Servers that are not members, yet or any longer, keep running and may be added at any time.
  */
-import type { Zxid } from '@quorate/protocol'
 import type { ConsensusName, Membership } from '@quorate/consensus'
 import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
 import type { Network } from '../network/network.ts'
 import { groupLines, type ReconfigurationSettings } from '../workload/reconfigurations.ts'
-import { usPerMs, type World } from '../world.ts'
+import type { World } from '../world.ts'
 import { type EnsembleOperator, EnsembleServer } from './ensemble-server.ts'
 import { drawSettings, type EnsembleSettings } from './ensemble-settings.ts'
 import { KnownTxns } from './known-txns.ts'
@@ -40,8 +32,8 @@ export interface EnsembleOptions {
   readonly createMember: EnsembleOperator['createMember']
   /** Settings that the seed does not choose. */
   readonly fixedSettings?: Partial<EnsembleSettings>
-  /** The other groups on the same machines, which must agree to the loss of a disk and to the server's return. */
-  readonly otherGroups?: Pick<Ensemble, 'mayLoseDisk' | 'mayReturn'>
+  /** The other groups on the same machines, which must agree to the loss of a disk. */
+  readonly otherGroups?: Pick<Ensemble, 'mayLoseDisk'>
   /** The default is an {@link EnsembleServer} with this ID. */
   readonly createServer?: (number: number, operator: Ensemble) => EnsembleServer
 }
@@ -60,8 +52,8 @@ export class Ensemble implements EnsembleOperator {
   readonly #world: World
   /** The group and weight lines of the first membership. */
   readonly #groupLines: readonly string[]
-  /** The last transaction that was in any log when a disk was lost. */
-  #lostAtZxid: Zxid = 0
+  /** What the operator writes into the configuration of a replaced machine. */
+  #membershipAtLoss: Membership | undefined
   /** When a client last requested a reconfiguration. */
   #changeAskedAtUs = -changeUsMax
 
@@ -132,7 +124,7 @@ export class Ensemble implements EnsembleOperator {
   }
 
   initialMembership(server: EnsembleServer): string {
-    const current = server.dataLostAtUs === undefined ? undefined : this.leader?.membership
+    const current = server.dataLostAtUs === undefined ? undefined : this.#membershipAtLoss
     if (current !== undefined) return current.text
     const { voterCount, observerCount } = this.#options
     const lines = this.servers
@@ -158,7 +150,7 @@ export class Ensemble implements EnsembleOperator {
     const memberships = this.leader?.memberships ?? []
     return (
       memberships.length > 0 &&
-      memberships.every(
+      [...memberships, ...server.memberships].every(
         (membership) =>
           !membership.quorums.isVoter(server.serverId) ||
           this.#hasQuorumWithout(server, membership),
@@ -178,33 +170,22 @@ export class Ensemble implements EnsembleOperator {
   }
 
   diskLost(): void {
-    this.#lostAtZxid = Math.max(...this.servers.map(({ loggedZxid }) => loggedZxid))
+    this.#membershipAtLoss = this.leader?.membership
   }
 
-  mayReturn(server: EnsembleServer): boolean {
-    const lostAtUs = server.dataLostAtUs ?? 0
-    const { tickTimeMs, initLimit } = this.#options
-    const waitUs = 3 * initLimit * tickTimeMs * usPerMs
-    if (this.#world.scheduler.nowUs < lostAtUs + waitUs) return false
-    if (this.#options.otherGroups?.mayReturn(server) === false) return false
-    const memberships = this.leader?.memberships ?? []
-    return (
-      memberships.length > 0 &&
-      memberships.every((membership) => this.#hasQuorumWithout(server, membership))
+  /** An empty Zab server looks like a new one, unless its peers have heard that it had data. */
+  isKnownToHaveData(server: EnsembleServer): boolean {
+    const voterIds = this.leader?.membership?.quorums.voterIds ?? []
+    if (this.consensus !== 'zab' || !voterIds.includes(server.serverId)) return true
+    const { serverId } = server
+    return voterIds.every(
+      (id) => id === serverId || this.servers[id - 1]?.mark?.peers.includes(serverId),
     )
   }
 
-  /** Whether a quorum of the other servers serves in the leader's epoch, with everything on disk that was in any log at the loss. */
   #hasQuorumWithout(server: EnsembleServer, { quorums }: Membership): boolean {
-    const { leader } = this
-    if (leader === undefined) return false
-    // Uncommitted entries may have had higher zxids than an idle Paxos leader ever logs, so require no more than the leader's log.
-    const neededZxid =
-      this.consensus === 'paxos' ? Math.min(this.#lostAtZxid, leader.loggedZxid) : this.#lostAtZxid
-    return quorums.isQuorum((id) => {
-      const other = this.servers[id - 1]
-      if (other === undefined || other === server || other.role === undefined) return false
-      return other.mayVote && other.durableZxid >= neededZxid && other.epoch === leader.epoch
-    })
+    return quorums.isQuorum(
+      (id) => id !== server.serverId && this.servers[id - 1]?.mayVote === true,
+    )
   }
 }

@@ -3,8 +3,7 @@ import { EngineError, type HardState, hardStateFileName, parseHardState } from '
 import { utf8Decode } from '@quorate/protocol'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { World } from '../world.ts'
-
-const stateDirectory = '/data/version-2'
+import { stateDirectory } from '../disk/file-damage.ts'
 
 export class HardStateWatcher {
   readonly #server: string
@@ -38,7 +37,7 @@ export class HardStateWatcher {
   }
 
   /** The file is replaced by a rename, so a record is durable once its directory has been fsynced. */
-  directorySynced(directory: string): void {
+  directorySynced(directory: string, isRepairing: boolean): void {
     if (directory !== stateDirectory) return
     const bytes = this.#disk.contents(`${directory}/${hardStateFileName}`)
     const text = bytes && utf8Decode(bytes)
@@ -48,7 +47,13 @@ export class HardStateWatcher {
     this.#state = state
     if (state === undefined) return
     const candidate = this.#nameOf(state.votedFor)
-    this.#world.observe({ type: 'hardStateOnDisk', server: this.#server, state, candidate })
+    this.#world.observe({
+      type: 'hardStateOnDisk',
+      server: this.#server,
+      state,
+      candidate,
+      isRepairing,
+    })
   }
 }
 

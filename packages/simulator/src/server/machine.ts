@@ -80,11 +80,6 @@ export abstract class Machine {
   /** Starts the process: it recovers, and then calls {@link recovered}. */
   protected abstract boot(): void
 
-  /** Whether the supervisor may start the process now. If not, it checks again later. */
-  protected mayStart(): boolean {
-    return true
-  }
-
   /** Schedules a power failure at the `count`-th disk operation of the next recovery, if it has that many. */
   crashInRecoveryAfter(count: number): void {
     this.#crashInRecoveryAfter = count
@@ -116,11 +111,6 @@ export abstract class Machine {
 
   start(): void {
     if (this.#isOff || !this.isDown) return
-    if (!this.mayStart()) {
-      this.host.powerOn()
-      this.startLater()
-      return
-    }
     this.host.powerOn()
     this.phase = 'recovering'
     if (this.#crashInRecoveryAfter > 0)

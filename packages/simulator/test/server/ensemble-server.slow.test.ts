@@ -4,7 +4,7 @@ import { purePlatform } from '@quorate/protocol'
 import { reportRun, simulateAsync } from '@quorate/simulator'
 import type { Fault } from '../../src/faults/fault.ts'
 
-test('an epoch that a flipped bit made is refused, and nobody takes it for the server’s own', async () => {
+test('an epoch that a flipped bit made is distrusted, and the server repairs itself', async () => {
   let isFlipped = false
   /** A follower comes back with an epoch in its file that the others began without it. */
   const flipsAnEpoch: Fault = {
@@ -23,8 +23,7 @@ test('an epoch that a flipped bit made is refused, and nobody takes it for the s
       return undefined
     },
   }
-  // Where the bit was is up to chance: a log whose end is cut off counts as a hit of its own.
-  const refusals: string[] = []
+  const repairs: string[] = []
   const result = await simulateAsync({
     seed: 1,
     topology: { voterCount: 3, observerCount: 0, spareCount: 0 },
@@ -33,9 +32,9 @@ test('an epoch that a flipped bit made is refused, and nobody takes it for the s
     livenessBoundMs: 4_000,
     faults: [flipsAnEpoch],
     trace: (line) => {
-      if (line.includes('refuses to start from its disk')) refusals.push(line)
+      if (line.includes('DATA_REPAIRED')) repairs.push(line)
     },
   })
   assert.equal(result.violation, undefined, reportRun(result))
-  assert.equal(refusals.length, 1)
+  assert.equal(repairs.length, 1)
 })

@@ -18,9 +18,9 @@ import { counterOf, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 
 /** How far the mark may be behind after the end of the process, and after a power failure. */
-export const markDelays = { writeMs: 200, syncMs: 5_000 } as const
+const markDelays = { writeMs: 200, syncMs: 5_000 } as const
 
-/** With these, the mark fits into one sector, which a disk writes atomically. */
+/** With these, a copy of the mark fits into one sector. */
 const epochEndCountMax = 16
 
 export class MarkKeeper {
@@ -87,9 +87,11 @@ export class MarkKeeper {
     this.#changed()
   }
 
+  /** Adds or removes peers, which is rare. */
   setPeers(peers: readonly number[]): void {
+    const hasChanged = peers.length !== this.#peers.length
     this.#peers = peers
-    this.#changed()
+    if (hasChanged && this.#isActive) this.#write(true, () => {})
   }
 
   /** Call this before the transactions after `zxid` are removed. */

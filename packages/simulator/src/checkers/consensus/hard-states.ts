@@ -25,7 +25,7 @@ interface EpochRecord {
  * The durable hard state of Raft and Paxos servers. Only the loss of a disk releases a server from what it has stored.
  *
  * 1. The epoch and the accepted ballot never decrease. A server votes for one candidate per epoch, across crashes.
- * 2. A member stays a member, and all members have the same cluster ID.
+ * 2. A member stays a member unless it repairs damage, and all members have the same cluster ID.
  * 3. Before a server appends the first entry of its epoch or starts to lead, a quorum has durably voted for it.
  * 4. A server serves in an epoch only after storing it.
  * 5. Paxos: an acceptor stores a ballot as accepted only when the log that the ballot's leader adopted is on its disk, and the leader
@@ -68,7 +68,7 @@ export class HardStates implements Checker {
   #stored(observation: HardStateOnDisk): string | undefined {
     const { server, state } = observation
     const { hardState: before, last, isLost } = this.#disks.of(server)
-    const problem = before && regression(before, state)
+    const problem = before && regression(before, observation)
     if (problem !== undefined) return `${server} ${problem}`
     if (state.standing === 'member' && (this.#clusterId ??= state.clusterId) !== state.clusterId)
       return `${server} is a member of cluster ${state.clusterId}; the others belong to ${this.#clusterId}`
@@ -144,14 +144,17 @@ export class HardStates implements Checker {
   }
 }
 
-function regression(before: HardState, state: HardState): string | undefined {
+function regression(
+  before: HardState,
+  { state, isRepairing }: HardStateOnDisk,
+): string | undefined {
   if (state.epoch < before.epoch)
     return `lowers the epoch on its disk from ${before.epoch} to ${state.epoch}`
   if (state.acceptedEpoch < before.acceptedEpoch)
     return `lowers its accepted ballot from ${before.acceptedEpoch} to ${state.acceptedEpoch}`
   if (state.epoch === before.epoch && before.votedFor >= 0 && state.votedFor !== before.votedFor)
     return `changes its vote in epoch ${state.epoch} from ${before.votedFor} to ${state.votedFor}`
-  if (before.standing === 'member' && state.standing !== 'member')
+  if (before.standing === 'member' && state.standing !== 'member' && isRepairing !== true)
     return `goes back from member to ${state.standing}`
   return undefined
 }

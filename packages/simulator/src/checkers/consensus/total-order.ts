@@ -30,6 +30,8 @@ interface ServerLog {
   logged: HistoryEntry | undefined
   applied: HistoryEntry | undefined
   durableZxid: Zxid
+  /** Files were damaged since the last load. */
+  isDamaged?: boolean
   term: TermStarted | undefined
   /** The server that last told this one how it will be synchronised. */
   synchronisedBy: string | undefined
@@ -104,7 +106,8 @@ export class TotalOrder implements Checker {
         server.logged = undefined
         server.applied = undefined
         server.term = undefined
-        if (observation.losesDisk) server.durableZxid = 0
+        if (observation.isDamaged === true) server.isDamaged = true
+        else if (observation.losesDisk) server.durableZxid = 0
         return undefined
       }
       default:
@@ -173,6 +176,8 @@ export class TotalOrder implements Checker {
     server.applied = entry
     // `held` means that the server loaded the state into memory only, so its disk is unchanged.
     if (cause === 'held') return undefined
+    if (server.isDamaged === true && cause === 'replaced') server.durableZxid = 0
+    server.isDamaged = false
     const { durableZxid, cutFrom, isReplacing } = server
     server.isReplacing = false
     server.cutFrom = undefined

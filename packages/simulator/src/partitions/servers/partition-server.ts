@@ -9,6 +9,7 @@ import {
   type StepObserver,
 } from '@quorate/partition'
 import type { PeerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
+import type { DamageKind } from '../../disk/file-damage.ts'
 import type { Endpoint } from '../../network/endpoint.ts'
 import { SimulatedClientLink } from '../../server/client-link.ts'
 import type { SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'
@@ -82,6 +83,13 @@ export class PartitionServer extends ReplicaServer {
   override loseDisk(): void {
     super.loseDisk()
     for (const group of this.storedGroups) this.#places.get(group)!.loseDisk()
+  }
+
+  /** Kills the process, and damages the files of one of its groups. */
+  override damage(kind: DamageKind): void {
+    const replica = this.random.pick([this, ...this.replicas.values()])
+    this.end(false)
+    replica.damageFiles(kind)
   }
 
   protected override createReplica(root: ServerReplicaParts): ServerReplica {

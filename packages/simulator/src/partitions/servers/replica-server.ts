@@ -185,9 +185,5 @@ export class DataGroupServer extends ReplicaServer {
     else this.disk.endProcess()
   }
 
-  protected override mayStart(): boolean {
-    return true
-  }
-
   protected override startLater(): void {}
 }

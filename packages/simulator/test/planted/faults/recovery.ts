@@ -3,6 +3,40 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const recoveryFaults: readonly PlantedFault[] = [
   {
+    name: 'voter-without-its-log',
+    explanation: 'A server whose log files are missing starts from its snapshot, and votes.',
+    edits: [
+      {
+        file: 'log/src/recovery/recovery.ts',
+        original: 'if (zxid >= expected) return',
+        planted: 'if (zxid >= expected || tail === undefined) return',
+      },
+    ],
+  },
+  {
+    name: 'gap-before-an-epoch',
+    explanation:
+      'A server replays a log in which the last records of an earlier epoch are missing.',
+    edits: [
+      {
+        file: 'log/src/txn-log/txn-log-reader.ts',
+        original: 'options.expectedZxids ?? []',
+        planted: '[]',
+      },
+    ],
+  },
+  {
+    name: 'corrupt-record-dropped',
+    explanation: 'A last record with a flipped bit is dropped as a torn write.',
+    edits: [
+      {
+        file: 'log/src/recovery/recovery.ts',
+        original: 'const tail = tails.at(-1)\n',
+        planted: 'const tail = tails.at(-1)\nif (tail?.corruptAfter !== undefined) return\n',
+      },
+    ],
+  },
+  {
     name: 'torn-record-accepted',
     explanation: 'Log records are read without checking their checksums.',
     edits: [
