@@ -68,6 +68,11 @@ function createFrame(path: string): Uint8Array {
   return frame(requestBytes(1, OpCode.create, encode(createRequest, node)))
 }
 
+async function completeUntil(disk: MemoryDisk, work: Promise<unknown>): Promise<void> {
+  const timer = setInterval(() => disk.completeNext(), 1)
+  await work.finally(() => clearInterval(timer))
+}
+
 describe('ReplicaDriver', () => {
   it('syncs once the turn has ended, and acknowledges after the sync', async () => {
     const { disk, driver, link, receive } = setUp({ isQueued: true })
@@ -106,14 +111,13 @@ describe('ReplicaDriver', () => {
     const stopping = driver.stop().then(() => (hasStopped = true))
     await turnEnd()
     assert.equal(hasStopped, false)
-    while (disk.completeNext());
-    await stopping
+    await completeUntil(disk, stopping)
     assert.ok(link.writtenBytes > 0)
   })
 
   it('takes no input once it stops', async () => {
     const { disk, driver, receive } = setUp({ isQueued: true })
-    await driver.stop()
+    await completeUntil(disk, driver.stop())
     receive(connectFrame())
     await turnEnd()
     assert.equal(disk.pendingCount, 0)

@@ -14,6 +14,7 @@ type Ports = Pick<ZabPorts, 'history' | 'memberships'>
 
 /** What this server's notifications say about its data. */
 export function dataCapability({ history }: Ports): number {
+  if (history.needsSnapshot === true) return PeerCapability.needsRepair
   const hasData = history.peersWithData !== undefined && history.currentEpoch > 0
   return hasData ? PeerCapability.hasData : 0
 }
@@ -31,6 +32,31 @@ export function forgetRemovedPeers({ history, memberships }: Ports): void {
 
 export function isEmptied({ history }: Ports, serverId: number, currentEpoch: number): boolean {
   return currentEpoch === 0 && history.peersWithData?.includes(serverId) === true
+}
+
+/** Keeps empty servers from founding a new ensemble beside a damaged one, which they would then "repair" with an empty tree. */
+export class DamagedPeers {
+  readonly #ports: Ports
+  readonly #ids = new Set<number>()
+
+  constructor(ports: Ports) {
+    this.#ports = ports
+  }
+
+  /** Whether this server is empty, and must vote only for a server with data. */
+  get forbidFounding(): boolean {
+    const { currentEpoch, lastZxid } = this.#ports.history
+    return this.#ids.size > 0 && currentEpoch === 0 && lastZxid === 0
+  }
+
+  /** @returns whether {@link forbidFounding} has changed */
+  heard(serverId: number, capabilities: number): boolean {
+    const before = this.forbidFounding
+    const isVoter = this.#ports.memberships.committed.quorums.isVoter(serverId)
+    if (isVoter && (capabilities & PeerCapability.needsRepair) !== 0) this.#ids.add(serverId)
+    else this.#ids.delete(serverId)
+    return this.forbidFounding !== before
+  }
 }
 
 export function waitingForVoters(serverIds: readonly number[]): ZabReport<LogCode> {

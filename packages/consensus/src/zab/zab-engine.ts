@@ -13,7 +13,13 @@ import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-lin
 import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
-import { dataCapability, forgetRemovedPeers, isEmptied, rememberPeer } from './emptied-voters.ts'
+import {
+  DamagedPeers,
+  dataCapability,
+  forgetRemovedPeers,
+  isEmptied,
+  rememberPeer,
+} from './emptied-voters.ts'
 import { awaitsFirstSync, waitingMembership } from './first-sync.ts'
 import { alignMembershipWithHistory } from './history-membership.ts'
 import { Leader } from './leader/leader.ts'
@@ -52,6 +58,7 @@ export class ZabEngine {
   /** For what a peer can cause with each repeated notification. */
   readonly #reports: ReportLimiter
   readonly #grants: GrantGate
+  readonly #damagedPeers: DamagedPeers
   /** Since this server's last term, a voter with a longer log has said that grants are enforced. */
   #hasHeardOfGrants = false
   #state: ElectionState = 'looking'
@@ -89,6 +96,7 @@ export class ZabEngine {
     this.#newerLeader = new NewerLeader(options, ports, () => this.#hasEpoch)
     this.#reports = new ReportLimiter(ports)
     const grants = (this.#grants = new GrantGate(ports, this.#window))
+    this.#damagedPeers = new DamagedPeers(ports)
     this.#avoidance = new LeaderAvoidance(options)
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
@@ -109,8 +117,10 @@ export class ZabEngine {
           if (this.#role instanceof Learner) this.#role.leaderLeft()
         },
         membershipSeen: (text) => this.#adoptMembership(text),
-        mayLead: (id, epoch = -1) =>
-          this.#mayLead(id) && !(history.currentEpoch > 0 && isEmptied(ports, id, epoch)),
+        mayLead: (id, { peerEpoch, zxid } = { peerEpoch: -1, zxid: -1 }) =>
+          this.#mayLead(id) &&
+          !(history.currentEpoch > 0 && isEmptied(ports, id, peerEpoch)) &&
+          !(this.#damagedPeers.forbidFounding && peerEpoch === 0 && zxid === 0),
         capabilities: () =>
           grants.capability |
           dataCapability(ports) |
@@ -209,7 +219,9 @@ export class ZabEngine {
   notificationReceived(from: number, notification: Notification): void {
     if (this.#isStopped) return
     if (this.#grants.refuses(from, notification)) return this.#election.unreachable(from)
-    rememberPeer(this.#ports, from, notification.capabilities ?? 0)
+    const { capabilities = 0 } = notification
+    rememberPeer(this.#ports, from, capabilities)
+    if (this.#damagedPeers.heard(from, capabilities) && this.#election.isLooking) this.#look()
     this.#withdrawRefusedVote(notification)
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
@@ -284,7 +296,8 @@ export class ZabEngine {
     )
     const { avoided } = this.#avoidance
     const givesWayMs = this.#givesWayUntilMs - this.#ports.clock.nowMs
-    const elector = givesWayMs > 0 || avoided.has(this.#options.serverId) ? 'elector' : 'candidate'
+    const isUnfit = avoided.has(this.#options.serverId) || this.#damagedPeers.forbidFounding
+    const elector = givesWayMs > 0 || isUnfit ? 'elector' : 'candidate'
     const isWaiting = awaitsFirstSync(this.#options, this.#ports)
     const member = needsSnapshot ? 'repairing' : elector
     const part = this.#options.isDiskless || isWaiting ? 'bystander' : member
@@ -317,7 +330,7 @@ export class ZabEngine {
       this.#role === undefined && !this.#isSettling,
       'a role begins only after the last one has settled',
     )
-    const hadData = dataCapability(this.#ports)
+    const hadData = dataCapability(this.#ports) === PeerCapability.hasData
     const parts: RoleParts = {
       options: this.#options,
       ports: this.#ports,
@@ -336,7 +349,7 @@ export class ZabEngine {
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
         if (this.#role instanceof Leader) this.#announceLater(this.#role)
-        if (dataCapability(this.#ports) !== hadData) this.#announceDataLater()
+        if (this.#ports.history.peersWithData !== undefined && !hadData) this.#announceDataLater()
         forgetRemovedPeers(this.#ports)
       },
       servedBy: (epoch, peerId) => {

@@ -124,6 +124,21 @@ test('a torn record at the end is truncated and reported', () => {
   assert.deepEqual(recovered(disk).replayed, [1, 2, 3, 4])
 })
 
+test('a last record with any one bit flipped is refused, and stays in the file', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 0)
+  writeLog(disk, [[1, 2, 3]])
+  const path = `${data}/log.1`
+  const { length } = disk.contents(path)
+  for (let at = length - createTxn(3).length - 13; at < length; at++)
+    for (let mask = 1; mask < 256; mask *= 2) {
+      disk.flip(path, at, mask)
+      assert.throws(() => recovered(disk), { code: 'LOG_DAMAGED' }, `byte ${at}, mask ${mask}`)
+      disk.flip(path, at, mask)
+    }
+  assert.deepEqual(recovered(disk).replayed, [1, 2, 3])
+})
+
 test('an older snapshot is taken when the log reaches from it to the damaged one', () => {
   const disk = new MemoryDisk()
   putSnapshots(disk, 0, 2, 4)

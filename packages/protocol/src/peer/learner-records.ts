@@ -74,6 +74,8 @@ export const PeerCapability = {
   needsGrants: 524_288,
   /** In a notification: the sender has been in sync with a leader. */
   hasData: 16_777_216,
+  /** In a notification: the sender's data is damaged, and it waits for a repair. */
+  needsRepair: 33_554_432,
 } as const
 
 export interface LearnerInfo {

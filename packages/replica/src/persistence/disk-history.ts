@@ -22,24 +22,19 @@ import type {
 import {
   asError,
   type Done,
-  inSteps,
   LogError,
   LogPlaces,
   type Recovery,
   storeFailed,
-  type Step,
   versionDirectory,
 } from '@quorate/log'
-import { readDurableMark, truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
-import { assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
+import { truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { Replayed } from './snapshot-schedule.ts'
-import { HistoryRepair } from './damage/history-repair.ts'
-import { MarkKeeper } from './damage/mark-keeper.ts'
-import { examine, isDamage, leaderLacks, withWaysOut } from './damage/verdict.ts'
-import { EngineFiles } from './engine-files.ts'
+import { HistoryGuard } from './damage/history-guard.ts'
 import { surveyHistoryLog } from './fetched-log-reader.ts'
 import { HistoryInstaller } from './history-installer.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
@@ -72,9 +67,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
   readonly #directories: HistoryLogOptions
-  readonly #files: EngineFiles
-  readonly #mark: MarkKeeper
-  readonly #repair: HistoryRepair
+  readonly #guard: HistoryGuard
   readonly #installer: HistoryInstaller
   readonly #log: HistoryLog
   readonly #keeper: TreeKeeper
@@ -85,8 +78,6 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #recent: readonly Proposal[] = []
   #replayed: Replayed = { replayedCount: 0, replayedBytes: 0 }
   #recovery: Recovery | undefined
-  /** A leader has asked for the truncation of committed transactions. It sends a snapshot instead, so that the files can be kept. */
-  #hasDiverged = false
   #hasFailed = false
   #isStateLost = false
 
@@ -97,17 +88,13 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.changeJournal = options.changeJournal
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
     const places = new LogPlaces()
-    this.#mark = new MarkKeeper(options)
-    this.#directories = {
-      disk,
-      platform,
+    const folders = {
       dataDirectory: versionDirectory(dataDirectory),
       logDirectory: versionDirectory(logDirectory),
-      places,
-      expectedZxids: this.#mark.epochEnds,
     }
-    this.#files = new EngineFiles(options, (error) => this.#fail(error))
-    this.#repair = new HistoryRepair(options, this.#directories)
+    this.#guard = new HistoryGuard(options, folders, (next) => this.#unlessFailed(next))
+    const expectedZxids = this.#guard.mark.epochEnds
+    this.#directories = { disk, platform, ...folders, places, expectedZxids }
     this.#keeper = this.#newKeeper()
     this.#installer = this.#newInstaller()
     this.#noTree = new Tree(options.treeOptions)
@@ -116,7 +103,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#log = new HistoryLog(options, places, {
       synced: (acknowledge) => {
         const { flusher } = this.#keeper
-        this.#mark.synced(this.#log.durableZxid)
+        this.#guard.mark.synced(this.#log.durableZxid)
         if (flusher === undefined) acknowledge()
         else flusher.logSynced(this.#guarded(acknowledge))
       },
@@ -139,15 +126,15 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   get currentEpoch(): number {
-    return this.#files.epochs.currentEpoch
+    return this.#guard.files.epochs.currentEpoch
   }
 
   get acceptedEpoch(): number {
-    return this.#files.epochs.acceptedEpoch
+    return this.#guard.files.epochs.acceptedEpoch
   }
 
   get hardState(): HardState | undefined {
-    return this.#files.hardState.state
+    return this.#guard.files.hardState.state
   }
 
   get recent(): readonly Proposal[] {
@@ -176,20 +163,20 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   get needsSnapshot(): boolean {
-    return this.#repair.damage !== undefined
+    return this.#guard.repair.damage !== undefined
   }
 
   /** It is unsupported, and may change in any release. */
-  get repair(): Pick<HistoryRepair, 'damage' | 'count'> {
-    return this.#repair
+  get repair(): Pick<HistoryGuard['repair'], 'damage' | 'count'> {
+    return this.#guard.repair
   }
 
   get hasLostPromises(): boolean {
-    return this.#files.isLost
+    return this.#guard.files.isLost
   }
 
   get peersWithData(): readonly number[] {
-    return this.#mark.peers
+    return this.#guard.mark.peers
   }
 
   storeStatus(): StoreStatus | undefined {
@@ -197,7 +184,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   maintainStore(isCommitted: boolean): void {
-    if (isCommitted) this.#mark.commitSeen(this.#tree.lastZxid)
+    if (isCommitted) this.#guard.mark.commitSeen(this.#tree.lastZxid)
     this.#keeper.flusher?.maintain(isCommitted)
   }
 
@@ -222,7 +209,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   append(proposal: Proposal): void {
     assertInvariant(!this.#isStateLost, 'nothing is appended to a damaged log')
-    if (proposal.zxid !== this.#log.lastZxid + 1) this.#mark.epochEnded(this.#log.lastZxid)
+    if (proposal.zxid !== this.#log.lastZxid + 1) this.#guard.mark.epochEnded(this.#log.lastZxid)
     this.#log.append(proposal)
     this.#keeper.flusher?.appended()
   }
@@ -246,17 +233,15 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, written: () => void): void {
-    const lower: Step = (next) =>
-      name === 'currentEpoch' ? this.#mark.lowerEpoch(epoch, next) : next()
-    this.#writeEngineFile([lower, (next) => this.#files.writeEpoch(name, epoch, next)], written)
+    this.#guard.writeEpoch(name, epoch, this.#guarded(written))
   }
 
   writeHardState(state: HardState, done: () => void): void {
-    this.#writeEngineFile([(next) => this.#files.hardState.write(state, next)], done)
+    this.#guard.writeHardState(state, this.#guarded(done))
   }
 
   setPeersWithData(serverIds: readonly number[]): void {
-    this.#mark.setPeers(serverIds)
+    this.#guard.mark.setPeers(serverIds)
   }
 
   /** Gives up the tree and the log until a leader replaces them, also across restarts. The engine must have stopped. */
@@ -264,17 +249,14 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#exclusively((finish) =>
       this.#closeLog(() => {
         this.#loseState(new LogError('DATA_DAMAGED', reason))
-        this.#repair.beforeChange(this.#unlessFailed(() => finish(done)))
+        this.#guard.repair.beforeChange(this.#unlessFailed(() => finish(done)))
       }),
     )
   }
 
   /** A leader has sent everything that this server may have acknowledged, or the engine itself now withholds its vote until then. */
   endRepair(): void {
-    this.#repair.end(
-      (flushed) => this.sync(flushed),
-      this.#unlessFailed(() => {}),
-    )
+    this.#guard.endRepair((flushed) => this.sync(flushed))
   }
 
   /** Starts a new log file with the next append. Called when a snapshot is taken. */
@@ -285,8 +267,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
-    this.#hasDiverged = this.#dropsCommitted(zxid)
-    if (this.#hasDiverged || this.#isStateLost) return done(false)
+    if (this.#isStateLost || this.#guard.refusesTruncation(zxid)) return done(false)
     this.#exclusively((end) => {
       const finish = (isDone: boolean): void => {
         const isCut = !isDone || this.#log.lastZxid <= zxid
@@ -298,7 +279,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
         )
         end(() => done(isDone))
       }
-      this.#mark.lowerZxid(
+      this.#guard.mark.lowerZxid(
         zxid,
         this.#unlessFailed(() => this.#truncate(zxid, finish, progressed)),
       )
@@ -375,7 +356,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#exclusively(() =>
       this.#closeLog(() => {
         this.changeJournal?.close()
-        this.#repair.whenIdle(() => this.#mark.close(done))
+        this.#guard.close(done)
       }),
     )
   }
@@ -400,38 +381,18 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   #recover(done: () => void): void {
-    const { disk, dataDirectory } = this.#directories
-    const mark = readDurableMark(disk, dataDirectory)
-    if (mark !== undefined) this.#mark.found(mark)
-    const refused = (error: Error): void => {
-      if (!isDamage(error, mark !== undefined)) return this.#fail(error)
-      if (this.#options.awaitsLostState !== true) return this.#fail(withWaysOut(error))
-      this.#loseState(error)
-      done()
-    }
-    let expectedZxids: readonly Zxid[]
+    const refused = (error: Error): void =>
+      this.#guard.judge(error, () => {
+        this.#loseState(error)
+        done()
+      })
+    let load: Load
     try {
-      this.#repair.start()
-      expectedZxids = examine(this.#options, mark, this.#files)
+      load = { cause: 'recovered', expectedZxids: this.#guard.start(), refused }
     } catch (error) {
       return refused(asError(error))
     }
-    this.#mark.epochsStored(this.#files.marked)
-    this.#load({ cause: 'recovered', expectedZxids, refused }, () => {
-      const { epochs, hasEpochFiles } = this.#files
-      if (!hasEpochFiles) return done()
-      this.#attempt(() => epochs.read(this.#log.lastZxid))
-      this.#writeEngineFile([(next) => epochs.writeDerived(next)], done)
-    })
-  }
-
-  #writeEngineFile(steps: readonly Step[], written: () => void): void {
-    const stored = this.#unlessFailed(() => {
-      this.#mark.epochsStored(this.#files.marked)
-      this.#guarded(written)()
-    })
-    const write = this.#unlessFailed(() => inSteps([this.#repair.beforeChange, ...steps], stored))
-    this.#options.membershipWrites.whenIdle(write)
+    this.#load(load, () => this.#guard.deriveEpochs(this.#log.lastZxid, done))
   }
 
   #newInstaller(): HistoryInstaller {
@@ -444,7 +405,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
           this.#leaveTree()
           left()
         }),
-      replacing: (zxid, ready) => this.#replacing(zxid, ready),
+      replacing: (zxid, ready) => this.#guard.beforeInstallation(zxid, ready),
       replaced: (state, installed) => this.#replaced(state, installed),
       unlessFailed: (next) => this.#unlessFailed(next),
       failed: (error) => this.#fail(error),
@@ -508,7 +469,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** Loads what is on disk into a new tree and begins a new log after it. */
   #load(
-    { cause, progressed, expectedZxids = this.#mark.epochEnds, refused }: Load,
+    { cause, progressed, expectedZxids = this.#guard.mark.epochEnds, refused }: Load,
     loaded: () => void,
   ): void {
     const { observer } = this.#options
@@ -521,7 +482,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
       for (const { zxid, bytes } of replayed) observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#replayed = recovery
       this.#recovery = recovery
-      for (const zxid of recovery.epochEnds ?? []) this.#mark.epochEnded(zxid)
+      for (const zxid of recovery.epochEnds ?? []) this.#guard.mark.epochEnded(zxid)
       this.#adopt(tree, recovery.lastZxid, recent)
       observer?.loaded(this.#tree, cause)
       loaded()
@@ -533,9 +494,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#recent = []
     this.#leaveTree()
     this.#log.continueAt(0)
-    this.#mark.suspend()
-    this.#mark.epochsStored(this.#files.marked)
-    this.#repair.begin(evidence)
+    this.#guard.mark.suspend()
+    this.#guard.repair.begin(evidence)
   }
 
   #leaveTree(): void {
@@ -546,26 +506,12 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
     this.#log.continueAt(lastZxid)
-    this.#mark.loaded(lastZxid)
+    this.#guard.mark.loaded(lastZxid)
     this.#tree = tree
     this.#isStateLost = false
     this.#recent = recent
     this.changeJournal?.treeLoaded(tree)
     this.#images.enterTree(tree)
-  }
-
-  /** Whether a leader's history that ends at this zxid lacks transactions which this server has seen committed. */
-  #dropsCommitted(zxid: Zxid): boolean {
-    const { committed } = this.#mark
-    return zxid < committed && counterOf(committed) !== 0 && this.#options.keepsCommitted === true
-  }
-
-  #replacing(zxid: Zxid, ready: () => void): void {
-    if (!this.needsSnapshot && (this.#hasDiverged || this.#dropsCommitted(zxid)))
-      this.#repair.begin(leaderLacks(this.#mark.committed))
-    this.#hasDiverged = false
-    const lower: Step = (next) => this.#mark.lowerZxid(this.needsSnapshot ? 0 : zxid, next)
-    inSteps([this.#repair.beforeInstallation, lower], this.#unlessFailed(ready))
   }
 
   /** Ends an installation. */
@@ -594,8 +540,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #fail(error: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#files.epochs.stop()
-    this.#mark.suspend()
+    this.#guard.abandon()
     this.changeJournal?.abandon()
     this.#keeper.abandon()
     this.#log.abandon()

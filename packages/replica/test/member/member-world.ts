@@ -23,7 +23,8 @@ import { KnownTxns } from '../../../simulator/src/server/known-txns.ts'
 import { SimulatedMemberDriver } from '../../../simulator/src/server/simulated-member-driver.ts'
 import { SimulatedMemberships } from '../../../simulator/src/server/simulated-memberships.ts'
 import { usPerMs, type World } from '../../../simulator/src/world.ts'
-import { type ClientWorld, TestClient } from '../replica-fixture.ts'
+import { stateOf } from '../persistence/disk-history-fixture.ts'
+import { type ClientWorld, create, TestClient } from '../replica-fixture.ts'
 
 export interface MemberWorldOptions {
   readonly isReadOnlyModeEnabled?: boolean
@@ -245,4 +246,22 @@ export class MemberMachine implements ClientWorld {
       },
     }
   }
+}
+
+export function write(machine: MemberMachine, prefix: string, count: number): void {
+  const client = machine.connectedClient({ timeOut: 20_000 })
+  for (let i = 0; i < count; i++) {
+    const before = machine.member.lastZxid
+    void create(client, `${prefix}${i}`)
+    machine.world.runUntil(() => machine.member.lastZxid > before)
+  }
+}
+
+export function awaitAgreement(world: MemberWorld): void {
+  const up = world.machines.filter(({ isUp }) => isUp)
+  world.runUntil(() => new Set(up.map(({ member }) => stateOf(member.tree))).size === 1)
+}
+
+export function hasReported({ reports }: MemberMachine, code: string): boolean {
+  return reports.some((report) => report.code === code)
 }

@@ -1,27 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { ErrorCode } from '@quorate/protocol'
-import { stateOf } from '../persistence/disk-history-fixture.ts'
-import { create, exists } from '../replica-fixture.ts'
-import { type MemberMachine, MemberWorld } from './member-world.ts'
-
-function write(machine: MemberMachine, prefix: string, count: number): void {
-  const client = machine.connectedClient({ timeOut: 20_000 })
-  for (let i = 0; i < count; i++) {
-    const before = machine.member.lastZxid
-    void create(client, `${prefix}${i}`)
-    machine.world.runUntil(() => machine.member.lastZxid > before)
-  }
-}
-
-function awaitAgreement(world: MemberWorld): void {
-  const up = world.machines.filter(({ isUp }) => isUp)
-  world.runUntil(() => new Set(up.map(({ member }) => stateOf(member.tree))).size === 1)
-}
-
-function hasReported({ reports }: MemberMachine, code: string): boolean {
-  return reports.some((report) => report.code === code)
-}
+import { exists } from '../replica-fixture.ts'
+import {
+  awaitAgreement,
+  hasReported,
+  type MemberMachine,
+  MemberWorld,
+  write,
+} from './member-world.ts'
 
 function damageStore(machine: MemberMachine): void {
   machine.crash()

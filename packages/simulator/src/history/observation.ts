@@ -234,6 +234,12 @@ export interface ServerEnded {
   readonly isDamaged?: boolean
 }
 
+/** A server begins a clean stop, and disconnects its clients. */
+export interface ServerStopping {
+  readonly type: 'serverStopping'
+  readonly server: string
+}
+
 /** A server truncated its log after `zxid`, as its leader instructed. */
 export interface HistoryCut {
   readonly type: 'historyCut'
@@ -497,6 +503,7 @@ export type Observation =
   | TermStarted
   | ToleranceReported
   | TermEnded
+  | ServerStopping
   | ServerEnded
   | HistoryCut
   | Loaded

@@ -226,6 +226,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#dataLostAtUs = this.world.scheduler.nowUs
     this.host.after(0, 'input', 'is asked to stop', () => {
       this.#dataLostAtUs = this.world.scheduler.nowUs
+      this.world.observe({ type: 'serverStopping', server: this.host.name })
       member.stop(() => this.host.after(0, 'input', 'has stopped', ended))
     })
   }

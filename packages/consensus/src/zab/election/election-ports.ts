@@ -19,7 +19,7 @@ export interface ElectionHost {
   /** A notification carries a membership newer than the committed one, while looking and with reconfiguration enabled. */
   membershipSeen(text: string): void
   /** Whether this server may vote for that one. Default: true. */
-  mayLead?(serverId: number, currentEpoch?: number): boolean
+  mayLead?(serverId: number, history?: Pick<Vote, 'peerEpoch' | 'zxid'>): boolean
   /** What this server's notifications announce. */
   capabilities?(): number
 }

@@ -417,7 +417,7 @@ export class FastLeaderElection {
   }
 
   #maySupport(candidate: Candidate): boolean {
-    if (this.#host.mayLead?.(candidate.leader, candidate.peerEpoch) === false) return false
+    if (this.#host.mayLead?.(candidate.leader, candidate) === false) return false
     if (this.#reserve?.isAheadOf(candidate) === true) return false
     if (this.#avoided?.has(candidate.leader) === true) return false
     return this.#fallback?.isActive !== true || this.#electorate.isActiveVoter(candidate.leader)

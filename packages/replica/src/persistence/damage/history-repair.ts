@@ -70,7 +70,7 @@ export class HistoryRepair {
     this.#options.report?.({
       level: 'error',
       code: this.#isStoreLost ? 'STORE_LOST' : 'DATA_DAMAGED',
-      message: `This server cannot trust its data: ${reason}. It keeps its files, and neither votes nor serves clients until a leader that has a quorum without it has repaired it. Keep the other servers running.`,
+      message: `This server cannot trust its data: ${reason}. It keeps its files, and neither votes nor serves clients until a leader that has a quorum without it has repaired it. Keep the other servers running. If they have lost their data too, run "quorate accept-loss".`,
     })
   }
 

@@ -110,6 +110,14 @@ export class MarkKeeper {
     else done()
   }
 
+  /** Fsyncs the mark that a killed process has left, so that a power failure cannot take the evidence of damage away. */
+  keepEvidence(done: () => void): void {
+    this.#writes.add(
+      (next) => this.#overwrite(undefined, true, next),
+      () => done(),
+    )
+  }
+
   /** Records a clean stop, after which nothing is torn. */
   close(done: () => void): void {
     const isDue = this.#isActive && this.#options.after !== undefined
@@ -162,13 +170,13 @@ export class MarkKeeper {
   }
 
   /** In place, so that it needs neither free space nor a change of the file system's metadata. */
-  #overwrite(bytes: Uint8Array, isSynced: boolean, done: Done): void {
+  #overwrite(bytes: Uint8Array | undefined, isSynced: boolean, done: Done): void {
     const disk = this.#options.backgroundDisk ?? this.#options.disk
     const directory = versionDirectory(this.#options.dataDirectory)
     const path = `${directory}/${durableMarkName}`
     inBackground(disk, ['openForWrite', path, { truncate: false }], (error, file) => {
       if (file === undefined) return done(error)
-      const steps: Step[] = [(next) => file.write(bytes, 0, bytes.length, 0, next)]
+      const steps: Step[] = bytes ? [(next) => file.write(bytes, 0, bytes.length, 0, next)] : []
       if (isSynced) steps.push((next) => file.sync(next))
       if (isSynced && !this.#isNameDurable) steps.push((next) => disk.syncNames(directory, next))
       inSteps(steps, closing(file, done))

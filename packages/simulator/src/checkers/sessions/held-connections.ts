@@ -76,6 +76,7 @@ export class HeldConnections implements Checker {
     'dropped',
     'resumed',
     'released',
+    'serverStopping',
   ]
   readonly #cursor: CommittedCursor
   readonly #servers = new Map<string, Server>()
@@ -113,6 +114,7 @@ export class HeldConnections implements Checker {
       case 'termEnded':
         endTerm(server, atUs)
         return undefined
+      case 'serverStopping':
       case 'serverEnded':
         this.#servers.delete(observation.server)
         return undefined

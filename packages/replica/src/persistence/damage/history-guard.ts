@@ -1,0 +1,133 @@
+/** Orders the changes of a history with those of its durable mark and its repair note, so that a crash between them misleads no start. */
+import type { HardState } from '@quorate/consensus'
+import {
+  type Done,
+  type EpochName,
+  type HistoryDirectories,
+  inSteps,
+  type Step,
+} from '@quorate/log'
+import { readDurableMark } from '@quorate/log/internal'
+import { counterOf, type Zxid } from '@quorate/protocol'
+import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import { EngineFiles } from '../engine-files.ts'
+import { HistoryRepair } from './history-repair.ts'
+import { MarkKeeper } from './mark-keeper.ts'
+import { examine, isDamage, leaderLacks, withWaysOut } from './verdict.ts'
+
+export class HistoryGuard {
+  readonly files: EngineFiles
+  readonly mark: MarkKeeper
+  readonly repair: HistoryRepair
+  readonly #options: DiskHistoryOptions
+  readonly #directory: string
+  readonly #unlessFailed: (next: () => void) => Done
+  #hasMark = false
+  /** A leader has asked for the truncation of committed transactions. It sends a snapshot instead, so that the files can be kept. */
+  #hasDiverged = false
+
+  /** @param unlessFailed returns a callback that fails the history, or continues with `next` */
+  constructor(
+    options: DiskHistoryOptions,
+    directories: HistoryDirectories,
+    unlessFailed: (next: () => void) => Done,
+  ) {
+    this.#options = options
+    this.#directory = directories.dataDirectory
+    this.#unlessFailed = unlessFailed
+    this.files = new EngineFiles(
+      options,
+      unlessFailed(() => {}),
+    )
+    this.mark = new MarkKeeper(options)
+    this.repair = new HistoryRepair(options, directories)
+  }
+
+  /** See {@link examine}. */
+  start(): readonly Zxid[] {
+    const mark = readDurableMark(this.#options.disk, this.#directory)
+    this.#hasMark = mark !== undefined
+    if (mark !== undefined) this.mark.found(mark)
+    this.repair.start()
+    try {
+      return examine(this.#options, mark, this.files)
+    } finally {
+      this.mark.epochsStored(this.files.marked)
+    }
+  }
+
+  /** Fails the history with the error of its start, or calls `repairable` if the peers can repair the cause. */
+  judge(error: Error, repairable: () => void): void {
+    const ended = this.#unlessFailed(repairable)
+    if (!isDamage(error, this.#hasMark)) return ended(error)
+    const refusal = this.#options.awaitsLostState === true ? undefined : withWaysOut(error)
+    if (this.#hasMark) this.mark.keepEvidence(() => ended(refusal))
+    else ended(refusal)
+  }
+
+  /** Writes the epoch files that a loaded history lacks. */
+  deriveEpochs(lastZxid: Zxid, done: () => void): void {
+    const { epochs, hasEpochFiles } = this.files
+    const derive: Step = (next) => {
+      epochs.read(lastZxid)
+      epochs.writeDerived(next)
+    }
+    if (hasEpochFiles) this.#writeEngineFile([derive], done)
+    else done()
+  }
+
+  writeEpoch(name: EpochName, epoch: number, done: () => void): void {
+    const lower: Step = (next) =>
+      name === 'currentEpoch' ? this.mark.lowerEpoch(epoch, next) : next()
+    this.#writeEngineFile([lower, (next) => this.files.writeEpoch(name, epoch, next)], done)
+  }
+
+  writeHardState(state: HardState, done: () => void): void {
+    this.#writeEngineFile([(next) => this.files.hardState.write(state, next)], done)
+  }
+
+  refusesTruncation(zxid: Zxid): boolean {
+    return (this.#hasDiverged = this.#dropsCommitted(zxid))
+  }
+
+  /** Call this right before a received state at `zxid` replaces the files. */
+  beforeInstallation(zxid: Zxid, ready: () => void): void {
+    const { repair, mark } = this
+    if (repair.damage === undefined && (this.#hasDiverged || this.#dropsCommitted(zxid)))
+      repair.begin(leaderLacks(mark.committed))
+    const lower: Step = (next) => mark.lowerZxid(repair.damage === undefined ? zxid : 0, next)
+    inSteps([repair.beforeInstallation, lower], this.#unlessFailed(ready))
+  }
+
+  endRepair(flush: Step): void {
+    this.#hasDiverged = false
+    this.repair.end(
+      flush,
+      this.#unlessFailed(() => {}),
+    )
+  }
+
+  close(done: () => void): void {
+    this.repair.whenIdle(() => this.mark.close(done))
+  }
+
+  abandon(): void {
+    this.files.epochs.stop()
+    this.mark.suspend()
+  }
+
+  #writeEngineFile(steps: readonly Step[], written: () => void): void {
+    const stored = this.#unlessFailed(() => {
+      this.mark.epochsStored(this.files.marked)
+      written()
+    })
+    const write = this.#unlessFailed(() => inSteps([this.repair.beforeChange, ...steps], stored))
+    this.#options.membershipWrites.whenIdle(write)
+  }
+
+  /** Whether a leader's history that ends at this zxid lacks transactions which this server has seen committed. */
+  #dropsCommitted(zxid: Zxid): boolean {
+    const { committed } = this.mark
+    return zxid < committed && counterOf(committed) !== 0 && this.#options.keepsCommitted === true
+  }
+}
