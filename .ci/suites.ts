@@ -89,6 +89,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/grey', 60, 'heavy', cases('grey', 23_300)],
     ['cases/large', 60, 'alone', cases('large', 23_500)],
     ['cases/corrections', 50, 'heavy', cases('corrections', 23_700)],
+    ['cases/damage', 90, 'heavy', cases('damage', 23_900)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

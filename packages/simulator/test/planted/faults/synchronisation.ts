@@ -109,8 +109,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original:
-          "if (error === undefined) return this.#load('truncated', progressed, () => finish(true))",
+        original: 'if (error === undefined) return this.#load(load, () => finish(true))',
         planted: `if (error === undefined) {
             this.#adopt(this.#tree, zxid, [])
             this.#options.observer?.loaded(this.#tree, 'truncated')
@@ -126,13 +125,13 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original: 'const { temporary: path, zxid } = state\n',
-        planted: 'const { temporary: path, zxid } = state\n    const kept = this.#tree\n',
+        original: '          this.#leaveTree()\n          left()',
+        planted: 'this.kept = this.#tree\nthis.#leaveTree()\nleft()',
       },
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original: 'if (tree instanceof Error) return this.#fail(tree)\n',
-        planted: 'if (tree instanceof Error) return this.#fail(tree)\n        tree = kept\n',
+        original: 'this.#replaced(state, installed)',
+        planted: 'this.#replaced({ ...state, tree: this.kept }, installed)',
       },
     ],
   },
@@ -184,13 +183,12 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original:
-          '    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))\n',
+        original: '    this.#guard.writeEpoch(name, epoch, this.#guarded(written))\n',
         planted: `    const { onlyInMemory } = this
-    const write = () => this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))
+    const write = () => this.#guard.writeEpoch(name, epoch, this.#guarded(written))
     if (name !== 'currentEpoch' || onlyInMemory === undefined) return write()
-    const { state, proposals } = onlyInMemory
-    adoptReceivedState(this.#options.disk, this.#directories, state, (error) => {
+    const { adopt, proposals } = onlyInMemory
+    adopt((error) => {
       if (error !== undefined) return this.#fail(error)
       this.onlyInMemory = undefined
       for (const proposal of proposals) this.#log.appendHeld(proposal)
@@ -214,9 +212,18 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/persistence/disk-history.ts',
-        original: '        adoptReceivedState(disk, this.#directories, state, ',
-        planted:
-          'this.onlyInMemory = { durable: this.durableZxid, state, proposals: [] }\n;((done) => done())(',
+        original: '      keeper: this.#keeper,\n',
+        planted: `keeper: this.#keeper,
+hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, proposals: [] }),
+`,
+      },
+      {
+        file: 'replica/src/persistence/history-installer.ts',
+        original: 'adoptReceivedState(disk, host.directories, state, adopted)',
+        planted: `{
+  host.hold((done) => adoptReceivedState(disk, host.directories, state, done))
+  adopted()
+}`,
       },
     ],
   },
