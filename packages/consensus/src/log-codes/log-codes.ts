@@ -128,6 +128,7 @@ const table = {
   STORE_SKIPPED: { area: 'storage', level: 'warn', meaning: 'The store or a checkpoint is damaged. The server recovered everything from an older checkpoint and the log.', action: 'Check the disk.' },
   DATA_DAMAGED: { area: 'storage', level: 'error', meaning: 'This member’s data is damaged or incomplete. It keeps its files, and neither votes nor serves until a leader has repaired it.', action: 'Keep the other voters running, and check the disk and its mounts. Delete nothing.' },
   DATA_REPAIRED: { area: 'storage', level: 'info, warn', meaning: 'This member has recovered from `DATA_DAMAGED`, for the `repairCount`th time.', action: 'After repeated repairs, replace the disk.' },
+  MARK_NOT_WRITTEN: { area: 'storage', level: 'error', meaning: 'The file `durableMark` cannot be written, so the loss of recent transactions could go unnoticed. The server keeps trying.', action: 'Check the disk, free space and permissions of `dataDir`.' },
   STORE_LOST: { area: 'storage', level: 'error', meaning: 'The store and all checkpoints are damaged. This member neither votes nor serves until the leader sends a snapshot.', action: 'Check the disk, and keep the other voters running.' },
   STORE_REPAIRED: { area: 'storage', level: 'info, warn', meaning: 'This member has recovered from `STORE_LOST`.', action: 'After repeated repairs, replace the disk.' },
   PURGED: { area: 'storage', level: 'info', meaning: 'Old snapshots and transaction logs were removed.' },

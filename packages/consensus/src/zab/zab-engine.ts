@@ -119,7 +119,7 @@ export class ZabEngine {
         membershipSeen: (text) => this.#adoptMembership(text),
         mayLead: (id, { peerEpoch, zxid } = { peerEpoch: -1, zxid: -1 }) =>
           this.#mayLead(id) &&
-          !(history.currentEpoch > 0 && isEmptied(ports, id, peerEpoch)) &&
+          !isEmptied(ports, id, peerEpoch) &&
           !(this.#damagedPeers.forbidFounding && peerEpoch === 0 && zxid === 0),
         capabilities: () =>
           grants.capability |

@@ -68,7 +68,7 @@ export interface RecoveryOptions extends LoadPacing {
   readonly settlesLog?: boolean
   /** Whether a store checkpoint's marker file counts as a loaded snapshot. If false (default), a marker fails with STORE_REQUIRED. */
   readonly acceptsMarkers?: boolean
-  /** Transactions that were durable, in ascending order. Recovery fails unless the state includes them. */
+  /** Transactions that were durable. Recovery fails unless the state includes them. */
   readonly expectedZxids?: readonly Zxid[] | undefined
 }
 
@@ -328,7 +328,7 @@ class RecoveryRun {
       const message = `${tail.reason}. It was written in full, so it may have been acknowledged`
       throw new LogError('LOG_DAMAGED', message, tail)
     }
-    const expected = this.#options.expectedZxids?.at(-1) ?? 0
+    const expected = Math.max(0, ...(this.#options.expectedZxids ?? []))
     if (zxid >= expected) return
     throw new LogError(
       tail?.kind === 'torn' ? 'LOG_DAMAGED' : 'LOG_HOLE',

@@ -9,7 +9,7 @@
 import { assertInvariant } from '@quorate/protocol'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { asError } from '../log-error.ts'
-import { unsyncedBytesMax } from './log-format.ts'
+import { sectorBytes, unsyncedBytesMax } from './log-format.ts'
 import { type Preallocation, preallocationStep } from './preallocation.ts'
 import { handOver } from '../disk/steps.ts'
 
@@ -60,7 +60,8 @@ export class LogFile {
       this.path,
     )
     this.#isUnsynced = true
-    const stop = Math.min(end, start + unsyncedBytesMax)
+    // A record is split only between sectors. Otherwise a crash could leave a partly written sector in it, which looks like damage.
+    const stop = Math.min(end, start + unsyncedBytesMax - (this.#position % sectorBytes))
     this.#lastWriteBytes = stop - start
     // Update the size before the write completes, so that zeros preallocated in the meantime go after it.
     this.#size = Math.max(this.#size, this.#position + stop - start)

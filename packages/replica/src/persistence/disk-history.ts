@@ -57,7 +57,7 @@ export type { DiskHistoryOptions }
 interface Load {
   readonly cause: 'recovered' | 'truncated'
   readonly progressed?: (() => void) | undefined
-  readonly expectedZxids?: readonly Zxid[]
+  readonly expectedZxids: readonly Zxid[]
   /** Default: the history fails. */
   readonly refused?: (error: Error) => void
 }
@@ -277,6 +277,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
           this.#log.lastZxid,
           zxid,
         )
+        this.#guard.mark.synced(this.#log.durableZxid)
         end(() => done(isDone))
       }
       this.#guard.mark.lowerZxid(
@@ -287,7 +288,9 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   #truncate(zxid: Zxid, finish: (isDone: boolean) => void, progressed?: () => void): void {
-    const load: Load = { cause: 'truncated', progressed }
+    const { epochEnds, committed } = this.#guard.mark
+    const load: Load = { cause: 'truncated', progressed, expectedZxids: [...epochEnds, committed] }
+    const unchanged = { ...load, expectedZxids: [...epochEnds, this.#log.lastZxid] }
     if (zxid === this.#tree.lastZxid && zxid < this.#log.lastZxid)
       return this.#log.close(() => this.#truncateTail(zxid, finish), { isTreeKept: true })
     this.#closeLog(() =>
@@ -295,7 +298,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
         if (this.#hasFailed) return
         if (error === undefined) return this.#load(load, () => finish(true))
         if (!isImpossible(error)) return this.#fail(error)
-        if (!this.#keeper.isTreeKept) return this.#load(load, () => finish(false))
+        if (!this.#keeper.isTreeKept) return this.#load(unchanged, () => finish(false))
         this.#log.reopen()
         finish(false)
       }),
@@ -468,10 +471,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   /** Loads what is on disk into a new tree and begins a new log after it. */
-  #load(
-    { cause, progressed, expectedZxids = this.#guard.mark.epochEnds, refused }: Load,
-    loaded: () => void,
-  ): void {
+  #load({ cause, progressed, expectedZxids, refused }: Load, loaded: () => void): void {
     const { observer } = this.#options
     this.#leaveTree()
     this.#keeper.load({ progressed, expectedZxids }, (result) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { listLogs, listSnapshots } from '@quorate/log'
+import type { MemberHistory } from '../../src/persistence/member-history.ts'
 import { stateOf } from '../persistence/disk-history-fixture.ts'
 import {
   awaitAgreement,
@@ -156,6 +157,21 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const)
       assert.deepEqual(filesOf(only), before)
     })
   })
+
+it('a crash after a refused truncation to an unknown zxid leaves no evidence of damage', () => {
+  const { world, intact } = stoppedEnsemble('zab')
+  intact.disk.uninstall(`${folder}/durableMark`)
+  intact.start()
+  world.run(300)
+  const history = intact.member['terms'].deployment.history as MemberHistory
+  const outcomes: boolean[] = []
+  history.truncate(0x1_0000_1000, (isDone) => outcomes.push(isDone))
+  world.run(50)
+  intact.crash()
+  intact.start()
+  world.run(100)
+  assert.deepEqual([outcomes, intact.member.damage, nodeCount(intact)], [[false], undefined, 10])
+})
 
 describe('an empty Zab voter', () => {
   it('that had data does not elect a lagging server', () => {

@@ -87,10 +87,7 @@ export class Discovery {
       learner.currentEpoch > currentEpoch ||
       (learner.currentEpoch === currentEpoch && learner.lastZxid > lastZxid)
     if (isAhead) return false
-    if (
-      currentEpoch > 0 &&
-      this.#parts.isEmptied?.(learner.serverId, learner.currentEpoch) === true
-    )
+    if (this.#parts.isEmptied?.(learner.serverId, learner.currentEpoch) === true)
       this.#emptied.add(learner.serverId)
     if (learner.lastZxid !== -1) this.#accepted.add(learner.serverId)
     return true

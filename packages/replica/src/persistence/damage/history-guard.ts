@@ -8,7 +8,7 @@ import {
   type Step,
 } from '@quorate/log'
 import { readDurableMark } from '@quorate/log/internal'
-import { counterOf, type Zxid } from '@quorate/protocol'
+import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { EngineFiles } from '../engine-files.ts'
 import { HistoryRepair } from './history-repair.ts'
@@ -128,6 +128,9 @@ export class HistoryGuard {
   /** Whether a leader's history that ends at this zxid lacks transactions which this server has seen committed. */
   #dropsCommitted(zxid: Zxid): boolean {
     const { committed } = this.mark
-    return zxid < committed && counterOf(committed) !== 0 && this.#options.keepsCommitted === true
+    // The leader that committed a transaction has it, but Apache ZooKeeper asks for its truncation until it has applied it.
+    const isEarlier =
+      counterOf(committed) !== 0 && epochOf(committed) < this.files.epochs.acceptedEpoch
+    return zxid < committed && isEarlier && this.#options.keepsCommitted === true
   }
 }

@@ -3,7 +3,7 @@
  *
  * 1. The mark on disk never claims more than the other files hold: it is raised after they are durable, and lowered durably before they
  *    are truncated or replaced.
- * 2. A failure to raise it is ignored. The next change tries again.
+ * 2. A failure to raise it is only reported. The next change tries again.
  */
 import type { Appointment } from '@quorate/consensus'
 import { closing, type Done, inSteps, type Step, StepQueue, versionDirectory } from '@quorate/log'
@@ -38,6 +38,7 @@ export class MarkKeeper {
   #syncTimer: Appointment | undefined
   #isActive = false
   #isNameDurable = false
+  #isFailing = false
 
   constructor(options: DiskHistoryOptions) {
     this.#options = options
@@ -96,8 +97,9 @@ export class MarkKeeper {
 
   /** Call this before the transactions after `zxid` are removed. */
   lowerZxid(zxid: Zxid, done: Done): void {
-    this.#durable = Math.min(this.#durable, zxid)
-    this.#committed = Math.min(this.#committed, zxid)
+    this.#committed = this.committed > zxid ? 0 : this.committed
+    // This history may not contain `zxid` itself.
+    if (this.#durable > zxid) this.#durable = this.#committed
     while ((this.epochEnds.at(-1) ?? 0) > zxid) this.epochEnds.pop()
     if (this.#claimed.zxid > zxid) this.#write(true, done)
     else done()
@@ -164,9 +166,18 @@ export class MarkKeeper {
           this.#claimed = { zxid: mark.durable, currentEpoch: mark.currentEpoch }
           this.#isNameDurable = true
         }
+        this.#reportOutcome(error)
         next(error)
       })
     }, done)
+  }
+
+  #reportOutcome(error: Error | undefined): void {
+    if (error !== undefined && !this.#isFailing) {
+      const message = `Cannot write the file ${durableMarkName} in dataDir (${error.message}), so the loss of recent transactions could go unnoticed. Check the disk and the file's permissions.`
+      this.#options.report?.({ level: 'error', code: 'MARK_NOT_WRITTEN', message })
+    }
+    this.#isFailing = error !== undefined
   }
 
   /** In place, so that it needs neither free space nor a change of the file system's metadata. */
