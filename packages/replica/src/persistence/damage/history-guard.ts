@@ -7,7 +7,7 @@ import {
   inSteps,
   type Step,
 } from '@quorate/log'
-import { readDurableMark } from '@quorate/log/internal'
+import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { EngineFiles } from '../engine-files.ts'
@@ -22,7 +22,7 @@ export class HistoryGuard {
   readonly #options: DiskHistoryOptions
   readonly #directory: string
   readonly #unlessFailed: (next: () => void) => Done
-  #hasMark = false
+  #found: DurableMark | undefined
   /** A leader has asked for the truncation of committed transactions. It sends a snapshot instead, so that the files can be kept. */
   #hasDiverged = false
 
@@ -46,7 +46,7 @@ export class HistoryGuard {
   /** See {@link examine}. */
   start(): readonly Zxid[] {
     const mark = readDurableMark(this.#options.disk, this.#directory)
-    this.#hasMark = mark !== undefined
+    this.#found = mark
     if (mark !== undefined) this.mark.found(mark)
     this.repair.start()
     try {
@@ -59,10 +59,10 @@ export class HistoryGuard {
   /** Fails the history with the error of its start, or calls `repairable` if the peers can repair the cause. */
   judge(error: Error, repairable: () => void): void {
     const ended = this.#unlessFailed(repairable)
-    if (!isDamage(error, this.#hasMark)) return ended(error)
+    if (!isDamage(error, this.#found !== undefined)) return ended(error)
     const refusal = this.#options.awaitsLostState === true ? undefined : withWaysOut(error)
-    if (this.#hasMark) this.mark.keepEvidence(() => ended(refusal))
-    else ended(refusal)
+    if (this.#found === undefined) ended(refusal)
+    else this.mark.keepEvidence(() => ended(refusal))
   }
 
   /** Writes the epoch files that a loaded history lacks. */
@@ -128,9 +128,10 @@ export class HistoryGuard {
   /** Whether a leader's history that ends at this zxid lacks transactions which this server has seen committed. */
   #dropsCommitted(zxid: Zxid): boolean {
     const { committed } = this.mark
-    // The leader that committed a transaction has it, but Apache ZooKeeper asks for its truncation until it has applied it.
-    const isEarlier =
-      counterOf(committed) !== 0 && epochOf(committed) < this.files.epochs.acceptedEpoch
-    return zxid < committed && isEarlier && this.#options.keepsCommitted === true
+    // An Apache leader asks for the truncation of what it has just committed, until it has applied that.
+    const isRecent =
+      committed !== this.#found?.committed && epochOf(committed) === this.files.epochs.acceptedEpoch
+    const isGuarded = this.#options.keepsCommitted === true && counterOf(committed) !== 0
+    return zxid < committed && isGuarded && !isRecent
   }
 }
