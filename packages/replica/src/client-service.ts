@@ -298,6 +298,10 @@ export class ClientService
     this.storedLimits?.stop()
     this.logins.stop()
     this.#stats.watches = undefined
+    this.closeConnections()
+  }
+
+  closeConnections(): void {
     for (const connection of this.connections()) {
       this.#disconnecting(connection, { kind: 'term-ended' })
       connection.close()

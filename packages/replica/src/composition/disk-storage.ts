@@ -58,6 +58,10 @@ export function historyOptionsOf(
       ...storage.treeOptions,
       refusesPartitions: options.group === undefined,
       recorder: changeJournal?.recorder,
+      digestMismatched: (mismatch) => {
+        storage.treeOptions.digestMismatched?.(mismatch)
+        terms.digests?.mismatched(mismatch.zxid, terms.connectedService !== undefined)
+      },
     },
     changeJournal,
     platform: options.platform,

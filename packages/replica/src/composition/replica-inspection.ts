@@ -12,6 +12,7 @@ import { type KeeperFlags, keeperFlags } from '../keeper/keeper-flags.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { RequestLatenciesView } from '../monitoring/request-latencies.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
+import type { DisputeState } from '../member/digests/digest-dispute.ts'
 import type { TermHost } from './term-host.ts'
 
 const logReadCountMax = 32
@@ -35,6 +36,16 @@ export class ReplicaInspection {
   connectionOf(id: SessionId): ClientConnection | undefined {
     const connection = this.#terms.connectedService?.connectionOf(id)
     return connection?.isClosed === false ? connection : undefined
+  }
+
+  /** Undefined unless this member's tree is in a digest dispute. */
+  get disputeState(): DisputeState | undefined {
+    return this.#terms.digests?.state
+  }
+
+  /** Whether another voter has a different tree, and no majority has this one. */
+  get isTreeContradicted(): boolean {
+    return this.#terms.digests?.isContradicted === true
   }
 
   /** The leader's ID if it runs Apache ZooKeeper, or if this observer's master does. */

@@ -63,6 +63,7 @@ export class ServerReplica {
           ? new StandaloneDeployment(terms, parts.storage, isDiskless)
           : new EnsembleDeployment(terms, parts.storage, parts.ensemble, isDiskless),
       peers: parts.ensemble?.peers,
+      replica: this,
       isLooking: () => this.#engine?.state === 'looking',
     })
     this.#deployment = this.terms.deployment
@@ -77,7 +78,7 @@ export class ServerReplica {
 
   /** Whether clients may connect. */
   get isServing(): boolean {
-    return this.terms.service !== undefined && !this.#isStopped
+    return this.terms.service !== undefined && !this.#isStopped && !this.terms.isWithheld
   }
 
   /** The last transaction that clients can see. */
@@ -237,7 +238,7 @@ export class ServerReplica {
 
   /** @returns undefined while no clients are served; the driver then closes the connection */
   clientConnected(link: ClientLink): ClientConnection | undefined {
-    if (this.#isStopped) return undefined
+    if (this.#isStopped || this.terms.isWithheld) return undefined
     this.terms.entered()
     return this.terms.service?.connected(link)
   }
@@ -284,6 +285,7 @@ export class ServerReplica {
     this.#deployment.ticked?.(this.#engine)
     this.#deployment.history.ticked?.()
     this.terms.changePeers.ticked()
+    this.terms.digests?.releaseSnapshots()
     this.terms.largeNodes.ticked()
     this.inspection.sampleProgress(this.#engine.status())
     this.#maintainStore()

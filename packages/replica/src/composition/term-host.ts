@@ -27,6 +27,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import { controlSession, ReplicaGroupService } from '../group/replica-group-service.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
+import { DigestDispute, type DisputedReplica } from '../member/digests/digest-dispute.ts'
 import { LoggedMode } from '../member/logged-mode.ts'
 import { LargeNodes } from '../monitoring/large-nodes.ts'
 import { ReplicaStats } from '../monitoring/replica-stats.ts'
@@ -47,6 +48,7 @@ export interface TermHostParts {
   readonly deploy: (terms: TermHost) => Deployment
   /** Undefined on a standalone server. */
   readonly peers?: PeerDriver | undefined
+  readonly replica: DisputedReplica
   /** Whether the engine has no leader. */
   readonly isLooking: () => boolean
 }
@@ -56,6 +58,8 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
   readonly changePeers: ChangePeers
+  /** Undefined if digests are turned off, or there are no members to ask. */
+  readonly digests: DigestDispute | undefined
   readonly largeNodes: LargeNodes
   readonly stats: ReplicaStats = new ReplicaStats()
   readonly #sessionIds: SessionIds
@@ -83,19 +87,33 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #areTimersStopped = false
   #isStopped = false
 
-  constructor({ options, driver, deploy, peers, isLooking }: TermHostParts) {
+  constructor({ options, driver, deploy, peers, replica, isLooking }: TermHostParts) {
     this.options = options
     this.driver = driver
     this.#isLooking = isLooking
     this.#sessionIds = new SessionIds({ serverId: options.serverId, wallMs: driver.wallMs })
     this.largeNodes = new LargeNodes(options.juteMaxBuffer, driver)
     this.deployment = deploy(this)
+    if (peers?.dialChanges !== undefined && options.digestEnabled)
+      this.digests = new DigestDispute({
+        serverId: options.serverId,
+        driver,
+        memberships: peers.memberships,
+        replica,
+        linkMembers: () => this.changePeers.linkMembers(),
+        withholdingChanged: () => this.#withholdingChanged(),
+      })
     this.changePeers = new ChangePeers(this, this.changeJournal, peers)
   }
 
   /** Undefined while no clients are served. */
   get service(): ClientService | undefined {
     return this.#isServing ? this.#service : undefined
+  }
+
+  /** Whether clients are kept away from a tree that may be wrong. The server keeps its role meanwhile. */
+  get isWithheld(): boolean {
+    return this.digests?.withholdsService === true
   }
 
   /** The service that has the open connections, also while it holds them between terms. */
@@ -136,6 +154,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #serve<A extends Authority>(create: (parts: AuthorityParts) => A): A {
     if (this.#isServing) this.#endService('role')
     this.deployment.serviceStarting?.()
+    this.digests?.serviceStarting()
     const { options, tree } = this
     const { monotonicMs, wallMs } = this.driver
     const sessionIds = this.#sessionIds
@@ -153,10 +172,16 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
       create({ host, order, tree, options, sessionIds }),
     )
     this.#isServing = true
-    const { group } = options
+    if (!this.isWithheld) this.#serveGroup(service)
+    return authority
+  }
+
+  #serveGroup(service: ClientService): void {
+    const { authority, tree } = service
+    const { group } = this.options
     if (group !== undefined && !authority.isReadOnly && this.#groupService === undefined) {
       const { history } = this.deployment
-      const unusedId = sessionIds.next(() => false)
+      const unusedId = this.#sessionIds.next(() => false)
       const entered = (): void => this.entered()
       const { isRoot } = group
       this.#groupService = new ReplicaGroupService({
@@ -169,7 +194,19 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
       })
       group.serviceStarted(this.#groupService)
     }
-    return authority
+  }
+
+  #withholdingChanged(): void {
+    this.entered()
+    const { service } = this
+    if (service === undefined) return
+    if (this.isWithheld) {
+      service.hold.releaseAll('history')
+      this.#groupService?.abandon()
+      this.#endGroupService()
+      service.closeConnections()
+    } else this.#serveGroup(service)
+    this.requestTurnEnd()
   }
 
   /**
@@ -251,6 +288,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   stop(): void {
     this.#isStopped = true
     this.#endService()
+    this.digests?.stop()
     this.changePeers.stop()
     this.deployment.snapshots?.abort()
   }
@@ -282,6 +320,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     else this.#endService()
     this.#termTree = undefined
     this.changePeers.termEnded()
+    this.digests?.termEnded()
     this.largeNodes.termEnded()
     this.driver.termObserver?.termEnded()
   }
@@ -328,6 +367,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   applied(proposal: Proposal): void {
     const { zxid, bytes } = proposal
     assertInvariant(this.tree === this.#termTree, 'a term delivers to the tree it began with', zxid)
+    this.digests?.applied(this.tree, bytes)
     this.driver.historyObserver?.applied(zxid, bytes, 0, bytes.length, false)
     this.#service?.applied(proposal)
     this.options.group?.applied()
@@ -366,6 +406,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.#isTermNew = true
     this.deployment.termStarted?.(term)
     this.changePeers.termStarted()
+    this.digests?.termStarted(this.tree, leaderId)
     this.largeNodes.termStarted(this.tree)
     this.driver.termObserver?.termStarted(term.role, term.epoch, leaderId)
     if (!this.deployment.isStandalone) this.requestTurnEnd()
@@ -395,11 +436,15 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #endService(reason?: ReleaseReason): void {
     this.#endAuthority()
     if (reason !== undefined) this.#service?.hold.releaseAll(reason)
+    this.#endGroupService()
+    this.#service?.stop()
+    this.#service = undefined
+  }
+
+  #endGroupService(): void {
     this.options.group?.serviceEnded()
     this.#groupService = undefined
     this.#isGroupHeld = false
-    this.#service?.stop()
-    this.#service = undefined
   }
 
   #endAuthority(): void {

@@ -44,6 +44,7 @@ export class ReplicaGroupService implements GroupService {
   readonly #session: Session
   readonly #barriers = new Set<() => void>()
   #cxid = 0
+  #isAbandoned = false
 
   constructor(parts: GroupServiceParts) {
     this.tree = parts.tree
@@ -106,6 +107,12 @@ export class ReplicaGroupService implements GroupService {
     for (const reached of this.#barriers) this.#startBarrier(reached)
   }
 
+  /** The service ends although its term goes on. Commands and barriers in flight never complete. */
+  abandon(): void {
+    this.#isAbandoned = true
+    this.#barriers.clear()
+  }
+
   serves(id: SessionId): boolean {
     const flow = this.#parts.service.connectionOf(id)?.flow
     return flow !== undefined && !flow.isClosed && !flow.isHeld
@@ -148,7 +155,9 @@ export class ReplicaGroupService implements GroupService {
       xid: this.#cxid,
       timeMs: service.wallMs,
       identities: controlIdentities,
-      applied: () => done(this.tree.result.err),
+      applied: () => {
+        if (!this.#isAbandoned) done(this.tree.result.err)
+      },
     }
     service.authority.control(write, body)
     service.requestTurnEnd()

@@ -110,7 +110,7 @@ export class EnsembleDeployment implements Deployment {
           }
         })(),
         log: history,
-        snapshots: history,
+        snapshots: this.#terms.digests?.guard(history) ?? history,
         hardState: history,
         memberships: peers.memberships,
         host: this.#terms,

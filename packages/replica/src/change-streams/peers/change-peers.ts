@@ -13,6 +13,7 @@ interface Host {
   readonly options: { readonly serverId: number; readonly tickTimeMs: number }
   readonly isInTerm: boolean
   readonly apacheLeaderId: number | undefined
+  readonly digests: { readonly answerer: Answerer } | undefined
   entered(): void
   enforcesGrants(): boolean
 }
@@ -44,7 +45,7 @@ export class ChangePeers {
     this.#peers = peers
     if (journal === undefined) return
     const { driver, options } = host
-    const parts = { journal, driver, linkMembers: () => this.#linkMembers() }
+    const parts = { journal, driver, linkMembers: () => this.linkMembers() }
     const search = (this.#search = new WriterSearch(parts))
     if (peers?.dialChanges !== undefined) {
       const { serverId, tickTimeMs } = options
@@ -86,7 +87,7 @@ export class ChangePeers {
     if (this.#served.size === servedLinksMax) this.#served.values().next().value!.close()
     const served = new ServedLink(link, {
       driver: this.#host.driver,
-      answerers: this.#answerers,
+      answerers: this.#answerers.concat(this.#host.digests?.answerer ?? []),
       isMember: (serverId) => this.#isMember(serverId),
       enforcesGrants: () => this.#host.enforcesGrants(),
       ended: (it) => this.#served.delete(it),
@@ -121,7 +122,7 @@ export class ChangePeers {
   }
 
   /** A leader that runs Apache ZooKeeper has no journal, and would log an error for each connection. */
-  #linkMembers(): readonly MemberLink[] {
+  linkMembers(): readonly MemberLink[] {
     const { driver, options, apacheLeaderId } = this.#host
     const { serverId } = options
     const { memberships, dialChanges: dial } = this.#peers ?? {}
