@@ -205,6 +205,69 @@ tests:
       - eval_time: 20m
         alertname: QuorateMemoryFull
         exp_alerts: []
+  - name: QuorateDataDamaged fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="damaged"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataDamaged
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', state: 'damaged', severity: 'critical' }
+            exp_annotations:
+              summary: 'The data of a is damaged and not repaired yet. Keep its files, start all other voters, and run quorate status.'
+  - name: QuorateDataDamaged stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="damaged"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataDamaged
+        exp_alerts: []
+  - name: QuorateDataDisputed fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="disputed"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataDisputed
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', state: 'disputed', severity: 'critical' }
+            exp_annotations:
+              summary: 'No majority has settled the digest dispute of a. Start all voters, and keep the files of every server.'
+  - name: QuorateDataDisputed stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="disputed"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataDisputed
+        exp_alerts: []
+  - name: QuorateRepeatedRepairs fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_repairs{job="quorate",instance="a"}'
+        values: 2x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateRepeatedRepairs
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', severity: 'warning' }
+            exp_annotations:
+              summary: 'a has been repaired more than once. Its disk is probably failing.'
+  - name: QuorateRepeatedRepairs stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_repairs{job="quorate",instance="a"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateRepeatedRepairs
+        exp_alerts: []
   - name: QuorateDigestMismatch fires
     interval: 1m
     input_series:
@@ -216,12 +279,18 @@ tests:
         exp_alerts:
           - exp_labels: { job: 'quorate', instance: 'a', severity: 'critical' }
             exp_annotations:
-              summary: 'The tree of a has an unexpected digest. Keep a copy of its files, then replace its data.'
+              summary: 'The tree of a differs from a digest in its log, and may be the good copy. Keep the files of every server, and run quorate status.'
   - name: QuorateDigestMismatch stays silent
     interval: 1m
     input_series:
       - series: 'digest_mismatches_count{job="quorate",instance="a"}'
         values: 0x30
+      - series: 'digest_mismatches_count{job="quorate",instance="settled"}'
+        values: 1x30
+      - series: 'quorate_data_repairs{job="quorate",instance="settled"}'
+        values: 0x30
+      - series: 'quorate_build_info{job="quorate",instance="settled",engine="zab"}'
+        values: 1x30
     alert_rule_test:
       - eval_time: 20m
         alertname: QuorateDigestMismatch
@@ -664,7 +733,8 @@ tests:
       - eval_time: 2m
         alertname: QuorateServerStalled
         exp_alerts:
-          - exp_labels: { job: 'quorate', instance: 'a', code: 'DISK_STALLED', severity: 'critical' }
+          - exp_labels:
+              { job: 'quorate', instance: 'a', code: 'DISK_STALLED', severity: 'critical' }
             exp_annotations:
               summary: 'a reports DISK_STALLED. Run quorate status to see which disk or link is slow.'
   - name: QuorateServerNotReady fires

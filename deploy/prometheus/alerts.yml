@@ -95,12 +95,32 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.instance }} refuses new load for lack of memory. Delete nodes, move clients or add memory.'
-      - alert: QuorateDigestMismatch
-        expr: digest_mismatches_count > 0
+      - alert: QuorateDataDamaged
+        expr: quorate_data_problems{state=~"damaged|outvoted"} > 0
+        for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'The tree of {{ $labels.instance }} has an unexpected digest. Keep a copy of its files, then replace its data.'
+          summary: 'The data of {{ $labels.instance }} is damaged and not repaired yet. Keep its files, start all other voters, and run quorate status.'
+      - alert: QuorateDataDisputed
+        expr: quorate_data_problems{state="disputed"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No majority has settled the digest dispute of {{ $labels.instance }}. Start all voters, and keep the files of every server.'
+      - alert: QuorateRepeatedRepairs
+        expr: quorate_data_repairs > 1
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has been repaired more than once. Its disk is probably failing.'
+      # The members of an ensemble settle a mismatch themselves, so for them the alert ends when the mismatches do.
+      - alert: QuorateDigestMismatch
+        expr: increase(digest_mismatches_count[10m]) > 0 or (digest_mismatches_count > 0 unless on (namespace, job, instance) (quorate_data_repairs and on (namespace, job, instance) quorate_build_info{engine!="standalone"}))
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The tree of {{ $labels.instance }} differs from a digest in its log, and may be the good copy. Keep the files of every server, and run quorate status.'
       - alert: QuorateSlowFsync
         expr: rate(quorate_fsync_duration_seconds_bucket{le="0.1"}[5m]) / ignoring (le) rate(quorate_fsync_duration_seconds_count[5m]) < 0.99
         for: 10m

@@ -26,3 +26,10 @@ export { memoryBudgetOf } from './memory/memory-budget.ts'
 export { saslKeyOf } from '@quorate/security/internal'
 export { assignLive, ConfigReader, resolveState } from '@quorate/config/internal'
 export { ConfigReloader, failedReload, type ReloadOutcome } from './lifecycle/config-reloader.ts'
+export {
+  type DataProblem,
+  dataStates,
+  describeDataProblem,
+  describeRepairs,
+} from './monitoring/data-problems.ts'
+export { isStorageCode } from './four-letter-words/answer.ts'

@@ -236,6 +236,7 @@ export class Server implements RunningServer {
       isDiskless,
       ensemble: this.#ensemble,
       partitions: this.#partitions?.node,
+      figures: this.#partitions?.figures,
       agent: () => this.operations.autopilot,
       isDraining: () => this.operations.shedding.isDraining,
     })
@@ -468,6 +469,7 @@ export class Server implements RunningServer {
         this.#partitions?.ticked()
         this.#ensemble?.ticked()
         this.#progress.ticked()
+        this.#health.ticked()
         this.#diagnosis.ticked()
         this.#clientPort.sweep(performance.now())
       },

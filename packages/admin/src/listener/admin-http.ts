@@ -68,6 +68,10 @@ const messagesByReason = {
   NOT_SERVING: 'The server is stopping, or cannot write its transaction log.',
   DISK_FULL: 'The server is a voter, but cannot vote because its disk is full.',
   DISK_STALLED: 'Writes to the transaction log do not complete. Check the disk of dataLogDir.',
+  DAMAGED:
+    'The data of this server, or of one of its partition groups, is damaged and awaits a repair from the other servers. Keep its files, and run "quorate status".',
+  VERIFYING:
+    'The server has loaded a tree with an unexpected digest, and is comparing it with those of the other servers.',
   LAGGING:
     'The server has fallen behind its leader. Check the link from the leader, and the load of this server.',
   COMMITS_STALLED:

@@ -1,6 +1,7 @@
 /** Judges the health of each member and of the ensemble. */
 import { formatHostPort } from '@quorate/protocol'
 import { type ServingMember, zxidLag } from '@quorate/server'
+import { dataNotes, dataProblemsOf } from './data-notes.ts'
 import { leaderZxidOf, type Survey, type SurveyedMember } from './survey.ts'
 
 export type Health = 'healthy' | 'degraded' | 'no-quorum' | 'unreachable'
@@ -11,6 +12,8 @@ export type MemberHealth =
   | 'read-only'
   /** It serves, but its `/readyz` fails. */
   | 'not-ready'
+  /** It serves, but no majority has settled a digest mismatch. */
+  | 'disputed'
   | 'not-serving'
   | 'unreachable'
   /** Its client address is not known. */
@@ -45,7 +48,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     )
   const has = (...healths: readonly MemberHealth[]): boolean =>
     members.some(({ health }) => healths.includes(health))
-  const notes = stallNotes(members)
+  const notes = [...dataNotes(members), ...stallNotes(members)]
   if (survey.discoveryProblem !== undefined)
     notes.push(
       `Cannot read the list of members (${survey.discoveryProblem}), so only the given addresses were checked. List every member, or add conf to 4lw.commands.whitelist.`,
@@ -57,7 +60,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
       'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS".',
     )
   // A follower or observer serves only while it has a leader.
-  if (!has('ok', 'lagging', 'not-ready'))
+  if (!has('ok', 'lagging', 'not-ready', 'disputed'))
     return { health: has('not-serving', 'read-only') ? 'no-quorum' : 'unreachable', members, notes }
   const doubts = [
     ...ensembleDoubts(members, survey),
@@ -92,6 +95,8 @@ function assessMember(
   const lag = hasLeader ? zxidLag(leaderZxid, probe.zxid) : undefined
   if (probe.notReady !== undefined)
     return { ...member, serving: probe, lag, health: 'not-ready', problem: probe.notReady }
+  if (dataProblemsOf(member).some(({ state }) => state === 'disputed'))
+    return { ...member, serving: probe, lag, health: 'disputed' }
   return { ...member, serving: probe, lag, health: (lag ?? 0) > lagMax ? 'lagging' : 'ok' }
 }
 

@@ -32,6 +32,8 @@ export const engineNames: Readonly<Record<Ensemble['engine'], string>> = {
 export const notReadyLabels: ReadonlyMap<string | null, string> = new Map([
   ['DRAINING', 'Draining'],
   ['DISK_STALLED', 'Log disk stalled'],
+  ['DAMAGED', 'Data damaged'],
+  ['VERIFYING', 'Verifying data'],
   ['LAGGING', 'Lagging'],
   ['COMMITS_STALLED', 'Writes stalled'],
 ])
@@ -57,7 +59,8 @@ export function healthOf(ensemble: Ensemble): Health {
     const summary = 'Writes are stopped for a merge of the partition groups.'
     return { label: 'Writes stopped', tone: 'danger', summary }
   }
-  const problems = problemsOf(ensemble)
+  const warnings = members.flatMap(({ dataWarnings = [] }) => dataWarnings.slice(0, 1))
+  const problems = [...problemsOf(ensemble), ...warnings]
   if (members.some(({ role, notReady }) => role === 'leader' && notReady === 'COMMITS_STALLED')) {
     const summary = ['No write is being committed.', ...problems].join(' ')
     return { label: 'Writes stalled', tone: 'danger', summary }
@@ -80,7 +83,7 @@ export function healthOf(ensemble: Ensemble): Health {
   if (!hasQuorum) {
     const summary =
       'This server is not part of a quorum. It accepts no writes until it has a leader.'
-    return { label: 'No quorum', tone: 'danger', summary }
+    return { label: 'No quorum', tone: 'danger', summary: [summary, ...warnings].join(' ') }
   }
   const serving = members.filter(({ role }) => isServing(role)).length
   const unknown = members.filter(({ role }) => role === 'unknown').length

@@ -4,7 +4,7 @@ import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
 import { dump, type TextParts, watchReport } from './list-words.ts'
 import type { DirectorySizes, EphemeralListing, InspectedServer } from './inspected-server.ts'
-import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
+import { conf, damageLines, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
 
 export type WordAnswer = string | Promise<string> | TextParts
 
@@ -111,9 +111,15 @@ const answers: Readonly<Record<PlainWord, (server: InspectedServer) => string>> 
   stat,
 }
 
-/** Compatibility: a server that does not serve because its disk is stalled says so in a second line. */
+/** Compatibility: a server that does not serve because of its disk or its data says so in further lines. */
 export function srvrAnswer(server: InspectedServer): string {
   if (server.isServing) return srvr(server)
   const code = server.health?.notReady
-  return code === 'DISK_STALLED' ? `${notServing}\nNot ready: ${code}\n` : `${notServing}\n`
+  const reason = isStorageCode(code) ? `Not ready: ${code}\n` : ''
+  return `${notServing}\n${reason}${damageLines(server)}`
+}
+
+/** Whether a readiness code explains why a server does not serve, beyond its lack of a leader. */
+export function isStorageCode(code: string | null | undefined): boolean {
+  return code === 'DISK_STALLED' || code === 'DAMAGED' || code === 'VERIFYING'
 }

@@ -3,6 +3,7 @@ import type { ConsensusName, Member } from '@quorate/consensus'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type { ConnectionView, ServerView, SessionsView, WatchesView } from '@quorate/replica'
 import type { BackupStatus } from '../backup/backup-status.ts'
+import type { DataProblem } from '../monitoring/data-problems.ts'
 
 /** A connection of the client port, whether it has a session or not. */
 export interface ListedConnection {
@@ -97,6 +98,8 @@ export type NotReadyCode =
   | 'NOT_SERVING'
   | 'DISK_FULL'
   | 'DISK_STALLED'
+  | 'DAMAGED'
+  | 'VERIFYING'
   | 'LAGGING'
   | 'COMMITS_STALLED'
   | 'CATCHING_UP'
@@ -111,6 +114,12 @@ export interface HealthView {
   readonly degradedGroupCount: number | undefined
   /** The servers that have fallen behind this one. */
   readonly laggingIds?: readonly number[]
+  /** This server's replicas that are damaged or in a digest dispute. */
+  readonly dataProblems?: readonly DataProblem[]
+  /** The other voters that are damaged. They are known only while this server has no leader. */
+  readonly damagedPeers?: readonly DataProblem[]
+  /** The most repairs that one of this server's replicas has had. */
+  readonly repairCount?: number
   /** Set near the memory budget. At `full`, the server refuses new load. */
   readonly memory?: 'low' | 'full' | undefined
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */

@@ -5,6 +5,7 @@ import { hostResolver } from '@quorate/client/internal'
 import type { FourLetterWord } from '@quorate/config/internal'
 import type { EngineName } from '@quorate/consensus'
 import { counterOf, epochOf, type HostPort, type Zxid } from '@quorate/protocol'
+import { type DataProblem, parseDataLines } from '../monitoring/data-problems.ts'
 import { notServing } from './answer.ts'
 import type { ServerMode } from './inspected-server.ts'
 
@@ -27,6 +28,10 @@ export interface ServingMember {
   readonly failureTolerance?: number
   /** The code with which the member's `/readyz` fails, such as JOINING. */
   readonly notReady?: string
+  /** Its damaged or disputed replicas and, while it has no leader, the other voters that are damaged. Absent if there are none. */
+  readonly dataProblems?: readonly DataProblem[]
+  /** Present if the member has been repaired more than once. */
+  readonly repairCount?: number
   /** The servers that have fallen behind this one. Absent if there are none. */
   readonly laggingIds?: readonly number[]
   /** Set near the memory budget. At `full`, the server refuses new load. */
@@ -48,7 +53,10 @@ interface ProbedBackups {
 export type MemberProbe =
   | ServingMember
   /** The process answers, but it is starting, stopping or without a quorum. */
-  | { readonly state: 'not-serving'; readonly notReady?: string }
+  | ({ readonly state: 'not-serving' } & Pick<
+      ServingMember,
+      'notReady' | 'dataProblems' | 'repairCount'
+    >)
   | { readonly state: 'unreachable'; readonly reason: string }
 
 export interface ProbeOptions {
@@ -91,7 +99,13 @@ export async function probeMember(
 
 export function parseSrvr(text: string): MemberProbe {
   const notReady = /^Not ready: ([A-Z_]{1,40})$/m.exec(text)?.[1]
-  const readiness = notReady === undefined ? {} : { notReady }
+  const repairs = /^Repairs: (\d{1,15})$/m.exec(text)?.[1]
+  const dataProblems = parseDataLines(text)
+  const readiness = {
+    ...(notReady !== undefined && { notReady }),
+    ...(dataProblems.length > 0 && { dataProblems }),
+    ...(repairs !== undefined && { repairCount: Number(repairs) }),
+  }
   if (text.startsWith(notServing)) return { state: 'not-serving', ...readiness }
   const field = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]
   const role = field(/^Mode: (standalone|leader|follower|observer|read-only)\r?$/m)

@@ -1,6 +1,7 @@
 /** The words about the server as a whole: srvr, stat, conf, dirs, envi, mntr. */
 import { formatZxid } from '@quorate/protocol'
 import type { ServerView } from '@quorate/replica'
+import { dataLines } from '../monitoring/data-problems.ts'
 import { briefConnection } from './connection-words.ts'
 import type { DirectorySizes, InspectedServer } from './inspected-server.ts'
 import { javaAverage } from './java-text.ts'
@@ -36,6 +37,7 @@ function statistics(server: InspectedServer): string {
     proposalSizes(server) +
     consensusLine(server) +
     healthLines(server) +
+    damageLines(server) +
     backupLine(server)
   )
 }
@@ -59,6 +61,13 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
   return Object.entries(values)
     .map(([name, value]) => (value === undefined ? '' : `${name}: ${value}\n`))
     .join('')
+}
+
+/** Compatibility: further lines name damaged or disputed data, and count repairs once they are repeated. */
+export function damageLines({ health }: InspectedServer): string {
+  const { dataProblems, damagedPeers, repairCount = 0 } = health ?? {}
+  const repairs = repairCount > 1 ? `Repairs: ${repairCount}\n` : ''
+  return dataLines(dataProblems) + dataLines(damagedPeers) + repairs
 }
 
 /** Compatibility: a server with scheduled backups adds a line to `srvr` and `stat`. Its times are in seconds. */

@@ -8,6 +8,7 @@ import type { Progress } from '@quorate/consensus/internal'
 import type { GroupId } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
 import { monotonicMs } from '../event-loop/timers.ts'
+import { type DataState, dataStateOf } from './data-problems.ts'
 import { type Digest, DigestHistory } from './digest-history.ts'
 import {
   addFigures,
@@ -21,6 +22,8 @@ import { type LearnerLag, learnerLags } from './server-metrics.ts'
 export interface GroupFigures {
   readonly summable: ReplicaFigures
   readonly progress?: Progress
+  readonly dataState?: DataState | undefined
+  readonly repairCount?: number
   /** Undefined while the replica has no leader. */
   readonly serving:
     | {
@@ -51,6 +54,8 @@ export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
   return {
     summable: figuresOf(measured),
     progress: replica.inspection.progress,
+    dataState: dataStateOf(replica),
+    repairCount: replica.repairCount,
     serving: replica.isServing
       ? {
           isLeader: replica.state === 'leading',

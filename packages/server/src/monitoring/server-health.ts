@@ -6,6 +6,9 @@ import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { HealthView, NotReadyCode } from '../four-letter-words/inspected-server.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
+import { DamagedPeers } from './damaged-peers.ts'
+import { type DataProblem, dataStateOf } from './data-problems.ts'
+import type { HostedFigures, ReportedGroup } from './group-figures.ts'
 import type { ServerProgress } from './server-progress.ts'
 import type { SharedPressure } from '../memory/shared-pressure.ts'
 
@@ -18,15 +21,24 @@ export interface HealthSources {
   /** Undefined on a standalone server. */
   readonly ensemble: Ensemble | undefined
   readonly partitions: PartitionNode | undefined
+  readonly figures?: HostedFigures | undefined
   readonly agent: () => Agent | undefined
   readonly isDraining: () => boolean
 }
 
 export class ServerHealth implements HealthView {
   readonly #sources: HealthSources
+  readonly #damagedPeers: DamagedPeers | undefined
 
   constructor(sources: HealthSources) {
     this.#sources = sources
+    this.#damagedPeers = sources.ensemble && new DamagedPeers(sources.ensemble)
+  }
+
+  /** Call it every half tick. */
+  ticked(): void {
+    const { state } = this.#sources.driver.replica
+    this.#damagedPeers?.ticked(monotonicMs(), state !== 'looking' && state !== 'read-only')
   }
 
   /** Whether data groups are still loading. The root group may already serve, but an operator must not stop another server yet. */
@@ -37,6 +49,7 @@ export class ServerHealth implements HealthView {
   /** Whether the server has committed state, and a disk to write a snapshot to. */
   get canBackUp(): boolean {
     const { driver, isDiskless } = this.#sources
+    if (driver.replica.inspection.isTreeContradicted) return false
     return driver.isServing && !isDiskless && !this.#isReadOnly && !this.isLoadingGroups
   }
 
@@ -44,6 +57,10 @@ export class ServerHealth implements HealthView {
     const { driver, ensemble, partitions, progress, agent, isDraining } = this.#sources
     if (isDraining()) return 'DRAINING'
     if (progress.isLogStalled) return 'DISK_STALLED'
+    // A disputed server stays ready: a fault in the digest would otherwise take all servers out of service.
+    const states = new Set(this.dataProblems.map(({ state }) => state))
+    if (states.has('damaged') || states.has('outvoted')) return 'DAMAGED'
+    if (states.has('verifying')) return 'VERIFYING'
     if (!driver.isServing) return ensemble === undefined ? 'NOT_SERVING' : 'NO_QUORUM'
     if (this.#isReadOnly) return 'READ_ONLY'
     if (this.#hasLostVote) return 'DISK_FULL'
@@ -82,6 +99,24 @@ export class ServerHealth implements HealthView {
     return level === 'ok' ? undefined : level
   }
 
+  get dataProblems(): readonly DataProblem[] {
+    const { driver, ensemble } = this.#sources
+    const serverId = ensemble?.config.serverId ?? 0
+    return [{ group: 0, dataState: dataStateOf(driver.replica) }, ...this.#dataGroups].flatMap(
+      ({ group, dataState: state }) => (state === undefined ? [] : { state, serverId, group }),
+    )
+  }
+
+  get damagedPeers(): readonly DataProblem[] {
+    return this.#damagedPeers?.problems ?? []
+  }
+
+  /** One fault can damage all replicas of a server, so their counts are not added. */
+  get repairCount(): number {
+    const replicas = [this.#sources.driver.replica, ...this.#dataGroups]
+    return Math.max(...replicas.map(({ repairCount = 0 }) => repairCount))
+  }
+
   get laggingIds(): readonly number[] {
     return this.#sources.progress.laggingIds
   }
@@ -93,6 +128,10 @@ export class ServerHealth implements HealthView {
   get isManaged(): boolean {
     const { ensemble, partitions, agent } = this.#sources
     return ensemble !== undefined && (partitions ?? agent()) !== undefined
+  }
+
+  get #dataGroups(): readonly ReportedGroup[] {
+    return this.#sources.figures?.groups.filter(({ group }) => group !== 0) ?? []
   }
 
   /** A voter whose disk is full serves as an observer. */

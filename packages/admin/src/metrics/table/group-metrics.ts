@@ -50,6 +50,11 @@ export const groupMetrics: MetricGroup = {
     level('is_leader', '1 while the replica leads its group, otherwise 0.', ({ serving }) =>
       Number(serving?.isLeader === true),
     ),
+    level(
+      'has_data_problem',
+      '1 while the replica is damaged or in a digest dispute, otherwise 0.',
+      ({ dataState }) => Number(dataState !== undefined),
+    ),
     level('epoch', 'The epoch in which the replica serves.', ({ serving }) => serving?.epoch),
     level(
       'last_zxid',

@@ -1,5 +1,5 @@
 /** Metrics that Apache ZooKeeper does not have. They follow Prometheus's naming rules. */
-import { buildVersion } from '@quorate/server/internal'
+import { buildVersion, dataStates } from '@quorate/server/internal'
 import { counter, gauge, type MetricGroup, secondsOf } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 
@@ -75,6 +75,24 @@ export const quorateMetrics: MetricGroup = {
       read: ({ inspection }) =>
         stallCodes.map((code) => [{ code }, Number(inspection?.health.notReady === code)]),
     },
+    {
+      name: 'quorate_data_problems',
+      type: 'gauge',
+      labels: ['state'],
+      help: `This server's replicas whose data is in this state: ${dataStates.join(', ')}.`,
+      read: ({ inspection }) => {
+        const problems = inspection?.health.dataProblems ?? []
+        return dataStates.map((state) => [
+          { state },
+          problems.filter((it) => it.state === state).length,
+        ])
+      },
+    },
+    gauge(
+      'quorate_data_repairs',
+      'How often damaged files were set aside, also before the last start. With partitions, the highest count of any replica.',
+      ({ inspection }) => inspection?.health.repairCount,
+    ),
     gauge(
       'quorate_failure_tolerance',
       'How many more servers can fail before the ensemble or one of its partition groups loses its quorum, or -1 if a group has none. Only on the leader, and not with weighted quorums.',

@@ -32,8 +32,13 @@ export const ensembleMemberSchema = z.object({
     .string()
     .nullable()
     .describe(
-      'The code with which /readyz fails although the member serves, such as JOINING. DISK_STALLED is also given if it does not serve.',
+      'The code with which /readyz fails although the member serves, such as JOINING. DISK_STALLED, DAMAGED and VERIFYING are also given if it does not serve.',
     ),
+  dataWarnings: z
+    .array(z.string())
+    .optional()
+    .describe('Its damaged or disputed replicas. Absent if there are none.'),
+  repairWarning: z.string().optional().describe('Present if it has been repaired more than once.'),
   problem: z.string().nullable().describe('Why values of this member are unknown.'),
 })
 export type EnsembleMember = z.infer<typeof ensembleMemberSchema>

@@ -1,11 +1,16 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
 import { formatZxid, type HostPort, type Zxid } from '@quorate/protocol'
 import { type ServerOperations, zxidLag } from '@quorate/server'
-import { shownAddressOf } from '@quorate/server/internal'
+import {
+  describeDataProblem,
+  describeRepairs,
+  isStorageCode,
+  shownAddressOf,
+} from '@quorate/server/internal'
 import type { AdminContext } from '../../admin-context.ts'
 import type { Ensemble, EnsembleMember } from '../contract/ensemble.ts'
 import { memberIdsOf } from './member-poll.ts'
-import { clientAddressOf, type MemberProbes } from './member-probes.ts'
+import { clientAddressOf, type MemberProbes, type ProbeResult } from './member-probes.ts'
 
 export function ensembleView(
   context: AdminContext,
@@ -56,7 +61,8 @@ export function ensembleView(
       zxid: zxid === undefined ? null : `0x${formatZxid(zxid)}`,
       lag: hasLag ? zxidLag(leaderZxid, zxid) : null,
       connections: isSelf ? inspection.connectionCount : (probe?.connectionCount ?? null),
-      notReady: isInQuorum || role === 'standalone' || code === 'DISK_STALLED' ? code : null,
+      notReady: isInQuorum || role === 'standalone' || isStorageCode(code) ? code : null,
+      ...dataWarningsOf(id, isSelf ? health : probe),
       problem: probe?.problem ?? null,
     }
   }
@@ -71,6 +77,18 @@ export function ensembleView(
     unavailableGroups: inspection.unavailableGroupCount ?? 0,
     degradedGroups: health.degradedGroupCount ?? confirmed?.degradedGroupCount ?? null,
     members: memberIdsOf(operations).map(memberOf),
+  }
+}
+
+function dataWarningsOf(
+  id: number,
+  { dataProblems = [], repairCount }: Pick<ProbeResult, 'dataProblems' | 'repairCount'> = {},
+): Pick<EnsembleMember, 'dataWarnings' | 'repairWarning'> {
+  const own = dataProblems.filter(({ serverId }) => serverId === id)
+  const [repairWarning] = describeRepairs(id, repairCount)
+  return {
+    ...(own.length > 0 && { dataWarnings: own.map(describeDataProblem) }),
+    ...(repairWarning !== undefined && { repairWarning }),
   }
 }
 

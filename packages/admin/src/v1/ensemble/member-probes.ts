@@ -17,7 +17,12 @@ import { MemberPoll } from './member-poll.ts'
 
 export interface ProbeResult extends Pick<
   ServingMember,
-  'notReady' | 'laggingIds' | 'failureTolerance' | 'degradedGroupCount'
+  | 'notReady'
+  | 'laggingIds'
+  | 'failureTolerance'
+  | 'degradedGroupCount'
+  | 'dataProblems'
+  | 'repairCount'
 > {
   readonly role: ObservedRole
   readonly zxid?: Zxid

@@ -46,6 +46,11 @@ export function MemberTable({ state, loads }: MemberTableProps) {
             )}
             {mayAdminister.value && <TransferButton member={member} />}
           </div>
+          {(member.dataWarnings ?? []).concat(member.repairWarning ?? []).map((warning) => (
+            <p key={warning} class="member-detail">
+              {warning}
+            </p>
+          ))}
           {member.problem !== null && <p class="member-detail">{member.problem}</p>}
         </>
       ),

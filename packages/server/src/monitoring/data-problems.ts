@@ -1,0 +1,64 @@
+/**
+ * The replicas whose data is damaged or in dispute, and their lines in `srvr`. A line names its server, because a server without a quorum
+ * reports its ID nowhere else. It omits the reason, which contains file paths.
+ *
+ *     line = "Data: " state " server=" id [" group=" id]
+ */
+import type { ServerReplica } from '@quorate/replica'
+
+export const dataStates = ['damaged', 'outvoted', 'verifying', 'disputed'] as const
+/** `damaged`: the replica waits for a repair, or receives it. The others are the states of a digest dispute. */
+export type DataState = (typeof dataStates)[number]
+
+export interface DataProblem {
+  readonly state: DataState
+  readonly serverId: number
+  /** 0 for the root group, and without partitions. */
+  readonly group: number
+}
+
+const linePattern = new RegExp(
+  `^Data: (${dataStates.join('|')}) server=(\\d{1,16})(?: group=(\\d{1,9}))?$`,
+  'gm',
+)
+const lineCountMax = 1_024
+
+export function dataStateOf(replica: ServerReplica): DataState | undefined {
+  return replica.damage === undefined ? replica.inspection.disputeState : 'damaged'
+}
+
+export function dataLines(problems: readonly DataProblem[] = []): string {
+  const lineOf = ({ state, serverId, group }: DataProblem): string =>
+    `Data: ${state} server=${serverId}${group === 0 ? '' : ` group=${group}`}\n`
+  return problems.map(lineOf).join('')
+}
+
+export function parseDataLines(text: string): DataProblem[] {
+  return [...text.matchAll(linePattern)].slice(0, lineCountMax).map(([, state, id, group = 0]) => ({
+    state: state as DataState,
+    serverId: Number(id),
+    group: Number(group),
+  }))
+}
+
+const explanationByState: Readonly<Record<DataState, string>> = {
+  damaged:
+    'is damaged. This replica neither votes nor serves until a leader has repaired it. Its log gives the reason.',
+  outvoted:
+    "differs from the majority's, and is not served. If no repair follows, look for DIGEST_OUTVOTED in its log.",
+  verifying: 'has an unexpected digest, and is being compared with that of the other servers.',
+  disputed:
+    'is in a digest dispute that no majority has settled, and may be the good copy. Start all voters, keep the files of every server, and look for DIGEST_DISPUTED in its log.',
+}
+
+/** Sentences for `quorate status` and the console. */
+export function describeDataProblem({ state, serverId, group }: DataProblem): string {
+  const owner = group === 0 ? `server ${serverId}` : `group ${group} on server ${serverId}`
+  return `The data of ${owner} ${explanationByState[state]}`
+}
+
+/** Empty unless the repairs are repeated. */
+export function describeRepairs(server: string | number, repairCount = 0): string[] {
+  if (repairCount < 2) return []
+  return [`Server ${server} has been repaired ${repairCount} times. Its disk is probably failing.`]
+}
