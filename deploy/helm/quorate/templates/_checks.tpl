@@ -160,7 +160,7 @@
   {{- end -}}
   {{- range (lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace "").items -}}
     {{- if regexMatch (printf "^data-%s-\\d+$" (include "quorate.name" $.root)) .metadata.name -}}
-      {{- include "quorate.refuse" (list "restore.enabled needs new volumes, but the claim %v exists. To restore, set replicas=0 and delete the servers' claims first. If the restore has finished, set restore.enabled=false." .metadata.name) -}}
+      {{- include "quorate.refuse" (list "restore.enabled needs new volumes, but the claim %v exists. To restore, set replicas=0, keep a copy of the volumes, and delete the servers' claims first. If the restore has finished, set restore.enabled=false." .metadata.name) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}

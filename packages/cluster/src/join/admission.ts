@@ -84,7 +84,7 @@ class Admission {
   #check(clusterId: string): RefusedReply | undefined {
     const { engine, clusterId: claimed = clusterId } = this.#request
     if (claimed !== clusterId) {
-      const reason = `This server's data directory belongs to ensemble ${claimed}, but the join address leads to ensemble ${clusterId}. Correct the address, or start with an empty data directory.`
+      const reason = `This server's data directory belongs to ensemble ${claimed}, but the join address leads to ensemble ${clusterId}. Correct the address, or keep these files and start with another data directory.`
       return { type: 'refused', code: 'JOIN_CLUSTER_MISMATCH', reason }
     }
     if (engine !== this.#parts.engine) {

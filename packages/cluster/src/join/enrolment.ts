@@ -131,7 +131,7 @@ function setAside(old: MemberIdentity, options: EnrolmentOptions, ports: Enrolme
   if (!options.mayRejoin || options.seeds.length === 0) {
     throw new JoinError(
       isRetired ? 'JOIN_RETIRED' : 'JOIN_DATA_LOST',
-      `${found} To join as a new member, start it with --join and either an empty data directory or quorate.rejoin=true.`,
+      `${found} To join as a new member, move its files aside or set quorate.rejoin=true, and start it with --join.`,
     )
   }
   ports.store.setDataAside()
@@ -188,7 +188,7 @@ class Applicant {
     const known = answers.find(({ outcome }) => outcome.type === 'member')
     if (known !== undefined && this.#ports.restoredData !== undefined)
       throw restoredRefusal(
-        `${formatHostPort(known.address)} is a member of one already. Stop the other servers and empty their data directories`,
+        `${formatHostPort(known.address)} is a member of one already. Stop the other servers and move their files aside`,
       )
     this.#knowsCluster ||= known !== undefined
     const member = answers.find(isServingMember)
@@ -280,7 +280,7 @@ class Applicant {
 function restoredRefusal(problem: string): JoinError {
   return new JoinError(
     'JOIN_FOREIGN_DATA',
-    `This server has restored data, from which it would create a new ensemble, but ${problem}. To join an existing ensemble instead, empty this server's data directory.`,
+    `This server has restored data, from which it would create a new ensemble, but ${problem}. To join an existing ensemble instead, move this server's files aside.`,
   )
 }
 

@@ -55,6 +55,6 @@ export function parseIdentity(text: string, path: string): ServerIdentity {
   }
   throw new JoinError(
     'JOIN_IDENTITY_BAD',
-    `${path} is damaged. Restore the file, or start with an empty data directory to join as a new member.`,
+    `${path} is damaged. Restore the file. If the other servers are healthy, you can instead move this server's files aside to join as a new member.`,
   )
 }

@@ -121,7 +121,7 @@ export class MemberService {
     this.#known = membership
     if (!membership.memberById.has(serverId)) this.#displaced.resolve(true)
     else if (known.memberById.has(serverId) && !hasSameMember(known, membership, serverId)) {
-      const message = `The ensemble now has member ${serverId} at another address, so this server stops. If it was removed, start it with an empty data directory to join again.`
+      const message = `The ensemble now has member ${serverId} at another address, so this server stops. If it was removed, move its files aside to join again.`
       this.#displaced.reject(new JoinError('JOIN_ADDRESS_CHANGED', message))
     }
   }

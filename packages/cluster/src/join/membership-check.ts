@@ -88,7 +88,7 @@ export async function checkMembership(
   if (foreign !== undefined && !named.some(ownOf)) {
     throw new JoinError(
       'JOIN_CLUSTER_MISMATCH',
-      `This server's data belongs to ensemble ${clusterId}, but ${formatHostPort(foreign.address)} is a member of ensemble ${peerOf(foreign)!.clusterId}. Correct the join addresses, or start with an empty data directory.`,
+      `This server's data belongs to ensemble ${clusterId}, but ${formatHostPort(foreign.address)} is a member of ensemble ${peerOf(foreign)!.clusterId}. Correct the join addresses, or keep these files and start with another data directory.`,
     )
   }
   const own = answers.flatMap((answer) => ownOf(answer) ?? [])

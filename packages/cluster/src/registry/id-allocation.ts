@@ -50,14 +50,14 @@ export function reserveId(
   if (clusterId !== undefined && clusterId !== state.clusterId) {
     throw new ClusterError(
       'CLUSTER_MISMATCH',
-      `The server's data belongs to ensemble ${clusterId}, but this is ensemble ${state.clusterId}. Correct the join address, or start with an empty data directory.`,
+      `The server's data belongs to ensemble ${clusterId}, but this is ensemble ${state.clusterId}. Correct the join address, or keep these files and start with another data directory.`,
     )
   }
   const known = state.members.find((member) => member.uuid === uuid)
   if (known?.state === 'leaving' || state.retired.some((retired) => retired.uuid === uuid)) {
     throw new ClusterError(
       'MEMBER_RETIRED',
-      `Member ${uuid} was removed from the ensemble. Start it with an empty data directory to join again.`,
+      `Member ${uuid} was removed from the ensemble. Move its files aside to join again.`,
     )
   }
   if (known !== undefined) return { state, record: known }

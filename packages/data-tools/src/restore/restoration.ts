@@ -71,7 +71,7 @@ export function chooseEpoch(
   if (!dependsOnMachine || unlistedIds(servers).length === 0) return proposed
   const alternative =
     servers[0]!.target.configFile === undefined
-      ? ' Or empty the data directories of all members, restore into one, and let the others join it.'
+      ? ' Or move the files of all members aside, restore into one, and let the others join it.'
       : ''
   throw new RestoreError(
     'RESTORE_EPOCH_NEEDED',

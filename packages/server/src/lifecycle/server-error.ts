@@ -55,9 +55,9 @@ export type ServerErrorCode =
   | 'JOIN_UNAUTHORIZED'
   /** The ensemble cannot add this server as it is configured. The message gives the reason. */
   | 'JOIN_REFUSED'
-  /** This server has left its ensemble or was removed. Empty its data directory, or set `quorate.rejoin`. */
+  /** This server has left its ensemble or was removed. Move its files aside, or set `quorate.rejoin`. */
   | 'JOIN_RETIRED'
-  /** A voter that joined has no snapshot or transaction log. Restore them, empty its data directory, or set `quorate.rejoin`. */
+  /** A voter that joined has no snapshot or transaction log. Restore them, move its other files aside, or set `quorate.rejoin`. */
   | 'JOIN_DATA_LOST'
   /** The data directory belongs to another ensemble than the servers in `quorate.join`. */
   | 'JOIN_CLUSTER_MISMATCH'
