@@ -23,6 +23,8 @@ export function dataNotes(members: readonly SurveyedMember[]): string[] {
     )
   for (const { id, address, probe } of members)
     if (probe !== undefined && probe.state !== 'unreachable')
-      notes.push(...describeRepairs(id ?? formatHostPort(address!), probe.repairCount))
+      notes.push(
+        ...describeRepairs(`${id ?? (address && formatHostPort(address))}`, probe.repairCount),
+      )
   return notes
 }

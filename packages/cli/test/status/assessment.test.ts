@@ -34,6 +34,18 @@ it('judges by the given addresses if the membership is unreadable, unless there 
   assert.equal(healthOf([member('leader')], 'NoAuth'), 'degraded')
 })
 
+it('names a disputed data group and repeated repairs, although the server is ready', () => {
+  const { address, probe } = member('follower')
+  const dataProblems = [{ state: 'disputed', serverId: 2, group: 4 }] as const
+  const disputed = { id: 2, address, probe: { ...probe!, dataProblems, repairCount: 3 } }
+  const status = assess({ members: [member('leader'), disputed], isListOnly: false }, 10)
+  assert.deepEqual([status.health, status.members[1].health], ['degraded', 'disputed'])
+  assert.match(
+    status.notes.join(' '),
+    /group 4 on server 2 is in a digest.*2 has been repaired 3 times/,
+  )
+})
+
 it('reports no quorum if only read-only servers answer', () => {
   assert.equal(healthOf([member('read-only'), {}]), 'no-quorum')
 })

@@ -135,7 +135,9 @@ export class PartitionNode {
       replicas,
       placement,
       groups,
-      isRootInTerm: () => this.#role !== undefined,
+      // The records of a wrong tree could have a good replica deleted.
+      isRootInTerm: () =>
+        this.#role !== undefined && this.root.isServing && !this.root.inspection.isTreeContradicted,
       dial: (target, listener) => this.#dialler.dial(target, listener),
     })
   }
@@ -302,6 +304,8 @@ export class PartitionNode {
       this.#role === 'leading' || this.#controller === undefined,
       'the controller runs only while the root replica leads',
     )
+    // The root replica withholds a tree that may be wrong.
+    if (!this.root.isServing) return this.#stopController()
     this.placement.refresh()
     const problem = this.#problem()
     if (problem !== undefined) {

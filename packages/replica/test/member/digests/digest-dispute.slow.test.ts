@@ -8,7 +8,7 @@ function ensemble(count = 3, options: MemberWorldOptions = {}) {
   const world = new MemberWorld(count, options)
   const leader = world.establish()
   write(leader)
-  return { world, leader, followers: world.machines.filter((it) => it !== leader) }
+  return { world, leader, followers: world.machines.filter((each) => each !== leader) }
 }
 
 function write(machine: MemberMachine): void {
@@ -97,7 +97,7 @@ describe('a digest dispute', () => {
     world.run(10_000)
     assertDisputed(leader, followers[1])
     makeLeader(leader)
-    world.runUntil(() => world.machines.every((it) => !it.member.inspection.disputeState))
+    world.runUntil(() => world.machines.every((each) => !each.member.inspection.disputeState))
   })
 
   it('raises the alarm if no peer can answer, until the digests match again', () => {

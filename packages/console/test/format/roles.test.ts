@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Ensemble } from '@quorate/admin/contract'
+import { healthOf } from '../../src/format/roles.ts'
+
+test('the summary names a damaged or disputed server, with or without a quorum', () => {
+  const members = [{ role: 'follower', notReady: null, dataWarnings: ['Server 2 is wrong.'] }]
+  for (const hasQuorum of [true, false]) {
+    const ensemble = { engine: 'zab', hasQuorum, members, unavailableGroups: 0 }
+    const { label, summary } = healthOf(ensemble as unknown as Ensemble)
+    assert.equal(label, hasQuorum ? 'Degraded' : 'No quorum')
+    assert.match(summary, /Server 2 is wrong/)
+  }
+})
