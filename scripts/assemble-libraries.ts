@@ -20,6 +20,7 @@ export function assembleLibraries(): void {
   modules.add('packages/server/dist/backup/backup-worker.js')
   modules.add('packages/config/dist/reload/config-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')
+  modules.add('packages/server/dist/storage/file-check/scan-worker.js')
   for (const [file, text] of relocatedFiles(modules, ['.js', '.d.ts'])) {
     const target = join(rootDirectory, file)
     mkdirSync(dirname(target), { recursive: true })

@@ -30,6 +30,7 @@ const { metafile } = await build({
     'config-worker': join(rootDirectory, 'packages/config/src/reload/config-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
+    'scan-worker': join(rootDirectory, 'packages/server/src/storage/file-check/scan-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },

@@ -34,7 +34,13 @@ export * from './backup/log-replay.ts'
 export * from './backup/read-backup.ts'
 export * from './backup/scratch-tree.ts'
 export * from './snapshot/snapshot-copy.ts'
-export * from './recovery/checkpoint-marker.ts'
+export {
+  isStoredDirectory,
+  listMarkers,
+  markerFormat,
+  storedDataFormat,
+  writeMarker,
+} from './recovery/checkpoint-marker.ts'
 export * from './recovery/stored/checkpoints.ts'
 export * from './recovery/stored/flushing-pacing.ts'
 export * from './recovery/stored/migrate-to-memory.ts'

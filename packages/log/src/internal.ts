@@ -4,13 +4,18 @@ export { readAll } from './recovery/stored/store-check.ts'
 export { refuseReceivedStore } from './transfer/received-state.ts'
 export * from './backup/stored-backups.ts'
 export {
+  endMarker,
   frameLength,
   frameStartLength,
+  isLogHeader,
   logHeaderLength,
   txnZxid,
   writeLogHeader,
   writeRecord,
 } from './txn-log/log-format.ts'
+export { markerBytes } from './recovery/checkpoint-marker.ts'
+export { decompressBlock, isSnappyMagic } from './snapshot/snappy.ts'
+export { isSeal, sealLength } from './snapshot/snapshot-format.ts'
 export { truncateLogTail } from './txn-log/truncate-log.ts'
 export * from './disk/background.ts'
 export * from './disk/fetched-disk.ts'

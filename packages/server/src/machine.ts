@@ -44,6 +44,8 @@ export interface Machine {
   readonly isFreeSpaceExact?: boolean
   /** Whether so many bytes can really be written in the directory, which a quota may prevent. Default: `freeBytes` decides. */
   canWrite?(directory: string, sizeBytes: number): Promise<boolean>
+  /** Waits between the steps of the background file check, and rejects when the signal aborts. Default: uses the real clock. */
+  pauseFileCheck?(delayMs: number, signal: AbortSignal): Promise<void>
   /** Dials another member of the ensemble. */
   connect(serverId: number, options: NetConnectOpts): Socket
 }

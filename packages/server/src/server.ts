@@ -459,7 +459,7 @@ export class Server implements RunningServer {
     const backupsStarted = this.#backups.schedule?.start()
     this.#stopFollowing = reloader?.follow((live) => this.#reload(live))
     // Also on a full disk: purging may free the space that the server is waiting for.
-    this.#files.snapshots.purger.start(this.#driver.replica.changeJournal)
+    this.#files.start(this.#driver)
     for (const agent of [this.operations.autopilot, this.operations.load]) agent?.start()
     this.operations.loadHistory.start()
     this.#ticker = new Ticker({

@@ -106,6 +106,7 @@ export class ShadowReplica {
     })
     this.largeNodes = new LargeNodes(config.juteMaxBuffer, this.#driver)
     this.#driver.replica.start(() => {
+      snapshots.purger.isDamaged = () => this.#driver.replica.damage !== undefined
       snapshots.purger.start(this.#driver.replica.changeJournal)
       const ticked = (): void => this.#driver.ticked()
       this.#ticker = new Ticker({ intervalMs: tickerIntervalMs(config), ticked, stalled() {} })

@@ -56,11 +56,14 @@ export function writeMarker(
   done: Done,
   name: string = snapshotName(zxid),
 ): void {
+  writeFileAtomically(disk, `${directory}/${name}`, markerBytes(zxid), done)
+}
+
+export function markerBytes(zxid: Zxid): Uint8Array {
   const writer = new JuteWriter(32)
   writer.writeInt(markerMagic)
   writer.writeInt(storedDataFormat)
   writer.writeLong(zxid)
   writer.writeString('/')
-  const bytes = writer.bytes.slice(0, writer.position)
-  writeFileAtomically(disk, `${directory}/${name}`, bytes, done)
+  return writer.bytes.slice(0, writer.position)
 }

@@ -18,7 +18,9 @@ import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
+import type { FileUpkeep } from '../persistence/damage/file-upkeep.ts'
 import type { Damage } from '../persistence/damage/history-repair.ts'
+import { DiskHistory } from '../persistence/disk-history.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
@@ -93,6 +95,12 @@ export class ServerReplica {
   /** Undefined if it is turned off. It is for Quorate's other packages, is unsupported, and may change in any release. */
   get changeJournal(): ChangeJournal | undefined {
     return this.terms.changeJournal
+  }
+
+  /** Undefined if the history is in memory only. It is unsupported, and may change in any release. */
+  get upkeep(): FileUpkeep | undefined {
+    const { history } = this.#deployment
+    return history instanceof DiskHistory ? history.upkeep : undefined
   }
 
   /** The transactions that the last load replayed from the log. A member whose disk is full does not count them. */

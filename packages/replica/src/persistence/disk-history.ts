@@ -34,6 +34,7 @@ import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import type { Replayed } from './snapshot-schedule.ts'
+import { FileUpkeep } from './damage/file-upkeep.ts'
 import { HistoryGuard } from './damage/history-guard.ts'
 import { surveyHistoryLog } from './fetched-log-reader.ts'
 import { HistoryInstaller } from './history-installer.ts'
@@ -64,6 +65,8 @@ interface Load {
 
 export class DiskHistory extends DeprecatedHistoryMembers implements MemberHistory {
   readonly changeJournal: ChangeJournal | undefined
+  /** It is unsupported, and may change in any release. */
+  readonly upkeep: FileUpkeep
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
   readonly #directories: HistoryLogOptions
@@ -85,6 +88,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     super()
     const { disk, platform, dataDirectory, logDirectory } = options
     this.#options = options
+    this.upkeep = new FileUpkeep(options, this, (error) => this.#fail(error))
     this.changeJournal = options.changeJournal
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
     const places = new LogPlaces()
@@ -92,7 +96,9 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
       dataDirectory: versionDirectory(dataDirectory),
       logDirectory: versionDirectory(logDirectory),
     }
-    this.#guard = new HistoryGuard(options, folders, (next) => this.#unlessFailed(next))
+    this.#guard = new HistoryGuard(options, folders, this.upkeep, (next) =>
+      this.#unlessFailed(next),
+    )
     const expectedZxids = this.#guard.mark.epochEnds
     this.#directories = { disk, platform, ...folders, places, expectedZxids }
     this.#keeper = this.#newKeeper()
@@ -432,8 +438,10 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** Runs the task with exclusive access to the log. The task ends by calling `finish` with its caller's callback. */
   #exclusively(task: (finish: (done: () => void) => void) => void): void {
+    this.upkeep.changeStarted()
     this.#log.exclusively((release) =>
       task((done) => {
+        this.upkeep.changeEnded()
         this.#guarded(done)()
         release()
       }),

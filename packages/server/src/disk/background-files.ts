@@ -58,7 +58,7 @@ export async function openReadable(disk: Disk, path: string): Promise<ReadableFi
   }
 }
 
-function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
+export function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     start((error, result) => (error === undefined ? resolve(result as T) : reject(error))),
   )

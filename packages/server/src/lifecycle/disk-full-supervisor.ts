@@ -5,6 +5,7 @@
  * 1. The directories stay locked throughout, because there may be no space to create a new lock.
  * 2. A server that cannot run without writing waits for space, and serves no clients meanwhile.
  * 3. A start that fails because the disk is full is treated like a running server that failed for that reason.
+ * 4. A running server that meets damaged data is restarted too, a limited number of times.
  *
  * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper exits
  * and must be restarted.
@@ -17,6 +18,7 @@ import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
+import { DamageRestarts } from './damage-restarts.ts'
 import type { RunningServer } from './running-server.ts'
 import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -76,6 +78,7 @@ export class DiskFullSupervisor implements RunningServer {
   readonly #options: SupervisorOptions
   readonly #log: LogSink<LogCode>
   readonly #lock: Releasable
+  readonly #damageRestarts = new DamageRestarts()
   #server: RunningServer
   #isStopped = false
   /** Whether the server is being rebuilt after a failure or for a restart. */
@@ -207,8 +210,10 @@ export class DiskFullSupervisor implements RunningServer {
   async #supervise(firstFailure = this.#server.failure): Promise<void> {
     let error = await firstFailure
     this.#isRebuilding = true
-    while (isDiskFull(error)) {
-      const failure = await this.#recoverFromFullDisk()
+    while (isDiskFull(error) || this.#damageRestarts.admit(error, performance.now())) {
+      const failure = await (isDiskFull(error)
+        ? this.#recoverFromFullDisk()
+        : this.#recoverFromDamage())
       if (this.#isStopped) return
       this.#isRebuilding = failure !== undefined
       error = failure ?? (await this.#server.failure)
@@ -218,6 +223,24 @@ export class DiskFullSupervisor implements RunningServer {
     await this.#server.stop()
     this.#options.stopped?.()
     this.#lock.release()
+  }
+
+  /** @returns the error if the restart failed */
+  async #recoverFromDamage(): Promise<ServerError | undefined> {
+    this.#report(
+      'warn',
+      'DAMAGE_RESTART',
+      'The server restarts to repair its data. Check the disk.',
+    )
+    await this.#server.stop()
+    try {
+      await this.#begin({ isDiskless: false })
+      return undefined
+    } catch (error) {
+      const { code, message } = error as ServerError
+      if (!isDiskFull(error)) this.#log.write({ level: 'fatal', code, message })
+      return error as ServerError
+    }
   }
 
   /** @returns the error if the restart failed for a reason other than a full disk */
@@ -344,7 +367,7 @@ export class DiskFullSupervisor implements RunningServer {
     }
   }
 
-  #report(level: 'info' | 'error', code: LogCode, message: string): void {
+  #report(level: 'info' | 'warn' | 'error', code: LogCode, message: string): void {
     this.#log.write({ level, code, message })
   }
 }

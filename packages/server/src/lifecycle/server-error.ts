@@ -41,7 +41,7 @@ export type ServerErrorCode =
   | 'RECOVERY_FAILED'
   /** RocksDB storage needs an optional package that cannot be loaded. The message gives the command that installs it. */
   | 'STORAGE_UNAVAILABLE'
-  /** A read or write of the RocksDB store failed. The server stops, unless the cause is a full disk. */
+  /** A read or write of the RocksDB store failed. The server stops, unless the cause is a full disk or damage that it can repair. */
   | 'STORAGE_FAILED'
   /** The client port cannot be bound. */
   | 'CLIENT_PORT_UNAVAILABLE'

@@ -35,6 +35,7 @@ const groupCounterNames: ReadonlySet<string> = new Set([
   'outstanding_changes_removed',
 ])
 const oldestChangeName = 'quorate_history_oldest_change_age_seconds'
+const fileCheckName = 'quorate_file_check_timestamp_seconds'
 const stalledName = 'quorate_storage_compaction_stalled'
 
 export function figuresOf({ replica, meters, terms, config }: MeasuredReplica): ReplicaFigures {
@@ -67,6 +68,7 @@ export function figuresOf({ replica, meters, terms, config }: MeasuredReplica): 
       ...(storage?.mode === 'rocksdb' && { quorate_storage_budget_bytes: storage.cacheBytes }),
       ...store?.gauges,
       ...historyGaugesOf(replica),
+      [fileCheckName]: Math.floor(meters.filesCheckedAtMs / 1_000),
     },
     slowSyncCount: meters.slowSyncCount,
     syncTime: meters.syncTime.view(),
@@ -116,6 +118,11 @@ export function addFigures(a: ReplicaFigures, b: ReplicaFigures): ReplicaFigures
   const gauges = addByName(a.gauges, b.gauges)
   for (const name of [stalledName, oldestChangeName])
     if (name in gauges) gauges[name] = Math.max(a.gauges[name] ?? 0, b.gauges[name] ?? 0)
+  if (fileCheckName in gauges)
+    gauges[fileCheckName] = Math.min(
+      a.gauges[fileCheckName] ?? Infinity,
+      b.gauges[fileCheckName] ?? Infinity,
+    )
   return {
     counters: addByName(a.counters, b.counters),
     gauges,

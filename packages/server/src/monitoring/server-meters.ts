@@ -7,6 +7,8 @@ export class ServerMeters {
   readonly startedAtMs: number
   /** The duration of recovery, from the first disk access to the loaded tree. */
   recoveryMs = 0
+  /** The wall-clock time at which the background check last completed a pass without damage; 0 before that. */
+  filesCheckedAtMs = 0
   /** The duration of each fsync of the log, in milliseconds. */
   readonly syncTime: Summary = new Summary()
   /** The same fsyncs, by duration. */

@@ -68,4 +68,5 @@ export type GroupReport =
 /** A `ServerError` in a form that can cross threads. */
 export interface GroupFailure extends Pick<ServerError, 'code' | 'exitCode' | 'message'> {
   readonly isDiskFull: boolean
+  readonly hasMetDamage?: boolean
 }

@@ -13,6 +13,7 @@ import type { EnsembleParts, ServerDriver, ServerReplicaParts } from '@quorate/r
 import { isDiskFull } from '../disk/disk-full.ts'
 import { TermRecord } from '../ensemble/term-record.ts'
 import { monotonicMs, Ticker } from '../event-loop/timers.ts'
+import { hasMetDamage } from '../lifecycle/damage-restarts.ts'
 import { runningFailure, ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf, tickerIntervalMs } from '../lifecycle/server-options.ts'
 import { RateLimitedLog } from '../logging/rate-limited-log.ts'
@@ -186,7 +187,7 @@ export class GroupServer {
       this.#isRecovered = true
       this.#meters.recoveryMs = Math.round(performance.now() - startedAtMs)
       this.#reports.recovered(config.dataDir, { lastZxid: replica.lastZxid })
-      this.#files.snapshots.purger.start(replica.changeJournal)
+      this.#files.start(this.#driver)
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
         ticked: () => {
@@ -233,5 +234,14 @@ export class GroupServer {
 
 function failureOf(error: ServerError): GroupReport {
   const { code, exitCode, message } = error
-  return { type: 'failed', failure: { code, exitCode, message, isDiskFull: isDiskFull(error) } }
+  return {
+    type: 'failed',
+    failure: {
+      code,
+      exitCode,
+      message,
+      isDiskFull: isDiskFull(error),
+      hasMetDamage: hasMetDamage(error),
+    },
+  }
 }

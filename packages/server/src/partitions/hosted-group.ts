@@ -1,4 +1,5 @@
 /** The server's handle on one running data group, on whichever thread. It relays the group's reports. */
+import { LogError } from '@quorate/log'
 import type { LiveConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { GroupId } from '@quorate/partition'
@@ -78,8 +79,9 @@ export abstract class HostedGroup {
     this.#host.log.write({ ...line, message, fields: { ...line.fields, group } })
   }
 
-  #errorOf({ code, exitCode, message, isDiskFull }: GroupFailure): ServerError {
-    const cause = isDiskFull ? Object.assign(new Error(message), { code: 'ENOSPC' }) : undefined
+  #errorOf({ code, exitCode, message, isDiskFull, hasMetDamage }: GroupFailure): ServerError {
+    const damage = hasMetDamage === true ? new LogError('DATA_DAMAGED', message) : undefined
+    const cause = isDiskFull ? Object.assign(new Error(message), { code: 'ENOSPC' }) : damage
     return new ServerError(code, exitCode, `Group ${this.#group}: ${message}`, { cause })
   }
 }

@@ -107,7 +107,11 @@ export function writeEngineMarker(
   done: Done,
 ): void {
   const path = `${versionDirectory(dataDir)}/currentEpoch`
-  writeFileAtomically(disk, path, Buffer.from(`quorate/1 ${marker}\n`), done)
+  writeFileAtomically(disk, path, Buffer.from(engineMarkerText(marker)), done)
+}
+
+export function engineMarkerText(marker: EngineMarker): string {
+  return `quorate/1 ${marker}\n`
 }
 
 /** The zxid of the state that an unfinished restore is installing. */

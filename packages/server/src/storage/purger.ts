@@ -10,6 +10,8 @@ import { isStoredMode } from './tree-stores.ts'
 const sizeCheckIntervalMs = 5_000
 
 export class Purger {
+  /** While the data is damaged, an old file may be the last good copy. */
+  isDamaged: () => boolean = () => false
   readonly #disk: Disk
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
@@ -111,6 +113,7 @@ export class Purger {
 
   /** One at a time and in order, so that the remaining log never has a gap. */
   #remove(files: readonly DataFile[], index: number): void {
+    if (this.isDamaged()) return this.#ended(undefined)
     if (index < files.length)
       return inBackground(this.#disk, ['remove', files[index]!.path], (error) =>
         error === undefined || isMissing(error)

@@ -4,6 +4,7 @@ import type { LogCode } from '@quorate/consensus'
 import type { Disk } from '@quorate/log'
 import { whenDiskIdle } from '@quorate/log/internal'
 import type { DiskStorage, ServerReplica } from '@quorate/replica'
+import { BackgroundFiles } from '../disk/background-files.ts'
 import { isDiskFull } from '../disk/disk-full.ts'
 import type { SyncMode } from '../disk/sync-mode.ts'
 import { storageOf } from '../lifecycle/server-options.ts'
@@ -11,7 +12,8 @@ import type { LogSink } from '../logging/server-log.ts'
 import type { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
-import type { ReplicaDriverOptions } from '../replica-driver.ts'
+import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
+import { FileCheck } from './file-check/file-check.ts'
 import { freeSpaceProbe, removeJournals } from './journal-space.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
@@ -37,15 +39,19 @@ export class ReplicaFiles {
   readonly snapshots: SnapshotKeeper
   /** For the replica. */
   readonly storage: DiskStorage
+  readonly #parts: ReplicaFilesOptions
+  readonly #marker: LogMarkerWriter
+  #check: FileCheck | undefined
 
   /** @throws ServerError STORAGE_UNAVAILABLE */
   constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
     this.snapshots = new SnapshotKeeper(parts)
-    const marker = new LogMarkerWriter(this.snapshots.disk, config)
+    this.#parts = parts
+    this.#marker = new LogMarkerWriter(this.snapshots.disk, config)
     this.disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
-      onFileChanged: (path) => marker.fileChanged(path),
+      onFileChanged: (path) => this.#marker.fileChanged(path),
       onDirectRefused: (path) => reports.directRefused(path),
       chooseSyncMode: parts.chooseSyncMode,
       onSynced: parts.synced,
@@ -85,6 +91,25 @@ export class ReplicaFiles {
     }
   }
 
+  /** Starts the purges and the background check. Call this when the replica has loaded its data. */
+  start(driver: ReplicaDriver): void {
+    const { snapshots } = this
+    const { upkeep, changeJournal } = driver.replica
+    const { machine, isDiskless = false } = this.#parts
+    snapshots.purger.isDamaged = () => driver.replica.damage !== undefined
+    snapshots.purger.start(changeJournal)
+    const hasRealFiles =
+      snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
+    if (upkeep === undefined || isDiskless || !hasRealFiles) return
+    this.#check = new FileCheck({
+      ...this.#parts,
+      driver,
+      upkeep,
+      snapshots,
+      fileChanged: (path) => this.#marker.fileChanged(path),
+    })
+  }
+
   /** Call this after the configuration has been changed in place. */
   reloaded({ history }: ServerConfig, replica: ServerReplica): void {
     if (history !== undefined) replica.changeJournal?.setRetention(history)
@@ -93,6 +118,7 @@ export class ReplicaFiles {
 
   /** Call this after the replica has stopped or failed. It resolves when the files no longer change. */
   async close(replica: ServerReplica): Promise<void> {
+    await this.#check?.stop()
     await new Promise<void>((resolve) => replica.whenLogIdle(resolve))
     await new Promise<void>((resolve) => whenDiskIdle(this.snapshots.disk, resolve))
     await this.stores?.files.close()

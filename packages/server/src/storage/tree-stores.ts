@@ -1,6 +1,7 @@
 /** Decides from the configuration and the data directory whether a server needs a key-value store, and with which budget. */
 import type { ServerConfig } from '@quorate/config'
-import { type Disk, isStoredDirectory } from '@quorate/log'
+import { type Disk, isStoredDirectory, versionDirectory } from '@quorate/log'
+import { readRepairNote } from '@quorate/log/internal'
 import type { StoreOptions } from '@quorate/replica'
 import type { StoreDirectory } from '@quorate/tree'
 import { descriptorSharesOf } from '../network/descriptor-shares.ts'
@@ -68,6 +69,7 @@ export function treeStoresOf(
       dataDir,
       budgetBytes,
       openFilesMax: descriptorSharesOf(config).storeFilesMax,
+      repairNumber: () => readRepairNote(disk, versionDirectory(dataDir))?.number,
     })
   const migratesToMemory = !isStoredMode(config)
   if (!migratesToMemory || hasMarkers(disk, config.dataDir)) files.checkAvailable()

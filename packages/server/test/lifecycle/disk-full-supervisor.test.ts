@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { constants } from 'node:os'
 import { it } from 'node:test'
 import { resolveConfig } from '@quorate/config'
-import { MemoryDisk } from '@quorate/log'
-import { ExitCode, ServerError } from '../../src/lifecycle/server-error.ts'
+import { LogError, MemoryDisk } from '@quorate/log'
+import { ExitCode, runningFailure, ServerError } from '../../src/lifecycle/server-error.ts'
 import {
   DiskFullSupervisor,
   type SupervisorOptions,
@@ -199,3 +199,20 @@ for (const line of ['quorate.storage=rocksdb', 'quorate.storage=memory'])
     assert.deepEqual(starts, [[false, 7], ...diskless, [false, 7]])
     assert.equal(log.lines[0].code, 'DISK_FULL')
   })
+
+it('damage leads to three restarts at most, and other failures to none', async () => {
+  const denied = Object.assign(new Error('denied'), { code: 'EACCES' })
+  const unwritten = Object.assign(new Error('fsync'), { code: 'EIO' })
+  for (const [cause, startCount] of [
+    [new LogError('LOG_DAMAGED', 'found by a reload'), 4],
+    [new LogError('STORE_FAILED', 'corruption'), 4],
+    [new LogError('STORE_FAILED', 'cannot open', { cause: denied }), 1],
+    [new LogError('LOG_FAILED', 'cannot write', { cause: unwritten }), 1],
+    [unwritten, 1],
+  ] as const) {
+    const failure = runningFailure(cause, true)
+    let starts = 0
+    const server = await start({ begin: async () => fakeServer(failure, ++starts) })
+    assert.deepEqual([await server.failure, starts], [failure, startCount])
+  }
+})

@@ -43,3 +43,10 @@ test('a purge passes over a file that was removed after it was listed', () => {
   purge.disk.finish()
   assert.deepEqual([purge.codes, purge.files.list(directory).length], [['PURGED'], 6])
 })
+
+test('nothing is purged while the data is damaged', () => {
+  using purge = startedPurge()
+  purge.purger.isDamaged = () => true
+  purge.disk.finish()
+  assert.deepEqual([purge.codes, purge.files.list(directory).length], [[], 10])
+})

@@ -165,6 +165,11 @@ export const quorateMetrics: MetricGroup = {
       (reading) => reading.figure('serving_without_disk'),
     ),
     gauge(
+      'quorate_file_check_timestamp_seconds',
+      'When the background check last completed a pass over the data files without finding damage, in seconds since 1970. It is 0 before the first pass. With partitions, the earliest of all groups.',
+      (reading) => reading.figure('quorate_file_check_timestamp_seconds'),
+    ),
+    gauge(
       'quorate_nodes_near_limit',
       'Values and child lists at 80% of `jute.maxbuffer` or more, up to 64 in each group. The log event `NODE_NEAR_LIMIT` names them. A node counts from its first write after the server started.',
       (reading) => reading.figure('quorate_nodes_near_limit'),

@@ -11,6 +11,7 @@ import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { EngineFiles } from '../engine-files.ts'
+import type { FileUpkeep } from './file-upkeep.ts'
 import { HistoryRepair } from './history-repair.ts'
 import { MarkKeeper } from './mark-keeper.ts'
 import { examine, isDamage, leaderLacks, withWaysOut } from './verdict.ts'
@@ -21,6 +22,7 @@ export class HistoryGuard {
   readonly repair: HistoryRepair
   readonly #options: DiskHistoryOptions
   readonly #directory: string
+  readonly #upkeep: FileUpkeep
   readonly #unlessFailed: (next: () => void) => Done
   #found: DurableMark | undefined
   /** A leader has asked for the truncation of committed transactions. It sends a snapshot instead, so that the files can be kept. */
@@ -30,10 +32,12 @@ export class HistoryGuard {
   constructor(
     options: DiskHistoryOptions,
     directories: HistoryDirectories,
+    upkeep: FileUpkeep,
     unlessFailed: (next: () => void) => Done,
   ) {
     this.#options = options
     this.#directory = directories.dataDirectory
+    this.#upkeep = upkeep
     this.#unlessFailed = unlessFailed
     this.files = new EngineFiles(
       options,
@@ -117,7 +121,9 @@ export class HistoryGuard {
   }
 
   #writeEngineFile(steps: readonly Step[], written: () => void): void {
+    this.#upkeep.changeStarted()
     const stored = this.#unlessFailed(() => {
+      this.#upkeep.changeEnded()
       this.mark.epochsStored(this.files.marked)
       written()
     })

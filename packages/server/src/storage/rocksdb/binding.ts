@@ -34,6 +34,7 @@ export interface NativeDatabase extends NativeReader {
   readonly store: unknown
   /** Reads the values too, but does not return them. */
   getKeys(options: {
+    readonly start?: Uint8Array
     readonly readaheadSize: number
     readonly asyncIO: boolean
   }): Iterable<Uint8Array>

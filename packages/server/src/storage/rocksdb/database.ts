@@ -13,6 +13,8 @@ export interface DatabaseOptions {
   readonly isReadOnly: boolean
   /** The table files to keep open. Default: the binding's, which is at least 1,024. */
   readonly openFilesMax?: number | undefined
+  /** Whether it uses the block cache of the process. Default true. */
+  readonly isCached?: boolean
 }
 
 /** The binding's own encoders accept only a `Buffer`, and would store any other array as text. */
@@ -53,6 +55,7 @@ export function createDatabase(path: string, options: DatabaseOptions): NativeDa
       encoding: 'binary',
       keyEncoder,
       readOnly: options.isReadOnly,
+      noBlockCache: options.isCached === false,
       // The transaction log is the only write-ahead log.
       disableWAL: true,
       writeBufferSize: options.writeBufferBytes,

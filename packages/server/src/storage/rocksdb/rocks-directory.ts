@@ -22,6 +22,8 @@ export interface RocksDirectoryOptions {
   readonly openFilesMax?: number | undefined
   /** Whether no file may change, as for a tool that inspects a stopped server. Default false. */
   readonly isReadOnly?: boolean | undefined
+  /** The number of the repair in progress, if any. A store that a repair replaces is kept. */
+  readonly repairNumber?: (() => number | undefined) | undefined
 }
 
 export class RocksDirectory implements StoreDirectory {
@@ -31,6 +33,7 @@ export class RocksDirectory implements StoreDirectory {
   readonly #shares: MemoryShares
   readonly #isReadOnly: boolean
   readonly #openFilesMax: number | undefined
+  readonly #repairNumber: RocksDirectoryOptions['repairNumber']
   readonly #openStoreByNumber = new Map<number, RocksStore>()
   /** The stores whose files are arriving. */
   readonly #importByNumber = new Map<number, ImportedFiles>()
@@ -38,7 +41,14 @@ export class RocksDirectory implements StoreDirectory {
   readonly #operations = new Set<Promise<void>>()
   #isTrashEmptied = false
 
-  constructor({ dataDir, budgetBytes, openFilesMax, isReadOnly = false }: RocksDirectoryOptions) {
+  constructor({
+    dataDir,
+    budgetBytes,
+    openFilesMax,
+    isReadOnly = false,
+    repairNumber,
+  }: RocksDirectoryOptions) {
+    this.#repairNumber = repairNumber
     this.#files = new StoreFiles(dataDir)
     this.#shares = memorySharesOf(budgetBytes ?? defaultBudgetBytes)
     this.#isReadOnly = isReadOnly
@@ -122,6 +132,9 @@ export class RocksDirectory implements StoreDirectory {
       await this.#files.markComplete(number)
       if (!created.isOpen) throw new Error('The new store is closed.')
       if (previous !== undefined) this.#openStoreByNumber.get(previous)?.close()
+      const repair = this.#repairNumber?.()
+      if (previous !== undefined && repair !== undefined)
+        this.#files.setAside({ store: previous, repair })
       this.#files.removeStores(this.#usedNumbers())
     })
   }

@@ -7,6 +7,7 @@
  *         checkpoint.1000a3f/   a copy of it at this zxid, whose table files are hard links
  *       tree.3/                 a store that is still being filled
  *       tree.3.new              its marker, which is durable before the directory is created
+ *       damaged.1/              the store that the last repair replaced, with the number of that repair
  *       trash.5c1e…/            renamed in order to be removed, not yet complete, or being sent to another server
  */
 import { randomUUID } from 'node:crypto'
@@ -63,8 +64,17 @@ export class StoreFiles {
 
   /** The number of the current store. */
   current(): number | undefined {
-    const names = namesIn(this.#root)
-    return storeNumbers(names).find((number) => !names.includes(`tree.${number}.new`))
+    return currentOf(namesIn(this.#root))
+  }
+
+  /** Like {@link current}, without blocking. It returns 0 if there is no store. */
+  async findCurrent(): Promise<number> {
+    try {
+      return currentOf(await inPoolShare(() => readdir(this.#root))) ?? 0
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
+      throw error
+    }
   }
 
   databasePath(store: number): string {
@@ -107,6 +117,15 @@ export class StoreFiles {
     }
     for (const store of numbersIn(names, /^tree\.(\d+)\.new$/, 10))
       if (!kept.has(store)) rmSync(`${this.#path(store)}.new`)
+  }
+
+  /** Keeps a closed store in place of the one from an earlier repair. A repair that is repeated keeps its first. */
+  setAside({ store, repair }: { readonly store: number; readonly repair: number }): void {
+    const kept = numbersIn(namesIn(this.#root), /^damaged\.(\d+)$/, 10)
+    if (kept.includes(repair) || !existsSync(this.#path(store))) return
+    for (const older of kept) this.discard(`${this.#root}/damaged.${older}`)
+    releaseDatabase(this.databasePath(store))
+    renameSync(this.#path(store), `${this.#root}/damaged.${repair}`)
   }
 
   /** Removes what a crash left. No checkpoint may be in progress. */
@@ -210,6 +229,10 @@ function namesIn(directory: string): string[] {
     if (code === 'ENOENT' || code === 'ENOTDIR') return []
     throw error
   }
+}
+
+function currentOf(names: readonly string[]): number | undefined {
+  return storeNumbers(names).find((number) => !names.includes(`tree.${number}.new`))
 }
 
 function storeNumbers(names: readonly string[]): number[] {

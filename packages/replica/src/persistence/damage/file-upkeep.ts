@@ -1,0 +1,93 @@
+/**
+ * What the background check needs of a running history: what its files must contain, and safe ways to replace them.
+ *
+ * 1. While the revision stays the same, the log only grows or is purged, and the engine's files do not change.
+ * 2. A change is refused unless the revision is still the one at which the damage was found.
+ * 3. Files are set aside one at a time, in one chain of background calls. A reload or an installation waits for that chain.
+ */
+import type { HardState } from '@quorate/consensus'
+import {
+  type Done,
+  inSteps,
+  LogError,
+  requestStoreCheck,
+  type Step,
+  writeFileAtomically,
+} from '@quorate/log'
+import { setAside } from '@quorate/log/internal'
+import type { Zxid } from '@quorate/protocol'
+import type { DiskHistoryOptions } from '../disk-history-options.ts'
+import type { HistoryLogOptions } from '../history-log-reader.ts'
+
+export interface KeptHistory {
+  readonly lastZxid: Zxid
+  readonly durableZxid: Zxid
+  readonly currentEpoch: number
+  readonly acceptedEpoch: number
+  readonly hardState: HardState | undefined
+  readonly backgroundFiles: HistoryLogOptions
+  readonly repair: { count: number }
+  roll(): void
+  requestCheckpoint(): boolean
+}
+
+export class FileUpkeep {
+  readonly history: KeptHistory
+  readonly #options: DiskHistoryOptions
+  readonly #fail: (error: Error) => void
+  #startedCount = 0
+  #endedCount = 0
+
+  constructor(options: DiskHistoryOptions, history: KeptHistory, fail: (error: Error) => void) {
+    this.#fail = fail
+    this.#options = options
+    this.history = history
+  }
+
+  /** Undefined while the history is changing its files. */
+  get revision(): number | undefined {
+    return this.#startedCount === this.#endedCount ? this.#endedCount : undefined
+  }
+
+  get hasEpochFiles(): boolean {
+    return this.#options.keepsEpochFiles !== false
+  }
+
+  changeStarted(): void {
+    this.#startedCount++
+  }
+
+  changeEnded(): void {
+    this.#endedCount++
+  }
+
+  /** Replaces one of the engine's files. The engine's own writes wait for the same queue. */
+  rewrite(revision: number, path: string, bytes: Uint8Array, done: Done): void {
+    this.#options.membershipWrites.add((next) => {
+      if (revision !== this.revision) return next(outdated())
+      writeFileAtomically(this.history.backgroundFiles.disk, path, bytes, next)
+    }, done)
+  }
+
+  /** Fails the history as a failed read of the store does, so that the next start restores a checkpoint. */
+  failStore(reason: string): void {
+    requestStoreCheck({ ...this.#options, store: this.#options.store! })
+    this.#fail(new LogError('STORE_FAILED', reason))
+  }
+
+  /** Counts one repair, and sets these files aside in the given order. */
+  setAside(revision: number, names: readonly string[], done: Done): void {
+    if (revision !== this.revision) return done(outdated())
+    const { backgroundFiles: files, repair } = this.history
+    const number = ++repair.count
+    const stepFor =
+      (chosen?: string): Step =>
+      (next) =>
+        setAside(files.disk, files, { number, isChosen: (name) => name === chosen }, next)
+    inSteps(names.length === 0 ? [stepFor()] : names.map(stepFor), done)
+  }
+}
+
+function outdated(): Error {
+  return new Error('the files have changed since they were checked')
+}

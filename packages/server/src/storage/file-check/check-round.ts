@@ -1,0 +1,226 @@
+/**
+ * One round of the background check: it reads what a restart would need, and replaces what is damaged.
+ *
+ * 1. A finding counts only if the replica serves, its history has the same revision, and no purge has passed the snapshot in question.
+ * 2. Nothing is set aside before a durable snapshot or checkpoint covers it, so a crash at any point loses nothing.
+ * 3. Older logs go with a damaged one, oldest first, because a gap at the end of an epoch may be undetectable. To the change journal,
+ *    backups and learners, that looks like a purge.
+ */
+import { basename } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import type { LogCode } from '@quorate/consensus'
+import { type DataFile, listLogs, listSnapshots, type SnapshotFile } from '@quorate/log'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import type { FileUpkeep } from '@quorate/replica/internal'
+import { callInBackground, readInBackground, replyOf } from '../../disk/background-files.ts'
+import type { LogSink } from '../../logging/server-log.ts'
+import type { ReplicaDriver } from '../../replica-driver.ts'
+import type { SnapshotKeeper } from '../snapshot-keeper.ts'
+import type { CheckPacer } from './check-pacer.ts'
+import { type Finding, reasonOf } from './finding.ts'
+import { scanLog } from './log-scan.ts'
+import { scanEngineFiles, scanMarker } from './small-files.ts'
+import { scanSnapshot } from './snapshot-scan.ts'
+import type { StoreScan } from './store-scan.ts'
+
+export interface RoundParts {
+  readonly driver: ReplicaDriver
+  readonly upkeep: FileUpkeep
+  readonly snapshots: SnapshotKeeper
+  readonly log: LogSink<LogCode>
+  readonly pacer: CheckPacer
+  readonly signal: AbortSignal
+  /** Undefined if the tree is in memory. */
+  readonly store: StoreScan | undefined
+  readonly fileChanged: (path: string) => void
+}
+
+const pollIntervalMs = 20
+/** A store keeps no more. */
+const checkpointCountMax = 2
+
+export class CheckRound {
+  readonly #parts: RoundParts
+  readonly #history: FileUpkeep['history']
+  readonly #revision: number
+
+  constructor(parts: RoundParts) {
+    this.#parts = parts
+    this.#history = parts.upkeep.history
+    this.#revision = parts.upkeep.revision ?? -1
+  }
+
+  /** Whether the tree holds committed state, and the files are still those of the round's start. */
+  get isValid(): boolean {
+    const { driver, upkeep, signal } = this.#parts
+    const isInTerm = driver.isServing && driver.replica.state !== 'read-only'
+    return isInTerm && !signal.aborted && upkeep.revision === this.#revision
+  }
+
+  /** @returns whether a pass over all files has ended, and left no damage */
+  async run(): Promise<boolean> {
+    const { upkeep, pacer, store } = this.#parts
+    this.#requireValid()
+    const small = await scanEngineFiles(upkeep, pacer)
+    const [base] = await this.#listSnapshots()
+    const inBase = await this.#scanBase(base)
+    const inLog = base && (await this.#scanLog(base.zxid))
+    const [marker] = await this.#listSnapshots()
+    const isStoreRead = pacer.isStoreDue || (inBase ?? inLog) !== undefined
+    const stored = isStoreRead ? await store?.next(marker?.zxid) : undefined
+    const listed = await this.#listSnapshots()
+    const isPurged = base !== undefined && !listed.some(({ name }) => name === base.name)
+    const inCheckpoint = listed[0]?.name === marker?.name ? stored?.checkpoint : undefined
+    const large = [...(isPurged ? [] : [inBase, inLog]), inCheckpoint].filter((one) => !!one)
+    const findings = [...small, ...large, stored?.store].filter((one) => !!one)
+    this.#requireValid()
+    if (findings.length === 0) return store === undefined || (isStoreRead && store.isComplete)
+
+    this.#reportDamaged(findings)
+    const { disk, dataDirectory, logDirectory } = this.#history.backgroundFiles
+    for (const directory of [dataDirectory, logDirectory])
+      await callInBackground(disk, ['makeDirectory', directory])
+    for (const { file, text } of small)
+      await replyOf((done) => upkeep.rewrite(this.#revision, file, Buffer.from(text), done))
+    if (stored?.store !== undefined) await this.#replaceStore(stored.store, listed)
+    else {
+      const damaged = [inBase && base, inCheckpoint && marker].filter((one) => !!one)
+      const isLogLost = base === undefined || (!isPurged && inLog !== undefined)
+      await this.#setAside(large.length === 0 ? [] : await this.#supersede(damaged, isLogLost))
+      this.#reportReplaced(findings)
+    }
+    return false
+  }
+
+  async #scanBase(base: SnapshotFile | undefined): Promise<Finding | undefined> {
+    const { pacer, store } = this.#parts
+    if (base !== undefined) return await (store ? scanMarker : scanSnapshot)(base, pacer)
+    return { file: this.#history.backgroundFiles.dataDirectory, reason: 'there is no snapshot' }
+  }
+
+  async #scanLog(after: Zxid): Promise<Finding | undefined> {
+    const { durableZxid: upTo, backgroundFiles } = this.#history
+    const { logDirectory: directory, expectedZxids = [], disk } = backgroundFiles
+    const logs = await this.#listLogs()
+    // A start refuses a missing folder even if it needs no log.
+    const folder = await callInBackground(disk, ['size', directory]).catch(reasonOf)
+    if (typeof folder === 'string') return { file: directory, reason: folder }
+    return await scanLog({ directory, logs, after, upTo, expectedZxids }, this.#parts.pacer)
+  }
+
+  /** Saves the tree. @returns the files that must no longer be read */
+  async #supersede(damaged: readonly DataFile[], isLogLost: boolean): Promise<DataFile[]> {
+    const { driver, store } = this.#parts
+    this.#requireValid()
+    driver.enter(() => this.#history.roll())
+    // The open log may hold transactions that the tree has yet to apply.
+    const { lastZxid } = this.#history
+    await this.#until(() => driver.replica.lastZxid >= lastZxid)
+    const saved = await (store ? this.#takeCheckpoint(lastZxid) : this.#takeSnapshot())
+    assertInvariant(saved.zxid >= lastZxid, 'the saved tree covers the rolled log', saved.zxid)
+    const finding = await this.#scanBase(saved)
+    if (finding !== undefined) throw new Error(`${finding.file} is new, but ${finding.reason}`)
+    const replaced = damaged.filter(({ name }) => name !== saved.name)
+    if (!isLogLost) return replaced
+    return [
+      ...(await this.#listLogs()).filter(({ zxid }) => zxid <= lastZxid),
+      ...(await this.#listSnapshots()).filter(({ zxid }) => zxid < lastZxid).toReversed(),
+      ...replaced,
+    ]
+  }
+
+  async #takeSnapshot(): Promise<SnapshotFile> {
+    const { driver, snapshots } = this.#parts
+    const outcomes: SnapshotKeeper['last'][] = []
+    driver.enter(() =>
+      driver.replica.requestSnapshot((zxid) =>
+        outcomes.push(zxid === undefined ? undefined : snapshots.last),
+      ),
+    )
+    await this.#until(() => outcomes.length > 0)
+    const { path = '', error } = outcomes[0] ?? {}
+    if (error !== undefined) throw error
+    const saved = (await this.#listSnapshots()).find(({ name }) => name === basename(path))
+    if (saved === undefined) throw new Error('the new snapshot was abandoned')
+    return saved
+  }
+
+  /** The first checkpoint to end may be an older one that was in flight. */
+  async #takeCheckpoint(zxidMin: Zxid): Promise<SnapshotFile> {
+    const { replica } = this.#parts.driver
+    for (;;) {
+      const count = replica.storeStatus()?.checkpointCount
+      this.#history.requestCheckpoint()
+      replica.requestTurnEnd()
+      await this.#until(() => replica.storeStatus()?.checkpointCount !== count)
+      const [marker] = await this.#listSnapshots()
+      if (marker !== undefined && marker.zxid >= zxidMin) return marker
+    }
+  }
+
+  /** Memory holds only a part of the tree, so the replica has to load it again. Without a source for that, it serves what it can. */
+  async #replaceStore({ file, reason }: Finding, markers: readonly SnapshotFile[]): Promise<void> {
+    const { driver, store, upkeep } = this.#parts
+    for (const marker of markers.slice(0, checkpointCountMax)) {
+      if ((await this.#scanBase(marker)) ?? (await this.#scanLog(marker.zxid))) break
+      if (!(await store!.isCheckpointIntact(marker.zxid))) continue
+      await this.#setAside([])
+      this.#requireValid()
+      return upkeep.failStore(`${file}: ${reason}`)
+    }
+    this.#requireValid()
+    if (driver.replica.repair(`${file}: ${reason}`)) return
+    this.#parts.pacer.postponeStore()
+    throw new Error(
+      `neither a checkpoint nor a quorum of peers can replace ${file}. Export the data that is still readable, or restore a backup`,
+    )
+  }
+
+  async #setAside(files: readonly DataFile[]): Promise<void> {
+    this.#requireValid()
+    const names = files.map(({ name }) => name)
+    await replyOf((done) => this.#parts.upkeep.setAside(this.#revision, names, done))
+    for (const { path } of files) this.#parts.fileChanged(path)
+  }
+
+  #reportDamaged(findings: readonly Finding[]): void {
+    this.#parts.log.write({
+      level: 'error',
+      code: 'FILE_DAMAGED',
+      message: `The background check found damage. ${findings.map(({ file, reason }) => `${file}: ${reason}.`).join(' ')} Keep the server running while it repairs this, and check the disk.`,
+      fields: { files: findings.map(({ file }) => file) },
+    })
+  }
+
+  #reportReplaced(findings: readonly Finding[]): void {
+    const { repairCount } = this.#parts.driver.replica
+    const files = findings.map(({ file }) => file)
+    const advice =
+      repairCount > 1 ? ` After ${repairCount} repairs, the disk is probably failing.` : ''
+    this.#parts.log.write({
+      level: repairCount > 1 ? 'warn' : 'info',
+      code: 'FILE_REPLACED',
+      message: `Replaced the damaged data in ${files.join(', ')}. No write was lost.${advice}`,
+      fields: { files, repairCount },
+    })
+  }
+
+  #listSnapshots(): Promise<readonly SnapshotFile[]> {
+    const { disk, dataDirectory } = this.#history.backgroundFiles
+    return readInBackground(disk, (view) => listSnapshots(view, dataDirectory))
+  }
+
+  #listLogs(): Promise<readonly DataFile[]> {
+    const { disk, logDirectory } = this.#history.backgroundFiles
+    return readInBackground(disk, (view) => listLogs(view, logDirectory))
+  }
+
+  async #until(isReached: () => boolean): Promise<void> {
+    while (this.isValid && !isReached()) await setTimeout(pollIntervalMs)
+    this.#requireValid()
+  }
+
+  #requireValid(): void {
+    if (!this.isValid) throw new Error('the replica has left its term')
+  }
+}
