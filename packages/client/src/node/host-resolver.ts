@@ -5,9 +5,11 @@
  * 2. The last answer is used if the lookup fails or is slow. That includes "no such name", which a name server that has lost its records
  *    also reports. A late answer is kept for the next request.
  * 3. Equal requests share one lookup. An unanswered lookup occupies a thread of the pool that fsync uses too, for many seconds.
+ * 4. A name that stays unknown has been withdrawn, and its address may be another host's. It is forgotten soon if other names of its
+ *    domain resolve, and otherwise after a day. Other failures never expire an answer.
  */
 import dns, { type LookupAddress } from 'node:dns'
-import type { LookupFunction } from 'node:net'
+import { isIP, type LookupFunction } from 'node:net'
 
 /** The forward and reverse DNS lookups that host name verification needs. Both reject if there is no answer. */
 export interface NameService {
@@ -19,6 +21,17 @@ export interface NameService {
 const unreachableAfterMs = 250
 /** The limit on remembered answers of each kind. The one that was confirmed longest ago is dropped first. */
 export const answersMax = 1_024
+const withdrawnAfterMs = 30_000
+const withdrawnAfterMsMax = 86_400_000
+/** One name that resolves does not show a working name service, because a host's own name is often in its hosts file. */
+const witnessesMin = 2
+
+interface Known<Answer> {
+  readonly answer: Answer
+  readonly atMs: number
+  /** When the name service first reported "no such name" after this answer. */
+  unknownSinceMs?: number
+}
 
 interface Lookup<Answer> {
   readonly answer: Promise<Answer>
@@ -27,18 +40,24 @@ interface Lookup<Answer> {
 }
 
 class LastAnswers<Answer> {
-  readonly #answerByHost = new Map<string, Answer>()
+  readonly #answerByHost = new Map<string, Known<Answer>>()
   readonly #lookupByQuestion = new Map<string, Lookup<Answer>>()
 
   async get(host: string, ask: () => Promise<Answer>, question: string = host): Promise<Answer> {
     const lookup = this.#lookupByQuestion.get(question) ?? this.#start(host, ask, question)
     await lookup.waited
-    return this.#answerByHost.get(host) ?? (await lookup.answer)
+    return this.#answerByHost.get(host)?.answer ?? (await lookup.answer)
   }
 
   #start(host: string, ask: () => Promise<Answer>, question: string): Lookup<Answer> {
     const answer = ask()
-      .then((found) => this.#remember(host, found))
+      .then(
+        (found) => this.#remember(host, found),
+        (error: unknown) => {
+          if ((error as NodeJS.ErrnoException).code === 'ENOTFOUND') this.#forgetIfWithdrawn(host)
+          throw error
+        },
+      )
       .finally(() => this.#lookupByQuestion.delete(question))
     const waited = new Promise<void>((resolve) => {
       // `setImmediate` lets a DNS answer that arrived during a pause of this process be handled before the timeout.
@@ -50,13 +69,32 @@ class LastAnswers<Answer> {
     return { answer, waited }
   }
 
+  #forgetIfWithdrawn(host: string): void {
+    const known = this.#answerByHost.get(host)
+    if (known === undefined || isIP(host) !== 0) return
+    const sinceMs = (known.unknownSinceMs ??= performance.now())
+    const witnesses = [...this.#answerByHost].filter(
+      ([name, { atMs, unknownSinceMs }]) =>
+        atMs > sinceMs &&
+        unknownSinceMs === undefined &&
+        name !== 'localhost' &&
+        domainOf(name) === domainOf(host),
+    )
+    const limitMs = witnesses.length >= witnessesMin ? withdrawnAfterMs : withdrawnAfterMsMax
+    if (performance.now() - sinceMs >= limitMs) this.#answerByHost.delete(host)
+  }
+
   #remember(host: string, answer: Answer): Answer {
     this.#answerByHost.delete(host)
-    this.#answerByHost.set(host, answer)
+    this.#answerByHost.set(host, { answer, atMs: performance.now() })
     if (this.#answerByHost.size > answersMax)
       this.#answerByHost.delete(this.#answerByHost.keys().next().value!)
     return answer
   }
+}
+
+function domainOf(name: string): string {
+  return name.replace(/^[^.]*/, '')
 }
 
 export class HostResolver implements NameService {

@@ -9,7 +9,8 @@ function scripted() {
   const resolver = new HostResolver((_name, _options, answer) => {
     state.askedCount++
     state.late = (address) => answer(null, [{ address, family: 4 }])
-    if (state.reply.startsWith('E')) answer(new Error(state.reply), [])
+    if (state.reply.startsWith('E'))
+      answer(Object.assign(new Error(state.reply), { code: state.reply }), [])
     else if (state.reply !== 'hang') state.late(state.reply)
   })
   return { state, resolver }
@@ -63,3 +64,27 @@ it('uses the last name of an address when a reverse lookup fails', async (t) => 
   reverse.mock.mockImplementation(() => Promise.reject(new Error('EAI_AGAIN')))
   assert.equal(await resolver.nameOf('127.0.0.1'), 'zk1')
 })
+
+for (const [failure, others, elapsedMs, isKept] of [
+  ['ENOTFOUND', ['zk2', 'zk3'], 29_000, true],
+  ['ENOTFOUND', ['zk2', 'zk3'], 30_000, false],
+  ['ENOTFOUND', ['zk2', 'localhost', 'kdc.test'], 3_600_000, true],
+  ['ENOTFOUND', ['zk2'], 86_400_000, false],
+  ['EAI_AGAIN', ['zk2', 'zk3'], 86_400_000, true],
+] as const)
+  it(`${isKept ? 'keeps' : 'forgets'} an address after ${elapsedMs} ms of ${failure}, with answers for ${others.join(', ')}`, async (t) => {
+    let nowMs = 0
+    t.mock.method(performance, 'now', () => nowMs)
+    const { state, resolver } = scripted()
+    const resolves = (name: string, reply: string): Promise<boolean> => {
+      state.reply = reply
+      return resolver.addressesOf(name).then(
+        () => true,
+        () => false,
+      )
+    }
+    for (const reply of ['127.0.0.1', failure]) await resolves('zk1', reply)
+    nowMs += elapsedMs
+    for (const name of others) await resolves(name, '127.0.0.2')
+    assert.equal(await resolves('zk1', failure), isKept)
+  })
