@@ -313,3 +313,24 @@ describe('unusual values work', { concurrency: 2 }, () => {
     assert.match(data!['zoo.cfg']!, /^ensembleAuthName=a\\u2028b$/m)
   })
 })
+
+test('the NetworkPolicy opens the peer ports only to the pods of the release', async () => {
+  const labels = { 'app.kubernetes.io/name': 'quorate', 'app.kubernetes.io/instance': 'zk' }
+  const podSelector = { matchLabels: labels }
+  const ranges = [
+    [1, 2_887],
+    [2_890, 9_999],
+    [10_001, 65_535],
+  ].map(([port, endPort]) => ({ port, endPort }))
+  const clients = { ports: [{ port: 2_181 }, { port: 8_080 }, ...ranges] }
+  for (const allowClients of [true, false]) {
+    const objects = await objectsOf({
+      networkPolicy: { allowClients },
+      ports: { quorum: 2_888, election: 2_889 },
+      config: { observerMasterPort: 10_000 },
+    })
+    const policy = objects.find(({ kind }) => kind === 'NetworkPolicy') as { spec?: unknown }
+    const ingress = [{ from: [{ podSelector }] }, ...(allowClients ? [clients] : [])]
+    assert.deepEqual(policy.spec, { podSelector, policyTypes: ['Ingress'], ingress })
+  }
+})

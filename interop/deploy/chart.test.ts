@@ -25,7 +25,14 @@ after(async () => {
 describe('the objects of the chart', () => {
   const namespace = 'objects'
   const always = ['ConfigMap', 'Role', 'RoleBinding', 'Service', 'Service', 'ServiceAccount']
-  const standard = [...always, 'PodDisruptionBudget', 'Secret', 'Secret', 'StatefulSet']
+  const standard = [
+    ...always,
+    'NetworkPolicy',
+    'PodDisruptionBudget',
+    'Secret',
+    'Secret',
+    'StatefulSet',
+  ]
   const cases: Record<string, { values: object; kinds: readonly string[] }> = {
     defaults: { values: {}, kinds: standard },
     smallest: {
@@ -33,6 +40,7 @@ describe('the objects of the chart', () => {
         replicas: 1,
         voters: 1,
         antiAffinity: 'none',
+        networkPolicy: { enabled: false },
         podDisruptionBudget: { enabled: false },
         joinSecret: { existingSecret: 'own', key: 'key' },
       },

@@ -122,6 +122,12 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+networkPolicy:
+  # Lets only the pods of this release reach the quorum, election and observer master ports.
+  enabled: true
+  # Opens all other TCP ports to everyone. Policies add up, so set it to false if your own policies select the clients.
+  allowClients: true
+
 podDisruptionBudget:
   enabled: true
 

@@ -1,0 +1,39 @@
+{{- include "quorate.defaults" . -}}
+{{- if .Values.networkPolicy.enabled }}
+{{- $peerPorts := list (int .Values.ports.quorum) (int .Values.ports.election) }}
+{{- range $key := list "observerMasterPort" "zookeeper.observerMasterPort" }}
+  {{- with get $.Values.config $key | int }}{{ $peerPorts = append $peerPorts . }}{{ end }}
+{{- end }}
+{{- /* Helm sorts only strings, so the numbers get the same length. */}}
+{{- $ends := list "65536" }}
+{{- range $peerPorts }}{{ $ends = append $ends (printf "%05d" .) }}{{ end }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "quorate.metadata" (list . "") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "quorate.selector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "quorate.selector" . | nindent 14 }}
+    {{- if .Values.networkPolicy.allowClients }}
+    # The known ports are also listed singly, for network plugins that ignore endPort.
+    - ports:
+        {{- range include "quorate.clientPorts" . | fromYaml }}
+        - port: {{ . }}
+        {{- end }}
+        - port: {{ .Values.ports.admin }}
+        {{- $first := 1 }}
+        {{- range sortAlpha $ends }}
+        {{- if lt $first (atoi .) }}
+        - { port: {{ $first }}, endPort: {{ sub (atoi .) 1 }} }
+        {{- end }}
+        {{- $first = add1 (atoi .) }}
+        {{- end }}
+    {{- end }}
+{{- end }}
