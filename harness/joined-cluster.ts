@@ -29,6 +29,8 @@ export interface JoinedClusterOptions extends Omit<ServerOptions, 'dataDirectory
 export class JoinedCluster extends ServerGroup<ServerProcess> {
   /** In the order in which they were added. */
   readonly members: ServerProcess[] = []
+  /** What a member runs from its next start, instead of the program that it was added with. */
+  readonly programByMember: Map<ServerProcess, QuorateProgram> = new Map()
   readonly secretFile: string
   readonly #options: JoinedClusterOptions
 
@@ -61,7 +63,8 @@ export class JoinedCluster extends ServerGroup<ServerProcess> {
     }
     const kind: ServerKind = {
       name: program.name,
-      command: (_file, options) => program.commandLine(commandLine(), options),
+      command: (_file, options) =>
+        (this.programByMember.get(server) ?? program).commandLine(commandLine(), options),
     }
     const directory = join(this.directory, `server${this.members.length + 1}`)
     const server: ServerProcess = new ServerProcess(kind, { port }, { ...this.#options, directory })

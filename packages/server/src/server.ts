@@ -156,11 +156,11 @@ export class Server implements RunningServer {
       options.ensemble &&
       new Ensemble({
         config: options.ensemble,
-        peerTls: security.peerTls,
+        security,
         machine,
         log,
         unlimitedLog: options.log,
-        peerSasl: this.#security.peerSasl,
+        peerProof: options.peerProof,
         driver: () => this.#driver,
         diagnosis: this.#diagnosis,
         partitions: () => this.#partitions?.node,

@@ -1,5 +1,6 @@
 /** The replica of `quorate shadow`: a server's log, snapshots and tree behind one outgoing connection. It listens on no port. */
 import { randomInt } from 'node:crypto'
+import type { ProofGate } from '@quorate/cluster/internal'
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import {
   type Dialling,
@@ -17,6 +18,7 @@ import { LargeNodes } from '@quorate/replica/internal'
 import type { PeerAuthentication } from '@quorate/security/internal'
 import type { Tree } from '@quorate/tree'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
+import type { shadowGates } from './join/proof-credentials.ts'
 import { replicaOptionsOf, tickerIntervalMs, type TreeNotices } from './lifecycle/server-options.ts'
 import { openPeerSecurity, type ServerSecurity } from './lifecycle/server-security.ts'
 import type { LogSink } from './logging/server-log.ts'
@@ -33,6 +35,8 @@ export interface ShadowReplicaOptions {
   /** Its directories are empty, and the caller has locked them. */
   readonly config: ServerConfig & { readonly ensemble: EnsembleConfig }
   readonly log: LogSink
+  /** Given if the leader may require a proof on its peer ports, which Apache ZooKeeper never does. */
+  readonly proof?: { readonly secretFile: string | undefined } | undefined
   readonly observer: Pick<HistoryObserver, 'applied' | 'loaded'>
   /** Called before `observer.applied` for the same transaction. */
   readonly digestMismatched: TreeNotices['digestMismatched']
@@ -48,6 +52,9 @@ export class ShadowReplica {
   readonly largeNodes: LargeNodes
   /** Set when the replica cannot continue. */
   failure: Error | undefined
+  /** Set when a leader has refused the join secret, or its absence. */
+  isSecretRefused?: boolean
+  readonly #gate: ProofGate | undefined
   readonly #config: ShadowReplicaOptions['config']
   readonly #security: ServerSecurity
   readonly #memberships: { committed: Membership; lastSeen: Membership }
@@ -60,16 +67,24 @@ export class ShadowReplica {
 
   /** @throws ServerError SECURITY_UNUSABLE, STORAGE_UNAVAILABLE */
   static async start(options: ShadowReplicaOptions): Promise<ShadowReplica> {
-    const security = await openPeerSecurity(options.config, options.log)
+    const { config, log, proof } = options
+    const newGate =
+      proof &&
+      (await import('./join/proof-credentials.ts')).shadowGates(config.ensemble, proof.secretFile)
+    const security = await openPeerSecurity(config, log)
     try {
-      return new ShadowReplica(options, security)
+      return new ShadowReplica(options, security, newGate)
     } catch (error) {
       security.close()
       throw error
     }
   }
 
-  private constructor(options: ShadowReplicaOptions, security: ServerSecurity) {
+  private constructor(
+    options: ShadowReplicaOptions,
+    security: ServerSecurity,
+    newGate: ReturnType<typeof shadowGates> | undefined,
+  ) {
     const { config, log, observer, digestMismatched } = options
     const { found } = config.ensemble.membershipFiles
     this.#config = config
@@ -103,6 +118,11 @@ export class ShadowReplica {
         this.failure = error
         this.#sockets.destroyAll()
       },
+    })
+    this.#gate = newGate?.(this.serverId, {
+      clock: this.#driver,
+      timeoutMs: config.ensemble.connectTimeoutMs,
+      log: { write: ({ fields }) => (this.isSecretRefused = fields?.['reason'] === 'secret') },
     })
     this.largeNodes = new LargeNodes(config.juteMaxBuffer, this.#driver)
     this.#driver.replica.start(() => {
@@ -194,8 +214,10 @@ export class ShadowReplica {
     const connect = machine.connect.bind(machine, serverId)
     const timeoutMs = this.#config.ensemble.connectTimeoutMs
     const options = { addresses, connect, timeoutMs, sockets: this.#sockets, enter: this.#enter }
-    const open = (dialListener: DialListener): Dialling => new PeerDial(options, dialListener)
+    const openSocket = (dialListener: DialListener): Dialling => new PeerDial(options, dialListener)
     const target = { serverId, port: 'quorum', host: addresses.at(-1)!.host } as const
+    const open = (dialListener: DialListener): Dialling =>
+      this.#gate?.dial(target, dialListener, openSocket) ?? openSocket(dialListener)
     return this.#authentication?.dial(target, listener, open) ?? open(listener)
   }
 }

@@ -16,7 +16,7 @@ import { lagging, ShadowError } from './shadow-error.ts'
 export interface Pursuit {
   readonly replica: Pick<
     ShadowReplica,
-    'state' | 'zxid' | 'failure' | 'lastEnd' | 'follow' | 'leave'
+    'state' | 'zxid' | 'failure' | 'isSecretRefused' | 'lastEnd' | 'follow' | 'leave'
   >
   readonly search: Pick<LeaderSearch, 'find' | 'zxidOf'>
   readonly seen: Observations
@@ -109,7 +109,12 @@ async function nextLeader({ search, signal }: Pursuit, last: Leader): Promise<Le
   return last
 }
 
-function checkReplica({ replica: { failure } }: Pursuit): void {
+function checkReplica({ replica: { failure, isSecretRefused } }: Pursuit): void {
+  if (isSecretRefused === true)
+    throw new ShadowError(
+      'SHADOW_REFUSED',
+      "The leader requires the ensemble's join secret, and the shadow has none or another one. Pass the members' secret with --join-secret-file.",
+    )
   if (failure === undefined) return
   const detail = failure.cause instanceof Error ? ` (${reasonOf(failure.cause)})` : ''
   const message = `The replica failed: ${reasonOf(failure)}${detail}. Unless the disk is the cause, do not migrate, and report this.`

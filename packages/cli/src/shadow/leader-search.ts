@@ -42,6 +42,10 @@ export class LeaderSearch {
     return [...this.versions].some((version) => version.includes('quorate'))
   }
 
+  get hasOnlyQuorate(): boolean {
+    return [...this.versions].every((version) => version.includes('quorate'))
+  }
+
   /** Opens a session on any known member. */
   inSession<Result>(work: (zk: Client) => Promise<Result>): Promise<Result> {
     const servers = this.#addresses.map(formatHostPort).join(',')
@@ -57,7 +61,7 @@ export class LeaderSearch {
 
   /** A partitioned leader would close the connection without a reason. */
   async checkUnpartitioned(): Promise<void> {
-    if (![...this.versions].every((version) => version.includes('quorate'))) return
+    if (!this.hasOnlyQuorate) return
     const overview = await this.inSession((zk) => ask(zk, 'overview', {})).catch(() => undefined)
     if (overview !== undefined) throw unsupported('The ensemble is partitioned')
   }

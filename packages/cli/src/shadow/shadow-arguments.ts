@@ -18,6 +18,7 @@ export interface ShadowArguments {
   readonly directory: string
   readonly durationMs: number | undefined
   readonly configFile: string | undefined
+  readonly joinSecretFile?: string | undefined
   readonly settings: readonly Flag[]
   readonly nodesPerSecond: number
   readonly lagMsMax: number
@@ -35,6 +36,7 @@ Quorate's data differs.`,
     'data-dir': { value: 'DIR', help: 'receives a copy of all data, which each run replaces' },
     for: { value: 'DURATION', read: duration(), help: 'how long to run (default: until Ctrl-C)' },
     config: { value: 'ZOO.CFG', help: "a member's settings; needed for quorum TLS and SASL" },
+    'join-secret-file': { value: 'FILE', help: "the ensemble's join secret, if it has one" },
     set: {
       value: 'NAME=VALUE',
       multiple: true,
@@ -73,6 +75,7 @@ Quorate's data differs.`,
       directory: resolve(values['data-dir']),
       durationMs: values.for,
       configFile: values.config,
+      joinSecretFile: values['join-secret-file'],
       settings: values.set,
       nodesPerSecond: values['sample-rate'],
       lagMsMax: values['max-lag'],

@@ -8,7 +8,7 @@ export type ShadowErrorCode =
   | 'SHADOW_UNSUPPORTED'
   /** No leader was found. List every member in `--server`. */
   | 'SHADOW_NO_LEADER'
-  /** The leader's quorum port is unreachable, needs TLS or SASL, or keeps disconnecting. */
+  /** The leader's quorum port is unreachable, needs the join secret, TLS or SASL, or keeps disconnecting. */
   | 'SHADOW_REFUSED'
   /** The shadow fell behind or was frozen, and left to protect the leader. */
   | 'SHADOW_LAGGING'

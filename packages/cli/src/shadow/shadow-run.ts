@@ -41,12 +41,14 @@ export class ShadowRun {
   }
 
   replicaOptions(): ShadowReplicaOptions {
-    const { config, seen } = this.#parts
+    const { options, config, search, seen } = this.#parts
+    const secretFile = options.joinSecretFile ?? config.join?.secretFile
     const digests = new DigestComparison(seen)
     // Memory may not suffice for two trees while a snapshot is loaded.
     let current: WeakRef<Tree>
     return {
       config,
+      proof: search.hasOnlyQuorate ? { secretFile } : undefined,
       log: { write: (line) => this.#logged(line) },
       digestMismatched: (mismatch) => digests.mismatched(mismatch),
       observer: {

@@ -4,6 +4,7 @@
  * 1. A new UUID is stored before any request is sent, and the ensemble gives one UUID the same ID every time.
  * 2. The configuration and the secrets are stored, and only then the identity with its ID.
  * 3. The engine starts afterwards, so a directory whose identity is `joining` has acknowledged nothing.
+ * 4. The data of a removed member is set aside only after an authenticated member of its ensemble has confirmed the removal.
  */
 import { type Membership, membershipOf, parseServerLine } from '@quorate/consensus'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
@@ -13,7 +14,7 @@ import type { ServerIdentity, JoiningIdentity, MemberIdentity } from './identity
 import { JoinError } from './join-error.ts'
 import type { WaitingReply } from './messages.ts'
 import type { SessionSecret, SessionTerms } from './session-secret.ts'
-import { checkMembership } from './membership-check.ts'
+import { checkMembership, checkSeeds } from './membership-check.ts'
 
 export interface EnrolmentOptions extends AddressChoice {
   /** Client ports of members, or of servers that are waiting too. The server's own may be among them. */
@@ -72,6 +73,8 @@ export interface EnrolmentPorts {
   readonly adminPassword?: AdminPasswordStore | undefined
   /** Set if the directory holds a restored backup. `adopt` durably prepares it for the engine, and can be repeated. */
   readonly restoredData?: { adopt(): void } | undefined
+  /** Durably stores whether the new member requires a proof on its peer ports. */
+  storePeerProof?(isRequired: boolean): void
   newUuid(): string
   /** Called at most once. From then on, the host must answer every request on its client port with `reply()`. */
   startWaiting(reply: () => WaitingReply): Promise<void> | void
@@ -104,7 +107,7 @@ export async function enrol(options: EnrolmentOptions, ports: EnrolmentPorts): P
     } else if (!hasLostData(identity, membership, store)) return { identity, membership }
   }
   if (identity?.state === 'joining') return await new Applicant(options, ports, identity).run()
-  if (identity !== undefined) setAside(identity, options, ports)
+  if (identity !== undefined) await setAside(identity, options, ports)
   const fresh = { state: 'joining', uuid: ports.newUuid(), clusterId: identity?.clusterId } as const
   store.writeIdentity(fresh)
   return await new Applicant(options, ports, fresh).run()
@@ -123,7 +126,11 @@ function hasLostData(
 }
 
 /** @param old retired, or a member that has lost its data */
-function setAside(old: MemberIdentity, options: EnrolmentOptions, ports: EnrolmentPorts): void {
+async function setAside(
+  old: MemberIdentity,
+  options: EnrolmentOptions,
+  ports: EnrolmentPorts,
+): Promise<void> {
   const isRetired = old.state === 'retired'
   const found = isRetired
     ? `This server was member ${old.serverId} of ensemble ${old.clusterId}, and has left or was removed.`
@@ -134,9 +141,37 @@ function setAside(old: MemberIdentity, options: EnrolmentOptions, ports: Enrolme
       `${found} To join as a new member, move its files aside or set quorate.rejoin=true, and start it with --join.`,
     )
   }
+  if (isRetired) await confirmRemoval(old, options, ports)
   ports.store.setDataAside()
   const message = `${found} Its data has been set aside, and it joins as a new member.`
   ports.log({ level: 'warn', code: 'JOIN_DATA_SET_ASIDE', message })
+}
+
+/** The configuration that retired the member may have come over a link without a proof. */
+async function confirmRemoval(
+  { serverId, uuid, clusterId, joinedVersion: version }: MemberIdentity,
+  { seeds }: EnrolmentOptions,
+  ports: EnrolmentPorts,
+): Promise<void> {
+  const { caller } = ports
+  const request = { type: 'probe', claim: { serverId, uuid, version } } as const
+  const isDecisive = ({ outcome }: Answer): boolean =>
+    outcome.type === 'member' && outcome.clusterId === clusterId && outcome.isRemoved
+  for (let remindAtMs = 0; !caller.isClosed; await caller.pause(retryMsMax)) {
+    const answers = await caller.survey(seeds, request, { isDecisive })
+    if (answers.some(isDecisive)) return
+    checkAuthorized(answers)
+    checkSeeds(answers, { seeds, uuid, clusterId })
+    if (caller.clock.nowMs() < remindAtMs) continue
+    remindAtMs = caller.clock.nowMs() + reminderMs
+    const message = `This server keeps its data until a member confirms that server ${serverId} was removed (${describeAnswers(answers)}). If the ensemble has a quorum and still lists it, run "quorate leave --id ${serverId}".`
+    ports.log({ level: 'info', code: 'JOIN_WAITING', message })
+  }
+  throw stopped()
+}
+
+function stopped(): JoinError {
+  return new JoinError('JOIN_UNREACHABLE', 'The server was stopped before it had joined.')
 }
 
 class Applicant {
@@ -172,7 +207,7 @@ class Applicant {
       this.#report(result)
       await caller.pause(delayMs)
     }
-    throw new JoinError('JOIN_UNREACHABLE', 'The server was stopped before it had joined.')
+    throw stopped()
   }
 
   /** @returns the reason for waiting, unless the server is now a member */
@@ -219,6 +254,7 @@ class Applicant {
     this.#ports.restoredData?.adopt()
     this.#ports.sessionKeys?.create()
     this.#ports.adminPassword?.create()
+    this.#ports.storePeerProof?.(true)
     const enrolled = this.#store(1, clusterId, membershipOf({ members: [founder], version: 0 }))
     const source = this.#ports.restoredData === undefined ? '' : ' from the restored data,'
     const message = `Created ensemble ${clusterId}${source} with this server as member 1.`
@@ -239,6 +275,7 @@ class Applicant {
     if (outcome.type === 'joined') {
       const { serverId, membership, adminPasswordHex } = outcome
       sessionKeys?.store(outcome.sessionSecret)
+      this.#ports.storePeerProof?.(outcome.isProofRequired === true)
       if (adminPasswordHex !== undefined) adminPassword?.store(adminPasswordHex)
       const enrolled = this.#store(serverId, outcome.clusterId, membershipOfText(membership))
       const message = `Joined ensemble ${outcome.clusterId} as member ${serverId}.`

@@ -43,6 +43,13 @@ export interface MemberServiceOptions extends AddressChoice {
 
 export interface MemberServicePorts {
   readonly caller: JoinCaller
+  /** Decides whether the peer ports require a proof. It runs with `untilRemoved`. Default: the member cannot prove itself there. */
+  readonly peerProof?:
+    | {
+        readonly isRequired: boolean
+        run(options: MemberServiceOptions, ports: MemberServicePorts): Promise<void>
+      }
+    | undefined
   /** Undefined while the server starts. */
   agent(): MemberAgent | undefined
   /** The committed configuration, also while the server does not serve. */
@@ -106,6 +113,7 @@ export class MemberService {
    * @throws JoinError JOIN_CLUSTER_MISMATCH or JOIN_ADDRESS_CHANGED
    */
   untilRemoved(): Promise<boolean> {
+    this.#ports.peerProof?.run(this.#options, this.#ports).catch(this.#displaced.reject)
     return Promise.race([this.#watchMembership(), this.#displaced.promise])
   }
 
@@ -168,6 +176,7 @@ export class MemberService {
       isServing: view.isServing,
       membership: view.membership.text,
       isRemoved: claim !== undefined && isRemoved(view, claim),
+      ...(this.#ports.peerProof && { canProve: true }),
     }
   }
 
@@ -202,7 +211,12 @@ export class MemberService {
       }),
     )
     if (reply.type !== 'joined') return reply
-    return { ...reply, sessionSecret: request.sessions && sessionSecret, adminPasswordHex }
+    return {
+      ...reply,
+      sessionSecret: request.sessions && sessionSecret,
+      adminPasswordHex,
+      isProofRequired: ports.peerProof?.isRequired,
+    }
   }
 
   async #leave({ serverId, uuid, dryRun }: LeaveRequest): Promise<ClusterReply> {

@@ -54,7 +54,7 @@ const checkTimeoutMs = 2_000
 /**
  * Asks the other servers. If none can tell, the server counts as a member: after a restart of all servers, each must start before
  * any can answer.
- * @throws JoinError JOIN_CLUSTER_MISMATCH if a seed belongs to another ensemble, and none to this one
+ * @throws JoinError JOIN_CLUSTER_MISMATCH if at least half of the seeds belong to another ensemble, and none to this one
  */
 export async function checkMembership(
   caller: JoinCaller,
@@ -81,16 +81,7 @@ export async function checkMembership(
         ownOf(answer)?.isServing === true && (seeds.length === 0 || isSeed(answer)),
     },
   )
-  const named = answers.filter(
-    (answer) => isSeed(answer) && peerOf(answer)?.clusterId !== undefined,
-  )
-  const [foreign] = named
-  if (foreign !== undefined && !named.some(ownOf)) {
-    throw new JoinError(
-      'JOIN_CLUSTER_MISMATCH',
-      `This server's data belongs to ensemble ${clusterId}, but ${formatHostPort(foreign.address)} is a member of ensemble ${peerOf(foreign)!.clusterId}. Correct the join addresses, or keep these files and start with another data directory.`,
-    )
-  }
+  checkSeeds(answers.filter(isSeed), question)
   const own = answers.flatMap((answer) => ownOf(answer) ?? [])
   const newer = own
     .filter(({ isServing }) => isServing)
@@ -99,6 +90,28 @@ export async function checkMembership(
       (other) => other.version > membership.version && hasSameMember(membership, other, serverId),
     )
   return { isRetired: own.some((peer) => peer.isRemoved), newer }
+}
+
+/**
+ * A few addresses may have passed to another ensemble while this one's members are down, so they do not stop a server.
+ * @throws JoinError JOIN_CLUSTER_MISMATCH
+ */
+export function checkSeeds(
+  answers: readonly Answer[],
+  { seeds, uuid, clusterId }: Pick<MembershipQuery, 'seeds' | 'uuid' | 'clusterId'>,
+): void {
+  const named = answers.flatMap(({ address, outcome }) =>
+    outcome.type === 'member' && outcome.uuid !== uuid && outcome.clusterId !== undefined
+      ? [{ address, id: outcome.clusterId }]
+      : [],
+  )
+  const [foreign] = named
+  if (foreign === undefined || clusterId === undefined) return
+  if (2 * named.length < distinct(seeds).length || named.some(({ id }) => id === clusterId)) return
+  throw new JoinError(
+    'JOIN_CLUSTER_MISMATCH',
+    `This server's data belongs to ensemble ${clusterId}, but ${formatHostPort(foreign.address)} is a member of ensemble ${foreign.id}. Correct the join addresses, or keep these files and start with another data directory.`,
+  )
 }
 
 /** Whether both configurations have the ID, at the same quorum addresses. */

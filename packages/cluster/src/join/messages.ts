@@ -88,6 +88,8 @@ export interface MemberReply {
   readonly membership: string
   /** Whether the member of the request's claim has been removed. False if this server cannot tell. */
   readonly isRemoved: boolean
+  /** Absent if the member cannot prove itself on the peer ports. */
+  readonly canProve?: boolean | undefined
 }
 
 export interface JoinedReply {
@@ -100,6 +102,8 @@ export interface JoinedReply {
   readonly sessionSecret?: SessionSecret | undefined
   /** The UTF-8 bytes of the administrator's password in hexadecimal, if the member has one. Encrypted on the wire. */
   readonly adminPasswordHex?: string | undefined
+  /** Whether the member requires a proof on its peer ports. */
+  readonly isProofRequired?: boolean | undefined
 }
 
 export interface PlannedStep {
@@ -168,6 +172,7 @@ export const isReply: Check = variants({
     isServing: isFlag,
     membership: isText,
     isRemoved: isFlag,
+    canProve: optional(isFlag),
   },
   joined: {
     serverId: isCount,
@@ -175,6 +180,7 @@ export const isReply: Check = variants({
     membership: isText,
     sessionSecret: optional(isSessionSecret),
     adminPasswordHex: optional(isPasswordHex),
+    isProofRequired: optional(isFlag),
   },
   refused: { code: oneOf(...refusalCodes), reason: isText },
   planned: { steps: listOf(shape({ action: isText, serverId: isCount, reason: isText })) },

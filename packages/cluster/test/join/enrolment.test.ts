@@ -261,3 +261,21 @@ test("an ID that has another UUID shows a removal, except in another cluster's r
     [true, false],
   )
 })
+
+test('a removal that no member of the ensemble confirms sets no data aside', async () => {
+  for (const probe of [{}, { clusterId: 'c2', isRemoved: true }]) {
+    const store = storeOfMember()
+    store.membership = parseMembership('server.7=x:2888:3888\nversion=99')
+    await assert.rejects(
+      start(clusterOf(probe).network, 'b', { hosts: 'abc', mayRejoin: true }, store),
+      waits,
+    )
+    assert.ok(store.hasData)
+  }
+})
+
+test('a member starts although one of three join addresses has passed to another ensemble', async () => {
+  const { network } = clusterOf({ clusterId: 'c2', isRemoved: true })
+  const { identity } = await start(network, 'b', { hosts: 'abc' }, storeOfMember())
+  assert.equal(identity.uuid, 'old')
+})

@@ -18,7 +18,7 @@ export const joinKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'quorate.joinSecretFile',
       kind: text('a file'),
-      doc: 'A file with a secret of at least 16 bytes that authenticates joining and leaving. Set it on every member, unless `sslQuorum` is on.',
+      doc: 'A file with a secret of at least 16 bytes that authenticates joining, leaving and the links between members. Set it on every member, unless `sslQuorum` is on.',
     },
     {
       name: 'quorate.advertise',

@@ -1,4 +1,5 @@
 /** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
+import type { ProofWatch } from '@quorate/cluster/internal'
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import type {
   LogCode,
@@ -8,7 +9,6 @@ import type {
   PeerPort as PortName,
 } from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
-import type { PeerAuthenticator } from '@quorate/security/internal'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
@@ -22,7 +22,7 @@ import type {
 import { PeerPort } from '../network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import type { PeerTlsSource } from '../network/peer-ports/peer-tls.ts'
+import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { MemberAddresses } from './member-addresses.ts'
 import { OwnPorts } from './own-ports.ts'
@@ -36,13 +36,13 @@ export interface EnsembleOptions {
   readonly config: EnsembleConfig
   /** Called after the committed or the pending configuration has changed. */
   readonly membershipChanged?: (() => void) | undefined
-  /** Default: the peer ports are plaintext. */
-  readonly peerTls?: PeerTlsSource | undefined
+  readonly security: Pick<ServerSecurity, 'peerTls' | 'peerSasl'>
   readonly machine: Machine
   readonly log: LogSink<LogCode>
   /** Receives the events of the membership files, which are never rate-limited. */
   readonly unlimitedLog: LogSink
-  readonly peerSasl?: PeerAuthenticator | undefined
+  /** Default: the links between members carry no proof of the ensemble's identity. */
+  readonly peerProof?: ProofWatch | undefined
   /** The driver is created after the ensemble, and is not accessed during construction. */
   readonly driver: () => ReplicaDriver
   readonly diagnosis: ServerDiagnosis
@@ -71,6 +71,9 @@ export class Ensemble {
   readonly #connections: PeerConnections
   readonly #alarm: QuorumAlarm
   readonly #enter = (event: () => void): void => this.#options.driver().enter(event)
+  /** A failure says nothing about the member, because the quorum port of an Apache ZooKeeper follower is closed. */
+  readonly #dialQuietly: PeerQuestionsOptions['dial'] = (id, listener) =>
+    this.#connections.dial('quorum', id, listener, [], () => {})
   #ports: OwnPorts | undefined
   #isRecovered = false
 
@@ -82,7 +85,7 @@ export class Ensemble {
     this.config = config
     this.#options = options
     this.#files = openMemberships(options)
-    const tls = options.peerTls?.create(this.#files, log)
+    const tls = options.security.peerTls?.create(this.#files, log)
     this.#sockets = new PeerSockets({ keepAliveDelayMs, upgrade: tls })
     this.#addresses = new MemberAddresses(this.#files, this.#sockets.names)
     let active = this.#files.committed
@@ -105,8 +108,7 @@ export class Ensemble {
     this.questions = new PeerQuestions({
       serverId,
       memberships,
-      // A failure says nothing about the member, because the quorum port of an Apache ZooKeeper follower is closed.
-      dial: (id, listener) => this.#connections.dial('quorum', id, listener, [], () => {}),
+      dial: this.#dialQuietly,
       enter: this.#enter,
       answer: options.answer,
     })
@@ -123,7 +125,13 @@ export class Ensemble {
         this.#alarm.dialFailed(id, reason, monotonicMs())
         diagnosis.dialFailed(id)
       },
-      authentication: options.peerSasl?.({
+      gate: options.peerProof?.openGate({
+        clock: { after: (delayMs, run) => driver().after(delayMs, run) },
+        timeoutMs: config.connectTimeoutMs,
+        log,
+        dial: this.#dialQuietly,
+      }),
+      authentication: options.security.peerSasl?.({
         hasElectionHello: (config.consensus ?? 'zab') === 'zab',
         memberHosts: () => memberHostsOf(memberships),
         timeoutMs: config.connectTimeoutMs,

@@ -1,5 +1,6 @@
 /** Dials the ports of other servers for the engine, and hands it the connections that other servers open. */
 import type { NetConnectOpts, Socket } from 'node:net'
+import type { ProofGate } from '@quorate/cluster/internal'
 import type { EnsembleConfig } from '@quorate/config'
 import type {
   Dialling,
@@ -32,6 +33,7 @@ export interface PeerConnectionsOptions {
   readonly questions: PeerQuestions
   readonly enter: Enter
   readonly dialFailed: (serverId: number, reason: string) => void
+  readonly gate?: ProofGate | undefined
   readonly authentication?: PeerAuthentication | undefined
 }
 
@@ -57,14 +59,16 @@ export class PeerConnections {
     given: readonly HostPort[],
     dialFailed: PeerConnectionsOptions['dialFailed'] = this.#parts.dialFailed,
   ): Dialling {
-    const { config, sockets, machine, enter, authentication } = this.#parts
+    const { config, sockets, machine, enter, gate, authentication } = this.#parts
     const addresses = given.length > 0 ? given : this.#addressesOf(port, serverId)
     const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
-    const open = (dialListener: DialListener): Dialling =>
+    const openSocket = (dialListener: DialListener): Dialling =>
       new PeerDial(
         { addresses, connect, timeoutMs: config.connectTimeoutMs, sockets, enter },
         dialListener,
       )
+    const open = (dialListener: DialListener): Dialling =>
+      gate?.dial({ serverId, port }, dialListener, openSocket) ?? openSocket(dialListener)
     const reporting: DialListener = {
       ...(listener.initialMessage && { initialMessage: () => listener.initialMessage!() }),
       opened: (link, isIntroduced) => listener.opened(link, isIntroduced),
@@ -88,7 +92,10 @@ export class PeerConnections {
       node?.accept(link) ?? this.#parts.replica().acceptChanges(link)
     const admit =
       port === 'quorum' ? () => this.#parts.questions.accept(link, toEngine, toChanges) : toEngine
-    return this.#parts.authentication?.accept(port, link, admit) ?? admit()
+    const { gate, authentication } = this.#parts
+    const authenticate = (): PeerLinkListener =>
+      authentication?.accept(port, link, admit) ?? admit()
+    return gate?.accept(port, link, authenticate) ?? authenticate()
   }
 
   #admit(port: PeerPort, link: PeerLink): PeerLinkListener {

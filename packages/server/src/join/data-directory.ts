@@ -5,6 +5,7 @@
  *     membership      the committed configuration, with its version
  *     myid            the server ID, for tools
  *     session-secret.json   see `security/session-keys.ts`
+ *     peer-proof.json       see `proof-file.ts`
  *     admin-password        see `security/administrator.ts`
  *     retired/        `version-2`, `store` and `groups` of the last member that this directory belonged to; also in `dataLogDir`
  */

@@ -8,6 +8,7 @@ import {
   MemberService,
   type WaitingReply,
 } from '@quorate/cluster'
+import { ProofWatch } from '@quorate/cluster/internal'
 import type { EnrolmentConfig, EnsembleConfig, ServerConfig } from '@quorate/config'
 import { printable } from '@quorate/config/internal'
 import { formatServerLine, type LogCode, type Membership } from '@quorate/consensus'
@@ -22,6 +23,8 @@ import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import type { Server } from '../server.ts'
 import { JoinDirectory } from './data-directory.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
+import { proofPolicyOf, readLinkKey } from './proof-credentials.ts'
+import { ProofFile } from './proof-file.ts'
 import { admn } from '../four-letter-words/admin-word.ts'
 import { notServing, notWhitelisted } from '../four-letter-words/answer.ts'
 import { clientPortOptionsOf } from '../lifecycle/server-options.ts'
@@ -40,7 +43,10 @@ const failures: Partial<Record<JoinErrorCode, readonly [ServerErrorCode, ExitCod
 export class ServerJoin {
   /** The server that runs now. Undefined until the first one has loaded its data. */
   server: Server | undefined
+  /** Undefined until the server is a member. */
+  peerProof: ProofWatch | undefined
   readonly acceptJoin: AcceptJoin
+  readonly #linkKey: string | undefined
   readonly #endpoint: JoinEndpoint
   readonly #security: ServerSecurity
   readonly #log: LogSink<LogCode>
@@ -76,6 +82,7 @@ export class ServerJoin {
   ) {
     this.#config = config
     this.#endpoint = endpoint
+    this.#linkKey = readLinkKey(config.join?.secretFile)
     this.#security = security
     this.#log = log
     this.#limitedLog = new RateLimitedLog(log, monotonicMs)
@@ -107,6 +114,9 @@ export class ServerJoin {
       // A full disk is not fatal here: the secret still comes from the configuration, and a later start stores it.
       if (!isDiskFull(error)) throw this.#serverErrorOf(error)
     }
+    const file = new ProofFile(config.dataDir)
+    const policy = proofPolicyOf(this.#config.ensemble!, this.#linkKey, file.read())
+    this.peerProof = new ProofWatch(policy, file, this.#log)
     this.#service = this.#newService(this.#config.ensemble!, enrolment)
     return this.#config
   }
@@ -169,6 +179,10 @@ export class ServerJoin {
           adminPassword: this.#security.administrator,
           restoredData,
           startWaiting,
+          storePeerProof: (isRequired) => {
+            const { keys } = proofPolicyOf(config.ensemble!, this.#linkKey).state
+            new ProofFile(config.dataDir).create({ isRequired, keys })
+          },
           newUuid: () => randomUUID(),
           log: (event) => this.#log.write({ ...event, message: printable(event.message) }),
         },
@@ -203,6 +217,7 @@ export class ServerJoin {
       },
       {
         caller,
+        peerProof: this.peerProof,
         agent: () => operations()?.autopilot,
         membership: () => this.server?.membership ?? membershipFiles.found,
         offerMembership: (membership) => this.server?.offerMembership(membership),

@@ -1,4 +1,5 @@
 /** What a server is built from: its caller's options, and the modules that those need. */
+import type { ProofWatch } from '@quorate/cluster/internal'
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { type AgentFactory, agentFactoryOf } from '../autopilot/agent-factory.ts'
 import { loadBackupSchedule } from '../backup/backup-switch.ts'
@@ -25,6 +26,8 @@ export interface ServerOptions {
   readonly security?: ServerSecurity
   /** Answers requests to join and leave. Default: they are refused. */
   readonly acceptJoin?: AcceptJoin | undefined
+  /** Default: the links between members carry no proof of the ensemble's identity. */
+  readonly peerProof?: ProofWatch | undefined
   /** Called after a member's configuration has changed. */
   readonly membershipChanged?: (() => void) | undefined
   /** For `quorate server`. Default: the server cannot reload its configuration. */

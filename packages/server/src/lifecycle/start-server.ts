@@ -81,6 +81,7 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
           isLocked: true,
           security,
           acceptJoin: join?.acceptJoin,
+          peerProof: join?.peerProof,
           membershipChanged: () => join?.membershipChanged(),
         })
         if (join !== undefined) join.server = server

@@ -9,6 +9,7 @@ import {
   autopilotTiming,
   drawAutopilotSettings,
 } from './autopilot-settings.ts'
+import { ForeignServer } from './foreign-server.ts'
 import { clientPort, JoiningServer, type ServerPool } from './joining-server.ts'
 import { type ClusterParts, ProcessPorts } from './process-ports.ts'
 
@@ -21,6 +22,7 @@ export class AutopilotEnsemble extends Ensemble implements ServerPool {
   readonly policy: Policy
   readonly machines: readonly JoiningServer[]
   readonly seeds: readonly HostPort[]
+  readonly foreign: ForeignServer | undefined
   idMax: number
   readonly #world: World
   readonly #shell: Host
@@ -51,6 +53,7 @@ export class AutopilotEnsemble extends Ensemble implements ServerPool {
     if (this.autopilot.isBootstrapped) machines[0]!.found('bootstrap')
     else for (const machine of machines.slice(0, firstCount)) machine.found('lines')
     for (const machine of machines.slice(firstCount)) machine.switchOff(true)
+    if (this.autopilot.reusesAddresses === true) this.foreign = new ForeignServer(parts, this)
     this.#shell = new Host('operator', world.scheduler)
     this.#shell.powerOn()
     network.addHost(this.#shell)

@@ -28,6 +28,7 @@ export class AutopilotFleet extends EnsembleFleet {
     // A shortage of IDs is a fault too: the sessions of clients keep the IDs of removed servers occupied.
     this.#ensemble.idMax = serverIdMax
     this.#churn.stop()
+    this.#ensemble.foreign?.stop()
   }
 
   override isSettled(): boolean {

@@ -44,6 +44,8 @@ export interface AutopilotSettings {
   readonly extraIdCount: number
   /** The longest pause between two actions of the operator. */
   readonly churnPauseMsMax: number
+  /** Whether a second ensemble receives the addresses of machines that are down. */
+  readonly reusesAddresses?: boolean
 }
 
 export function drawAutopilotSettings(random: Prng): AutopilotSettings {
@@ -54,5 +56,6 @@ export function drawAutopilotSettings(random: Prng): AutopilotSettings {
     // A removed server configured by `server.N` lines has no UUID, so it is indistinguishable from the next holder of its ID.
     extraIdCount: isBootstrapped ? random.pick([0, 2, 200]) : 200,
     churnPauseMsMax: random.pick([1_000, 2_500, 4_000]),
+    reusesAddresses: random.chance(0.7),
   }
 }

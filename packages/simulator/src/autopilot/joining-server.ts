@@ -11,6 +11,12 @@ import {
   type Policy,
   type ServerIdentity,
 } from '@quorate/cluster'
+import {
+  type ProofGate,
+  ProofPolicy,
+  ProofWatch,
+  type StoredProof,
+} from '@quorate/cluster/internal'
 import { type HostPort, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { type EnsembleOperator, EnsembleServer } from '../server/ensemble-server.ts'
 import type { SimulatedMemberDriver } from '../server/simulated-member-driver.ts'
@@ -18,6 +24,7 @@ import { committedPath } from '../server/simulated-memberships.ts'
 import type { AutopilotSettings } from './autopilot-settings.ts'
 import { hostAgent, replicaOf } from './hosted-agent.ts'
 import { type ClusterParts, credential, ProcessPorts } from './process-ports.ts'
+import { gatePortsOf, linkCredentials } from './simulated-proof.ts'
 
 export const clientPort = 2181
 
@@ -42,6 +49,8 @@ export class JoiningServer extends EnsembleServer {
   /** Its identity file, which is replaced atomically. */
   #identity: ServerIdentity | undefined
   #agent: Agent | undefined
+  #storedProof: StoredProof | undefined
+  #peerProof: ProofWatch | undefined
   #uuidCount = 0
 
   constructor(number: number, parts: ClusterParts, ensemble: ServerPool) {
@@ -76,6 +85,7 @@ export class JoiningServer extends EnsembleServer {
   loseVolume(): void {
     this.wipe()
     this.#identity = undefined
+    this.#storedProof = undefined
     this.#origin = 'join'
   }
 
@@ -102,10 +112,31 @@ export class JoiningServer extends EnsembleServer {
       caller: ports.caller,
       store: this.#store(),
       newUuid: () => this.#newUuid(),
+      storePeerProof: (isRequired) =>
+        (this.#storedProof = { isRequired, keys: [linkCredentials.key] }),
       startWaiting: (reply) => this.#acceptJoins(reply),
       log: ({ code, message }) => this.host.note('%: %', code, message),
     })
     ports.follow(enrolment, ({ identity }) => this.#run(ports, identity))
+  }
+
+  protected override gateOf(driver: SimulatedMemberDriver): ProofGate {
+    const own = { serverId: this.serverId, clusterId: this.#identity?.clusterId }
+    const policy = new ProofPolicy({ ...linkCredentials, ...own, stored: this.#storedProof })
+    const ports = gatePortsOf(driver, this.host, this.world)
+    const save = (state: StoredProof): Promise<boolean> => {
+      this.#storedProof = state
+      return Promise.resolve(true)
+    }
+    this.#peerProof = new ProofWatch(
+      policy,
+      { save, isRemoved: () => Promise.resolve(false) },
+      ports.log,
+    )
+    return this.#peerProof.openGate({
+      ...ports,
+      dial: (id, listener) => void driver.dialQuorum(id, listener),
+    })
   }
 
   get #zone(): string | undefined {
@@ -172,6 +203,7 @@ export class JoiningServer extends EnsembleServer {
       { ...identity, serverId, engine, seeds: identity ? seeds : [], defaultPort: clientPort },
       {
         caller: ports.caller,
+        peerProof: this.#peerProof,
         agent: () => agent,
         membership: () => driver.memberships.committed,
         offerMembership: (membership) => replicaOf(driver).offerMembership(membership),
@@ -190,6 +222,7 @@ export class JoiningServer extends EnsembleServer {
       service.membershipChanged()
     }
     this.#acceptJoins((request) => service.answer(request))
+    this.#parts.turns.begin()
     const removed = service.untilRemoved().catch((error: unknown) => {
       // Simulated servers never change address, so JOIN_ADDRESS_CHANGED means that another server now has this server's ID.
       if (!(error instanceof JoinError) || error.code !== 'JOIN_ADDRESS_CHANGED') throw error

@@ -7,6 +7,7 @@
  * 4. While the link is blocked, everything is buffered. Delivery resumes in order when the link heals.
  * 5. If the link drops a packet, delivery resumes only with a later retransmission.
  */
+import { isProofLine } from '@quorate/cluster/internal'
 import { ByteArena } from '@quorate/protocol'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -149,7 +150,7 @@ export class Endpoint {
       twin.send(bytes, start, end)
     }
     const copy = arena.copy(bytes, start, end)
-    this.#parts.tap?.sent(this, copy)
+    if (!isProofLine(copy)) this.#parts.tap?.sent(this, copy)
     if (this.#servesClient) {
       const { host, connection } = this
       this.#parts.world.observe({ type: 'serverSent', server: host.name, connection })

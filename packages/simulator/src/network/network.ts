@@ -37,6 +37,8 @@ export class Network {
   readonly conditions: NetworkConditions = { ...calmConditions }
   /** Sees what is sent on the connections that are opened from now on. */
   tap: WireTap | undefined
+  /** The host that answers on the peer ports of the named one, if that has lost its address. */
+  reusedAddress: ((hostName: string) => Host | undefined) | undefined
   readonly #world: World
   readonly #random: Prng
   readonly #hosts = new Map<string, Host>()
@@ -130,7 +132,9 @@ export class Network {
 
   /** The returned endpoint may be used once `opened` has been called. A host without power does not answer. */
   dial(from: Host, hostName: string, handler: DialHandler, port: Port = 'client'): Endpoint {
-    const target = this.#hosts.get(hostName)
+    const successor =
+      port === 'client' || port === 'join' ? undefined : this.reusedAddress?.(hostName)
+    const target = successor ?? this.#hosts.get(hostName)
     if (target === undefined) throw new Error(`unknown host ${hostName}`)
     const near = this.#endpoint(from, target, { isDialler: true, port })
     this.#ask({ near, target, handler })

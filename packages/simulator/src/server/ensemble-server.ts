@@ -1,4 +1,5 @@
 /** A machine whose process is a member of an ensemble. */
+import type { ProofGate } from '@quorate/cluster/internal'
 import type { ConsensusName, Membership, Role } from '@quorate/consensus'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
 import { type DurableMark, readDurableMark, repairNoteName } from '@quorate/log/internal'
@@ -66,8 +67,12 @@ export class EnsembleServer extends Machine implements MemberListener {
   #cutInSyncAfter = 0
   #cutInSync: (() => void) | undefined
 
-  constructor(serverId: number, parts: MachineParts & { readonly operator: EnsembleOperator }) {
-    super(parts.operator.nameOf(serverId), parts)
+  constructor(
+    serverId: number,
+    parts: MachineParts & { readonly operator: EnsembleOperator },
+    name: string = parts.operator.nameOf(serverId),
+  ) {
+    super(name, parts)
     this.serverId = serverId
     this.#operator = parts.operator
     this.#hardState = new HardStateWatcher(this.host.name, this.disk, this.world, (id) =>
@@ -369,6 +374,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#operator.createMember(driver, options)
   }
 
+  /** Only the members of joined ensembles prove themselves on their links. */
+  protected gateOf(_driver: SimulatedMemberDriver): ProofGate | undefined {
+    return undefined
+  }
+
   /** Called when the member has recovered. */
   protected serve(driver: SimulatedMemberDriver): void {
     driver.listen()
@@ -407,6 +417,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       listener: this,
       createMember: (port) => this.createMember(port, this.#memberOptions()),
     })
+    driver.gate = this.gateOf(driver)
     this.#driver = driver
     this.#armSync()
     driver.start(() => {

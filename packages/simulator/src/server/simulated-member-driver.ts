@@ -1,4 +1,5 @@
 /** The simulated driver of a member of an ensemble: it adds the peer ports. */
+import type { ProofGate } from '@quorate/cluster/internal'
 import type { DialListener, Dialling, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { rootHealthOf, toleranceOf } from '@quorate/consensus/internal'
 import type { StepQueue } from '@quorate/log'
@@ -10,7 +11,7 @@ import {
   type SessionsView,
 } from '@quorate/replica'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
-import type { Port } from '../network/endpoint.ts'
+import type { Endpoint, Port } from '../network/endpoint.ts'
 import { EndpointLink } from './endpoint-link.ts'
 import { attach, PeerDial } from './peer-links.ts'
 import { dataDirectory, type DrivenReplica, type LoadCause } from './simulated-driver.ts'
@@ -46,6 +47,7 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   readonly member: Member
   /** Reports the failure tolerance. A partitioned server replaces this hook, because its tolerance covers all groups. */
   afterTick: () => void = () => this.#reportTolerance()
+  gate: ProofGate | undefined
   readonly #parts: MemberDriverParts
   readonly #enter = (event: () => void): void => event()
 
@@ -70,25 +72,19 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   }
 
   acceptPeers(): void {
-    const { network, host } = this.#parts
-    const peers = {
-      quorum: (link: PeerLink) => this.member.learnerConnected(link),
-      observers: (link: PeerLink) => this.member.observerConnected(link),
-      election: (link: PeerLink) => this.member.electionConnected(link),
+    const { member } = this
+    this.#listenOn('quorum', (link) => member.learnerConnected(link))
+    this.#listenOn('observers', (link) => member.observerConnected(link))
+    this.#listenOn('election', (link) => member.electionConnected(link))
+    if (member.acceptChanges) this.#listenOn('changes', member.acceptChanges.bind(member))
+  }
+
+  #listenOn(port: Port, admit: (link: PeerLink) => PeerLinkListener): void {
+    const accept = (endpoint: Endpoint): void => {
+      const link = new EndpointLink(endpoint)
+      attach(endpoint, this.gate?.accept(port, link, () => admit(link)) ?? admit(link), this.#enter)
     }
-    for (const port of ['quorum', 'observers', 'election'] as const)
-      network.listen(
-        host.process,
-        (endpoint) => attach(endpoint, peers[port](new EndpointLink(endpoint)), this.#enter),
-        port,
-      )
-    const acceptChanges = this.member.acceptChanges?.bind(this.member)
-    if (acceptChanges === undefined) return
-    network.listen(
-      host.process,
-      (endpoint) => attach(endpoint, acceptChanges(new EndpointLink(endpoint)), this.#enter),
-      'changes',
-    )
+    this.#parts.network.listen(this.#parts.host.process, accept, port)
   }
 
   dialQuorum(serverId: number, listener: DialListener): Dialling {
@@ -127,9 +123,14 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
 
   #dial(serverId: number, port: Port, listener: DialListener): Dialling {
     const { host, network, nameOf } = this.#parts
-    return new PeerDial(
-      { host: host.process, network, target: nameOf(serverId), port, enter: this.#enter },
-      listener,
-    )
+    const parts = {
+      host: host.process,
+      network,
+      target: nameOf(serverId),
+      port,
+      enter: this.#enter,
+    }
+    const connect = (each: DialListener): Dialling => new PeerDial(parts, each)
+    return this.gate?.dial({ serverId, port }, listener, connect) ?? connect(listener)
   }
 }

@@ -94,6 +94,7 @@ export class PeerDial implements Dialling {
     const connected = (ready: Socket): void => {
       if (!this.#attempts.delete(socket)) return
       link = this.#sockets.adopt(ready, this.#enter)
+      link.hasCertificate = ready !== socket
       if (ready !== socket) readingSocket(ready, receive)
       this.#open(link)
     }

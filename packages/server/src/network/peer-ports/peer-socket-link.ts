@@ -14,6 +14,8 @@ const lingerMs = 5_000
 export class PeerSocketLink implements PeerLink {
   /** Set when the peer has proved an identity. */
   mayClaim?: (serverId: number) => boolean
+  /** Whether the peer has shown a trusted certificate that is a server's. */
+  hasCertificate = false
   readonly #socket: Socket
   readonly #carrier: TlsCarrier | undefined
   readonly #descriptor: number

@@ -179,6 +179,8 @@ export class PeerTls implements ConnectionUpgrade {
         return isAllowed
       }
     }
+    link.hasCertificate =
+      shown !== undefined && (verifiesClientHostname || new CertificateHosts(shown).isForServers)
     return held
   }
 

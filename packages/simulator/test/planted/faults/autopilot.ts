@@ -3,6 +3,18 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const autopilotFaults: readonly PlantedFault[] = [
   {
+    name: 'foreign-ensemble-admitted',
+    hasAutopilot: true,
+    explanation: 'A member does not check which ensemble the peer on a link belongs to.',
+    edits: [
+      {
+        file: 'cluster/src/peer-proof/proof-gate.ts',
+        original: "if (!policy.isOwnEnsemble(call.clusterId)) return 'ensemble'",
+        planted: '',
+      },
+    ],
+  },
+  {
     name: 'promoted-too-early',
     hasAutopilot: true,
     explanation: 'Autopilot promotes an observer as soon as it is healthy.',
