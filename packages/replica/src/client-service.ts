@@ -129,7 +129,7 @@ export class ClientService
     )
     // Start from the clock, so that the cxids differ from those of fences that an earlier service still has in flight.
     this.#takeoverCount = this.wallMs
-    this.#unanswered = parts.canHold ? new UnansweredRequests() : undefined
+    this.#unanswered = parts.canHold ? new UnansweredRequests(options.thresholds) : undefined
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
     this.logins = new Logins(this, options, this.#stats.access)

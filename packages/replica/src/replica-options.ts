@@ -7,6 +7,7 @@ import {
 } from '@quorate/protocol'
 import type { AuditSink } from './audit/audit-event.ts'
 import type { ChangeLimits } from './change-streams/serving/change-source.ts'
+import type { Thresholds } from './front/thresholds.ts'
 import type { GroupMode } from './group/group-mode.ts'
 import type { ServiceObserver } from './sessions/service-observer.ts'
 import type { SessionPasswords } from './sessions/session-passwords.ts'
@@ -101,6 +102,8 @@ export interface ReplicaOptions {
   readonly memory?: MemoryPressure | undefined
   /** For tests: the sizes of pages of changes, and related limits. */
   readonly changeLimits?: Partial<ChangeLimits> | undefined
+  /** For tests: the sizes at which replies are shared and work is sliced. */
+  readonly thresholds?: Thresholds | undefined
   /** Whether a member of an ensemble keeps its client connections through a leader change. Default true. */
   readonly holdsConnections?: boolean | undefined
   /** If false, a server that becomes the leader closes the connections that it has held. Default true. */

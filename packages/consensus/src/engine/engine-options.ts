@@ -1,4 +1,5 @@
 /** The settings of an engine. Each engine ignores those that concern only another one. */
+import type { TransferLimits } from './transfer-limits.ts'
 
 export interface EngineOptions {
   readonly serverId: number
@@ -43,6 +44,8 @@ export interface EngineOptions {
   readonly observerElectionDelayMs: number
   /** The most bytes that may be queued for one learner, or in a learner for its disk, before the connection is closed. */
   readonly learnerQueueBytesMax: number
+  /** For tests: the pace at which a learner catches up. */
+  readonly transferLimits?: TransferLimits | undefined
   /** The highest zxid counter that a transaction can get in an epoch. Rollover tests lower it. */
   readonly zxidCounterMax: number
   /** How long a peer on the election port may take to identify itself. */

@@ -10,11 +10,15 @@ export interface LogPlace {
   readonly offset: number
 }
 
-const distanceBytes = 1_048_576
 const fileCountMax = 16
 
 export class LogPlaces {
   readonly #placesByPath = new Map<string, LogPlace[]>()
+  readonly #distanceBytes: number
+
+  constructor(distanceBytes = 1_048_576) {
+    this.#distanceBytes = distanceBytes
+  }
 
   /** The last indexed record in the file whose zxid is at most `zxid`. */
   find(path: string, zxid: Zxid): LogPlace | undefined {
@@ -39,7 +43,7 @@ export class LogPlaces {
 
   add(path: string, { zxid, offset }: LogPlace): void {
     const places = this.#placesByPath.get(path) ?? this.#begin(path)
-    if (offset >= (places.at(-1)?.offset ?? 0) + distanceBytes) places.push({ zxid, offset })
+    if (offset >= (places.at(-1)?.offset ?? 0) + this.#distanceBytes) places.push({ zxid, offset })
   }
 
   /** The records after `zxid` have been removed. */

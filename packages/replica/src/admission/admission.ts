@@ -45,6 +45,7 @@ import {
 } from './traffic-report.ts'
 import { type WindowClock, WriteWindow } from './write-window.ts'
 import type { MemoryPressure } from '../memory/memory-pressure.ts'
+import type { Thresholds } from '../front/thresholds.ts'
 import { isExempt, isNewLoad } from '../memory/new-load.ts'
 
 /** `refused` is answered with the client's `refusal`. After `waits`, the host offers the same request again when the client is woken. */
@@ -54,6 +55,7 @@ export interface AdmissionPorts extends EnforcerPorts {
   readonly gate: AccessGate
   readonly audit?: AuditSink | undefined
   readonly clock: WindowClock
+  readonly thresholds: Thresholds
   readonly platform: Platform
   /**
    * The value of `limitsPath`, or undefined while that is unknown. A group of a partitioned ensemble has no such port, because the gateways
@@ -142,7 +144,11 @@ export class Admission implements AdmissionView {
     }
     client.reservation = undefined
     client.name = request?.name
-    this.#meter.connected(client, 4 + frame.end - frame.start, 10 * writeCost(0))
+    this.#meter.connected(
+      client,
+      4 + frame.end - frame.start,
+      10 * writeCost(0, this.#ports.thresholds),
+    )
     return true
   }
 
@@ -189,8 +195,8 @@ export class Admission implements AdmissionView {
       return this.#awaitReplies(client, 'replies', 1)
     const isLogin = gate.isActive && (type === OpCode.auth || type === OpCode.sasl)
     const cost = isLogged
-      ? writeCost(end - start)
-      : readCost(end - start) + (isLogin ? loginCost : 0)
+      ? writeCost(end - start, this.#ports.thresholds)
+      : readCost(end - start, this.#ports.thresholds) + (isLogin ? loginCost : 0)
     if (
       !(isLogged ? this.#takeWrite(client, cost, log) : this.#reads.take(client, cost + expected))
     ) {
@@ -251,7 +257,10 @@ export class Admission implements AdmissionView {
   applied(txn: Uint8Array): void {
     // The session's ID is the first field. Negative types (sessions and errors) are not counted.
     if (txnType(txn) > 0)
-      this.#light.add(readInt32(txn, 0) ^ readInt32(txn, 4), writeCost(txn.length))
+      this.#light.add(
+        readInt32(txn, 0) ^ readInt32(txn, 4),
+        writeCost(txn.length, this.#ports.thresholds),
+      )
   }
 
   /** Wakes the clients that need not wait any longer. The host must be ready to execute their requests. */

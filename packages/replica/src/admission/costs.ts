@@ -2,15 +2,16 @@
  * Estimates the server's work for a message, in microseconds. Scheduling needs only the proportions, and an estimate keeps it
  * deterministic in the simulator.
  */
+import type { Thresholds } from '../front/thresholds.ts'
 
 /** Of a request that is not logged, without its reply. */
-export function readCost(requestBytes: number): number {
-  return 2 + (requestBytes >>> 7)
+export function readCost(requestBytes: number, { readCostMin }: Thresholds): number {
+  return readCostMin + (requestBytes >>> 7)
 }
 
 /** A write is forwarded, replicated, checksummed, logged and applied. */
-export function writeCost(requestBytes: number): number {
-  return 10 + (requestBytes >>> 7)
+export function writeCost(requestBytes: number, { writeCostMin }: Thresholds): number {
+  return writeCostMin + (requestBytes >>> 7)
 }
 
 /** @param visitCount the nodes that were visited to build the reply */

@@ -32,7 +32,8 @@ import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
 import { SessionLease, type SessionLeases } from './session-leases.ts'
-import { type SharedBody, sharedBytesMin, UnreadBodies } from './shared-replies.ts'
+import { type SharedBody, UnreadBodies } from './shared-replies.ts'
+import { thresholdDefaults, type Thresholds } from './thresholds.ts'
 
 /** What a connection needs of its front end. */
 export interface FrontHost {
@@ -42,6 +43,7 @@ export interface FrontHost {
   readonly nowMs: number
   /** Whether many connections have unflushed output. */
   readonly isCrowded?: boolean
+  readonly thresholds?: Thresholds
   readonly gate?: AccessGate
   readonly leases?: SessionLeases<FrontConnection>
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
@@ -60,10 +62,6 @@ export interface FrontHost {
 }
 
 const noBytes = new Uint8Array(0)
-/** Buffered replies are flushed above this size, so that a burst of large reads cannot grow one buffer to gigabytes. */
-const gatheredBytesMax = 1_048_576
-/** The same while many connections have output, as when a large transaction has thousands of watchers. */
-const crowdedBytesMax = 15_000
 /** The part of a shared body that a link has encrypted, and not sent yet. */
 const encryptedBytesMax = 65_536
 
@@ -106,6 +104,7 @@ export abstract class FrontConnection implements ConnectionView {
   hasReply = false
   isPostponed = false
   readonly #host: FrontHost
+  readonly #thresholds: Thresholds
   readonly #out: JuteWriter
   #isDirty = false
   #lastFlushBytes = 0
@@ -119,6 +118,7 @@ export abstract class FrontConnection implements ConnectionView {
   constructor(link: ClientLink, host: FrontHost) {
     this.link = link
     this.#host = host
+    this.#thresholds = host.thresholds ?? thresholdDefaults
     this.splitter = new FrameSplitter(host.juteMaxBuffer, host.buffers)
     this.establishedAtMs = this.receivedAtMs = host.nowMs
     this.#out = new JuteWriter(0, host.platform, host.buffers)
@@ -234,7 +234,7 @@ export abstract class FrontConnection implements ConnectionView {
   endWith(body: SharedBody, omittedBytes = 0): void {
     const length = body.bytes.length - omittedBytes
     const { isHeld, isClosed } = this.flow
-    if (length >= sharedBytesMin && this.link.writeShared && !isHeld && !isClosed)
+    if (length >= this.#thresholds.sharedBytesMin && this.link.writeShared && !isHeld && !isClosed)
       this.#ending = { body, length }
     else this.#out.writeBytes(body.bytes, 0, length)
   }
@@ -270,8 +270,9 @@ export abstract class FrontConnection implements ConnectionView {
 
   flushIfLong(): void {
     const { position } = this.#out
-    if (position <= crowdedBytesMax) return
-    if (position > gatheredBytesMax || this.#host.isCrowded === true) this.#host.outputGrew(this)
+    if (position <= this.#thresholds.crowdedBytesMax) return
+    if (position > this.#thresholds.gatheredBytesMax || this.#host.isCrowded === true)
+      this.#host.outputGrew(this)
   }
 
   /** The size of the replies since the last call, without events. */

@@ -24,12 +24,11 @@ import type { Frame } from './request-view.ts'
 import { type LeasePorts, SessionLeases } from './session-leases.ts'
 import { SharedReplies } from './shared-replies.ts'
 import { SilentConnections } from './silent-connections.ts'
+import { thresholdDefaults, type Thresholds } from './thresholds.ts'
 import { UnreadOutput } from './unread-output.ts'
 
 /** A connection that holds less does not count against `queuedBytesTotalMax`. */
 const countedBytesMin = 2_048
-/** The connections whose events are written at a time. Each write is a system call of 10 to 20 µs. */
-const flushCountMax = 256
 
 export type FrontOptions = Pick<
   ReplicaOptions,
@@ -41,11 +40,12 @@ export type FrontOptions = Pick<
   | 'observer'
   | 'memory'
   | 'audit'
+  | 'thresholds'
 >
 
 export interface Backend<Connection>
   extends
-    Omit<AdmissionPorts, 'counters' | 'memory' | 'gate' | 'audit'>,
+    Omit<AdmissionPorts, 'counters' | 'memory' | 'gate' | 'audit' | 'thresholds'>,
     GatePorts,
     Pick<LeasePorts<Connection>, 'touch' | 'isInTerm' | 'confirmTouches' | 'drop'> {
   /** May count a watch twice. */
@@ -73,6 +73,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   readonly stats: FrontStats
   readonly platform: Platform
   readonly juteMaxBuffer: number
+  readonly thresholds: Thresholds
   readonly #backend: Backend<Connection>
   readonly #options: FrontOptions
   /** A reload changes the value. */
@@ -96,6 +97,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.stats = stats
     this.platform = backend.platform
     this.juteMaxBuffer = options.juteMaxBuffer
+    this.thresholds = options.thresholds ?? thresholdDefaults
     // A gateway meters the clients of lanes, and reports their slow requests.
     this.#threshold = (backend.storedLimits && options.observer) ?? { slowRequestMs: Infinity }
     this.gate = new AccessGate(backend, stats.refusals)
@@ -105,6 +107,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
       audit: options.audit,
       counters: stats.admissions,
       memory: options.memory,
+      thresholds: this.thresholds,
     })
     this.leases = new SessionLeases({
       ...backend,
@@ -274,7 +277,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   }
 
   get isCrowded(): boolean {
-    return this.#dirty.length + this.#postponed.length > flushCountMax
+    return this.#dirty.length + this.#postponed.length > this.thresholds.flushCountMax
   }
 
   outputAppeared(connection: Connection): void {
@@ -315,7 +318,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     const dirty = this.#dirty
     if (dirty.length === 0) return
     this.#dirty = []
-    let leftCount = this.#postponed.length > 0 ? 0 : flushCountMax
+    let leftCount = this.#postponed.length > 0 ? 0 : this.thresholds.promptFlushCountMax
     for (const connection of dirty)
       if (connection.hasReply || leftCount-- > 0) this.flush(connection)
       else if (!connection.isPostponed) {
@@ -333,7 +336,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   /** Call it when the backend's `requestTurnEnd` is due. The replies to writes do not wait for the next slice of reads. */
   turnEnded(): void {
     this.flushDue()
-    this.#flushPostponed(flushCountMax)
+    this.#flushPostponed(this.thresholds.flushCountMax)
     this.admission.turnEnded()
   }
 

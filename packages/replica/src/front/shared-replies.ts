@@ -6,9 +6,6 @@
  */
 import { spanEquals } from '@quorate/protocol'
 
-/** A shorter body is copied into a pooled buffer, which is cheaper than a write of its own. */
-export const sharedBytesMin: number = 128 * 1_024
-
 export interface SharedBody {
   readonly bytes: Uint8Array
   /** The replies with this body that their clients have yet to read. */

@@ -1,6 +1,7 @@
 /** Keeps a copy of each ordered request until it is answered, so that it can be submitted again under the next leader. */
 import { JuteWriter, readInt32 } from '@quorate/protocol'
 import { Queue } from '../collections/queue.ts'
+import { thresholdDefaults, type Thresholds } from '../front/thresholds.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 
 export interface UnansweredRequest {
@@ -9,8 +10,6 @@ export interface UnansweredRequest {
   readonly body: Uint8Array
 }
 
-/** The space of answered requests is reclaimed from this size on. A small buffer stays in the CPU cache. */
-const reclaimedBytesMin = 65_536
 /** An empty list gives up a larger buffer. */
 const idleBytesMax = 4 * 1_048_576
 
@@ -20,6 +19,11 @@ export class UnansweredRequests {
   /** Their bodies from `#start` on, each after its length. */
   #bodies = new JuteWriter()
   #start = 0
+  readonly #reclaimedBytesMin: number
+
+  constructor({ reclaimedBytesMin }: Thresholds = thresholdDefaults) {
+    this.#reclaimedBytesMin = reclaimedBytesMin
+  }
 
   /** Copies the body `bytes[start, end)`. */
   add(request: OrderedRequest, bytes: Uint8Array, start: number, end: number): void {
@@ -33,7 +37,7 @@ export class UnansweredRequests {
     const requests = this.#requests
     const bodies = this.#bodies
     while (requests.length > 0 && !isUnanswered(requests.first!)) this.#removeFirst()
-    if (this.#start < reclaimedBytesMin || 2 * this.#start < bodies.position) return
+    if (this.#start < this.#reclaimedBytesMin || 2 * this.#start < bodies.position) return
     bodies.bytes.copyWithin(0, this.#start, bodies.position)
     bodies.position -= this.#start
     this.#start = 0

@@ -91,7 +91,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.upkeep = new FileUpkeep(options, this, (error) => this.#fail(error))
     this.changeJournal = options.changeJournal
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
-    const places = new LogPlaces()
+    const places = options.logOptions?.places ?? new LogPlaces()
     const folders = {
       dataDirectory: versionDirectory(dataDirectory),
       logDirectory: versionDirectory(logDirectory),

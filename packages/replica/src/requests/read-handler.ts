@@ -23,7 +23,7 @@ import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { isAnnounced, operationOf } from '../front/operations.ts'
-import { type SharedBody, sharedBytesMin } from '../front/shared-replies.ts'
+import type { SharedBody } from '../front/shared-replies.ts'
 import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
@@ -33,9 +33,6 @@ import { PlannedReads } from './planned-reads.ts'
 import { ReadEstimates } from './read-estimates.ts'
 import { requiredPath } from './read-request.ts'
 import { SubtreeSteps } from './subtree-steps.ts'
-
-/** A shorter list is encoded about as quickly as it is shared. */
-const sharedChildCountMin = 512
 
 export class ReadHandler {
   /** Plans recursive deletes, which read the tree with the client's permissions. */
@@ -178,7 +175,7 @@ export class ReadHandler {
       return ErrorCode.NoAuth
     if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
       return ErrorCode.SystemError
-    if (this.#tree.znodes.dataLength(node) >= sharedBytesMin)
+    if (this.#tree.znodes.dataLength(node) >= this.#front.thresholds.sharedBytesMin)
       connection.endWith(this.#sharedBody(connection, node, 'data'))
     else {
       this.#tree.znodes.writeData(node, out)
@@ -219,6 +216,7 @@ export class ReadHandler {
       return ErrorCode.SystemError
     const { znodes } = this.#tree
     const count = znodes.childCount(node)
+    const { sharedChildCountMin, sharedBytesMin } = this.#front.thresholds
     if (count >= sharedChildCountMin || znodes.childListBytes(node) >= sharedBytesMin)
       connection.endWith(this.#sharedBody(connection, node, 'list'), hasStat ? 0 : statLength)
     else {

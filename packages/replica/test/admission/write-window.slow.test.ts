@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { writeCost } from '../../src/admission/costs.ts'
 import { type WriteShare, WriteWindow } from '../../src/admission/write-window.ts'
+import { thresholdDefaults } from '../../src/front/thresholds.ts'
 
 interface Conditions {
   readonly fsyncMs: number | ((nowMs: number) => number)
@@ -18,7 +19,7 @@ interface Conditions {
 function flood({ fsyncMs, rttMs = 0, valueBytes = 10_000, hasLightClient = true }: Conditions) {
   const clock = { nowMs: 0, wallMs: 0 }
   const window = new WriteWindow(clock, { isActive: hasLightClient })
-  const cost = writeCost(valueBytes)
+  const cost = writeCost(valueBytes, thresholdDefaults)
   const writes: { share: WriteShare; sentMs: number; answeredMs: number }[] = []
   const fsync = { startMs: -1, endMs: 0, count: 0 }
   const waiting = new Set<WriteShare>()

@@ -8,6 +8,7 @@
  *    catches up under any load.
  */
 import { PacketType, type Zxid } from '@quorate/protocol'
+import { type TransferLimits, transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PacketChannel } from '../peers/packet-channel.ts'
 import type { ProposalReader, StateImage } from '../../engine/engine-ports.ts'
@@ -24,9 +25,6 @@ export type BulkTransfer =
   /** Transactions up to and including `last` are sent as PROPOSAL and COMMIT. */
   | { readonly kind: 'log'; readonly reader: ProposalReader; readonly last: Zxid }
 
-/** A bulk transfer pauses when this many bytes are in flight to the learner. */
-const inFlightBytesMax = 1_048_576
-const sliceBytes = 65_536
 /** The approximate heap overhead of a queued packet, besides its data. */
 const entryBytes = 128
 /** Follows the stream of a SNAP, so that the learner can verify that it has read all of it. */
@@ -35,6 +33,7 @@ const signature = 'BenWasHere'
 export interface FeedParts {
   readonly channel: PacketChannel
   readonly queueBytesMax: number
+  readonly transferLimits?: TransferLimits | undefined
   /** Calls `run` after other pending work. */
   readonly later: (run: () => void) => void
   /** The log on disk has an unexpected gap: the learner must start again. */
@@ -44,6 +43,7 @@ export interface FeedParts {
 export class LearnerFeed {
   readonly #channel: PacketChannel
   readonly #queueBytesMax: number
+  readonly #limits: TransferLimits
   #bulk: BulkTransfer | undefined
   /** Set while a bulk transfer is awaited, such as a snapshot that cannot be opened yet. */
   #isWaiting = false
@@ -60,7 +60,8 @@ export class LearnerFeed {
   #isNextDue = false
   readonly #broken: () => void
 
-  constructor({ channel, queueBytesMax, later, broken }: FeedParts) {
+  constructor({ channel, queueBytesMax, transferLimits, later, broken }: FeedParts) {
+    this.#limits = transferLimitsOf({ transferLimits })
     this.#channel = channel
     this.#queueBytesMax = queueBytesMax
     this.#later = later
@@ -127,6 +128,7 @@ export class LearnerFeed {
   /** Sends at most `sliceCount` slices. The kernel may accept many more at once, which would block all other work of this server. */
   #sendSlices(sliceCount: number): void {
     if (this.#isWaiting || this.isLive || this.#waitsForDisk()) return
+    const { inFlightBytesMax } = this.#limits
     for (let slice = 0; slice < sliceCount; slice++) {
       // The link reports `drained` only for bytes that it holds, so flush the channel's buffer to it first.
       if (this.#channel.queuedBytes >= inFlightBytesMax) this.#channel.flush()
@@ -140,7 +142,7 @@ export class LearnerFeed {
     this.#isNextDue = true
     this.#later(() => {
       this.#isNextDue = false
-      this.#sendSlices(slicesAfter(this.#queuedBytes - queuedBytes))
+      this.#sendSlices(slicesAfter(this.#queuedBytes - queuedBytes, this.#limits))
     })
   }
 
@@ -153,7 +155,7 @@ export class LearnerFeed {
 
   /** @returns false: the log has a gap */
   #sendSlice(): boolean {
-    const until = this.#channel.queuedBytes + sliceBytes
+    const until = this.#channel.queuedBytes + this.#limits.sliceBytes
     for (let bulk = this.#bulk; bulk !== undefined; bulk = this.#bulk) {
       const outcome =
         bulk.kind === 'image' ? this.#sendOpenSnapshot(bulk) : this.#sendLog(bulk, until)
@@ -178,6 +180,7 @@ export class LearnerFeed {
     image,
     hasTail,
   }: BulkTransfer & { readonly kind: 'image' }): 'more' | 'done' {
+    const { sliceBytes } = this.#limits
     const writer = this.#channel.writer
     if (!this.#isAtTail && image.writeNext(writer, sliceBytes)) return 'more'
     this.#isAtTail = true
@@ -228,6 +231,6 @@ function weightOf(data: Uint8Array | undefined): number {
 }
 
 /** How many slices to send in this event-loop iteration, given the bytes queued since the last one. With none, two delay no write. */
-function slicesAfter(queuedBytes: number): number {
+function slicesAfter(queuedBytes: number, { sliceBytes }: TransferLimits): number {
   return queuedBytes === 0 ? 2 : 1 + Math.floor((2 * queuedBytes) / sliceBytes)
 }

@@ -7,6 +7,7 @@
  * 3. While the disk works on something that later messages depend on, no message is processed.
  */
 import { encode, epochOf, InvariantError, long, type Zxid } from '@quorate/protocol'
+import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
@@ -28,10 +29,6 @@ import {
 } from '../network/messages.ts'
 import type { ChannelHandler, PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
-
-/** Bytes that may wait for the disk during catch-up before the sender is made to wait. */
-const snapshotBytesMax = 4 * 1_048_576
-const catchUpBytesMax = 8 * 1_048_576
 
 export interface ReceiverOwner {
   /** Whether this server serves clients. If so, it does not pause its leader's stream to wait for the disk. */
@@ -176,7 +173,10 @@ export class LogReceiver implements ChannelHandler {
       return -1
     }
     if (at !== -1) this.#install(snapshot)
-    else if (snapshot.queuedBytes > snapshotBytesMax) this.#awaitSpool(snapshot)
+    else if (
+      snapshot.queuedBytes > transferLimitsOf(this.#server.options).unwrittenSnapshotBytesMax
+    )
+      this.#awaitSpool(snapshot)
     return at
   }
 
@@ -302,7 +302,7 @@ export class LogReceiver implements ChannelHandler {
     ports.host.requestTurnEnd()
     this.#hasProgressed = true
     this.#unsyncedBytes += end - start
-    if (this.#unsyncedBytes > catchUpBytesMax) this.#limitBacklog()
+    if (this.#unsyncedBytes > transferLimitsOf(options).unwrittenLogBytesMax) this.#limitBacklog()
   }
 
   #limitBacklog(): void {

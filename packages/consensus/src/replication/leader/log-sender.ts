@@ -46,6 +46,7 @@ export class LogSender {
     this.feed = new LearnerFeed({
       channel: channel.packets,
       queueBytesMax: server.options.learnerQueueBytesMax,
+      transferLimits: server.options.transferLimits,
       later: (run) => void server.ports.clock.after(0, run),
       broken: () => channel.fail('the part of the transaction log that it needs has a gap'),
     })

@@ -25,6 +25,7 @@ export class HistorySender {
     const feed = new LearnerFeed({
       channel,
       queueBytesMax: options.learnerQueueBytesMax,
+      transferLimits: options.transferLimits,
       later: (run) => clock.after(0, run),
       broken: () => channel.close(),
     })

@@ -24,6 +24,7 @@ import {
   sessionId,
   type Zxid,
 } from '@quorate/protocol'
+import type { TransferLimits } from '../../engine/transfer-limits.ts'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { AckLag } from '../../parts/liveness/ack-lag.ts'
@@ -82,6 +83,7 @@ export interface HandlerParts {
   readonly owner: HandlerOwner
   readonly accepts: AcceptedPeers
   readonly queueBytesMax: number
+  readonly transferLimits?: TransferLimits | undefined
 }
 
 /** Limits until the ACK of NEWLEADER. Those packets are short, and otherwise any peer could make this server buffer large ones. */
@@ -148,7 +150,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   /** The learner has sent a keep-alive since the last {@link noteProgress}. */
   #isLoading = false
 
-  constructor({ link, owner, accepts, queueBytesMax }: HandlerParts) {
+  constructor({ link, owner, accepts, queueBytesMax, transferLimits }: HandlerParts) {
     this.#owner = owner
     this.#accepts = accepts
     this.connectedAtMs = owner.nowMs
@@ -157,6 +159,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.feed = new LearnerFeed({
       channel: this.channel,
       queueBytesMax,
+      transferLimits,
       later: (run) => owner.later(run),
       broken: () => this.dismiss('the part of the transaction log that it needs has a gap'),
     })

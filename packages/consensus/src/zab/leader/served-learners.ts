@@ -62,6 +62,7 @@ export class ServedLearners {
       owner: this.#owner,
       accepts,
       queueBytesMax: this.#parts.options.learnerQueueBytesMax,
+      transferLimits: this.#parts.options.transferLimits,
     })
     this.#handlers.add(handler)
     return handler.channel

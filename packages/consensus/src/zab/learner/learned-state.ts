@@ -7,6 +7,7 @@
  *    gap, which an Apache leader with a gap in memory would send again and again (ZOOKEEPER-4352, 4925).
  */
 import type { Zxid } from '@quorate/protocol'
+import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { truncateTail } from '../../parts/log/log-tail.ts'
 import { describeRefusal } from '../../parts/catch-up/state-transfer.ts'
@@ -14,9 +15,6 @@ import { alignMembershipWithHistory } from '../history-membership.ts'
 import { awaitsFirstSync } from '../first-sync.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
-
-/** The most snapshot bytes that may wait for the disk before reading from the leader pauses. */
-const receivedBytesMax = 4 * 1_048_576
 
 export interface LearnedStateOwner {
   /** Processes no packets until the operation is done. */
@@ -107,7 +105,9 @@ export class LearnedState {
       return -1
     }
     if (at !== -1) this.#install(receiver)
-    else if (receiver.queuedBytes > receivedBytesMax) {
+    else if (
+      receiver.queuedBytes > transferLimitsOf(this.#parts.options).unwrittenSnapshotBytesMax
+    ) {
       this.#owner.hold()
       receiver.onDrained = () => this.#owner.release()
     }

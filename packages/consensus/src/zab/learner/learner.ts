@@ -6,6 +6,7 @@
  * 2. If the history must be truncated or replaced, that happens before any other packet is processed ({@link LearnedState}).
  */
 import { makeZxid, PacketType, PeerCapability, purePlatform, type Zxid } from '@quorate/protocol'
+import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
@@ -38,8 +39,6 @@ import type { LearnerView } from '../../engine/engine.ts'
 
 type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-sync' | 'serving'
 
-/** The most transaction bytes that may wait for the disk before reading from the leader pauses. */
-const catchingUpBytesMax = 8 * 1_048_576
 /** A stalled synchronisation that has received more than this is worth waiting for until initLimit. */
 const cheapRestartBytesMax = 1_048_576
 
@@ -359,7 +358,8 @@ export class Learner implements ChannelOwner {
   /** Bounds the unwritten log. A learner that is catching up pauses input; a serving one leaves, so that its clients move elsewhere. */
   #limitBacklog(): void {
     const { waitingBytes } = this.#history
-    if (waitingBytes <= catchingUpBytesMax || this.#connection.isBusy || this.#life.isOver) return
+    const { unwrittenLogBytesMax } = transferLimitsOf(this.#parts.options)
+    if (waitingBytes <= unwrittenLogBytesMax || this.#connection.isBusy || this.#life.isOver) return
     const { logSync, options } = this.#parts
     if (this.#phase !== 'serving') this.#connection.busy((done) => logSync.flush(done))
     else if (waitingBytes > options.learnerQueueBytesMax)

@@ -29,7 +29,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
-import { type FrontConnection, operationOf, sharedBytesMin } from '@quorate/replica/internal'
+import { type FrontConnection, operationOf } from '@quorate/replica/internal'
 import type { Checkpoint } from '../../model/records.ts'
 import { eventTypeOf, replyFrame, eventPathAt, zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
@@ -151,7 +151,8 @@ export class ClientOutput {
     const bodyStart = start + replyHeaderLength
     if (end > bodyStart && operationOf(request.operation).use === 'list')
       this.#connection.admitted.visitCount += readInt32(bytes, bodyStart)
-    if (end - bodyStart >= sharedBytesMin) return this.#writeShared(bytes, start, end)
+    if (end - bodyStart >= this.#shared.front.thresholds.sharedBytesMin)
+      return this.#writeShared(bytes, start, end)
     this.#connection.countReply(4 + end - start)
     this.#write(bytes, start, end)
   }
