@@ -156,7 +156,7 @@ const slowLink: Fault = {
     const links = pickLinks(targets, random)
     for (const link of links) link.bytesPerMs = random.between(1, 50)
     return () => {
-      for (const link of links) link.bytesPerMs = Infinity
+      for (const link of links) link.widen()
     }
   },
 }

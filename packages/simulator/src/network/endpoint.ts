@@ -282,7 +282,8 @@ export class Endpoint {
     if (peer === undefined) return
     if (this.#isSilent || peer.#isSilent) this.#awaitAcknowledgement()
     if (this.#isSilent) return
-    const { scheduler } = this.#parts.world
+    const { world, wayOut } = this.#parts
+    const { scheduler } = world
     const arrivalUs = Math.max(
       this.#lastArrivalUs,
       scheduler.nowUs + this.#delayUs(arrival.bytes.length),
@@ -290,7 +291,7 @@ export class Endpoint {
     this.#lastArrivalUs = arrivalUs
     peer.#onTheirWay.push(arrival)
     const length = arrival.type === 'bytes' ? arrival.bytes.length : undefined
-    scheduler.after(
+    const appointment = scheduler.after(
       arrivalUs - scheduler.nowUs,
       peer.host.name,
       what,
@@ -298,6 +299,13 @@ export class Endpoint {
       this.connection,
       length,
     )
+    if (!wayOut.isNarrow) return
+    wayOut.whenWidened(() => {
+      if (arrivalUs <= scheduler.nowUs) return
+      appointment.cancel()
+      this.#lastArrivalUs = scheduler.nowUs
+      scheduler.after(0, peer.host.name, what, peer.#arriveNext, this.connection, length)
+    })
   }
 
   /** Models a kernel that retransmits unacknowledged data and eventually gives up. */

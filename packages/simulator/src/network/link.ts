@@ -23,6 +23,7 @@ export class Link {
   #lastArrivalUs = 0
   #lastConnection = 0
   #waiting: (() => void)[] = []
+  readonly #queued: (() => void)[] = []
 
   constructor(from: string, to: string) {
     this.from = from
@@ -54,7 +55,19 @@ export class Link {
     return waiting
   }
 
-  /** The time until all queued bytes are transmitted. A later change of the bandwidth does not shorten it. */
+  /** Calls `hurry` when the bandwidth is no longer limited. */
+  whenWidened(hurry: () => void): void {
+    this.#queued.push(hurry)
+  }
+
+  /** Lifts the limit on bandwidth, also for the bytes that are queued already. */
+  widen(): void {
+    this.bytesPerMs = Infinity
+    this.#busyUntilUs = 0
+    for (const hurry of this.#queued.splice(0)) hurry()
+  }
+
+  /** The time until all queued bytes are transmitted. Only {@link widen} shortens it. */
   backlogUs(nowUs: number): number {
     return Math.max(0, this.#busyUntilUs - nowUs)
   }

@@ -158,6 +158,24 @@ test('a narrow way takes its time for bytes, of all connections together', () =>
   assert.ok(hits(world, 'network.slow-link') > 0)
 })
 
+test('a link that is widened delivers its backlog at once, and in order', () => {
+  const { world, network, a, b } = setUp()
+  const { near } = dial(network, a.host, 'b')
+  world.runAll()
+  const link = network.link('a', 'b')
+  const startUs = world.scheduler.nowUs
+  const bytes = Uint8Array.from({ length: 5_000 }, (_, at) => at)
+  link.bytesPerMs = 1
+  near.send(bytes)
+  world.scheduler.after(2_000_000, 'test', 'widens the link', () => {
+    link.widen()
+    near.send(Uint8Array.of(7))
+  })
+  world.runAll()
+  assert.deepEqual(b.bytes, [...bytes, 7])
+  assert.ok(world.scheduler.nowUs - startUs < 2_010_000)
+})
+
 test('over an uneven way connections overtake each other, and each stays in order', () => {
   const { world, network, a, b } = setUp()
   const [first, second] = [dial(network, a.host, 'b'), dial(network, a.host, 'b')]
