@@ -17,6 +17,7 @@ import {
 } from './simulation.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import type { TopologyOptions } from './topology.ts'
+import { featureBudget } from './workload/features.ts'
 
 /** Undefined fields take their values from {@link defaultsOf}. */
 export interface RunRequest {
@@ -64,6 +65,7 @@ export function defaultsOf(request: RunRequest): Omit<SimulationOptions, 'seed'>
   const { autopilot, storage = 'memory' } = request
   return {
     ...simulationDefaults,
+    ...featureBudget(request, simulationDefaults),
     ...((request.faultNames ?? request.workload) === undefined && { recoveryLoadMs: 2_000 }),
     ...(autopilot === true && autopilotRunDefaults),
     ...(storage !== 'memory' && { faults: [...allFaults, ...storeFaults] }),

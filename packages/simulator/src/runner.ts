@@ -24,6 +24,7 @@ export interface RunnerOptions {
   readonly storage?: StorageChoice | undefined
   readonly isJournalOff?: boolean | undefined
   readonly hasKeeperApi?: boolean | undefined
+  readonly variesServers?: boolean | undefined
   readonly trace?: LineSink | undefined
 }
 
@@ -56,7 +57,7 @@ export class Runner {
   readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
   #violation: Violation | undefined
 
-  constructor({ seed, storage, isJournalOff, hasKeeperApi, trace }: RunnerOptions) {
+  constructor({ seed, storage, isJournalOff, hasKeeperApi, variesServers, trace }: RunnerOptions) {
     this.#seed = seed
     this.log = new EventLog(trace)
     this.scheduler = new Scheduler(this.log)
@@ -67,6 +68,7 @@ export class Runner {
       storage,
       isJournalOff,
       hasKeeperApi,
+      variesServers,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),
     }

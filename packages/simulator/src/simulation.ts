@@ -40,7 +40,16 @@ import { type DriverFactory, StandaloneServer } from './server/standalone-server
 import type { SimulationResult, Violation } from './simulation-result.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
-import { administratorSettings, Floods, floodSettings, LimitChanges } from './workload/floods.ts'
+import { drawFeatures, featureBudget, featureNames } from './workload/features.ts'
+import {
+  administratorSettings,
+  Floods,
+  type FloodSize,
+  heavyFlood,
+  lightFlood,
+  LimitChanges,
+} from './workload/floods.ts'
+import { readerName } from './workload/guarded.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
 import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
@@ -66,9 +75,9 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly clientCount: number
   /** How many of the clients use the real client library. If undefined, the number is drawn from the seed. */
   readonly realClientCount: number | undefined
-  /** Extra clients that flood the servers while an administrator changes the limits. Default: none. */
+  /** Extra clients that flood the servers while an administrator changes the limits. By default the seed decides. */
   readonly floodClientCount?: number | undefined
-  /** Extra clients whose grants and passwords an administrator keeps changing. Default: none. */
+  /** Extra clients whose grants and passwords an administrator keeps changing. By default the seed decides. */
   readonly tenantClientCount?: number | undefined
   /** Operations per virtual second from all clients together, provided that replies are prompt. */
   readonly loadPerSecond: number
@@ -81,6 +90,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly livenessBoundMs: number
   /** From this long after the last fault, once every client has been served, only one continues the workload. By default all do. */
   readonly recoveryLoadMs?: number
+  /** Whether each server draws internal thresholds and settings of its own whenever it starts. Default true. */
+  readonly variesServers?: boolean
   readonly createDriver: DriverFactory
   readonly createMember: EnsembleOperator['createMember']
   readonly createCheckers: (options: SimulationOptions) => readonly Checker[]
@@ -105,6 +116,7 @@ export const simulationDefaults: Omit<SimulationOptions, 'seed'> = {
   faults: allFaults,
   faultPauseMostMs: 800,
   livenessBoundMs: 10_000,
+  variesServers: true,
   createDriver: createStandaloneDriver,
   createMember: createEnsembleMember,
   createCheckers: standardCheckers,
@@ -115,15 +127,18 @@ type Asked = Partial<SimulationOptions> & { readonly seed: number }
 
 /** Runs a simulation that may include real clients, which need promises. */
 export function simulateAsync(options: Asked): Promise<SimulationResult> {
-  return new Simulation({ ...simulationDefaults, ...options }).runAsync()
+  const budget = featureBudget(options, simulationDefaults)
+  return new Simulation({ ...simulationDefaults, ...budget, ...options }).runAsync()
 }
 
-/** Runs a simulation synchronously, without real clients. */
+/** Runs a simulation synchronously, without real clients or features that the seed draws. */
 export function simulate(
   options: Omit<Asked, 'realClientCount' | keyof ApplicationCounts>,
 ): SimulationResult {
   const withoutPromises = { realClientCount: 0, ...noApplications }
-  return new Simulation({ ...simulationDefaults, ...options, ...withoutPromises }).runSync()
+  const { floodClientCount = 0, tenantClientCount = 0 } = options
+  const counts = { ...withoutPromises, floodClientCount, tenantClientCount }
+  return new Simulation({ ...simulationDefaults, ...options, ...counts }).runSync()
 }
 
 /** The probabilities that a client sends its next request without a pause. Each run picks one. */
@@ -146,17 +161,20 @@ class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
   readonly #fleet: Fleet
-  readonly #tenants: readonly ClientProcess[]
+  /** The clients that rest after `recoveryLoadMs`. */
+  readonly #resting: readonly ClientProcess[]
   readonly #clients: readonly ClientProcess[]
   readonly #nemesis: Nemesis
   readonly #overdue: OverdueClients
 
-  constructor(options: SimulationOptions) {
+  constructor(asked: SimulationOptions) {
+    const options = { ...asked, ...drawFeatures(asked) }
     super({ ...options, isJournalOff: isJournalOff(options), hasKeeperApi: hasKeeperApi(options) })
     const { world, network } = this
     const { faults } = options
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
     this.#options = options
+    for (const name of featureNames(options)) world.reported(`FEATURE ${name}`)
     this.#overdue = new OverdueClients(this.scheduler, options.livenessBoundMs)
     this.checkers.add([this.#overdue, ...options.createCheckers({ ...options, consensus })])
     this.#topology = drawTopology(world.random.fork('topology'), options.topology)
@@ -164,10 +182,14 @@ class Simulation extends Runner {
     const others = [
       ...(this.#fleet.clients ?? []),
       ...this.#createClients(),
-      ...this.#createFloods(),
+      ...this.#createFloods(asked.floodClientCount === undefined ? lightFlood : heavyFlood),
     ]
-    this.#tenants = this.#createTenants()
-    this.#clients = [...others, ...this.#tenants]
+    const tenants = this.#createTenants()
+    this.#clients = [...others, ...tenants]
+    const restingEnd = featureNames(asked).length > 0 ? options.clientCount : others.length
+    this.#resting = [...others.slice(1, restingEnd), ...tenants].filter(
+      ({ host }) => !host.name.startsWith(readerName),
+    )
     const targets = faultTargets(this.#fleet, { world, network, clients: this.#clients })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
     if (faults.some(({ name }) => name === 'clock.drift')) letClocksDrift(targets)
@@ -210,16 +232,14 @@ class Simulation extends Runner {
   }
 
   *#runWithoutFaults(): Steps {
-    const { livenessBoundMs, recoveryLoadMs = livenessBoundMs, clientCount } = this.#options
+    const { livenessBoundMs, recoveryLoadMs = livenessBoundMs } = this.#options
     const startUs = this.scheduler.nowUs
     const endUs = startUs + livenessBoundMs * usPerMs
     yield* this.runUntil(endUs, () => this.#overdue.areAllServed)
     if (this.#fleet.endsLoadEarly === true) return
     yield* this.runUntil(startUs + recoveryLoadMs * usPerMs, () => false)
     // The checkers of expiry need the rest of the time, but not the load, which would be half the cost of a run.
-    for (const [at, client] of this.#clients.slice(0, clientCount).entries())
-      client.isResting = at > 0
-    for (const client of this.#tenants) client.isResting = true
+    for (const client of this.#resting) client.isResting = true
     yield* this.runUntil(endUs, () => false)
   }
 
@@ -267,7 +287,7 @@ class Simulation extends Runner {
     const random = this.world.random.fork('apache learners')
     const isPossible =
       autopilot !== true && tenantClientCount === 0 && this.world.hasKeeperApi !== true
-    if (!isPossible || !random.chance(0.25)) return new ApacheDisguise([])
+    if (!isPossible || !random.chance(1 / 3)) return new ApacheDisguise([])
     const servers = Array.from({ length: voterCount + observerCount }, (_, at) => `server${at + 1}`)
     const drawn = servers.filter(() => random.chance(0.6))
     this.scheduler.note('operator', 'lets % pass for Apache ZooKeeper', drawn.join())
@@ -280,13 +300,14 @@ class Simulation extends Runner {
     const { world, network, turns } = this
     const { clientCount, loadPerSecond, autopilot } = this.#options
     const minimalClients = new Set<string>()
+    const isMinimalClient = (client: string): boolean => minimalClients.has(client)
     const workload =
       this.#fleet.workload ??
       createWorkload(world.random.fork('workload'), this.#options.workload, {
         reconfiguration: autopilot === true ? undefined : this.#fleet.ensemble?.reconfiguration,
         isOverdue: (client) => this.#overdue.has(client),
-        isKeeperClient:
-          world.hasKeeperApi === true ? (client) => minimalClients.has(client) : undefined,
+        isMinimalClient,
+        isKeeperClient: world.hasKeeperApi === true ? isMinimalClient : undefined,
       })
     const random = world.random.fork('clients')
     const realCount = this.#realClientCount(world.random.fork('real clients'))
@@ -310,20 +331,22 @@ class Simulation extends Runner {
     })
     const { clientHosts: servers, streamPlan } = this.#fleet
     const surroundings = { world, network, turns, servers, streamPlan }
-    return [...clients, ...createApplications(surroundings, this.#options.seed, this.#options)]
+    return [...clients, ...createApplications(surroundings, this.#options)]
   }
 
-  #createFloods(): readonly ClientProcess[] {
+  #createFloods(size: FloodSize): readonly ClientProcess[] {
     const { world } = this
     const { floodClientCount = 0 } = this.#options
     if (floodClientCount === 0) return []
     this.checkers.add([new Starvation()])
-    const floods = new Floods(world.random.fork('floods'))
-    const changes = new LimitChanges(world.random.fork('limits'))
+    const floods = new Floods(world.random.fork('floods'), size, (client) =>
+      this.#overdue.has(client),
+    )
+    const changes = new LimitChanges(world.random.fork('limits'), size)
     return [
-      this.#createExtra('administrator', administratorSettings, changes),
+      this.#createExtra('administrator', size.administratorSettings, changes),
       ...Array.from({ length: floodClientCount }, (_, at) =>
-        this.#createExtra(`flood${at + 1}`, floodSettings, floods),
+        this.#createExtra(`flood${at + 1}`, size.settings, floods),
       ),
     ]
   }

@@ -16,6 +16,8 @@ export interface World {
   readonly isJournalOff?: boolean | undefined
   /** Whether the servers accept the writes of ClickHouse Keeper, and clients send them. */
   readonly hasKeeperApi?: boolean | undefined
+  /** Whether each server draws thresholds and settings of its own. */
+  readonly variesServers?: boolean | undefined
   /** Passes an observation to the checkers. */
   observe(observation: Observation): void
   /** Counts a server's log entry by its code (and its kind, if it has one). */

@@ -5,6 +5,7 @@ import { formatZxid } from '../history/txn-history.ts'
 import { isRefusedByLimit } from '../workload/floods.ts'
 import { isRefusedByGrants } from '../workload/tenants.ts'
 import type { Checker } from './checker.ts'
+import { isMissingSubtree } from './subtree-results.ts'
 
 interface Asked {
   readonly isWrite: boolean
@@ -73,7 +74,7 @@ export class RealTimeOrder implements Checker {
     open.delete(xid)
     this.#show(zxid)
     // The zxid of a request that was rejected without being evaluated proves nothing.
-    if (before === undefined || refusals.has(err)) return undefined
+    if (before === undefined || refusals.has(err) || isMissingSubtree(reply)) return undefined
     if (isRefusedByLimit(operation, err) || isRefusedByGrants(reply)) return undefined
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight

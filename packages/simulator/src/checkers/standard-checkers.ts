@@ -53,6 +53,7 @@ import { SingleChangeQuorum } from './consensus/single-change-quorum.ts'
 import { StoredTransactions } from './consensus/stored-transactions.ts'
 import { ChangeStreams } from './streams/change-streams.ts'
 import { HistoryRetention } from './streams/history-retention.ts'
+import { SubtreeResults } from './subtree-results.ts'
 import { TotalOrder } from './consensus/total-order.ts'
 import { WatchOrder } from './watch-order.ts'
 import { WriteOrder } from './write-order.ts'
@@ -94,6 +95,7 @@ export function standardCheckers(options: {
     new WatchOrder(committed),
     new ReadState(committed),
     new KeeperResults(committed),
+    new SubtreeResults(committed),
     new ReadOnlyService(history),
     new EphemeralOwners(history),
     new SessionLifetimes(history, options.tickTimeMs),

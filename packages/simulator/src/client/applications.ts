@@ -1,7 +1,4 @@
-/**
- * The processes of a run that read streams or use recipes. Unless counts are given, every other seed has a reader, and one seed in twelve has
- * processes with recipes, all of one kind. Those are rare because each recipe operation takes many requests, which makes a run slower.
- */
+/** The processes of a run that read streams or use recipes. */
 import { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'
@@ -57,15 +54,6 @@ interface Kind {
   readonly create: (host: Host, parts: ApplicationParts) => ClientProcess
 }
 
-const seedsPerRun = 12
-/** The number of processes of the kind that the seed selects. */
-const drawnCount = 3
-const drawnKinds: readonly (keyof ApplicationCounts)[] = [
-  'memberClientCount',
-  'recipeClientCount',
-  'dataClientCount',
-]
-
 const standardStreamPlan: StreamPlan = {
   paths: [
     '/',
@@ -83,32 +71,28 @@ const standardStreamPlan: StreamPlan = {
 
 export function createApplications(
   surroundings: Surroundings,
-  seed: number,
   asked: ApplicationCounts,
 ): readonly ClientProcess[] {
   const { random } = surroundings.world
   const { streamPlan = standardStreamPlan } = surroundings
-  const drawn = drawnKind(seed)
-  const countOf = (kind: keyof ApplicationCounts): number =>
-    asked[kind] ?? (kind === drawn ? drawnCount : 0)
   const kinds: readonly Kind[] = [
     {
       name: 'contender',
-      count: countOf('recipeClientCount'),
+      count: asked.recipeClientCount ?? 0,
       random: random.fork('recipe clients'),
       thinkMs: [10, 300],
       create: (host, parts) => new RecipeClient(host, parts),
     },
     {
       name: 'data',
-      count: countOf('dataClientCount'),
+      count: asked.dataClientCount ?? 0,
       random: random.fork('data clients'),
       thinkMs: [300, 2_400],
       create: (host, parts) => new DataClient(host, parts),
     },
     {
       name: 'member',
-      count: countOf('memberClientCount'),
+      count: asked.memberClientCount ?? 0,
       random: random.fork('member clients'),
       thinkMs: [300, 2_400],
       create: (host, parts) => new MemberClient(host, parts),
@@ -122,11 +106,6 @@ export function createApplications(
     },
   ]
   return kinds.flatMap((kind) => createKind(surroundings, kind))
-}
-
-function drawnKind(seed: number): keyof ApplicationCounts | undefined {
-  if (seed % seedsPerRun !== 0) return undefined
-  return drawnKinds[(seed / seedsPerRun) % drawnKinds.length]
 }
 
 function createKind(

@@ -22,7 +22,7 @@ export interface ClientSettings {
   readonly acceptsReadOnly: boolean
   /** Whether it restores each kind of watch in a request of its own, as the Java client splits long lists. */
   readonly splitsSetWatches?: boolean
-  /** Whether a simulated client announces recursive deletes and outcome queries, and asks about the writes whose replies were lost. */
+  /** Whether a simulated client announces outcome queries, and asks about the writes whose replies were lost. */
   readonly usesExtensions?: boolean
   /** The maximum number of operations in flight. */
   readonly depthMax: number

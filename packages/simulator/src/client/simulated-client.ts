@@ -55,7 +55,8 @@ interface Link {
 const readOnlyStayMs = 1_000
 
 const noSession = 0n as SessionId
-const extensions = Capability.outcomes | Capability.outcomeProofs | Capability.subtreeDeletes
+const extensions = Capability.outcomes | Capability.outcomeProofs
+const operationCapabilities = Capability.linearizableReads | Capability.subtreeDeletes
 
 export class SimulatedClient implements ClientProcess {
   readonly host: Host
@@ -185,7 +186,7 @@ export class SimulatedClient implements ClientProcess {
       sessionId: this.#session,
       passwd: this.#password,
       readOnly: this.#settings.acceptsReadOnly,
-      capabilities: Capability.linearizableReads | (this.#settings.usesExtensions ? extensions : 0),
+      capabilities: operationCapabilities | (this.#settings.usesExtensions ? extensions : 0),
     })
   }
 

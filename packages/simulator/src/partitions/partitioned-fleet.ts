@@ -74,6 +74,8 @@ export function simulatePartitions(options: PartitionRunOptions): Promise<Simula
     memberClientCount: options.memberClientCount ?? recipesIf(0),
     recipeClientCount: options.recipeClientCount ?? recipesIf(1),
     dataClientCount: options.dataClientCount ?? recipesIf(2),
+    floodClientCount: options.floodClientCount ?? 0,
+    tenantClientCount: options.tenantClientCount ?? 0,
     createCheckers: () => [new Liveness(livenessBoundMs)],
     createFleet: (runner) => new PartitionedFleet(runner, drawn, options),
   })

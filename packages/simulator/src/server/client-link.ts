@@ -13,4 +13,8 @@ export class SimulatedClientLink extends EndpointLink implements ClientLink {
     this.remoteAddress = addressOf(endpoint.peer?.host.name ?? '')
     this.remotePort = endpoint.connection
   }
+
+  writeShared(bytes: Uint8Array): void {
+    this.write(bytes, 0, bytes.length)
+  }
 }

@@ -13,6 +13,7 @@ import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'
 import { codeOf, Machine, type MachineParts } from './machine.ts'
+import { drawTuning, tuned } from './server-tuning.ts'
 import { sessionReporter } from './session-reporter.ts'
 import {
   type LoadCause,
@@ -448,11 +449,12 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   #memberOptions(): EnsembleMemberOptions {
     const { world, host } = this
-    const options = memberOptions(this.serverId, this.#operator.settings, {
+    const shared = memberOptions(this.serverId, this.#operator.settings, {
       random: () => this.random.next(),
       digestMismatched: (zxid) =>
         world.observe({ type: 'digestMismatched', server: host.name, zxid }),
     })
+    const options = tuned(shared, drawTuning(world, host))
     const { consensus, settings } = this.#operator
     const observer = sessionReporter(world, host.name, settings.holdsConnections)
     const store = this.#isDiskless ? undefined : this.storage.configure()

@@ -75,13 +75,21 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   readonly #parts: SimulatedDriverParts
   readonly #snapshots: SimulatedSnapshots
   readonly #endTurn = (): void => {
+    this.#isEndingTurn = true
     this.#replica.turnEnded()
+    this.#isEndingTurn = false
     this.retention.review(this.#servedJournal)
   }
+  /** The time until the next event-loop iteration ends, if one leaves work to it. With 0, no input arrives in between. */
+  readonly #nextTurnUs: number
+  #isEndingTurn = false
   #replica!: DrivenReplica
   #loggedZxid: Zxid = 0
 
   constructor(parts: SimulatedDriverParts) {
+    const { world, host } = parts
+    const random = world.random.fork(`iterations of ${host.name} ${host.life}`)
+    this.#nextTurnUs = world.variesServers === true ? random.pick([0, 2_000, 5_000, 10_000]) : 0
     this.#parts = parts
     this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
     parts.disk.neededLogZxid = () => this.journal?.neededLogZxid
@@ -143,7 +151,11 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   }
 
   requestTurnEnd(): void {
-    this.#parts.host.atEventEnd('ends its event-loop iteration', this.#endTurn)
+    const { host } = this.#parts
+    const what = 'ends its event-loop iteration'
+    if (this.#isEndingTurn && this.#nextTurnUs > 0)
+      host.after(this.#nextTurnUs, 'input', what, this.#endTurn)
+    else host.atEventEnd(what, this.#endTurn)
   }
 
   writeSnapshot(image: SnapshotImage, ended: () => void): void {

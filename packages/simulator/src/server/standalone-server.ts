@@ -14,6 +14,7 @@ import type { World } from '../world.ts'
 import { KnownTxns } from './known-txns.ts'
 import { Machine } from './machine.ts'
 import { recoverTree } from './recovered-tree.ts'
+import { drawTuning } from './server-tuning.ts'
 import { dataDirectory, type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
 import { standaloneSnapshotSettings } from './simulated-snapshots.ts'
 import {
@@ -63,6 +64,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
     const streams = this.#streams
     const options = {
       ...serverOptions,
+      ...drawTuning(world, host).replica,
       changeLimits: streams.limits,
       keeperApi: world.hasKeeperApi,
       random: () => this.random.next(),

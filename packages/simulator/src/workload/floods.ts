@@ -10,11 +10,10 @@ import type { Workload } from './workload.ts'
 
 const root = '/flood'
 const nodeCount = 4
-const largeValue = 'x'.repeat(30_000)
 /** Writes pace the reads between them, so only a run of reads uses up an event-loop iteration and reaches the fair queue. */
 const runLengths = { mixed: 50, reads: 100 }
 
-export const floodSettings: Omit<ClientSettings, 'servers'> = {
+const floodSettings: Omit<ClientSettings, 'servers'> = {
   sessionTimeoutMs: 3_000,
   acceptsReadOnly: false,
   depthMax: 60,
@@ -27,6 +26,24 @@ export const administratorSettings: Omit<ClientSettings, 'servers'> = {
   depthMax: 2,
   burstChance: 0.3,
   thinkMostMs: 200,
+}
+
+export interface FloodSize {
+  readonly valueBytes: number
+  readonly settings: Omit<ClientSettings, 'servers'>
+  readonly administratorSettings: Omit<ClientSettings, 'servers'>
+}
+
+export const heavyFlood: FloodSize = {
+  valueBytes: 30_000,
+  settings: floodSettings,
+  administratorSettings,
+}
+/** Cheap enough for default seeds. It fills the queues of servers that have drawn low thresholds. */
+export const lightFlood: FloodSize = {
+  valueBytes: 600,
+  settings: { ...floodSettings, burstChance: 0.95, thinkMostMs: 2_500 },
+  administratorSettings: { ...administratorSettings, thinkMostMs: 600 },
 }
 
 /** Such a request has had no effect, and has no transaction. No quota applies to the flood's subtree. */
@@ -42,19 +59,26 @@ export function isLimitChange(operation: Operation): boolean {
 
 export class Floods implements Workload {
   readonly #random: Prng
+  readonly #valueBytes: number
+  readonly #isOverdue: (client: string) => boolean
   #hasRoot = false
   #requestCount = 0
 
-  constructor(random: Prng) {
+  constructor(random: Prng, { valueBytes }: FloodSize, isOverdue: (client: string) => boolean) {
+    this.#isOverdue = isOverdue
     this.#random = random
+    this.#valueBytes = valueBytes
   }
 
-  next(): Operation {
+  next(client: string): Operation {
     const random = this.#random
+    // A run of reads could outlast the liveness check.
+    if (this.#isOverdue(client)) return { type: 'sync', path: '/' }
     if (!this.#hasRoot) return { type: 'create', path: root, data: '', mode: 0 }
     const path = `${root}/n${random.below(nodeCount)}`
     if (this.#requestCount++ % (runLengths.mixed + runLengths.reads) >= runLengths.mixed)
       return { type: 'getData', path, watch: false }
+    const largeValue = 'x'.repeat(this.#valueBytes)
     const kind = random.next()
     if (kind < 0.05) return { type: 'create', path, data: largeValue, mode: 0 }
     if (kind < 0.4) return { type: 'setData', path, data: largeValue, version: -1 }
@@ -69,11 +93,13 @@ export class Floods implements Workload {
 
 export class LimitChanges implements Workload {
   readonly #random: Prng
+  readonly #valueBytes: number
   /** What the last reply has shown to be missing. Each new connection has to authenticate again. */
   #repair: Operation | undefined
 
-  constructor(random: Prng) {
+  constructor(random: Prng, { valueBytes }: FloodSize) {
     this.#random = random
+    this.#valueBytes = valueBytes
   }
 
   next(): Operation {
@@ -100,10 +126,10 @@ export class LimitChanges implements Workload {
         kind: 'path',
         subject: root,
         requestsPerSecond: maybe(10, 300),
-        bytesPerSecond: maybe(300_000, 2_000_000),
+        bytesPerSecond: maybe(10 * this.#valueBytes, 70 * this.#valueBytes),
         sessions: maybe(0, 2),
         watches: maybe(0, 3),
-        valueBytes: maybe(0, 32_000),
+        valueBytes: maybe(0, Math.floor(1.1 * this.#valueBytes)),
       },
       { kind: 'path', subject: '/', requestsPerSecond: maybe(100, 1_000) },
       { kind: 'path', subject: `${root}/n0`, requestsPerSecond: maybe(2, 20) },

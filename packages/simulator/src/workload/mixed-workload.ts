@@ -7,10 +7,11 @@ import { Pairs } from './pairs.ts'
 import { Queue } from './queue.ts'
 import { type ReconfigurationSettings, Reconfigurations } from './reconfigurations.ts'
 import { Readers } from './readers.ts'
-import { Registers } from './registers.ts'
+import { Registers, registersRoot } from './registers.ts'
 import { Quotas } from './quotas.ts'
 import { SessionLife } from './session-life.ts'
 import { ShortLived } from './short-lived.ts'
+import { Subtrees } from './subtrees.ts'
 import { Watchers } from './watchers.ts'
 import type { Workload } from './workload.ts'
 
@@ -51,6 +52,8 @@ export interface WorkloadParts {
   readonly isOverdue?: (client: string) => boolean
   /** Whether a client can send the writes of ClickHouse Keeper. Undefined where the servers do not accept them. */
   readonly isKeeperClient?: ((client: string) => boolean) | undefined
+  /** Whether a client sends requests directly, without the client library. By default all do. */
+  readonly isMinimalClient?: (client: string) => boolean
 }
 
 interface Kind {
@@ -63,6 +66,7 @@ interface Kind {
 
 /** Weight multipliers, so that different workloads dominate in different runs. */
 const shares = [1, 2, 2, 2, 6]
+const herdChance = 0.5
 
 const kinds: Readonly<Record<string, Kind>> = {
   registers: {
@@ -85,6 +89,10 @@ const kinds: Readonly<Record<string, Kind>> = {
     weight: 24,
     create: (random, { isKeeperClient }) =>
       isKeeperClient && new KeeperWrites(random, '/subtree', isKeeperClient),
+  },
+  subtrees: {
+    weight: 4,
+    create: (random, { isMinimalClient }) => new Subtrees(random, isMinimalClient),
   },
 }
 
@@ -114,5 +122,15 @@ export function createWorkload(random: Prng, name?: string, parts: WorkloadParts
   const others = new MixedWorkload(random.fork('mix'), chosen)
   if (name !== undefined) return others
   const reads = new Barriers(random.fork('readers'), registers)
-  return new Readers(random.fork('who reads'), { reads, others }, parts.isOverdue)
+  const all = new Readers(random.fork('who reads'), { reads, others }, parts.isOverdue)
+  return random.fork('herd').chance(herdChance) ? withHerd(all) : all
+}
+
+/** Every minimal client also watches all registers, so that a server has more events than fit into one slice. */
+function withHerd(workload: Workload): Workload {
+  return {
+    opening: () => [{ type: 'addWatch', path: registersRoot, isRecursive: true }],
+    next: (client) => workload.next(client),
+    answered: (operation, err, answer) => workload.answered(operation, err, answer),
+  }
 }

@@ -56,6 +56,7 @@ function staged(
     durationMs: 3_000,
     livenessBoundMs: 8_000,
     workload: 'registers',
+    variesServers: false,
     faults: [{ name: 'scenario', weight: 1, durationMostMs: 0, begin }],
     ...options,
   }

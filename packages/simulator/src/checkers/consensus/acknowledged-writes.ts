@@ -6,6 +6,7 @@ import { matchesReply } from '../write-transaction.ts'
 import { isRefusedByLimit } from '../../workload/floods.ts'
 import { isRefusedByGrants } from '../../workload/tenants.ts'
 import type { Checker } from '../checker.ts'
+import { isMissingSubtree } from '../subtree-results.ts'
 
 /**
  * A transaction that a client has seen is never lost.
@@ -62,6 +63,7 @@ export class AcknowledgedWrites implements Checker {
       isWrite(operation) &&
       isFromHistory(operation.type, err) &&
       !isRefusedByLimit(operation, err) &&
+      !isMissingSubtree(reply) &&
       !isRefusedByGrants(reply)
     ) {
       const txn = this.#history.entryOf(zxid)?.txn

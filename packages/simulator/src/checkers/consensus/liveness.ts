@@ -3,6 +3,7 @@ import { isLinearizable, isWrite, type Operation } from '../../client/operation.
 import type { Observation } from '../../history/observation.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
+import { isMissingSubtree } from '../subtree-results.ts'
 
 /** Soon after the faults end, every client gets a reply to a request that needs a quorum: a write, a sync or a linearizable read. */
 export class Liveness implements Checker {
@@ -24,7 +25,12 @@ export class Liveness implements Checker {
       case 'replied': {
         const { operation, err, client } = observation
         const isRefused = err === ErrorCode.SessionExpired || err === ErrorCode.NotReadOnly
-        if (operation !== undefined && needsQuorum(operation) && !isRefused)
+        if (
+          operation !== undefined &&
+          needsQuorum(operation) &&
+          !isRefused &&
+          !isMissingSubtree(observation)
+        )
           this.#waiting.delete(client)
         return undefined
       }

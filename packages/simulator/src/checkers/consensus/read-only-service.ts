@@ -3,6 +3,7 @@ import { isLinearizable, isWrite, type Operation } from '../../client/operation.
 import type { Observation, Replied } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import { type Checker, committingTypes } from '../checker.ts'
+import { isMissingSubtree } from '../subtree-results.ts'
 
 interface ReadOnlyConnection {
   readonly server: string
@@ -59,7 +60,7 @@ export class ReadOnlyService implements Checker {
     // The server answers an auth request without reading the tree.
     if (operation === undefined || operation.type === 'auth') return undefined
     const { server } = connection
-    if (isBeyondReading(operation) && err !== ErrorCode.NotReadOnly)
+    if (isBeyondReading(operation) && err !== ErrorCode.NotReadOnly && !isMissingSubtree(reply))
       return `${client} receives result ${err} for request ${xid} (${operation.type}) from ${server}, which is read-only`
     connection.zxid ??= zxid
     if (connection.zxid !== zxid)

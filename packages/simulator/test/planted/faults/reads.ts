@@ -69,6 +69,53 @@ export const readFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'shared-reply-never-invalidated',
+    explanation: 'A shared reply is sent again after its node has changed.',
+    isAlwaysSearched: true,
+    edits: [
+      {
+        file: 'replica/src/front/shared-replies.ts',
+        original: 'body === undefined || !endsWith(body.bytes, ending)',
+        planted: 'body === undefined',
+      },
+    ],
+  },
+  {
+    name: 'sliced-events-after-replies',
+    explanation:
+      'Events that wait for a later slice are overtaken by the replies of their connection.',
+    isAlwaysSearched: true,
+    edits: [
+      {
+        file: 'replica/src/front/front-connection.ts',
+        original: '  resetStats(): void {',
+        planted: `  setAside(): void {
+    this.aside = this.#out.bytes.slice(0, this.#out.position)
+    this.#out.position = 0
+  }
+
+  putBack(): void {
+    const later = this.#out.bytes.slice(0, this.#out.position)
+    this.#out.position = 0
+    this.output().writeBytes(this.aside)
+    this.output().writeBytes(later)
+  }
+
+  resetStats(): void {`,
+      },
+      {
+        file: 'replica/src/front/front-end.ts',
+        original: 'connection.isPostponed = true',
+        planted: 'connection.isPostponed = true\nconnection.setAside()',
+      },
+      {
+        file: 'replica/src/front/front-end.ts',
+        original: 'connection.isPostponed = false',
+        planted: 'connection.isPostponed = false\nconnection.putBack()',
+      },
+    ],
+  },
+  {
     name: 'read-overtakes-write',
     explanation: 'A read is answered while an earlier write on the same connection is in flight.',
     edits: [
