@@ -18,7 +18,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import { absent, isAgent, isAllowed, maskDigests, type Tree } from '@quorate/tree'
-import { nodeTypeOf, shownIdentities } from '@quorate/tree/internal'
+import { isBelowSystemRoot, nodeTypeOf, shownIdentities } from '@quorate/tree/internal'
 import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
@@ -175,7 +175,9 @@ export class ReadHandler {
       return ErrorCode.NoAuth
     if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
       return ErrorCode.SystemError
-    if (this.#tree.znodes.dataLength(node) >= this.#front.thresholds.sharedBytesMin)
+    const isLong = this.#tree.znodes.dataLength(node) >= this.#front.thresholds.sharedBytesMin
+    // The value of a system node, such as the usage of a quota, can change while its Stat stays the same.
+    if (isLong && !isBelowSystemRoot(reader.bytes, start, end))
       connection.endWith(this.#sharedBody(connection, node, 'data'))
     else {
       this.#tree.znodes.writeData(node, out)
