@@ -29,7 +29,7 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const)
       clientCount: 3,
       workload: 'registers',
       loadPerSecond: 40,
-      durationMs: 100_000,
+      durationMs: 150_000,
       faultPauseMostMs: 300,
       faults: [powerFailure],
     })
