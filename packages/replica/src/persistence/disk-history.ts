@@ -531,7 +531,9 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.changeJournal?.logRemoved()
     this.#adopt(tree, zxid, [])
     this.#options.observer?.loaded(tree, 'replaced')
-    if (this.hardState?.standing === 'joining') this.endRepair()
+    // An owner that names no engine decides by itself when it votes again.
+    if (this.hardState?.standing === 'joining' || this.#options.consensus === undefined)
+      this.endRepair()
     installed()
   }
 

@@ -40,6 +40,10 @@ export class BareMember implements Member, ConsensusHost {
       treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
       platform: purePlatform,
       recentCountMax: 50,
+      consensus: 'zab',
+      awaitsLostState: true,
+      after: (delayMs, run) => driver.after(delayMs, run),
+      report: (report) => driver.report(report),
       logOptions: { preallocateBytes: 4_096, fileSizeMax: 16_384 },
       observer: driver.historyObserver,
       failed: (error) => driver.failed(error),
@@ -117,6 +121,7 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   learningStarted(term: LearnerTerm): LearnerHost {
+    this.#history.endRepair()
     this.#driver.termObserver?.termStarted(term.role, term.epoch, term.leaderId)
     return {
       deliver: (proposal) => this.#history.apply(proposal),
