@@ -52,7 +52,7 @@ test('a standalone server with a damaged store', { timeout }, async (t) => {
   })
 
   await t.test(
-    'stops at a damaged block instead of answering NoNode, and then recovers',
+    'restarts at a damaged block instead of answering NoNode, and recovers',
     async () => {
       await server.kill()
       damage(server, 'db/*.sst')
@@ -65,9 +65,9 @@ test('a standalone server with a damaged store', { timeout }, async (t) => {
         await server.program.awaitOutput(/STORE_SKIPPED/)
         return
       }
-      await awaitExit(server)
-      assert.match(server.log(), /cannot read the store/)
-      await recoversFromCheckpoint()
+      await server.program.awaitOutput(/cannot read the store[^]*DAMAGE_RESTART[^]*STORE_SKIPPED/)
+      await server.awaitServing()
+      await ballast.verify(server.port)
     },
   )
 

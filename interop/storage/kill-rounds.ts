@@ -33,7 +33,8 @@ const configuration = [
   'preAllocSize=256',
 ]
 /** A kill is not damage, so recovery never needs a checkpoint. */
-const forbiddenLog = /DIGEST_MISMATCH|STORE_SKIPPED|STORE_LOST/
+const forbiddenLog =
+  /DIGEST_MISMATCH|STORE_SKIPPED|STORE_LOST|DATA_DAMAGED|FILE_DAMAGED|DAMAGE_RESTART/
 
 export async function runKillRounds(roundCount: number, seed: number): Promise<KillRoundsResult> {
   const random = new Random(seed)

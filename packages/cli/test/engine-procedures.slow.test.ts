@@ -60,7 +60,8 @@ for (const consensus of ['raft', 'paxos']) {
         await ensemble.stopAll()
         for (const directory of ensemble.ids.map((id) => filesOf(ensemble, id))) {
           for (const name of readdirSync(directory))
-            if (!isInPlace || isHistoryFile(name)) rmSync(join(directory, name))
+            if (!isInPlace || isHistoryFile(name) || name === 'durableMark')
+              rmSync(join(directory, name))
           copyHistory(backup, directory)
         }
         if (!isInPlace) await convertAll(ensemble, consensus)

@@ -7,7 +7,7 @@ import type { Disk, DiskCall, Done } from '../disk/disk.ts'
 import { inSteps, type Step } from '../disk/steps.ts'
 import type { HistoryDirectories } from '../transfer/received-state.ts'
 
-/** The files of older repairs are removed. */
+/** The files of older repairs are removed. A repair that kept no file in a folder does not count there. */
 const keptRepairCount = 2
 
 /** @param names the files in the version-2 folder of dataDir */
@@ -32,17 +32,26 @@ export function setAside(
         next(error)
       },
     )
-  const callsFor = (directory: string, name: string): DiskCall[] => {
-    const path = `${directory}/${name}`
-    if ((repairOf(name) ?? Infinity) <= repair.number - keptRepairCount) return [['remove', path]]
-    return repair.isChosen(name) ? [['rename', path, `${directory}/${prefix}.${name}`]] : []
+  const callsFor = (directory: string, names: readonly string[]): DiskCall[] => {
+    const chosen = names.filter((name) => repair.isChosen(name))
+    const kept = names.filter((name) => /^damaged\.\d+\./.test(name))
+    const numbers = new Set(kept.map((name) => repairOf(name) ?? 0))
+    if (chosen.length > 0) numbers.add(repair.number)
+    const oldest = [...numbers].toSorted((a, b) => b - a)[keptRepairCount - 1] ?? 0
+    const isOld = (name: string): boolean =>
+      (repairOf(name) ?? Infinity) < (kept.includes(name) ? oldest : repair.number)
+    return [
+      ...names.filter(isOld).map((name) => ['remove', `${directory}/${name}`] as const),
+      ...chosen.map(
+        (name) => ['rename', `${directory}/${name}`, `${directory}/${prefix}.${name}`] as const,
+      ),
+    ]
   }
   const stepsIn = (directory: string): Step[] => [
     (next) =>
       inBackground(disk, ['list', directory], (error, names) => {
         if (names === undefined) return next(error)
-        const calls = names.flatMap((name) => callsFor(directory, name))
-        callAll(disk, calls, next)
+        callAll(disk, callsFor(directory, names), next)
       }),
     (next) => disk.syncNames(directory, next),
   ]

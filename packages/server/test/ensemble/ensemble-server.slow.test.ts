@@ -56,9 +56,8 @@ describe('Server in an ensemble', () => {
     }
   })
 
-  it('does not start from files it cannot read', async (t) => {
-    const ensemble = await createEnsemble(t)
-    await ensemble.start(1)
+  it('does not start from files it cannot read if it has no peers', async (t) => {
+    const { ensemble } = await startEnsemble(t, 'standaloneEnabled=false', ['participant'])
     await ensemble.stop(1)
     writeFileSync(join(ensemble.directory(1), 'version-2/currentEpoch'), '')
     await assert.rejects(ensemble.start(1), {

@@ -1,5 +1,6 @@
 /** Damages the files of a server that is down, as a failing disk or a careless operator would. */
-import { listLogs, listSnapshots } from '@quorate/log'
+import { type DataFile, listLogs, listSnapshots } from '@quorate/log'
+import { counterOf } from '@quorate/protocol'
 import type { Prng } from '../prng.ts'
 import type { SimulatedDisk } from './simulated-disk.ts'
 
@@ -13,6 +14,19 @@ export type DamageKind = (typeof damageKinds)[number]
 
 export const stateDirectory = '/data/version-2'
 
+function replayedLogs(disk: SimulatedDisk): readonly DataFile[] {
+  const logs = listLogs(disk, stateDirectory)
+  const after = listSnapshots(disk, stateDirectory)[0]?.zxid ?? 0
+  const first = logs.findLastIndex(({ zxid }) => zxid <= after + 1)
+  return logs.slice(Math.max(first, 0))
+}
+
+/** The logs that a start would read, and whose end no later zxid reveals. */
+export function logsEndingEpochs(disk: SimulatedDisk): string[] {
+  const logs = replayedLogs(disk)
+  return logs.filter((_, at) => counterOf(logs[at + 1]?.zxid ?? 0) === 1).map(({ path }) => path)
+}
+
 /**
  * @param isMarkCurrent false after a crash that the durable mark does not cover. Missing data can then look like a torn write, which no
  *   server can detect, so only checksums are put to the test.
@@ -25,16 +39,11 @@ export function damageFiles(
 ): string | undefined {
   const logs = listLogs(disk, stateDirectory)
   const [snapshot] = listSnapshots(disk, stateDirectory)
-  const firstReplayed = logs.findLastIndex(({ zxid }) => zxid <= (snapshot?.zxid ?? 0) + 1)
-  const replayed = logs.slice(Math.max(firstReplayed, 0)).map(({ path }) => path)
+  const replayed = replayedLogs(disk).map(({ path }) => path)
+  const endingEpochs = logsEndingEpochs(disk)
   const small = disk.paths.filter((path) => /(Epoch|consensusState|durableMark)$/.test(path))
   const all = disk.paths.filter((path) => path.startsWith('/data/'))
-  const groups = [
-    replayed.slice(-1),
-    replayed.slice(-1),
-    replayed.slice(0, -1),
-    replayed.slice(0, -1),
-  ]
+  const groups = [replayed.slice(-1), replayed.slice(-1), replayed, endingEpochs, endingEpochs]
   groups.push(snapshot === undefined ? [] : [snapshot.path], ...(isMarkCurrent ? [small, all] : []))
   const choices = groups.filter((paths) => paths.length > 0)
   if (choices.length === 0 || (!isMarkCurrent && kind !== 'disk.bit-flip')) return undefined

@@ -1,6 +1,6 @@
 /** Disk faults in a running server. For the effects of a power failure, see process-faults.ts. */
 import { calmDisk } from '../disk/simulated-disk.ts'
-import { type DamageKind, damageKinds } from '../disk/file-damage.ts'
+import { type DamageKind, damageKinds, logsEndingEpochs } from '../disk/file-damage.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault } from './fault.ts'
 
@@ -63,8 +63,15 @@ function dataLoss(name: 'disk.lost' | DamageKind): Fault {
       if (!ensemble.mayLoseDisk(server)) return undefined
       if (name !== 'disk.lost') server.damage(name)
       else if (ensemble.isKnownToHaveData(server)) server.loseDisk()
-      other?.end(true)
+      if (other !== server) other?.end(true)
       return undefined
+    },
+    // Such a log is needed only until the next snapshot, so a fault at a random time would rarely hit one.
+    accompany({ ensemble }, random) {
+      if (name !== 'disk.lost-tail' || !random.chance(0.5)) return
+      ensemble?.servers
+        .find((server) => logsEndingEpochs(server.disk).length > 0 && ensemble.mayLoseDisk(server))
+        ?.damage(name)
     },
   }
 }

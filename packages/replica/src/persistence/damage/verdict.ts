@@ -12,7 +12,6 @@ import type { EngineFiles } from '../engine-files.ts'
 
 const damageCodes: ReadonlySet<unknown> = new Set([
   'DATA_DAMAGED',
-  'EIO',
   'EPOCH_FILE_BAD',
   'EPOCH_ORDER',
   'HARD_STATE_BAD',
@@ -31,7 +30,9 @@ const damageCodes: ReadonlySet<unknown> = new Set([
  * @param hasMark false if the data may be from ZooKeeper 3.4, which has logs without a snapshot
  */
 export function isDamage(error: Error, hasMark: boolean): boolean {
-  const { code } = error as { readonly code?: unknown }
+  const { code, syscall } = error as { readonly code?: unknown; readonly syscall?: unknown }
+  // A failed write or fsync has lost nothing that was durable.
+  if (code === 'EIO') return syscall === 'read'
   return code === 'LOG_WITHOUT_SNAPSHOT' ? hasMark : damageCodes.has(code) && mayBeDamage(error)
 }
 

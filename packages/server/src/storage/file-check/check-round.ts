@@ -50,11 +50,12 @@ export class CheckRound {
     this.#revision = parts.upkeep.revision ?? -1
   }
 
-  /** Whether the tree holds committed state, and the files are still those of the round's start. */
+  /** Whether the tree holds committed, undisputed state, and the files are still those of the round's start. */
   get isValid(): boolean {
     const { driver, upkeep, signal } = this.#parts
     const isInTerm = driver.isServing && driver.replica.state !== 'read-only'
-    return isInTerm && !signal.aborted && upkeep.revision === this.#revision
+    const isDisputed = driver.replica.inspection.disputeState !== undefined
+    return isInTerm && !isDisputed && !signal.aborted && upkeep.revision === this.#revision
   }
 
   /** @returns whether a pass over all files has ended, and left no damage */
@@ -74,7 +75,8 @@ export class CheckRound {
     const large = [...(isPurged ? [] : [inBase, inLog]), inCheckpoint].filter((one) => !!one)
     const findings = [...small, ...large, stored?.store].filter((one) => !!one)
     this.#requireValid()
-    if (findings.length === 0) return store === undefined || (isStoreRead && store.isComplete)
+    if (findings.length === 0)
+      return !isPurged && (store === undefined || (isStoreRead && store.isComplete))
 
     this.#reportDamaged(findings)
     const { disk, dataDirectory, logDirectory } = this.#history.backgroundFiles
