@@ -34,7 +34,7 @@ observers:
 ports: { client: 2181, secureClient: 2281, quorum: 2888, election: 3888, admin: 8080 }
 service: { type: ClusterIP, annotations: {} }
 serviceMonitor: { labels: {} }
-networkPolicy: { enabled: true, allowClients: true }
+networkPolicy: { allowClients: true }
 nodeSelector: {}
 podAnnotations: {}
 podLabels: {}

@@ -1,5 +1,10 @@
 {{- include "quorate.defaults" . -}}
-{{- if .Values.networkPolicy.enabled }}
+{{- $isEnabled := .Values.networkPolicy.enabled }}
+{{- /* Policies add up, so adding this one could open ports that the user's own have closed. */}}
+{{- if kindIs "invalid" $isEnabled }}
+  {{- $isEnabled = or .Release.IsInstall (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace (include "quorate.name" .)) }}
+{{- end }}
+{{- if $isEnabled }}
 {{- $peerPorts := list (int .Values.ports.quorum) (int .Values.ports.election) }}
 {{- range $key := list "observerMasterPort" "zookeeper.observerMasterPort" }}
   {{- with get $.Values.config $key | int }}{{ $peerPorts = append $peerPorts . }}{{ end }}
