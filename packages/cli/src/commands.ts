@@ -55,6 +55,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
     ['undo', 'put a subtree back as it was, while the ensemble runs', () => import('./undo/undo-command.ts')],
     ['restore', 'build data directories from a backup, up to a point in time', () => import('./restore/restore-command.ts')],
     ['recover', 'rebuild an ensemble that has permanently lost its majority', () => import('./recover/recover-command.ts')],
+    ['accept-loss', 'let a damaged server continue with the data that is intact', () => import('./accept-loss/accept-loss-command.ts')],
     ['convert', 'change the consensus engine or storage mode of stopped servers', () => import('./convert/convert-command.ts')],
     ['log', 'print, verify or truncate transaction logs', () => import('./log/log-command.ts')],
     ['snapshot', 'print, verify or summarize snapshot files', () => import('./snapshot/snapshot-command.ts')],

@@ -1,6 +1,8 @@
 /** What the `quorate` command needs of the tools. It is unsupported, and may change in any release. */
 export * from './files/index.ts'
 export * from './reporting.ts'
+export { acceptLoss, type LossRequest } from './accept-loss/accept-loss.ts'
+export type { ReplicaLoss } from './accept-loss/replica-loss.ts'
 export { replacedFolderName } from './commit/replica-files.ts'
 export type { GroupDecision, ServerReport } from './convert/conversion-files.ts'
 export * from './convert/conversion-plan.ts'

@@ -28,7 +28,10 @@ The format is that of ZooKeeper's TxnLogToolkit, but times are in UTC, as
 "quorate restore --to-time" reads them. That limit is inclusive: to undo a
 transaction, restore to an earlier time than its own. Line breaks and control
 characters are printed as escapes (\\n, \\u001b). Problems are reported on
-standard error, with the file and the offset.`,
+standard error, with the file and the offset.
+
+A server distrusts a log that is shorter than it was. After you replace a file
+with a copy from --recover or --chop, run "quorate accept-loss".`,
   operandsMax: Infinity,
   options: {
     path: {

@@ -15,7 +15,7 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
-import { restoredZxidOf } from '@quorate/server/internal'
+import { damageWarnings, restoredZxidOf } from '@quorate/server/internal'
 import { explainFileError } from '../terminal/file-error.ts'
 
 interface Finding {
@@ -39,7 +39,8 @@ export async function checkReport({
 }: ResolvedConfig): Promise<CheckReport> {
   const security = await securityFindings(config)
   const directories = { dataDir: resolve(config.dataDir), dataLogDir: resolve(config.dataLogDir) }
-  const dataWarnings = missingDataWarnings(directories).map((line) => ({
+  const signs = [...missingDataWarnings(directories), ...damageWarnings(toolDisk, directories)]
+  const dataWarnings = signs.map((line) => ({
     ...line,
     message: printableText(line.message),
   }))

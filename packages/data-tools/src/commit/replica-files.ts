@@ -4,6 +4,7 @@
  */
 import { basename, dirname } from 'node:path'
 import { type Disk, rethrow, versionDirectory, writeFileAtomically } from '@quorate/log'
+import { durableMarkName, repairNoteName } from '@quorate/log/internal'
 import {
   type ConsensusName,
   formatHardState,
@@ -58,12 +59,14 @@ export class ReplicaFiles {
     this.#disk.syncNames(this.directory, rethrow)
   }
 
-  /** Moves the snapshots, the logs and the store into a subdirectory of their `version-2`, which is on the same file system. */
+  /** Moves the snapshots, the logs, the files that describe them and the store into a subdirectory of their `version-2`, which is on the same file system. */
   moveHistoryAside(epoch: number): void {
     for (const { directory, files } of foldersOf(this.#disk, this.places)) {
       const names = files.map(({ name }) => name)
       this.moveAside(epoch, directory, names, directory)
     }
+    const evidence = [durableMarkName, repairNoteName].filter((name) => this.has(name))
+    this.moveAside(epoch, this.directory, evidence)
     // The store is last, because a server ignores one that no snapshot file marks.
     const store = storeDirectoryOf(this.places.dataDir)
     const hasStore = this.#disk.list(store).some((name) => name.startsWith('tree.'))

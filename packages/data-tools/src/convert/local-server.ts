@@ -270,7 +270,7 @@ export class LocalServer {
   #unusable(problem: string, cause?: unknown): ConvertError {
     return new ConvertError(
       'CONVERT_SERVER_UNUSABLE',
-      `The data of server ${this.id} in ${this.configured.dataDir} cannot be used: ${problem.replace(/\.$/, '')}. Repair its files, or leave it out with --without ${this.id}.`,
+      `The data of server ${this.id} in ${this.configured.dataDir} cannot be used: ${problem.replace(/\.$/, '')}. Start it beside a quorum so that it repairs itself, run "quorate accept-loss" on it, or leave it out with --without ${this.id}.`,
       { cause },
     )
   }

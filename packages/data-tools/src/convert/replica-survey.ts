@@ -2,7 +2,7 @@
 import type { Disk } from '@quorate/log'
 import { counterOf, epochOf } from '@quorate/protocol'
 import { type Membership, membershipInNode, readStoredEngine } from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
+import { type Directories, examineStopped } from '@quorate/server/internal'
 import { epochsOf, surveyTransactions } from '../history/history-survey.ts'
 import type { MembershipTrace } from '../history/membership-trace.ts'
 import type { Memberships } from '../servers/stored-config.ts'
@@ -32,6 +32,7 @@ export function surveyReplica(
   if (history.problem !== undefined) throw new Error(history.problem)
   const { lastZxid } = history
   const found = readStoredEngine(disk, places)
+  examineStopped(disk, places)
   const { engine, hardState } = found
   const epochs = epochsOf(disk, places, found, lastZxid)
   const logged = membershipInNode(history.membershipText)

@@ -24,7 +24,7 @@ import {
   type StorageMode,
   treeStoresOf,
 } from '@quorate/server'
-import { checkRecoveryFinished, GroupDirectories } from '@quorate/server/internal'
+import { checkRecoveryFinished, examineStopped, GroupDirectories } from '@quorate/server/internal'
 import { editConfigFile, withSetting } from '../commit/config-edit.ts'
 import { showLoad, toolDisk } from '../files/tool-disk.ts'
 import type { Progress, Reporter } from '../reporting.ts'
@@ -83,6 +83,7 @@ function readServer(name: string, storage: StorageMode): ServerConfig & StoppedS
     // Without a zoo.cfg, there is no configured engine to compare, but an unfinished conversion or restore is still refused.
     if (configFile === undefined) readDataEngine(toolDisk, config)
     else checkDirectoryEngine(toolDisk, config)
+    for (const replica of replicasOf(config)) examineStopped(toolDisk, replica)
     if (storage === 'rocksdb' || replicasOf(config).map(modeOf).includes('rocksdb'))
       checkStorage(toolDisk, config)
     const addresses = configFile === undefined || port === 0 ? [] : [{ host, port }]
@@ -132,6 +133,7 @@ async function migrate(
       decompressor: nativeDecompressor,
       treeOptions: { platform: nativePlatform, extendedTypesEnabled: config.extendedTypesEnabled },
       pauseLoad,
+      expectedZxids: examineStopped(toolDisk, config),
       keptZxid: (zxid) => neededLogZxidIn(replica, zxid),
     }
     const snapshotOptions = {

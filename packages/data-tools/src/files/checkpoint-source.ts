@@ -31,6 +31,10 @@ const keptCheckpointCount = 2
 /** The marker has outlived its checkpoint, which the server has replaced with newer ones. That is not damage. */
 export class SupersededCheckpoint extends Error {}
 
+export function readOnlyStores(dataDir: string): RocksDirectory {
+  return new RocksDirectory({ dataDir, budgetBytes, isReadOnly: true })
+}
+
 /** Opens the checkpoint that a file marks, and changes nothing. Undefined if the file is not a marker. */
 export function openMarkedCheckpoint(disk: Disk, marker: SnapshotFile): KeyValueView | undefined {
   const format = markerFormat(disk, marker)
@@ -42,7 +46,7 @@ export function openMarkedCheckpoint(disk: Disk, marker: SnapshotFile): KeyValue
   // The RocksDB store is beside `version-2`, except in a history that was moved aside, where it is beside the snapshot files.
   const folder = dirname(resolve(marker.path))
   const dataDir = existsSync(storeDirectoryOf(folder)) ? folder : dirname(folder)
-  const directory = new RocksDirectory({ dataDir, budgetBytes, isReadOnly: true })
+  const directory = readOnlyStores(dataDir)
   const checkpoints = directory.listCheckpoints()
   if (checkpoints.length >= keptCheckpointCount && checkpoints.every((zxid) => zxid > marker.zxid))
     throw new SupersededCheckpoint(

@@ -17,7 +17,7 @@ import {
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import type { Directories } from '@quorate/server/internal'
-import { StoredImage } from '@quorate/tree'
+import { type KeyValueView, StoredImage } from '@quorate/tree'
 import { openMarkedCheckpoint } from '../files/checkpoint-source.ts'
 import { surveyTransactions } from './history-survey.ts'
 
@@ -93,6 +93,13 @@ export function verifiedHistory(
  * a snapshot, which a server in either storage mode can start from.
  */
 export function copyHistory(disk: Disk, source: HistoryFiles, target: Directories): void {
+  installHistory(disk, source, target)
+  const copy = verifiedHistory(disk, target, source.lastZxid)
+  if (typeof copy === 'string') throw new Error(`the copy is not usable: ${copy}`)
+}
+
+/** Like {@link copyHistory}, without the verification. */
+export function installHistory(disk: Disk, source: HistoryFiles, target: Directories): void {
   const [snapshots, logs] = foldersOf(disk, target)
   for (const { directory, files } of [snapshots, logs]) {
     disk.makeDirectory(directory)
@@ -102,22 +109,28 @@ export function copyHistory(disk: Disk, source: HistoryFiles, target: Directorie
   for (const { name, path } of source.logs)
     copyFile(disk, { from: path, to: `${logs.directory}/${name}` })
   for (const { directory } of [snapshots, logs]) disk.syncNames(directory, rethrow)
-  const copy = verifiedHistory(disk, target, source.lastZxid)
-  if (typeof copy === 'string') throw new Error(`the copy is not usable: ${copy}`)
 }
 
-function copySnapshot(disk: Disk, snapshot: SnapshotFile, directory: string): void {
+export function copySnapshot(disk: Disk, snapshot: SnapshotFile, directory: string): void {
   const checkpoint = openMarkedCheckpoint(disk, snapshot)
   if (checkpoint === undefined)
     return copyFile(disk, { from: snapshot.path, to: `${directory}/${snapshot.name}` })
-  const image = new StoredImage(checkpoint)
+  saveAsSnapshot(disk, checkpoint, directory)
+}
+
+/** Closes the view. */
+export function saveAsSnapshot(disk: Disk, view: KeyValueView, directory: string): void {
+  const image = new StoredImage(view)
   // A fuzzy tree has no valid digest. Omit the last zxid too, because Apache ZooKeeper would read that section as the digest.
   const isExact = image.exactZxid <= image.zxid
   const options = { platform: nativePlatform, writesDigest: isExact, writesLastZxid: isExact }
   writeSnapshot(new SnapshotWriter(disk, directory, image, options), rethrow)
 }
 
-function copyFile(disk: Disk, { from, to }: { readonly from: string; readonly to: string }): void {
+export function copyFile(
+  disk: Disk,
+  { from, to }: { readonly from: string; readonly to: string },
+): void {
   withFile(disk.openForRead(from), (source) =>
     withFile(disk.openForWrite(to, { truncate: true }), (target) => {
       const size = source.size()

@@ -10,12 +10,13 @@ import {
   readEpoch,
   type SnapshotFile,
   TxnLogReader,
+  type TxnLogReaderOptions,
   versionDirectory,
 } from '@quorate/log'
-import { refuseReceivedStore } from '@quorate/log/internal'
+import { readRepairNote, refuseReceivedStore } from '@quorate/log/internal'
 import { epochOf, formatZxid, readLong, type Zxid } from '@quorate/protocol'
 import { type DataEngine, nativePlatform, readDataEngine } from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
+import { type Directories, examineStopped, markedZxidsIn } from '@quorate/server/internal'
 import type { TreeLoader } from '@quorate/tree'
 import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { toolDisk } from '../files/tool-disk.ts'
@@ -65,6 +66,7 @@ export function surveyHistory(places: Directories): HistorySurvey {
   if (transactions.problem !== undefined) return unusable
   try {
     const found = readDataEngine(toolDisk, places)
+    examineStopped(toolDisk, places)
     const epochs = epochsOf(toolDisk, places, found, transactions.lastZxid)
     return { ...transactions, ...found, ...epochs }
   } catch (error) {
@@ -73,7 +75,7 @@ export function surveyHistory(places: Directories): HistorySurvey {
 }
 
 /**
- * Reads only snapshots and logs, which are the same for every engine.
+ * Reads the snapshots and logs, which are the same for every engine, and compares them with the durable mark.
  * @param trace is given the snapshot and the transactions after it
  */
 export function surveyTransactions(
@@ -108,6 +110,7 @@ class Survey {
   readonly #data: string
   readonly #log: string
   readonly #trace: HistoryTrace
+  readonly #expectedZxids: readonly Zxid[]
   readonly #notices: string[] = []
   #held = new ZxidRanges()
   #snapshotZxid: Zxid | undefined
@@ -117,6 +120,7 @@ class Survey {
   constructor(disk: Disk, { dataDir, dataLogDir }: Directories, trace: HistoryTrace) {
     this.#disk = disk
     this.#trace = trace
+    this.#expectedZxids = markedZxidsIn(disk, dataDir)
     this.#data = versionDirectory(dataDir)
     this.#log = versionDirectory(dataLogDir)
   }
@@ -140,6 +144,8 @@ class Survey {
   }
 
   #readHistory(): void {
+    const note = readRepairNote(this.#disk, this.#data)
+    if (note !== undefined) throw new Error(`its repair is unfinished (${note.reason})`)
     const received = pendingReceivedState(this.#disk, this.#data)
     if (received !== undefined) return this.#takeReceived({ ...received, compression: 'none' })
     const failed = this.#readSnapshots()
@@ -156,6 +162,11 @@ class Survey {
     if (failed !== undefined && this.#lastZxid < failed.zxid)
       throw new Error(
         `${failed.path} is damaged, and the log that follows the previous snapshot ends at 0x${formatZxid(this.#lastZxid)}`,
+      )
+    const stored = this.#expectedZxids.at(-1) ?? 0
+    if (this.#lastZxid < stored)
+      throw new Error(
+        `the intact history ends at zxid 0x${formatZxid(this.#lastZxid)}, but the server had stored 0x${formatZxid(stored)}`,
       )
   }
 
@@ -218,7 +229,7 @@ class Survey {
   }
 
   #readLog(base: Zxid): void {
-    const reader = logAfter(this.#disk, this.#log, base)
+    const reader = logAfter(this.#disk, this.#log, base, { expectedZxids: this.#expectedZxids })
     try {
       while (reader.next()) {
         this.#lastZxid = reader.zxid
@@ -227,6 +238,10 @@ class Survey {
         this.#trace.transaction(reader.bytes.subarray(reader.start, reader.end))
       }
       const tail = reader.tails.at(-1)
+      if (tail?.corruptAfter === reader.zxid || tail?.corruptAfter === -1)
+        throw new Error(
+          `the last record of ${tail.file} is corrupt, and may have been acknowledged`,
+        )
       if (tail?.kind === 'torn')
         this.#notices.push(
           `${tail.discardedBytes} bytes at the end of ${tail.file} are an incomplete write, which the next start truncates`,
@@ -237,8 +252,20 @@ class Survey {
   }
 }
 
-export function logAfter(disk: Disk, directory: string, after: Zxid): TxnLogReader {
-  return new TxnLogReader({ disk, directory, after, platform: nativePlatform, mayOverlap: true })
+export function logAfter(
+  disk: Disk,
+  directory: string,
+  after: Zxid,
+  more: Pick<TxnLogReaderOptions, 'expectedZxids' | 'places'> = {},
+): TxnLogReader {
+  return new TxnLogReader({
+    ...more,
+    disk,
+    directory,
+    after,
+    platform: nativePlatform,
+    mayOverlap: true,
+  })
 }
 
 /** A missing epoch file defaults to the value that a starting server would write. */

@@ -140,7 +140,7 @@ export function damaged({ name, history, group }: Survivor): RecoverError {
       : `move groups/${group} out of its dataDir and dataLogDir`
   return new RecoverError(
     'RECOVER_HISTORY_DAMAGED',
-    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or ${remedy} so that it counts as lost.`,
+    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or ${remedy} so that it counts as lost. If it may have the best history, keep its intact part with "quorate accept-loss" instead.`,
   )
 }
 

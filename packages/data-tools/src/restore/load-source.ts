@@ -23,6 +23,7 @@ import { backupPorts } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
 import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
 import { counted, formatTime, type Messages, type Progress, type Reporter } from '../reporting.ts'
+import { checkWhole } from './source-damage.ts'
 import { checkClocks, latestTimeOf } from './clock-steps.ts'
 import type { RestoreRequest } from './restoration.ts'
 import {
@@ -65,6 +66,8 @@ export async function loadSource(options: SourceRequest, loading: Loading): Prom
   const { backups, problems } = findBackups(backupPorts.disk, resolve(backup))
   for (const problem of problems) loading.warn(problem)
   if (backups.length > 0) return await loadScheduled(backups, options, loading)
+  if (logs.length === 1 && existsSync(versionDirectory(logs[0]!)))
+    checkWhole({ dataDir: backup, dataLogDir: logs[0]! }, options)
   if (logs.length > 0) return await load(options, loading)
   if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
     throw new BackupError(
@@ -72,6 +75,7 @@ export async function loadSource(options: SourceRequest, loading: Loading): Prom
       `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory. If each member has its own backup directory, the backups may be on another one.`,
     )
   const { dataLogDir } = dataDirectoryOf(backup, 'read')
+  checkWhole({ dataDir: backup, dataLogDir }, options)
   return await load({ ...options, logs: [dataLogDir] }, loading)
 }
 

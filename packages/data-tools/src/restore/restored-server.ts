@@ -18,7 +18,7 @@ import {
   versionDirectory,
   writeSnapshot,
 } from '@quorate/log'
-import { backupRecordName } from '@quorate/log/internal'
+import { backupRecordName, readDurableMark } from '@quorate/log/internal'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import {
   conversionFileName,
@@ -83,7 +83,7 @@ export class RestoredServer {
     })
     return this.#zxidsInNames().reduce(
       (max, zxid) => Math.max(max, epochOf(zxid)),
-      Math.max(...stored),
+      Math.max(...stored, readDurableMark(this.#disk, this.#files.directory)?.epoch ?? 0),
     )
   }
 

@@ -49,6 +49,8 @@ export interface LogTail {
   readonly isUnexplained?: boolean
   /** Set if the torn record was written in full and has changed since: the zxid of the record before it, or −1. */
   readonly corruptAfter?: number
+  /** The offset of the next intact record, if there is one. */
+  readonly resumesAt?: number
   /** Whether earlier files hold all of this file's records, and newer ones that a reader which starts at this file would miss. */
   readonly isSuperseded?: boolean
 }
@@ -85,8 +87,13 @@ export function classifyTail(broken: BrokenRecord): LogTail {
   const isUnexplained = isTooLong || isWritten(broken) || isBitFlipped(broken, next)
   const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(broken, next)
-    ? { ...tail, kind: 'torn', reason: `${follows}; sectors of the last write are missing` }
-    : { ...tail, kind: 'damaged', reason: follows }
+    ? {
+        ...tail,
+        resumesAt: next,
+        kind: 'torn',
+        reason: `${follows}; sectors of the last write are missing`,
+      }
+    : { ...tail, resumesAt: next, kind: 'damaged', reason: follows }
 }
 
 /**

@@ -6,15 +6,17 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 
+type Options = Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'consensus' | 'keepsEpochFiles'>
+
 export class EngineFiles {
   readonly epochs: HistoryEpochs
   readonly hardState: HardStateFile
   /** Whether {@link read} has failed, so that this server may have forgotten a promise. */
   isLost = false
-  readonly #options: DiskHistoryOptions
+  readonly #options: Options
   readonly #directory: string
 
-  constructor(options: DiskHistoryOptions, failed: (error: Error) => void) {
+  constructor(options: Options, failed: (error: Error) => void) {
     this.#options = options
     this.#directory = versionDirectory(options.dataDirectory)
     this.epochs = new HistoryEpochs(options.disk, this.#directory, failed)

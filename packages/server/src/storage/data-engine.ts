@@ -39,9 +39,9 @@ export interface DataEngine {
   readonly hardState: HardState | undefined
 }
 
-/** How to discard a member's data. Removing only some files would leave a voter that has forgotten what it acknowledged. */
+/** For damage that a member cannot repair by itself. Moving only some files would leave a voter that has forgotten what it acknowledged. */
 export const rejoinAdvice =
-  'If the other servers have a quorum, move version-2 out of dataDir and dataLogDir, so that this server rejoins as an empty member.'
+  'Keep the files, which may be the last copy of some writes. If "quorate status" shows a leader among the other servers, move version-2 out of dataDir and dataLogDir, so that this server rejoins as an empty member. Otherwise "quorate accept-loss" continues with the data that is intact.'
 
 /**
  * Only reads.

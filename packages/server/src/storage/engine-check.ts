@@ -102,7 +102,7 @@ function logDirectoryLost({ dataLogDir }: Directories): ServerError {
   return new ServerError(
     'HARD_STATE_BAD',
     ExitCode.dataDirectory,
-    `${versionDirectory(dataLogDir)} does not exist, so this server could vote without the writes that it acknowledged. Check dataLogDir and that its volume is mounted. ${rejoinAdvice} To start from the snapshots alone after a restore or "quorate recover", create the directory.`,
+    `${versionDirectory(dataLogDir)} does not exist, so this server could vote without the writes that it acknowledged. Check dataLogDir and that its volume is mounted. ${rejoinAdvice}`,
   )
 }
 

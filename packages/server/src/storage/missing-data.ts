@@ -21,12 +21,13 @@ import {
   type SnapshotFile,
   versionDirectory,
 } from '@quorate/log'
-import { readDurableMark } from '@quorate/log/internal'
+import { readDurableMark, repairNoteName } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '../disk/node-disk.ts'
 import type { LogLine } from '../logging/server-log.ts'
-import { readEngineMarker } from './data-engine.ts'
+import { readEngineMarker, rejoinAdvice } from './data-engine.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
+import { examineStopped } from './stopped-verdict.ts'
 
 /** How many entries of a directory are searched for misplaced data. */
 const entriesSearchedMax = 256
@@ -44,14 +45,12 @@ export function missingDataWarnings({
   dataLogDir,
 }: Directories): readonly LogLine<LogCode>[] {
   const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
-  const marker = readLogMarker(dataDir)
   try {
-    const newestSnapshot = listSnapshots(disk, versionDirectory(dataDir))[0]
-    const newestLogZxid = listLogs(disk, versionDirectory(dataLogDir)).at(-1)?.zxid
+    const found = findingsIn(disk, { dataDir, dataLogDir })
+    const { newestSnapshot, newestLogZxid } = found
     // Recovery refuses logs in dataDir when dataLogDir is another directory, and its message is more precise.
     if (newestLogZxid === undefined && listLogs(disk, versionDirectory(dataDir)).length > 0)
       return []
-    const found = { disk, dataDir, dataLogDir, marker, newestSnapshot, newestLogZxid }
     const isMarked = (readDurableMark(disk, versionDirectory(dataDir))?.durable ?? 0) > 0
     const missing = newestSnapshot ? logMissing : dataMissing
     return [dataElsewhere(found), isMarked ? undefined : missing(found)].filter(
@@ -59,6 +58,40 @@ export function missingDataWarnings({
     )
   } catch {
     return []
+  }
+}
+
+/** For `quorate server --check`: the damage that shows without loading the history. A starting server reports it by itself. */
+export function damageWarnings(disk: Disk, places: Directories): readonly LogLine<LogCode>[] {
+  const sign = signOfDamage(disk, places)?.replace(/\.$/, '')
+  if (sign === undefined) return []
+  const message = `This server may not trust its data: ${sign}. A member then repairs itself from a quorum of its peers. Without one, put the files back, restore a backup, or run "quorate accept-loss".`
+  return [{ level: 'warn', code: 'DATA_DAMAGED', message }]
+}
+
+function signOfDamage(disk: Disk, places: Directories): string | undefined {
+  const directory = versionDirectory(places.dataDir)
+  const isMarked = readDurableMark(disk, directory) !== undefined
+  if (!isMarked && !namesIn(disk, directory).includes(repairNoteName)) return undefined
+  try {
+    if (examineStopped(disk, places).length === 0) return undefined
+    const found = findingsIn(disk, places)
+    return found.newestSnapshot ? signOfMissingLog(found) : `${directory} has no snapshot`
+  } catch (error) {
+    return (error as Error).message.replace(` ${rejoinAdvice}`, '')
+  }
+}
+
+function findingsIn(disk: Disk, { dataDir, dataLogDir }: Directories): Findings {
+  const newestSnapshot = listSnapshots(disk, versionDirectory(dataDir))[0]
+  const newestLogZxid = listLogs(disk, versionDirectory(dataLogDir)).at(-1)?.zxid
+  return {
+    disk,
+    dataDir,
+    dataLogDir,
+    marker: readLogMarker(dataDir),
+    newestSnapshot,
+    newestLogZxid,
   }
 }
 

@@ -38,7 +38,7 @@ export function checkPartitioning(disk: Disk, config: ServerConfig, tree?: Direc
     if (!hasGroups) return
     // A new root group would mistake these groups for its own groups with the same numbers.
     throw mismatch(
-      `${groupsDirectory(dataDir)} holds data groups, but ${versionDirectory(dataDir)}/${partitionMarkerName} is missing. Restore version-2. If you removed it on purpose, move groups out of dataDir and dataLogDir too.`,
+      `${groupsDirectory(dataDir)} holds data groups, but ${versionDirectory(dataDir)}/${partitionMarkerName} is missing. Restore version-2. If you removed it on purpose, move groups out of dataDir and dataLogDir too, and keep them until every group is in sync.`,
     )
   }
   const setting = printable(`quorate.partitions=${marker.patterns.join(',')}`)

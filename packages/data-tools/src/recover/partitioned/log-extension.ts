@@ -1,26 +1,10 @@
 /** Appends the repairs to the log of a stopped replica, after the transactions that it lacks of its group's best history. */
 import { rmSync } from 'node:fs'
-import {
-  type Done,
-  listLogs,
-  LogError,
-  rethrow,
-  settleTail,
-  TxnLog,
-  versionDirectory,
-} from '@quorate/log'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { listLogs, LogError, settleTail, versionDirectory } from '@quorate/log'
 import { toolDisk } from '../../files/tool-disk.ts'
 import { logAfter } from '../../history/history-survey.ts'
+import { type LoggedTransaction, step, writeLogFile } from '../../history/log-file.ts'
 import type { Survivor } from '../survivor.ts'
-
-export interface LoggedTransaction {
-  readonly zxid: Zxid
-  readonly bytes: Uint8Array
-}
-
-const bufferedBytesMax = 4 * 1_048_576
 
 /** Whether the replica's history is the beginning of the best one, and the best replica's log has the rest. */
 export function canCatchUp(replica: Survivor, best: Survivor): boolean {
@@ -43,16 +27,7 @@ export function extendLog(
   const directory = versionDirectory(replica.dataLogDir)
   rmSync(staging, { recursive: true, force: true })
   toolDisk.makeDirectory(staging)
-  const log = new TxnLog(toolDisk, staging, { platform: nativePlatform, preallocateBytes: 0 })
-  let syncedBytes = 0
-  for (const transactions of [missingTransactions(replica, best), repairs])
-    for (const { zxid, bytes } of transactions) {
-      log.append(zxid, bytes)
-      if (log.bytesSinceRoll - syncedBytes < bufferedBytesMax) continue
-      syncedBytes = log.bytesSinceRoll
-      step((done) => log.sync(done))
-    }
-  step((done) => log.close(done))
+  writeLogFile(toolDisk, staging, [missingTransactions(replica, best), repairs])
   settle(replica)
   const { name, path } = listLogs(toolDisk, staging)[0]!
   toolDisk.rename(path, `${directory}/${name}`)
@@ -85,12 +60,4 @@ function* missingTransactions(replica: Survivor, best: Survivor): Iterable<Logge
   } finally {
     reader.close()
   }
-}
-
-/** The disk blocks, so the work has ended when it returns. */
-function step(work: (done: Done) => void): void {
-  const outcomes: (Error | undefined)[] = []
-  work((error) => outcomes.push(error))
-  assertInvariant(outcomes.length === 1, 'a step on a blocking disk ends before it returns')
-  rethrow(outcomes[0])
 }

@@ -42,7 +42,11 @@ export function isDamage(error: Error, hasMark: boolean): boolean {
  * @throws an error that {@link isDamage} may accept
  */
 export function examine(
-  { disk, dataDirectory, logDirectory }: DiskHistoryOptions,
+  {
+    disk,
+    dataDirectory,
+    logDirectory,
+  }: Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory'>,
   mark: DurableMark | undefined,
   files: EngineFiles,
 ): Zxid[] {

@@ -1,0 +1,89 @@
+/** `quorate accept-loss`: lets a damaged server continue with the data that is intact. */
+import { acceptLoss, type LossRequest, type ReplicaLoss } from '@quorate/data-tools'
+import { printableText } from '@quorate/log'
+import { formatZxid } from '@quorate/protocol'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { startProgress } from '../terminal/progress.ts'
+
+const syntax: Syntax<LossRequest> = defineSyntax({
+  name: 'accept-loss',
+  usage: ['ZOO.CFG|DATADIR[:LOGDIR] [options]'],
+  description: `Lets a stopped server with damaged files continue with the longest part of its
+history that has no gap. Acknowledged writes after that part are lost, unless a
+running peer has them. Replaced files are kept as damaged.N.NAME.
+
+Use it only if no quorum of other servers can repair this one, and its files
+cannot be put back. On intact data, it only removes the record of what this
+server and its peers had stored, which ends a VOTER_EMPTIED wait.`,
+  operandsMax: 1,
+  options: {
+    'dry-run': { help: 'show what is lost and what would change' },
+    'consensus-id': {
+      value: '[GROUP=]ID',
+      multiple: true,
+      read: readConsensusId,
+      help: "the other members' consensus ID, if consensusState is lost; can be repeated",
+    },
+  },
+  examples: ['zoo.cfg --dry-run', 'zoo.cfg'],
+  exitCodes: {
+    0: 'the server can start, or the plan was printed',
+    1: 'the command failed or was refused',
+    2: 'invalid arguments',
+  },
+  parse(values, [server]): LossRequest {
+    if (server === undefined)
+      throw new Error('No server was given. Name its zoo.cfg or its data directory')
+    return {
+      server,
+      isDryRun: values['dry-run'],
+      clusterIdByGroup: new Map(values['consensus-id']),
+    }
+  },
+})
+
+export const run: Command = defineCommand(syntax, async (request, { say }) => {
+  await acceptLoss(request, { startProgress }, (losses) => {
+    for (const line of losses.flatMap(linesOf)) say(printableText(line))
+    if (losses.some(({ kept }) => kept.mayHaveLost))
+      say('Restart the clients that may have seen lost writes.')
+  })
+  say(
+    request.isDryRun
+      ? 'Dry run: nothing was changed.'
+      : 'Done. Start every peer that has data, and then this server.',
+  )
+})
+
+function* describe({
+  problem,
+  kept,
+  engineFiles,
+  evidence,
+  number,
+}: ReplicaLoss): Generator<string> {
+  const [last, highest] = [kept.lastZxid, kept.highestZxid].map((zxid) => `0x${formatZxid(zxid)}`)
+  if (problem !== undefined) yield `Damage: ${problem}`
+  yield kept.lastZxid === 0 ? 'Kept: an empty tree' : `Kept: all transactions up to zxid ${last}`
+  if (last !== highest) yield `Lost: the transactions after ${last}, up to at least ${highest}`
+  else yield kept.mayHaveLost ? `Lost: any transactions after ${last}` : 'Lost: nothing'
+  if (problem !== undefined) yield 'Replace: the snapshots, the logs and any store'
+  for (const [name, text] of engineFiles)
+    yield `Write: ${name} (${text.trimEnd().replaceAll('\n', ' ')})`
+  if (problem !== undefined || engineFiles.length > 0)
+    yield `Originals: damaged.${number}.* in their folders`
+  if (evidence.length > 0) yield `Remove: ${evidence.join(', ')}`
+}
+
+function linesOf(loss: ReplicaLoss): readonly string[] {
+  return [loss.replica.dataDir, ...Array.from(describe(loss), (line) => `  ${line}`)]
+}
+
+function readConsensusId(text: string): readonly [group: number, id: string] {
+  const [, group = '0', id] = /^(?:(\d{1,9})=)?([0-9a-f]{16})$/.exec(text) ?? []
+  if (id !== undefined) return [Number(group), id]
+  throw new Error(
+    `--consensus-id ${text} is not valid. Expected 16 hexadecimal digits, after GROUP= for a data group`,
+  )
+}

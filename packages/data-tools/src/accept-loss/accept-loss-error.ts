@@ -1,0 +1,16 @@
+import { CodedError } from '../reporting.ts'
+
+/** Why `quorate accept-loss` failed. */
+export type AcceptLossErrorCode =
+  /** The server is running. Stop it first. */
+  | 'ACCEPT_LOSS_SERVER_RUNS'
+  /** The files cannot be read for a reason other than damage, such as their permissions or an unfinished restore. Nothing was changed. */
+  | 'ACCEPT_LOSS_SERVER_UNUSABLE'
+  /** `consensusState` is lost, and the consensus ID with it. Pass that of another member with `--consensus-id`. */
+  | 'ACCEPT_LOSS_ID_UNKNOWN'
+  /** A write failed. Fix the disk and repeat the command. */
+  | 'ACCEPT_LOSS_WRITE_FAILED'
+
+export class AcceptLossError extends CodedError<AcceptLossErrorCode> {
+  override readonly name = 'AcceptLossError'
+}

@@ -1,0 +1,82 @@
+/** Lets a stopped server that no quorum of peers can repair continue with the data that is intact. */
+import { rmSync } from 'node:fs'
+import { checkStorage, type ServerConfig } from '@quorate/server'
+import { checkRecoveryFinished, GroupDirectories } from '@quorate/server/internal'
+import { commit } from '../commit/commit.ts'
+import { toolDisk, withDiskProgress } from '../files/tool-disk.ts'
+import { placesOfGroup } from '../history/history-files.ts'
+import { reasonOf, type Reporter } from '../reporting.ts'
+import { ServerRuns, withStoppedServers } from '../servers/stopped-servers.ts'
+import { configOf, readMembership } from '../servers/stored-config.ts'
+import { AcceptLossError } from './accept-loss-error.ts'
+import type { Replica } from './engine-state.ts'
+import { ReplicaLoss, stagingDirectoryOf } from './replica-loss.ts'
+
+export interface LossRequest {
+  /** A zoo.cfg or a data directory. */
+  readonly server: string
+  readonly isDryRun: boolean
+  /** For the groups that have lost their consensus ID. */
+  readonly clusterIdByGroup: ReadonlyMap<number, string>
+}
+
+/**
+ * @param planned is called before anything is changed
+ * @throws AcceptLossError
+ */
+export function acceptLoss(
+  request: LossRequest,
+  { startProgress }: Pick<Reporter, 'startProgress'>,
+  planned: (losses: readonly ReplicaLoss[]) => void,
+): Promise<void> {
+  const search = { read: () => [configOf(request.server)], locks: !request.isDryRun, refuse }
+  return withStoppedServers(search, async ({ servers: [config] }) => {
+    const losses = await withDiskProgress(startProgress('Reading the history'), () =>
+      plan(config!, request),
+    )
+    planned(losses)
+    if (request.isDryRun) return
+    try {
+      await withDiskProgress(startProgress('Writing the intact data'), () => commit(losses))
+      for (const { replica } of losses)
+        rmSync(stagingDirectoryOf(replica), { recursive: true, force: true })
+    } catch (cause) {
+      const message = `The command did not finish: ${reasonOf(cause)}. Fix the error and run it again.`
+      throw new AcceptLossError('ACCEPT_LOSS_WRITE_FAILED', message, { cause })
+    }
+  })
+}
+
+function plan(config: ServerConfig, request: LossRequest): readonly ReplicaLoss[] {
+  try {
+    checkRecoveryFinished(toolDisk, config.dataDir)
+    checkStorage(toolDisk, config)
+    return replicasOf(config, request).map((replica) => new ReplicaLoss(toolDisk, replica))
+  } catch (error) {
+    throw refuse(error as Error)
+  }
+}
+
+function replicasOf(config: ServerConfig, { clusterIdByGroup }: LossRequest): readonly Replica[] {
+  const { ensemble } = config
+  const groups = new GroupDirectories(toolDisk, config)
+  return [0, ...groups.stored()].map((group) => {
+    const replica = { ...placesOfGroup(config, group), group }
+    if (ensemble === undefined) return { ...replica, member: undefined }
+    const { serverId, consensus: engine = 'zab', membershipFiles } = ensemble
+    const { memberById } =
+      group === 0 ? readMembership(membershipFiles).committed : groups.membershipOf(group)
+    const clusterId = clusterIdByGroup.get(group) ?? (group === 0 ? ensemble.clusterId : undefined)
+    return {
+      ...replica,
+      member: { serverId, engine, clusterId, isOnlyMember: memberById.size === 1 },
+    }
+  })
+}
+
+function refuse(cause: Error): Error {
+  if (cause instanceof AcceptLossError) return cause
+  const code =
+    cause instanceof ServerRuns ? 'ACCEPT_LOSS_SERVER_RUNS' : 'ACCEPT_LOSS_SERVER_UNUSABLE'
+  return new AcceptLossError(code, cause.message, { cause })
+}

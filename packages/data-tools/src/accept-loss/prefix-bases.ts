@@ -1,0 +1,135 @@
+/** The trees from which the intact part of a damaged history can start. */
+import {
+  type Disk,
+  listLogs,
+  listSnapshots,
+  loadAtOnce,
+  markerFormat,
+  mayBeDamage,
+  pendingReceivedState,
+  snapshotName,
+  rethrow,
+  type SnapshotFile,
+  SnapshotWriter,
+  versionDirectory,
+  writeSnapshot,
+} from '@quorate/log'
+import { decode, txn, type Zxid } from '@quorate/protocol'
+import { nativePlatform as platform, ServerError } from '@quorate/server'
+import type { Directories } from '@quorate/server/internal'
+import { type KeyValueView, readStoredTree, readTreeRecord, Tree } from '@quorate/tree'
+import { backupPorts, readOnlyStores } from '../files/checkpoint-source.ts'
+import { copySnapshot, saveAsSnapshot } from '../history/history-files.ts'
+import { logAfter } from '../history/history-survey.ts'
+import { MembershipTrace } from '../history/membership-trace.ts'
+
+export interface Base {
+  readonly zxid: Zxid
+  /** A fuzzy snapshot from Apache ZooKeeper is consistent only with the log up to this zxid. */
+  readonly exactZxid: Zxid
+  /** Writes it as a snapshot. */
+  readonly save: (directory: string) => void
+}
+
+/** Newest first. Each has been read in full. */
+export function* basesOf(disk: Disk, places: Directories): Generator<Base> {
+  const directory = versionDirectory(places.dataDir)
+  const snapshots = listSnapshots(disk, directory)
+  let store = unlessDamaged(() => storeBase(disk, places))
+  for (const snapshot of snapshots) {
+    const base = unlessDamaged(() => snapshotBase(disk, snapshot))
+    if (base === undefined) continue
+    // A store beside a real snapshot may be left over from a history that was replaced.
+    const isCheckpoint = markerFormat(disk, snapshot) !== undefined
+    if (store !== undefined && isCheckpoint && store.zxid > base.zxid) yield store
+    store = undefined
+    yield base
+  }
+  if (store !== undefined) yield store
+  if (snapshots.at(-1)?.zxid === 0 || unlessDamaged(() => logStartsEmpty(disk, places)) === true)
+    yield emptyBase(disk)
+}
+
+/** A leader's snapshot whose installation was interrupted. It replaces all other files. */
+export function receivedBase(disk: Disk, { dataDir }: Directories): Base | undefined {
+  const file = pendingReceivedState(disk, versionDirectory(dataDir))
+  return (
+    file &&
+    unlessDamaged(() =>
+      snapshotBase(disk, { ...file, name: snapshotName(file.zxid), compression: 'none' }),
+    )
+  )
+}
+
+export function emptyBase(disk: Disk): Base {
+  const save = (directory: string): void =>
+    writeSnapshot(
+      new SnapshotWriter(disk, directory, emptyTree().openImage(), { platform }),
+      rethrow,
+    )
+  return { zxid: 0, exactZxid: 0, save }
+}
+
+/** Undefined if the files are at fault. Other errors, such as missing permissions, are no reason to give up data. */
+export function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    const { code } = error as { readonly code?: unknown }
+    const isRefusal = error instanceof ServerError && code !== 'HARD_STATE_BAD'
+    if (isRefusal || code === 'LOG_UNKNOWN_TYPE' || !mayBeDamage(error)) throw error
+    return undefined
+  }
+}
+
+function snapshotBase(disk: Disk, snapshot: SnapshotFile): Base {
+  const options = { ...backupPorts, disk, snapshot, loader: new MembershipTrace() }
+  const { digest, lastZxid = 0 } = loadAtOnce(backupPorts.read!(options))
+  return {
+    zxid: snapshot.zxid,
+    exactZxid: Math.max(digest?.zxid ?? 0, lastZxid),
+    save: (directory) => copySnapshot(disk, snapshot, directory),
+  }
+}
+
+function storeBase(disk: Disk, { dataDir }: Directories): Base | undefined {
+  const withView = <T>(use: (view: KeyValueView) => T): T | undefined => {
+    const store = readOnlyStores(dataDir).open()
+    try {
+      return store && use(store.openView())
+    } finally {
+      store?.close()
+    }
+  }
+  return withView((view) => {
+    const { zxid, exactZxid } = readTreeRecord(view)
+    for (const _ of readStoredTree(view, new MembershipTrace()));
+    return {
+      zxid,
+      exactZxid: exactZxid === Infinity ? zxid : exactZxid,
+      save: (directory) => withView((each) => saveAsSnapshot(disk, each, directory)),
+    }
+  })
+}
+
+/** Whether the oldest record was applied to an empty tree. Its zxid shows that only on a standalone server, but its digest always does. */
+function logStartsEmpty(disk: Disk, { dataLogDir }: Directories): boolean {
+  const directory = versionDirectory(dataLogDir)
+  if (listLogs(disk, directory)[0]?.zxid === 1) return true
+  const reader = logAfter(disk, directory, 0)
+  try {
+    if (!reader.next()) return false
+    const { bytes, start, end } = reader
+    let isMatch = decode(txn, bytes.subarray(start, end)).digest !== undefined
+    emptyTree(() => (isMatch = false)).apply(bytes, start, end)
+    return isMatch
+  } finally {
+    reader.close()
+  }
+}
+
+function emptyTree(digestMismatched: () => void = () => {}): Tree {
+  const tree = new Tree({ platform, extendedTypesEnabled: true, digestMismatched })
+  tree.createSystemNodes()
+  return tree
+}

@@ -1,0 +1,190 @@
+/**
+ * What `quorate accept-loss` does to one replica. The disk must be a blocking one.
+ *
+ * 1. The intact prefix is complete in the folder `accept-loss` before any file changes. From then until the end, a repair note keeps the
+ *    server from trusting its files, and makes a repeated command continue from that folder.
+ * 2. Every replaced file is kept as `damaged.<number>.<name>`. Each run uses a new number, so it overwrites none.
+ */
+import { basename } from 'node:path'
+import {
+  type Disk,
+  listLogs,
+  listSnapshots,
+  pendingReceivedState,
+  removeFiles,
+  rethrow,
+  versionDirectory,
+} from '@quorate/log'
+import {
+  durableMarkName,
+  readRepairNote,
+  refuseReceivedStore,
+  repairCountOf,
+  repairNoteName,
+  writeRepairNote,
+} from '@quorate/log/internal'
+import { formatZxid } from '@quorate/protocol'
+import { readDataEngine, storeDirectoryOf } from '@quorate/server'
+import type { Directories } from '@quorate/server/internal'
+import type { Change } from '../commit/commit.ts'
+import { ReplicaFiles } from '../commit/replica-files.ts'
+import {
+  copyFile,
+  foldersOf,
+  type HistoryFiles,
+  installHistory,
+  settleHistory,
+  verifiedHistory,
+} from '../history/history-files.ts'
+import { surveyTransactions } from '../history/history-survey.ts'
+import { engineChanges, type EngineFile, type KeptHistory, type Replica } from './engine-state.ts'
+import { type IntactPrefix, intactPrefixOf } from './intact-prefix.ts'
+import { unlessDamaged } from './prefix-bases.ts'
+
+const unfinished = '"quorate accept-loss" was interrupted, and must be run again'
+
+export function stagingDirectoryOf({ dataDir }: Directories): string {
+  return `${dataDir}/accept-loss`
+}
+
+export class ReplicaLoss implements Change {
+  readonly replica: Replica
+  /** Why the snapshots and logs are replaced. Undefined if they stay. */
+  readonly problem: string | undefined
+  readonly kept: KeptHistory
+  readonly engineFiles: readonly EngineFile[]
+  /** The files that are removed. */
+  readonly evidence: readonly string[]
+  /** The number in the names of the files that are set aside. */
+  readonly number: number
+  readonly #disk: Disk
+  readonly #files: ReplicaFiles
+  readonly #staging: Directories
+  /** Undefined if there is nothing to stage. */
+  readonly #prefix: IntactPrefix | undefined
+  #staged: HistoryFiles | undefined
+
+  /** Only reads. */
+  constructor(disk: Disk, replica: Replica) {
+    const files = (this.#files = new ReplicaFiles(disk, replica))
+    const staging = stagingDirectoryOf(replica)
+    this.replica = replica
+    this.#disk = disk
+    this.#staging = { dataDir: staging, dataLogDir: staging }
+    this.number = repairCountOf(disk.list(files.directory)) + 1
+    this.evidence = [durableMarkName, repairNoteName].filter((name) => files.has(name))
+    checkUsable(disk, files)
+    const note = readRepairNote(disk, files.directory)
+    // After a leader has begun to repair the server, the staged files are obsolete.
+    const isResumed =
+      note?.reason === unfinished &&
+      !note.isSetAside &&
+      listSnapshots(disk, versionDirectory(staging)).length > 0
+    const prefix = intactPrefixOf(disk, isResumed ? this.#staging : replica)
+    const survey = surveyTransactions(disk, replica)
+    const isReceived = pendingReceivedState(disk, files.directory) !== undefined
+    const [newest] = listSnapshots(disk, files.directory)
+    this.problem = survey.problem
+    if (!isReceived && survey.snapshotZxid !== newest?.zxid) this.problem ??= survey.notices[0]
+    if (survey.lastZxid !== prefix.lastZxid)
+      this.problem ??= `the log, which ends at zxid 0x${formatZxid(survey.lastZxid)}, does not match the store or the snapshots`
+    const { lastZxid } = survey
+    if (this.problem === undefined) {
+      // Without a mark, only the missing folder shows that a log was lost.
+      const mayHaveLost =
+        disk.list(replica.dataDir).includes('version-2') &&
+        !disk.list(replica.dataLogDir).includes('version-2')
+      this.kept = { lastZxid, highestZxid: lastZxid, mayHaveLost }
+    } else {
+      this.kept = {
+        ...prefix,
+        mayHaveLost: survey.problem !== undefined || prefix.lastZxid !== lastZxid,
+      }
+      if (!isResumed) this.#prefix = prefix
+    }
+    this.engineFiles = engineChanges(disk, replica, this.kept)
+  }
+
+  stage(): void {
+    if (this.problem === undefined) return
+    if (this.#prefix !== undefined) {
+      this.#clearStaging()
+      this.#disk.makeDirectory(versionDirectory(this.#staging.dataDir))
+      this.#prefix.save(versionDirectory(this.#staging.dataDir))
+      settleHistory(this.#disk, this.#staging)
+    }
+    const staged = verifiedHistory(this.#disk, this.#staging, this.kept.lastZxid)
+    if (typeof staged === 'string') throw new Error(`the copy is not usable: ${staged}`)
+    this.#staged = staged
+  }
+
+  block(): void {
+    this.#disk.makeDirectory(this.#files.directory)
+    if (this.#staged === undefined) return
+    const note = { reason: unfinished, number: this.number + 1, isSetAside: false }
+    writeRepairNote(this.#disk, this.#files.directory, note, rethrow)
+  }
+
+  /** The engine's files go first, while the old history still shows its epochs. */
+  install(): void {
+    const [disk, files] = [this.#disk, this.#files]
+    for (const [name, text] of this.engineFiles) {
+      const paths = this.#pathsOf(files.directory, name)
+      if (files.has(name)) unlessDamaged(() => copyFile(disk, paths))
+      files.syncNames()
+      files.write(name, text)
+    }
+    disk.makeDirectory(versionDirectory(this.replica.dataLogDir))
+    if (this.#staged === undefined) return
+    this.#setHistoryAside()
+    installHistory(disk, this.#staged, this.replica)
+    files.resetLogMarker()
+  }
+
+  release(): void {
+    for (const name of [durableMarkName, repairNoteName]) this.#files.remove(name)
+  }
+
+  #setHistoryAside(): void {
+    const [disk, { dataDir }] = [this.#disk, this.replica]
+    const move = (directory: string, names: readonly string[]): void => {
+      for (const { from, to } of names.map((name) => this.#pathsOf(directory, name)))
+        disk.rename(from, to)
+      disk.syncNames(directory, rethrow)
+    }
+    this.#files.write(`damaged.${this.number}`, '')
+    const received = pendingReceivedState(disk, this.#files.directory)
+    if (received !== undefined) move(this.#files.directory, [received.name])
+    for (const { directory, files } of foldersOf(disk, this.replica))
+      move(
+        directory,
+        files.map(({ name }) => name),
+      )
+    const store = storeDirectoryOf(dataDir)
+    move(dataDir, disk.list(store).length > 0 ? [basename(store)] : [])
+  }
+
+  #pathsOf(directory: string, name: string): { readonly from: string; readonly to: string } {
+    return { from: `${directory}/${name}`, to: `${directory}/damaged.${this.number}.${name}` }
+  }
+
+  #clearStaging(): void {
+    for (const { directory, files } of foldersOf(this.#disk, this.#staging))
+      if (files.length > 0) removeFiles(this.#disk, directory, files, rethrow)
+  }
+}
+
+/** @throws if the files only look damaged, because of a setting or the unfinished work of another tool */
+function checkUsable(disk: Disk, files: ReplicaFiles): void {
+  unlessDamaged(() => readDataEngine(disk, files.places))
+  const received = pendingReceivedState(disk, files.directory)
+  if (received !== undefined && !files.has(repairNoteName)) refuseReceivedStore(disk, received)
+  const [snapshots, logs] = foldersOf(disk, files.places)
+  const isIn = ({ files: own }: typeof logs, name: string): boolean =>
+    own.some((file) => file.name === name)
+  const misplaced =
+    listLogs(disk, snapshots.directory).find(({ name }) => !isIn(logs, name)) ??
+    listSnapshots(disk, logs.directory).find(({ name }) => !isIn(snapshots, name))
+  if (misplaced !== undefined)
+    throw new Error(`${misplaced.path} is in the wrong directory. Check dataDir and dataLogDir`)
+}

@@ -1,0 +1,37 @@
+/** Writes a new log file on a blocking disk. */
+import { type Disk, type Done, rethrow, TxnLog } from '@quorate/log'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { nativePlatform } from '@quorate/server'
+
+export interface LoggedTransaction {
+  readonly zxid: Zxid
+  readonly bytes: Uint8Array
+}
+
+const bufferedBytesMax = 4 * 1_048_576
+
+/** The file is durable when this returns. Without transactions there is no file. */
+export function writeLogFile(
+  disk: Disk,
+  directory: string,
+  parts: readonly Iterable<LoggedTransaction>[],
+): void {
+  const log = new TxnLog(disk, directory, { platform: nativePlatform, preallocateBytes: 0 })
+  let syncedBytes = 0
+  for (const transactions of parts)
+    for (const { zxid, bytes } of transactions) {
+      log.append(zxid, bytes)
+      if (log.bytesSinceRoll - syncedBytes < bufferedBytesMax) continue
+      syncedBytes = log.bytesSinceRoll
+      step((done) => log.sync(done))
+    }
+  step((done) => log.close(done))
+}
+
+/** The disk blocks, so the work has ended when it returns. */
+export function step(work: (done: Done) => void): void {
+  const outcomes: (Error | undefined)[] = []
+  work((error) => outcomes.push(error))
+  assertInvariant(outcomes.length === 1, 'a step on a blocking disk ends before it returns')
+  rethrow(outcomes[0])
+}

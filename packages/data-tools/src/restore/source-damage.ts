@@ -1,0 +1,28 @@
+/** Keeps a restore from passing on a damaged data directory as complete. Its logs alone do not show that their end is missing. */
+import { BackupError, versionDirectory } from '@quorate/log'
+import { durableMarkName, repairNoteName } from '@quorate/log/internal'
+import { formatZxid } from '@quorate/protocol'
+import { type Directories, GroupDirectories } from '@quorate/server/internal'
+import { toolDisk } from '../files/tool-disk.ts'
+import { placesOfGroup } from '../history/history-files.ts'
+import { surveyTransactions } from '../history/history-survey.ts'
+import type { RestoreRequest } from './restoration.ts'
+
+/** @throws BackupError BACKUP_LOG_GAP unless every group is intact up to the requested point */
+export function checkWhole(
+  server: Directories,
+  { toZxid = Infinity, toTimeMs = Infinity }: Pick<RestoreRequest, 'toZxid' | 'toTimeMs'>,
+): void {
+  for (const group of [0, ...new GroupDirectories(toolDisk, server).stored()]) {
+    const places = placesOfGroup(server, group)
+    const names = toolDisk.list(versionDirectory(places.dataDir))
+    if (!names.includes(durableMarkName) && !names.includes(repairNoteName)) continue
+    const { problem, lastZxid, lastTimeMs = 0 } = surveyTransactions(toolDisk, places)
+    if (problem === undefined || toZxid <= lastZxid || toTimeMs <= lastTimeMs) continue
+    const part = lastZxid > 0 ? `, restore a point up to zxid 0x${formatZxid(lastZxid)},` : ','
+    throw new BackupError(
+      'BACKUP_LOG_GAP',
+      `${places.dataDir} is incomplete: ${problem.replace(/\.$/, '')}. Use another server's data${part} or run "quorate accept-loss" on it first.`,
+    )
+  }
+}

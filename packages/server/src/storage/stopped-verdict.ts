@@ -1,0 +1,41 @@
+/** Applies a starting server's checks for damage to the files of a stopped one. Nothing is written. */
+import { type Disk, rethrow, versionDirectory } from '@quorate/log'
+import { type DurableMark, expectedZxidsOf, readDurableMark } from '@quorate/log/internal'
+import type { Zxid } from '@quorate/protocol'
+import { EngineFiles, examine } from '@quorate/replica/internal'
+import { readStoredEngine } from './data-engine.ts'
+import type { Directories } from './log-marker.ts'
+
+/**
+ * Checks what can be checked without loading the history.
+ * @returns the transactions that the history must contain
+ * @throws an error with a code if the server would distrust its data
+ */
+export function examineStopped(disk: Disk, places: Directories): readonly Zxid[] {
+  const options = { disk, dataDirectory: places.dataDir, logDirectory: places.dataLogDir }
+  const mark = readDurableMark(disk, versionDirectory(places.dataDir))
+  const { engine: consensus = 'zab' } = readStoredEngine(disk, places)
+  const keepsEpochFiles = isZab(mark)
+  return examine(
+    options,
+    mark,
+    new EngineFiles({ ...options, consensus, keepsEpochFiles }, rethrow),
+  )
+}
+
+/** The transactions that the history must contain, even if the engine's files are unusable. */
+export function markedZxidsIn(disk: Disk, dataDirectory: string): readonly Zxid[] {
+  const mark = readDurableMark(disk, versionDirectory(dataDirectory))
+  if (mark === undefined) return []
+  const files = new EngineFiles({ disk, dataDirectory, keepsEpochFiles: isZab(mark) }, rethrow)
+  try {
+    files.read(undefined)
+  } catch {
+    // Without the epoch, only the mark's committed transactions are certain.
+  }
+  return expectedZxidsOf(mark, files.marked)
+}
+
+function isZab(mark: DurableMark | undefined): boolean {
+  return mark?.engine === 'zab'
+}
