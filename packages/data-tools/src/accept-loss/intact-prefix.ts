@@ -24,7 +24,7 @@ export function intactPrefixOf(disk: Disk, places: Directories): IntactPrefix {
   const [snapshots, logs] = foldersOf(disk, places)
   // Even a damaged snapshot shows that its transaction existed.
   const expectedZxids = [
-    ...markedZxidsIn(disk, places.dataDir),
+    ...markedZxidsIn(disk, places),
     ...snapshots.files.map(({ zxid }) => zxid),
   ]
   let highestZxid = expectedZxids.reduce((a, b) => Math.max(a, b), 0)

@@ -120,7 +120,7 @@ class Survey {
   constructor(disk: Disk, { dataDir, dataLogDir }: Directories, trace: HistoryTrace) {
     this.#disk = disk
     this.#trace = trace
-    this.#expectedZxids = markedZxidsIn(disk, dataDir)
+    this.#expectedZxids = markedZxidsIn(disk, { dataDir, dataLogDir })
     this.#data = versionDirectory(dataDir)
     this.#log = versionDirectory(dataLogDir)
   }

@@ -1,12 +1,12 @@
 /** What an engine stores besides the log: Zab's two epochs, or the hard state of Raft and Paxos. */
 import { hardStateFileName } from '@quorate/consensus'
-import { type EpochName, LogError, versionDirectory } from '@quorate/log'
+import { type EpochName, listLogs, listSnapshots, LogError, versionDirectory } from '@quorate/log'
 import type { DurableMark, MarkedEpochs } from '@quorate/log/internal'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 
-type Options = Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'consensus' | 'keepsEpochFiles'>
+type Options = Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory' | 'trustsEmptySnapshot' | 'awaitsLostState' | 'consensus' | 'keepsEpochFiles'>
 
 export class EngineFiles {
   readonly epochs: HistoryEpochs
@@ -42,6 +42,7 @@ export class EngineFiles {
       this.hardState.read()
       if (this.hasEpochFiles) this.epochs.read(0)
       if (expected !== undefined) this.#compare(expected)
+      this.#refuseLostDirectory()
     } catch (error) {
       this.isLost = true
       this.epochs.acceptedEpoch = Math.max(this.epochs.acceptedEpoch, expected?.epoch ?? 0)
@@ -56,6 +57,19 @@ export class EngineFiles {
       this.epochs.write('acceptedEpoch', this.epochs.acceptedEpoch, () => {})
     this.isLost = false
     this.epochs.write(name, epoch, done)
+  }
+
+  /** The mark is lost with dataDir. A member from ZooKeeper 3.4 may also have logs without a snapshot, but it has an epoch. */
+  #refuseLostDirectory(): void {
+    const { disk, dataDirectory, logDirectory, awaitsLostState, trustsEmptySnapshot } = this.#options
+    if (awaitsLostState !== true || trustsEmptySnapshot === true || logDirectory === dataDirectory) return
+    if (this.marked.epoch > 0 || listSnapshots(disk, this.#directory).length > 0) return
+    if (listLogs(disk, versionDirectory(logDirectory)).length === 0) return
+    throw new LogError(
+      'DATA_DAMAGED',
+      'there are log files, but no snapshot and no epoch. Check dataDir, and that its volume is mounted',
+      { file: this.#directory },
+    )
   }
 
   #compare(expected: MarkedEpochs): void {

@@ -1,13 +1,14 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quorate/log'
+import { hardStateFileName } from '@quorate/consensus'
+import { type Disk, handOver, listLogs, listSnapshots, type Step, versionDirectory } from '@quorate/log'
 import { readDurableMark } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
   type DataEngine,
   readDataEngine,
-  readEngineMarker,
+  readSmallFile,
   rejoinAdvice,
   writeEngineMarker,
 } from './data-engine.ts'
@@ -22,10 +23,32 @@ export interface EngineClaim extends Directories {
 }
 
 /**
- * Only reads, and leaves unreadable directories for recovery to report.
+ * Only reads, and leaves unreadable directories, and damage that the replica can repair, for recovery to report.
  * @throws ServerError DATA_ENGINE_MISMATCH, DATA_CLUSTER_MISMATCH, CONVERSION_UNFINISHED, HARD_STATE_BAD
  */
 export function checkDirectoryEngine(disk: Disk, config: EngineClaim): void {
+  try {
+    checkFiles(disk, config)
+  } catch (error) {
+    if (!isRepairable(disk, config, error as ServerError)) throw error
+  }
+}
+
+/** Whether the replica finds this damage too. It needs a mark from the same engine, or logs that have outlived all of dataDir. */
+function isRepairable(disk: Disk, config: EngineClaim, { code }: ServerError): boolean {
+  const { dataDir, dataLogDir, ensemble } = config
+  const { consensus = 'zab' } = ensemble ?? {}
+  if (consensus === 'zab' || (code !== 'HARD_STATE_BAD' && code !== 'DATA_ENGINE_MISMATCH')) return false
+  const directory = versionDirectory(dataDir)
+  const names = disk.list(directory)
+  // The directory is Zab's or another engine's, whatever a mark from before a conversion says.
+  const hasState = names.includes('acceptedEpoch') || names.includes(hardStateFileName)
+  if (code === 'DATA_ENGINE_MISMATCH' && hasState) return false
+  if (readDurableMark(disk, directory)?.engine === consensus) return true
+  return !hasState && dataLogDir !== dataDir && listSnapshots(disk, directory).length === 0
+}
+
+function checkFiles(disk: Disk, config: EngineClaim): void {
   const found = ifReadable(() => readDataEngine(disk, config))
   if (found?.engine === undefined) return
   if (found.engine !== (config.ensemble?.consensus ?? 'zab')) throw otherEngine(config, found)
@@ -63,14 +86,9 @@ export async function claimEngine(disk: Disk, config: EngineClaim): Promise<void
   const { dataDir, ensemble } = config
   const consensus = ensemble?.consensus ?? 'zab'
   const directory = versionDirectory(dataDir)
-  try {
-    checkDirectoryEngine(disk, config)
-    if ((ifReadable(() => readEngineMarker(disk, dataDir)) ?? 'zab') === consensus) return
-  } catch (error) {
-    // With a mark from the same engine, the replica finds this damage too, and can repair it.
-    const isOwn = consensus !== 'zab' && readDurableMark(disk, directory)?.engine === consensus
-    if (!isOwn || (error as ServerError).code !== 'HARD_STATE_BAD') throw error
-  }
+  checkDirectoryEngine(disk, config)
+  const text = ifReadable(() => readSmallFile(disk, directory, 'currentEpoch')) ?? ''
+  if ((/^quorate\/1 (\w+)\s*$/.exec(text)?.[1] ?? 'zab') === consensus) return
   const mark: Step = (done) => {
     if (consensus === 'zab') {
       // Another engine was configured before, but never stored anything.

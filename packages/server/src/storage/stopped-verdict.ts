@@ -12,22 +12,21 @@ import type { Directories } from './log-marker.ts'
  * @throws an error with a code if the server would distrust its data
  */
 export function examineStopped(disk: Disk, places: Directories): readonly Zxid[] {
-  const options = { disk, dataDirectory: places.dataDir, logDirectory: places.dataLogDir }
   const mark = readDurableMark(disk, versionDirectory(places.dataDir))
   const { engine: consensus = 'zab' } = readStoredEngine(disk, places)
-  const keepsEpochFiles = isZab(mark)
+  const options = { ...optionsOf(disk, places, mark), consensus }
   return examine(
     options,
     mark,
-    new EngineFiles({ ...options, consensus, keepsEpochFiles }, rethrow),
+    new EngineFiles(options, rethrow),
   )
 }
 
 /** The transactions that the history must contain, even if the engine's files are unusable. */
-export function markedZxidsIn(disk: Disk, dataDirectory: string): readonly Zxid[] {
-  const mark = readDurableMark(disk, versionDirectory(dataDirectory))
+export function markedZxidsIn(disk: Disk, places: Directories): readonly Zxid[] {
+  const mark = readDurableMark(disk, versionDirectory(places.dataDir))
   if (mark === undefined) return []
-  const files = new EngineFiles({ disk, dataDirectory, keepsEpochFiles: isZab(mark) }, rethrow)
+  const files = new EngineFiles(optionsOf(disk, places, mark), rethrow)
   try {
     files.read(undefined)
   } catch {
@@ -36,6 +35,7 @@ export function markedZxidsIn(disk: Disk, dataDirectory: string): readonly Zxid[
   return expectedZxidsOf(mark, files.marked)
 }
 
-function isZab(mark: DurableMark | undefined): boolean {
-  return mark?.engine === 'zab'
+function optionsOf(disk: Disk, { dataDir, dataLogDir }: Directories, mark: DurableMark | undefined) {
+  const keepsEpochFiles = mark?.engine === 'zab'
+  return { disk, dataDirectory: dataDir, logDirectory: dataLogDir, keepsEpochFiles }
 }
