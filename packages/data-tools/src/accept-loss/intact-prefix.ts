@@ -23,10 +23,7 @@ export function intactPrefixOf(disk: Disk, places: Directories): IntactPrefix {
     return { lastZxid: received.zxid, highestZxid: received.zxid, save: received.save }
   const [snapshots, logs] = foldersOf(disk, places)
   // Even a damaged snapshot shows that its transaction existed.
-  const expectedZxids = [
-    ...markedZxidsIn(disk, places),
-    ...snapshots.files.map(({ zxid }) => zxid),
-  ]
+  const expectedZxids = [...markedZxidsIn(disk, places), ...snapshots.files.map(({ zxid }) => zxid)]
   let highestZxid = expectedZxids.reduce((a, b) => Math.max(a, b), 0)
   for (const { path } of logs.files.slice(-1))
     for (const { zxid } of intactRecords(disk, path)) highestZxid = Math.max(highestZxid, zxid)

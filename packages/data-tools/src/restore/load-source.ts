@@ -19,6 +19,7 @@ import {
 } from '@quorate/log/internal'
 import { PointInTime, type ReplayedGroup } from '@quorate/partition/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
+import { markedZxidsIn } from '@quorate/server/internal'
 import { backupPorts } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
 import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
@@ -191,7 +192,9 @@ async function replayOneLog(
       'The backup records no groups of a partitioned ensemble, so it takes the logs of only one server. Pass --logs once.',
     )
   const directory = existsSync(versionDirectory(logs)) ? versionDirectory(logs) : logs
-  const limits = { toZxid, toTimeMs, completeZxid: completeZxids?.[0] }
+  const expectedZxids = markedZxidsIn(backupPorts.disk, { dataDir: logs, dataLogDir: logs })
+  const storedZxid = toTimeMs === undefined ? expectedZxids.at(-1) : undefined
+  const limits = { toZxid, toTimeMs, expectedZxids, completeZxid: completeZxids?.[0] ?? storedZxid }
   const steps = replayLogsInSteps(state, { ...backupPorts, directory, ...limits })
   const { count, lastTimeMs, highestZxid } = await withDiskProgress(
     startProgress(replayLabel),

@@ -19,6 +19,8 @@ export interface ReplayOptions {
   readonly toTimeMs?: number | undefined
   /** Logs that reach this zxid are known to have every transaction up to the requested time. Logs that end earlier have a gap. */
   readonly completeZxid?: Zxid | undefined
+  /** Transactions that the logs must not skip. */
+  readonly expectedZxids?: readonly Zxid[] | undefined
 }
 
 export interface Replay {

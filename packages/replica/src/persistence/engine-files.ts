@@ -6,7 +6,16 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 
-type Options = Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory' | 'trustsEmptySnapshot' | 'awaitsLostState' | 'consensus' | 'keepsEpochFiles'>
+type Options = Pick<
+  DiskHistoryOptions,
+  | 'disk'
+  | 'dataDirectory'
+  | 'logDirectory'
+  | 'trustsEmptySnapshot'
+  | 'awaitsLostState'
+  | 'consensus'
+  | 'keepsEpochFiles'
+>
 
 export class EngineFiles {
   readonly epochs: HistoryEpochs
@@ -61,8 +70,10 @@ export class EngineFiles {
 
   /** The mark is lost with dataDir. A member from ZooKeeper 3.4 may also have logs without a snapshot, but it has an epoch. */
   #refuseLostDirectory(): void {
-    const { disk, dataDirectory, logDirectory, awaitsLostState, trustsEmptySnapshot } = this.#options
-    if (awaitsLostState !== true || trustsEmptySnapshot === true || logDirectory === dataDirectory) return
+    const { disk, dataDirectory, logDirectory, awaitsLostState, trustsEmptySnapshot } =
+      this.#options
+    if (awaitsLostState !== true || trustsEmptySnapshot === true || logDirectory === dataDirectory)
+      return
     if (this.marked.epoch > 0 || listSnapshots(disk, this.#directory).length > 0) return
     if (listLogs(disk, versionDirectory(logDirectory)).length === 0) return
     throw new LogError(

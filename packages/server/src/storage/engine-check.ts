@@ -1,7 +1,14 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { hardStateFileName } from '@quorate/consensus'
-import { type Disk, handOver, listLogs, listSnapshots, type Step, versionDirectory } from '@quorate/log'
+import {
+  type Disk,
+  handOver,
+  listLogs,
+  listSnapshots,
+  type Step,
+  versionDirectory,
+} from '@quorate/log'
 import { readDurableMark } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -38,7 +45,8 @@ export function checkDirectoryEngine(disk: Disk, config: EngineClaim): void {
 function isRepairable(disk: Disk, config: EngineClaim, { code }: ServerError): boolean {
   const { dataDir, dataLogDir, ensemble } = config
   const { consensus = 'zab' } = ensemble ?? {}
-  if (consensus === 'zab' || (code !== 'HARD_STATE_BAD' && code !== 'DATA_ENGINE_MISMATCH')) return false
+  if (consensus === 'zab' || (code !== 'HARD_STATE_BAD' && code !== 'DATA_ENGINE_MISMATCH'))
+    return false
   const directory = versionDirectory(dataDir)
   const names = disk.list(directory)
   // The directory is Zab's or another engine's, whatever a mark from before a conversion says.

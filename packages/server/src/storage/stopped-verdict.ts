@@ -15,11 +15,7 @@ export function examineStopped(disk: Disk, places: Directories): readonly Zxid[]
   const mark = readDurableMark(disk, versionDirectory(places.dataDir))
   const { engine: consensus = 'zab' } = readStoredEngine(disk, places)
   const options = { ...optionsOf(disk, places, mark), consensus }
-  return examine(
-    options,
-    mark,
-    new EngineFiles(options, rethrow),
-  )
+  return examine(options, mark, new EngineFiles(options, rethrow))
 }
 
 /** The transactions that the history must contain, even if the engine's files are unusable. */
@@ -35,7 +31,11 @@ export function markedZxidsIn(disk: Disk, places: Directories): readonly Zxid[] 
   return expectedZxidsOf(mark, files.marked)
 }
 
-function optionsOf(disk: Disk, { dataDir, dataLogDir }: Directories, mark: DurableMark | undefined) {
+function optionsOf(
+  disk: Disk,
+  { dataDir, dataLogDir }: Directories,
+  mark: DurableMark | undefined,
+) {
   const keepsEpochFiles = mark?.engine === 'zab'
   return { disk, dataDirectory: dataDir, logDirectory: dataLogDir, keepsEpochFiles }
 }
