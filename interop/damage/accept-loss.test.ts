@@ -33,14 +33,14 @@ test('a standalone server continues with the writes before the damage', { timeou
   await new Ballast('/a', 100).write(server.port)
   assert.match(await run(1, 'accept-loss', file), /ACCEPT_LOSS_SERVER_RUNS/)
   await stopWith(server, ['newest log', 'lost tail'])
-  assert.match(await acceptLoss(server, '--dry-run'), /Lost: .* after 0x4., up to at least 0x67/)
+  assert.match(await acceptLoss(server, '--dry-run'), /Lost: .* after 0x4., up to at least 0x69/)
   assert.match(await run(1, 'restore', dataDirectory, `${directory}/copy`), /is incomplete/)
   const snapshot = `${dataDirectory}/version-2/snapshot.0`
   assert.match(
     await run(1, 'restore', snapshot, `${directory}/copy`, '--logs', dataDirectory),
-    /not at zxid 0x67/,
+    /not at zxid 0x69/,
   )
-  assert.match(await run(1, 'convert', '--yes', '--storage', 'rocksdb', file), /had stored 0x67/)
+  assert.match(await run(1, 'convert', '--yes', '--storage', 'rocksdb', file), /had stored 0x69/)
   await assert.rejects(server.restart(), /quorate accept-loss/)
   await acceptLoss(server)
   await server.restart()
