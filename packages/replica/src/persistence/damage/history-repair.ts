@@ -80,7 +80,10 @@ export class HistoryRepair {
     if (note === undefined || note === this.#storedNote) return done()
     const { disk } = this.#options
     this.#steps.add(
-      (next) => writeRepairNote(disk, this.#directories.dataDirectory, note, next),
+      (next) => {
+        disk.makeDirectory(this.#directories.dataDirectory)
+        writeRepairNote(disk, this.#directories.dataDirectory, note, next)
+      },
       (error) => {
         if (error === undefined) this.#storedNote = note
         done(error)
