@@ -1,7 +1,15 @@
 /** `quorate recover` on the disks of real servers that were stopped. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { basename, join } from 'node:path'
 import { before, describe, it } from 'node:test'
@@ -384,6 +392,8 @@ describe('quorate recover, without changing anything', () => {
         bytes.findLastIndex((byte) => byte !== 0),
       ),
     )
+    // A crash tears only records that the mark does not cover.
+    rmSync(join(copy, 'version-2/durableMark'))
     const torn = await planOf(place)
     assert.equal(Number(torn.lastZxid), Number(lastZxid) - 1)
     assert.match(JSON.stringify(torn.survivors), /an incomplete write/)
