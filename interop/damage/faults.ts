@@ -8,10 +8,36 @@ export interface Places {
   readonly log: string
 }
 
+export type FileKind =
+  | 'newest log'
+  | 'older log'
+  | 'log directory'
+  | 'newest snapshot'
+  | 'only snapshot'
+  | 'currentEpoch'
+  | 'acceptedEpoch'
+  | 'consensusState'
+  | 'checkpoint marker'
+  | 'store tables'
+  | 'store and checkpoint manifests'
+  | 'store directory'
+  | 'durableMark'
+  | 'change journal'
+  | 'data directory'
+  | 'data and log directory'
+  | 'membership'
+
+type Damage =
+  | 'flipped bit'
+  | 'flipped bit in the last record'
+  | 'zeroed block'
+  | 'lost tail'
+  | 'missing'
+
 const blockBytes = 4_096
 
 /** Each gets a file's bytes, and the offset at which its preallocated zeros begin. */
-const changeByDamage = {
+const changeByDamage: Record<Damage, (bytes: Buffer, end: number) => Buffer | undefined> = {
   'flipped bit': (bytes, end) => flip(bytes, end >> 1),
   'flipped bit in the last record': (bytes, end) => flip(bytes, end - 20),
   'zeroed block': (bytes, end) => {
@@ -20,12 +46,12 @@ const changeByDamage = {
   },
   'lost tail': (bytes, end) => bytes.subarray(0, Math.floor(end * 0.75)),
   missing: () => undefined,
-} satisfies Record<string, (bytes: Buffer, end: number) => Buffer | undefined>
+}
 
 const inData = (pattern: string) => (places: Places) => globSync(`${places.data}/${pattern}`)
 const newestSnapshot = ({ data }: Places): string[] => byZxid(data, 'snapshot').slice(-1)
 
-const pathsByFile = {
+const pathsByFile: Record<FileKind, (places: Places) => readonly string[]> = {
   'newest log': ({ log }) => byZxid(log, 'log').slice(-1),
   'older log': ({ log }) => byZxid(log, 'log').slice(-2, -1),
   'log directory': ({ log }) => [log],
@@ -43,10 +69,8 @@ const pathsByFile = {
   'data directory': inData('!(myid)'),
   'data and log directory': (places) => [...inData('!(myid)')(places), places.log],
   membership: inData('membership'),
-} satisfies Record<string, (places: Places) => readonly string[]>
+}
 
-export type FileKind = keyof typeof pathsByFile
-type Damage = keyof typeof changeByDamage
 export type Fault = readonly [file: FileKind, damage: Damage]
 
 /** Every damage that applies to each of these files. */
