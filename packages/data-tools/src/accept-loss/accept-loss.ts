@@ -51,7 +51,10 @@ function plan(config: ServerConfig, request: LossRequest): readonly ReplicaLoss[
   try {
     checkRecoveryFinished(toolDisk, config.dataDir)
     checkStorage(toolDisk, config)
-    return replicasOf(config, request).map((replica) => new ReplicaLoss(toolDisk, replica))
+    const losses = replicasOf(config, request).map((replica) => new ReplicaLoss(toolDisk, replica))
+    // Damage in one group is no reason to give a vote to an incomplete replica of another.
+    if (losses.every(({ problem }) => problem === undefined)) return losses
+    return losses.filter(({ problem, isJoining }) => problem !== undefined || !isJoining)
   } catch (error) {
     throw refuse(error as Error)
   }

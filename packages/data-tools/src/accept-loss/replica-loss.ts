@@ -53,6 +53,8 @@ export class ReplicaLoss implements Change {
   readonly problem: string | undefined
   readonly kept: KeptHistory
   readonly engineFiles: readonly EngineFile[]
+  /** Whether a Raft or Paxos replica was still waiting for a leader's data, and gets its vote without it. */
+  readonly isJoining: boolean
   /** The files that are removed. */
   readonly evidence: readonly string[]
   /** The number in the names of the files that are set aside. */
@@ -74,6 +76,8 @@ export class ReplicaLoss implements Change {
     this.number = repairCountOf(disk.list(files.directory)) + 1
     this.evidence = [durableMarkName, repairNoteName].filter((name) => files.has(name))
     checkUsable(disk, files)
+    this.isJoining =
+      unlessDamaged(() => readDataEngine(disk, replica))?.hardState?.standing === 'joining'
     const note = readRepairNote(disk, files.directory)
     // After a leader has begun to repair the server, the staged files are obsolete.
     const isResumed =
@@ -94,7 +98,7 @@ export class ReplicaLoss implements Change {
       const mayHaveLost =
         disk.list(replica.dataDir).includes('version-2') &&
         !disk.list(replica.dataLogDir).includes('version-2')
-      this.kept = { lastZxid, highestZxid: lastZxid, mayHaveLost }
+      this.kept = { lastZxid, highestZxid: lastZxid, mayHaveLost: mayHaveLost || this.isJoining }
     } else {
       this.kept = {
         ...prefix,

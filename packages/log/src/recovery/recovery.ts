@@ -261,6 +261,9 @@ class RecoveryRun {
     const format = markerFormat(this.#options.disk, snapshot)
     if (format === undefined) return false
     if (format === storedDataFormat && this.#options.acceptsMarkers === true) return true
+    // A marker has no checksum, so no later format differs from this one in a single bit.
+    const isFlipped = Number.isInteger(Math.log2((format ^ storedDataFormat) >>> 0))
+    if (isFlipped && this.#options.expectedZxids !== undefined) return false
     const remedy =
       format === storedDataFormat
         ? 'Set quorate.storage=rocksdb, or run `quorate convert --storage memory`'

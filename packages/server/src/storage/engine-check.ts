@@ -9,7 +9,7 @@ import {
   type Step,
   versionDirectory,
 } from '@quorate/log'
-import { readDurableMark } from '@quorate/log/internal'
+import { readDurableMark, repairNoteName } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
@@ -52,7 +52,14 @@ function isRepairable(disk: Disk, config: EngineClaim, { code }: ServerError): b
   // The directory is Zab's or another engine's, whatever a mark from before a conversion says.
   const hasState = names.includes('acceptedEpoch') || names.includes(hardStateFileName)
   if (code === 'DATA_ENGINE_MISMATCH' && hasState) return false
-  if (readDurableMark(disk, directory)?.engine === consensus) return true
+  const mark = readDurableMark(disk, directory)
+  // A mark without a transaction does not reveal that all snapshots are missing.
+  if (mark?.engine === consensus)
+    return (
+      mark.durable > 0 ||
+      names.includes(repairNoteName) ||
+      listSnapshots(disk, directory).length > 0
+    )
   return !hasState && dataLogDir !== dataDir && listSnapshots(disk, directory).length === 0
 }
 

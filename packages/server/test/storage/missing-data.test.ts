@@ -70,6 +70,13 @@ async function writeUntilSnapshot(port: number, log: LineLog): Promise<void> {
   await log.until('SNAPSHOT_WRITTEN')
 }
 
+/** Leaves the data as ZooKeeper or an earlier release would. */
+async function runUnmarked(...parameters: Parameters<typeof run>): Promise<readonly string[]> {
+  const warnings = await run(...parameters)
+  remove(parameters[0]['dataDir'], 'durableMark')
+  return warnings
+}
+
 function remove(directory: string, prefix: string): void {
   const folder = join(directory, 'version-2')
   for (const name of readdirSync(folder)) if (name.startsWith(prefix)) rmSync(join(folder, name))
@@ -81,51 +88,65 @@ describe('a standalone server', () => {
       assert.deepEqual(await run({ dataDir, dataLogDir }, work), [])
   })
 
-  it('warns at every start while the log volume is missing, although it has only snapshot.0', async () => {
+  it('refuses to start without its newest log or its log volume, and starts when they are back', async () => {
+    const refused = { code: 'RECOVERY_FAILED', exitCode: 3, message: /quorate accept-loss/ }
     await run({ dataDir, dataLogDir }, writeOnce)
+    await run({ dataDir, dataLogDir }, writeOnce)
+    cpSync(dataLogDir, join(home, 'volume'), { recursive: true })
+    remove(dataLogDir, 'log.3')
+    await assert.rejects(run({ dataDir, dataLogDir }), refused)
     rmSync(dataLogDir, { recursive: true })
-    assert.deepEqual(await run({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
-    assert.deepEqual(await run({ dataDir, dataLogDir }, writeOnce), ['LOG_FILES_MISSING'])
-    assert.deepEqual(await run({ dataDir, dataLogDir }), [])
+    await assert.rejects(run({ dataDir, dataLogDir }), refused)
+    assert.deepEqual(await run({ dataDir, dataLogDir: join(home, 'volume') }), [])
   })
 
-  it('warns about a missing log volume in data that has no marker', async () => {
-    await run({ dataDir, dataLogDir }, writeOnce)
-    rmSync(dataLogDir, { recursive: true })
-    rmSync(join(dataDir, 'quorate.lastlog'))
-    assert.deepEqual(await run({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
-  })
-
-  it('warns when dataLogDir was removed from the configuration, and names the old directory', async () => {
-    await run({ dataDir, dataLogDir }, writeOnce)
-    const [warning] = missingDataWarnings({ dataDir, dataLogDir: dataDir })
-    assert.equal(warning.code, 'LOG_FILES_MISSING')
-    assert.ok(warning.message.includes(`${dataLogDir}/version-2/log.1`))
-  })
-
-  it('warns when only the newest log file is missing', async () => {
-    await run({ dataDir }, writeOnce)
-    await run({ dataDir }, writeOnce)
-    remove(dataDir, 'log.3')
-    assert.deepEqual(await run({ dataDir }), ['LOG_FILES_MISSING'])
-  })
-
-  it('does not warn when the log has moved together with dataLogDir', async () => {
-    await run({ dataDir, dataLogDir }, writeOnce)
-    cpSync(dataLogDir, join(home, 'moved'), { recursive: true })
-    assert.deepEqual(await run({ dataDir, dataLogDir: join(home, 'moved') }), [])
-  })
-
-  it('serves a restored snapshot, with a warning', async () => {
-    await run({ dataDir, dataLogDir, snapCount: '10' }, writeUntilSnapshot)
-    const restored = join(home, 'restored')
-    cpSync(join(dataDir, 'version-2'), join(restored, 'version-2'), { recursive: true })
-    const warnings = await run({ dataDir: restored }, async (port) => {
-      const client = await RawSession.open(port)
-      assert.equal(await client.get('/n0'), 'value')
-      client.abandon()
+  describe('without a durable mark', () => {
+    it('warns at every start while the log volume is missing, although it has only snapshot.0', async () => {
+      await runUnmarked({ dataDir, dataLogDir }, writeOnce)
+      rmSync(dataLogDir, { recursive: true })
+      assert.deepEqual(await runUnmarked({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
+      assert.deepEqual(await runUnmarked({ dataDir, dataLogDir }, writeOnce), ['LOG_FILES_MISSING'])
+      assert.deepEqual(await runUnmarked({ dataDir, dataLogDir }), [])
     })
-    assert.deepEqual(warnings, ['LOG_FILES_MISSING'])
+
+    it('warns about a missing log volume in data that has no marker', async () => {
+      await runUnmarked({ dataDir, dataLogDir }, writeOnce)
+      rmSync(dataLogDir, { recursive: true })
+      rmSync(join(dataDir, 'quorate.lastlog'))
+      assert.deepEqual(await runUnmarked({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
+    })
+
+    it('warns when dataLogDir was removed from the configuration, and names the old directory', async () => {
+      await runUnmarked({ dataDir, dataLogDir }, writeOnce)
+      const [warning] = missingDataWarnings({ dataDir, dataLogDir: dataDir })
+      assert.equal(warning.code, 'LOG_FILES_MISSING')
+      assert.ok(warning.message.includes(`${dataLogDir}/version-2/log.1`))
+    })
+
+    it('warns when only the newest log file is missing', async () => {
+      await runUnmarked({ dataDir }, writeOnce)
+      await runUnmarked({ dataDir }, writeOnce)
+      remove(dataDir, 'log.3')
+      assert.deepEqual(await runUnmarked({ dataDir }), ['LOG_FILES_MISSING'])
+    })
+
+    it('does not warn when the log has moved together with dataLogDir', async () => {
+      await runUnmarked({ dataDir, dataLogDir }, writeOnce)
+      cpSync(dataLogDir, join(home, 'moved'), { recursive: true })
+      assert.deepEqual(await runUnmarked({ dataDir, dataLogDir: join(home, 'moved') }), [])
+    })
+
+    it('serves a restored snapshot, with a warning', async () => {
+      await runUnmarked({ dataDir, dataLogDir, snapCount: '10' }, writeUntilSnapshot)
+      const restored = join(home, 'restored')
+      cpSync(join(dataDir, 'version-2'), join(restored, 'version-2'), { recursive: true })
+      const warnings = await runUnmarked({ dataDir: restored }, async (port) => {
+        const client = await RawSession.open(port)
+        assert.equal(await client.get('/n0'), 'value')
+        client.abandon()
+      })
+      assert.deepEqual(warnings, ['LOG_FILES_MISSING'])
+    })
   })
 
   it('refuses swapped directories, a new dataLogDir, and logs without a snapshot', async () => {
@@ -167,7 +188,7 @@ describe('a standalone server', () => {
 })
 
 describe('an ensemble member', () => {
-  it('warns when its log or all its data is gone, rejoins, and then stops warning', async (context) => {
+  it('repairs a lost log, warns when all its data is gone, and then stops warning', async (context) => {
     const roles = ['participant', 'participant', 'observer']
     const ensemble = await TestEnsemble.create(home, roles)
     context.after(() => ensemble.stopAll())
@@ -182,9 +203,8 @@ describe('an ensemble member', () => {
     await ensemble.leader()
     await write(ensemble.port(3))
     assert.deepEqual(await restart(() => {}), [])
-    assert.deepEqual(await restart(() => remove(join(home, 'server3'), 'log.')), [
-      'LOG_FILES_MISSING',
-    ])
+    assert.deepEqual(await restart(() => remove(join(home, 'server3'), 'log.')), [])
+    await ensemble.log(3).until('DATA_REPAIRED')
     assert.deepEqual(await restart(() => ensemble.wipe(3)), ['DATA_FILES_MISSING'])
     assert.deepEqual(await restart(() => {}), [])
   })

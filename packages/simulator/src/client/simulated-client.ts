@@ -312,6 +312,8 @@ export class SimulatedClient implements ClientProcess {
 
   /** Sends the operation. A linearizable read becomes an ordinary read if the server does not support it. */
   #ask(link: Link, operation: Operation): void {
+    // A read-only server does not announce this operation.
+    if (operation.type === 'deleteSubtree' && link.isReadOnly) return
     if (!isLinearizable(operation) || link.hasLinearizableReads)
       this.#send(link, ++this.#lastXid, operation)
     else this.#send(link, ++this.#lastXid, { ...operation, isLinearizable: false } as Operation)

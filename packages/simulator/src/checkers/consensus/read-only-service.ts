@@ -3,7 +3,8 @@ import { isLinearizable, isWrite, type Operation } from '../../client/operation.
 import type { Observation, Replied } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import { type Checker, committingTypes } from '../checker.ts'
-import { isMissingSubtree } from '../subtree-results.ts'
+import { isRefusedByLimit } from '../../workload/floods.ts'
+import { isRefusedByGrants } from '../../workload/tenants.ts'
 
 interface ReadOnlyConnection {
   readonly server: string
@@ -14,7 +15,7 @@ interface ReadOnlyConnection {
 /**
  * A server that is partitioned from its ensemble serves only reads.
  *
- * 1. Writes, syncs and linearizable reads are rejected with NotReadOnly.
+ * 1. Writes, syncs and linearizable reads are rejected with NotReadOnly, unless grants or limits have refused them at admission.
  * 2. All replies on a connection carry the same zxid: the state cannot change until the server finds a leader, and then it closes its
  *    read-only connections. Some server has logged that transaction, but it need not be committed.
  * 3. The server's sessions are local: no transaction creates or closes one.
@@ -60,7 +61,8 @@ export class ReadOnlyService implements Checker {
     // The server answers an auth request without reading the tree.
     if (operation === undefined || operation.type === 'auth') return undefined
     const { server } = connection
-    if (isBeyondReading(operation) && err !== ErrorCode.NotReadOnly && !isMissingSubtree(reply))
+    const isAdmitted = !isRefusedByGrants(reply) && !isRefusedByLimit(operation, err)
+    if (isBeyondReading(operation) && isAdmitted && err !== ErrorCode.NotReadOnly)
       return `${client} receives result ${err} for request ${xid} (${operation.type}) from ${server}, which is read-only`
     connection.zxid ??= zxid
     if (connection.zxid !== zxid)
