@@ -205,6 +205,7 @@ describe('an ensemble member', () => {
     assert.deepEqual(await restart(() => {}), [])
     assert.deepEqual(await restart(() => remove(join(home, 'server3'), 'log.')), [])
     await ensemble.log(3).until('DATA_REPAIRED')
+    await write(ensemble.port(3))
     assert.deepEqual(await restart(() => ensemble.wipe(3)), ['DATA_FILES_MISSING'])
     assert.deepEqual(await restart(() => {}), [])
   })
