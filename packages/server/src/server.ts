@@ -515,9 +515,12 @@ export class Server implements RunningServer {
   #fail(cause: Error): void {
     // A member that is a quorum by itself leads before its start is complete.
     const isRunning = this.#isRecovered || this.#driver.replica.state === 'leading'
+    const isUnrepairable = 'code' in cause && cause.code === 'DATA_DAMAGED'
     const error =
       partitionFailure(cause) ??
-      (isRunning ? runningFailure(cause, this.#ensemble !== undefined) : recoveryFailed(cause))
+      (isRunning && !isUnrepairable
+        ? runningFailure(cause, this.#ensemble !== undefined)
+        : recoveryFailed(cause))
     this.#stopFor(error, isRunning)
   }
 

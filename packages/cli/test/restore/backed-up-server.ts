@@ -160,7 +160,9 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
   wipe(): void {
     for (const path of this.#dataFiles(true)) fs.rmSync(path)
     // Raft refuses to start with only its own state.
-    for (const name of this.#lines.includes('raft') ? ['consensusState', 'currentEpoch'] : [])
+    for (const name of this.#lines.includes('raft')
+      ? ['consensusState', 'currentEpoch', 'durableMark']
+      : [])
       fs.rmSync(join(this.dataDir, 'version-2', name))
     this.state = []
   }

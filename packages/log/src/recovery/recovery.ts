@@ -278,6 +278,11 @@ class RecoveryRun {
   *#load(snapshot: SnapshotFile): SlicedLoad<SnapshotSections | undefined> {
     const { disk, target, platform, decompressor, loadSliceBytes } = this.#options
     try {
+      const format = markerFormat(disk, snapshot)
+      if (format !== undefined)
+        throw new LogError('SNAPSHOT_DAMAGED', `no marker has data format ${format}`, {
+          file: snapshot.path,
+        })
       if (!isPlausibleSnapshot(disk, snapshot)) {
         throw new LogError('SNAPSHOT_DAMAGED', 'the file does not start or end like a snapshot', {
           file: snapshot.path,

@@ -19,6 +19,7 @@ import { DisklessHistory } from '../persistence/diskless-history.ts'
 import type { MemberHistory } from '../persistence/member-history.ts'
 import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
+import { DamageSurvey } from './damage-survey.ts'
 import { HeldLink } from './held-link.ts'
 
 export interface EnsembleParts {
@@ -47,12 +48,14 @@ export class EnsembleDeployment implements Deployment {
   readonly #parts: EnsembleParts
   readonly #isDiskless: boolean
   readonly #diskHistory: DiskHistory | undefined
+  readonly #survey: DamageSurvey
   #startTimer: Appointment | undefined
   #lookingSinceMs: number | undefined
 
   constructor(terms: TermHost, storage: DiskStorage, parts: EnsembleParts, isDiskless: boolean) {
     this.#terms = terms
     this.#parts = parts
+    this.#survey = new DamageSurvey(terms, parts.peers.memberships)
     this.#isDiskless = isDiskless
     const options: DiskHistoryOptions = {
       ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
@@ -146,6 +149,7 @@ export class EnsembleDeployment implements Deployment {
 
   /** Starts the read-only service when the server has been without a leader for long enough. */
   ticked(engine: Engine): void {
+    this.#survey.ticked(engine.state === 'looking' ? this.repair?.damage : undefined)
     if (!this.#parts.isReadOnlyModeEnabled) return
     if (engine.state !== 'looking') {
       this.#lookingSinceMs = undefined

@@ -143,6 +143,17 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const)
       assert.ok(world.machines.every(({ member }) => member.state !== 'leading'))
     })
 
+    it('waits beside one intact voter, and fails if all are damaged', () => {
+      const { world, intact, damaged, behind } = stoppedEnsemble(consensus)
+      for (const machine of [damaged, behind]) damages['no log'](machine)
+      for (const machine of world.machines) machine.start()
+      world.run(15_000)
+      intact.crash()
+      damages['no log'](intact)
+      intact.start()
+      assert.throws(() => world.run(15_000), { code: 'DATA_DAMAGED', message: /accept-loss/ })
+    })
+
     it('refuses to start as the only voter', () => {
       const world = new MemberWorld(1, { consensus })
       const only = world.establish()

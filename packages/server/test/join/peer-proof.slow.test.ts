@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { jaasSetting, peerJaas, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
+import { until } from '../../../../harness/wait.ts'
 import { ProofFile } from '../../src/join/proof-file.ts'
 import { peerTlsSettings } from '../ensemble/test-ensemble.ts'
 import { JoinedServers, type Keys } from './joined-servers.ts'
@@ -114,7 +115,9 @@ test(
     })
     assert.notEqual(new ProofFile(servers.dataDir(0)).read()?.isRequired, true)
     await servers.start(1, { 'quorate.join': servers.address(0) })
-    for (const log of servers.logs) await log.until('PEER_PROOF_REQUIRED')
+    // The joiner logs nothing if it has copied the requirement from the first server.
+    for (const slot of [0, 1])
+      await until(() => new ProofFile(servers.dataDir(slot)).read()?.isRequired === true)
     await assertRefusesUnproven(servers, 0)
   },
 )

@@ -47,6 +47,9 @@ export function damageFiles(
   groups.push(snapshot === undefined ? [] : [snapshot.path], ...(isMarkCurrent ? [small, all] : []))
   const choices = groups.filter((paths) => paths.length > 0)
   if (choices.length === 0 || (!isMarkCurrent && kind !== 'disk.bit-flip')) return undefined
+  // The kernel has written the mark back by now. A power failure that undid it would reopen the window.
+  const mark = `${stateDirectory}/durableMark`
+  if (isMarkCurrent) replace(disk, mark, disk.contents(mark)!)
   const path = random.pick(random.pick(choices))
   if (kind === 'disk.missing-file') {
     const lost = random.chance(0.4) ? logs.map((log) => log.path) : [path]
@@ -62,7 +65,11 @@ export function damageFiles(
   const blockStart = at - (at % blockBytes)
   if (kind === 'disk.bit-flip') bytes[at]! ^= 1 << random.below(8)
   if (kind === 'disk.zeroed-block') bytes.fill(0, blockStart, blockStart + blockBytes)
-  disk.uninstall(path)
-  disk.install(path, kind === 'disk.lost-tail' ? bytes.subarray(0, at) : bytes)
+  replace(disk, path, kind === 'disk.lost-tail' ? bytes.subarray(0, at) : bytes)
   return `${path} at byte ${at} of ${length}`
+}
+
+function replace(disk: SimulatedDisk, path: string, bytes: Uint8Array): void {
+  disk.uninstall(path)
+  disk.install(path, bytes)
 }
