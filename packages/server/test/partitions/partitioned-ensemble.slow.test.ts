@@ -41,8 +41,9 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
       return listing.pathsBySessionId.get(client.sessionId)?.join() === '/t/a/own'
     })
     await until(() => {
-      const { serving, electionTime, thread } = inspectionOf(1).groupFigures().at(1) ?? {}
-      return serving !== undefined && electionTime!.count > 0 && thread!.busyMs > 0
+      // A replica that starts late joins as an observer, and records no election.
+      const { serving, unavailableTime, thread } = inspectionOf(1).groupFigures().at(1) ?? {}
+      return serving !== undefined && unavailableTime!.count > 0 && thread!.busyMs > 0
     })
     client.abandon()
     await ensemble.stopAll()

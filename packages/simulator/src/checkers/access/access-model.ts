@@ -16,7 +16,7 @@ export interface Need {
 export function needsOf(operation: Operation | WriteOperation): readonly Need[] {
   if (operation.type === 'multi') return operation.operations.flatMap((it) => needsOf(it))
   if (operation.type === 'multiRead') return operation.paths.map((path) => ({ path }))
-  if (!('path' in operation)) return []
+  if (!('path' in operation) || operation.type === 'sync') return []
   const { type, path } = operation
   if (type === 'exists' || type === 'check') return [{ path, isOnTheWay: true }]
   if (type !== 'create') return [{ path, isWrite: type === 'setData' || type === 'delete' }]
