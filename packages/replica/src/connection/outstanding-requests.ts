@@ -67,7 +67,7 @@ export class OutstandingRequests {
     return this.#submittedCount !== this.#answeredCount
   }
 
-  /** Unanswered syncs and linearizable reads. They can take longer than later writes. */
+  /** Unanswered syncs, linearizable reads and outcome queries. They can take longer than later writes, or be repeated in the next term. */
   get barrierCount(): number {
     return this.#barrierCount
   }
@@ -183,5 +183,5 @@ export class OutstandingRequests {
 }
 
 function isBarrier(type: number): boolean {
-  return type === OpCode.sync || type === OpCode.linearizableRead
+  return type === OpCode.sync || type === OpCode.linearizableRead || type === OpCode.outcomes
 }

@@ -37,3 +37,11 @@ test('answering, withdrawing or releasing what is not outstanding violates an in
   assert.throws(() => requests.withdraw(OpCode.create, 1), InvariantError)
   assert.throws(() => requests.answered(OpCode.sync), InvariantError)
 })
+
+test('an outcome query is a barrier, because the next term may have to repeat it', () => {
+  const requests = new OutstandingRequests()
+  requests.submit(OpCode.outcomes)
+  assert.equal(requests.barrierCount, 1)
+  requests.answered(OpCode.outcomes)
+  assert.equal(requests.barrierCount, 0)
+})
