@@ -51,6 +51,17 @@ test('those ensembles were loaded: 100 operations a simulated second, of ten ses
   assert.ok(perSecond >= 100, `${perSecond.toFixed(1)} operations a second`)
 })
 
+test('the faults that those seeds can miss find nothing wrong either', async () => {
+  const names = ['network.isolate', 'clock.jump-forward', 'clock.jump-back'] as const
+  const { faultHits } = await findsNothing({
+    seed: 1,
+    topology: { voterCount: 3 },
+    durationMs: 8_000,
+    faults: simulationDefaults.faults.filter(({ name }) => names.some((it) => it === name)),
+  })
+  for (const name of names) assert.ok(faultHits.get(name)! > 0, name)
+})
+
 test('every kind of fault had an effect in those runs', () => {
   const missed = faultKinds.filter((kind) =>
     results.every(({ faultHits }) => (faultHits.get(kind) ?? 0) === 0),

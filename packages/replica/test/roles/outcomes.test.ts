@@ -212,8 +212,10 @@ for (const { name, to, isLeaderApache } of ways) {
       const client = world.servers[from].connectedClient({ capabilities })
       world.isCommitting = false
       sendAs(client, questionXid - 1, OpCode.outcomes, outcomesRequest, { questions: [] })
-      const xid = sendCreate(client, '/a')
-      const back = moved(client, world.servers[to])
+      // On the same connection, the write would wait for the query.
+      const writer = moved(client, world.servers[from])
+      const xid = sendCreate(writer, '/a')
+      const back = moved(writer, world.servers[to])
       sendQuestion(back, [{ xid, after: 0 }])
       world.isCommitting = true
       world.settle()
