@@ -213,7 +213,7 @@ for (const { name, to, isLeaderApache } of ways) {
       world.isCommitting = false
       sendAs(client, questionXid - 1, OpCode.outcomes, outcomesRequest, { questions: [] })
       // On the same connection, the write would wait for the query.
-      const writer = moved(client, world.servers[from])
+      const writer = moved(client, world.servers[[0, 1, 2].find((at) => at !== from && at !== to)!])
       const xid = sendCreate(writer, '/a')
       const back = moved(writer, world.servers[to])
       sendQuestion(back, [{ xid, after: 0 }])

@@ -55,7 +55,7 @@ for (const offsetsMs of [
       timeMs + 1,
       ({ control }) => [...(control?.copies ?? [])].length > 0,
     )
-    for (const toTimeMs of sample(times, 24)) {
+    for (const toTimeMs of sample(times, 64)) {
       const { groups } = await recording.check({ backup, toTimeMs }, 80)
       stopCount += groups.filter(({ stoppedBy }) => stoppedBy !== undefined).length
     }
