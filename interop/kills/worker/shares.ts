@@ -74,8 +74,8 @@ export class Shares implements AsyncDisposable {
     const share = `${name}-${zk.confirmedAtMs}-${++this.#shareCount}`
     record({ type: 'shareTaken', share, session: String(session), items, zxid: zk.lastZxid })
     this.#items = items
-    const isMine = (): boolean =>
-      zk.sessionId === session && zk.world.clock.nowMs() < zk.confirmedAtMs + zk.timeout
+    using lease = zk.sessionLease(() => {})
+    const isMine = (): boolean => zk.sessionId === session && lease.leftMs > 0
     const isWanted = (): boolean =>
       !ended.aborted && !this.#isClosing && (isResting() || !random.chance(leaveChance))
     while (isWanted()) {

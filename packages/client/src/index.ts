@@ -88,3 +88,4 @@ export {
   type Zxid,
 } from '@quorate/protocol'
 export { type ConnectString, parseConnectString } from './connection/connect-string.ts'
+export type { SessionLease } from './session/session-lease.ts'

@@ -41,7 +41,7 @@ export interface Alarm {
 
 /** The client's source of time and timers. */
 export interface Clock {
-  /** The time in milliseconds on a monotonic clock with an arbitrary origin. */
+  /** The time in milliseconds on a monotonic clock with an arbitrary origin. It should include the time for which the machine was suspended. */
   nowMs(): number
   /** Calls `wake` once after the delay. */
   wakeAfter(delayMs: number, wake: () => void): Alarm

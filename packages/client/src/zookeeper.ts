@@ -58,6 +58,7 @@ import type {
   WatchStreamOptions,
 } from './options.ts'
 import type { Session } from './session/session.ts'
+import type { SessionLease } from './session/session-lease.ts'
 import { subtreeOf } from './nodes/subtree-calls.ts'
 import { Transaction } from './nodes/transaction.ts'
 import { commitConditional } from './nodes/transaction-commit.ts'
@@ -191,12 +192,21 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * The time on `world.clock` at which the latest answered request was sent. The servers keep the session for at least `timeout`
-   * milliseconds from then. Because this is the time of sending, a reply that waited during a process pause does not extend it. Replies
-   * from a read-only server do not count.
+   * The time on `world.clock` at which the latest answered request was sent. Replies from a read-only server do not count. A follower may
+   * not have passed that request on, so use {@link sessionLease} to learn how long the session lasts.
    */
   get confirmedAtMs(): number {
     return this.#session.confirmedAtMs
+  }
+
+  /**
+   * Calls `ended` once, before the current session can time out or when it has ended otherwise. Until then, the client sends frequent
+   * heartbeats and leaves a silent server early. Locks and elections use this; so can any owner of an ephemeral node.
+   * @param notice the part of the timeout by which `ended` comes earlier, from 0 to 0.25
+   * @throws ZooKeeperError `BadArguments` if `notice` is out of range
+   */
+  sessionLease(ended: () => void, notice = 0): SessionLease {
+    return this.#session.openLease(ended, notice)
   }
 
   /** Adds a listener for an event. @returns a function that removes the listener */

@@ -6,7 +6,7 @@
  * 2. A watch event is reported before the reply that follows it on the wire.
  * 3. For each write to a Quorate server, the outcome query and the bytes to resend are kept. The number of unanswered writes never exceeds
  *    the number of outcomes that the server keeps.
- * 4. One request at a time is the probe. When it is answered, the listener gets its send time, at which the session was still alive.
+ * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time.
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
@@ -125,7 +125,8 @@ export class Connection implements FrameSink {
   /** The first request that has not been flushed to the link, or {@link noXid} if all have been. */
   #unflushedXid = noXid
   #probeAtMs = Infinity
-  #pingsInFlight = 0
+  /** When each unanswered ping was sent, oldest first. */
+  readonly #pingTimesMs: number[] = []
   /** The number of unanswered `setWatches` requests. */
   #watchesInFlight = 0
   #hasRestoredWatches = false
@@ -182,7 +183,7 @@ export class Connection implements FrameSink {
   }
 
   get isPinging(): boolean {
-    return this.#pingsInFlight > 0
+    return this.#pingTimesMs.length > 0
   }
 
   /**
@@ -191,6 +192,11 @@ export class Connection implements FrameSink {
    */
   get ordersEvents(): boolean {
     return this.reportsOutcomes && this.lacks(Capability.partitioned)
+  }
+
+  /** Whether the server answers only for sessions that its leader has heard of (ADR 54). This capability came with the same release. */
+  get hasLeases(): boolean {
+    return !this.lacks(Capability.statChecks)
   }
 
   /** Whether the server supports outcome queries. */
@@ -296,20 +302,21 @@ export class Connection implements FrameSink {
    * be stale if an Apache ZooKeeper leader does not yet know that it has been replaced.
    */
   #sendSyncBefore(call: Call): void {
-    const sync = syncOperation({ server: '/', client: call.operation.path ?? '/' })
-    this.send(
-      new Call(
-        sync,
-        () => {},
-        (error) => call.fail(error.code, error),
-      ),
+    this.sendSync(
+      call.operation.path ?? '/',
+      () => {},
+      (error) => call.fail(error.code, error),
     )
+  }
+
+  /** @param path names the request in errors */
+  sendSync(path: string, synced: () => void, failed: (error: ZooKeeperError) => void): void {
+    this.send(new Call(syncOperation({ server: '/', client: path }), synced, failed))
   }
 
   sendPing(): void {
     this.#frame(Xid.ping, OpCode.ping, () => {})
-    // All pings share one xid, so a reply can be matched to this ping's send time only if no other ping is in flight.
-    if (this.#pingsInFlight++ === 0 && this.#probeXid === noXid) this.#probeXid = Xid.ping
+    this.#pingTimesMs.push(this.#world.clock.nowMs())
   }
 
   /** Sends the credential, unless this connection has already carried it. */
@@ -387,7 +394,7 @@ export class Connection implements FrameSink {
         this.#notify(watcherEvent.decode(reader), zxid > 0 ? zxid : undefined)
         return
       case Xid.ping:
-        this.#pingsInFlight--
+        if (this.isPinging) this.#listener.confirmed(this.#pingTimesMs.shift()!)
         return
       case Xid.setWatches:
         return

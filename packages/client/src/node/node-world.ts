@@ -1,8 +1,9 @@
 /** The client's environment on Node.js: TCP, the monotonic clock, timers and native UTF-8 conversion. */
 import { connect } from 'node:net'
-import { hostname } from 'node:os'
+import { hostname, uptime } from 'node:os'
 import { purePlatform, type Platform } from '@quorate/protocol'
 import { byAnyAddress } from './any-address.ts'
+import { bootClock } from './boot-clock.ts'
 import { socketLink } from './socket-link.ts'
 import { lookupSrv } from './srv-lookup.ts'
 import { diagnosticsTracer } from './diagnostics-tracer.ts'
@@ -25,7 +26,11 @@ export const tcpTransport: Transport = {
 const timerMsMax = 0x7fff_ffff
 
 export const nodeClock: Clock = {
-  nowMs: () => performance.now(),
+  nowMs: bootClock({
+    monotonicMs: () => performance.now(),
+    wallMs: () => Date.now(),
+    uptimeMs: () => uptime() * 1000,
+  }),
   wakeAfter(delayMs, wake) {
     const timer = setTimeout(wake, Math.min(Math.ceil(delayMs), timerMsMax))
     return { cancel: () => clearTimeout(timer) }

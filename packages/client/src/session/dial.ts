@@ -66,6 +66,7 @@ export class Dial {
   #stage: 'opening' | 'connecting' | 'authenticating' | 'established' | 'closed' = 'opening'
   #connection: Connection | undefined
   #authentication: Authentication | undefined
+  #timeoutMs = 0
 
   constructor(parts: DialParts, server: ServerAddress, listener: DialListener) {
     this.server = server
@@ -99,6 +100,18 @@ export class Dial {
 
   requestMove({ isFinal }: MoveNotice): void {
     this.moveRequest = { isFinal: isFinal || this.moveRequest?.isFinal === true }
+  }
+
+  /** Extends the leases. A server without leases answers pings long after it has lost its leader, so it gets a `sync`. */
+  sendHeartbeat(): void {
+    const sentAtMs = this.#parts.world.clock.nowMs()
+    if (this.#connection!.hasLeases) this.#connection!.sendPing()
+    else
+      this.#connection!.sendSync(
+        '/',
+        () => this.#extendLeases(sentAtMs),
+        () => {},
+      )
   }
 
   /** Closes the socket without notifying the listener. @returns the calls in flight, if the connection was established */
@@ -179,7 +192,9 @@ export class Dial {
     lossRecorder.held()
     times.timeoutMs = response.timeOut
     times.lastHeardAtMs = world.clock.nowMs()
+    this.#timeoutMs = response.timeOut
     this.#confirmed(this.sinceMs)
+    if (!claim.isReadOnly) times.leases.granted(response.timeOut, this.sinceMs)
     const connection = this.#connect(response)
     this.#connection = connection
     this.#stage = 'authenticating'
@@ -205,7 +220,7 @@ export class Dial {
   }
 
   #connect(response: ConnectResponse): Connection {
-    const { start, watches, world } = this.#parts
+    const { start, times, watches, world } = this.#parts
     const options = {
       ...this.#parts.options,
       watches,
@@ -220,6 +235,7 @@ export class Dial {
       answered: (zxid) => this.listener.answered(zxid),
       confirmed: (sentAtMs) => {
         this.#confirmed(sentAtMs)
+        if (this.#connection?.hasLeases || times.leases.isEmpty) this.#extendLeases(sentAtMs)
         if (this.isEstablished) this.listener.confirmed?.()
       },
       capacityFreed: () => this.listener.capacityFreed?.(),
@@ -231,6 +247,11 @@ export class Dial {
       askedToMove: (notice) => this.requestMove(notice),
       broke: (cause) => this.#fail(cause),
     })
+  }
+
+  #extendLeases(sentAtMs: number): void {
+    const { claim, times } = this.#parts
+    if (!claim.isReadOnly) times.leases.extend(sentAtMs, this.#timeoutMs)
   }
 
   /**

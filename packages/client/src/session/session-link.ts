@@ -22,6 +22,7 @@ import { Dial, type DialListener, type DialParts } from './dial.ts'
 import { DialRace } from './dial-race.ts'
 import { LossRecorder, type Refusal } from './loss-recorder.ts'
 import { Move } from './move.ts'
+import type { SessionLease } from './session-lease.ts'
 import type { SessionLoss } from './session-loss.ts'
 import type { SessionPhase } from './session-phase.ts'
 import type { SessionTimes } from './session-times.ts'
@@ -155,6 +156,15 @@ export class SessionLink {
     this.#moveIfRequested()
   }
 
+  /** See `ZooKeeper.sessionLease`. */
+  openLease(ended: () => void, notice: number): SessionLease {
+    const { leases } = this.#times
+    const wasEmpty = leases.isEmpty
+    const lease = leases.open(ended, notice)
+    if (wasEmpty) this.#schedule()
+    return lease
+  }
+
   /** Ends the search for a read-write server. */
   stopSearch(): void {
     this.#search?.stop()
@@ -187,6 +197,7 @@ export class SessionLink {
     this.#srv?.cancel()
     this.#schedule()
     ended()
+    this.#times.leases.end()
     if (phase.type === 'moving') phase.move.cancel()
     return 'dial' in phase ? phase.dial.close() : []
   }
@@ -347,7 +358,13 @@ export class SessionLink {
       case 'dialTimeout':
         return this.leave('did not accept the session in time')
       case 'silent':
-        return this.leave('did not respond for two thirds of the session timeout')
+        return this.leave(
+          `did not respond for ${this.#times.leases.isEmpty ? 'two thirds' : 'a third'} of the session timeout`,
+        )
+      case 'heartbeat':
+        this.#times.heartbeatAtMs = nowMs
+        if (phase.type === 'linked') phase.dial.sendHeartbeat()
+        return this.#schedule()
       case 'ping':
         if (phase.type === 'linked') phase.connection.sendPing()
         return this.#schedule()

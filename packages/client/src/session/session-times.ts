@@ -5,15 +5,20 @@
  * 2. A reply may have been buffered for a long time, so it confirms only that the session was alive when the request was sent.
  * 3. A leader expires a session after its timeout, but hears of its activity with a delay. After 4/3 of the timeout the session has
  *    certainly expired (ZOOKEEPER-4508).
+ * 4. While a lease is open, the session sends a heartbeat every twelfth of the timeout. It leaves a silent server after a third, so that
+ *    half of the lease remains for reaching another.
  */
 import type { Connection } from '../connection/connection.ts'
+import type { SessionLeases } from './session-lease.ts'
 import type { SessionPhase } from './session-phase.ts'
 
 /** `dialTimeout`: the server has not accepted the session in time. `silent`: the server has stopped responding. */
-export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'ping' | 'silent'
+export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'heartbeat' | 'ping' | 'silent'
 
 /** At least this many dials fit in one session timeout, so that several are tried before the client gives up. */
 const dialsPerTimeout = 3
+/** A lease does not shorten a dial below this, which a distant server may need. */
+const hurriedDialMsMin = 1_000
 
 export class SessionTimes {
   /** The negotiated timeout, or the requested one before there is a session. */
@@ -22,8 +27,12 @@ export class SessionTimes {
   lastHeardAtMs = 0
   /** The send time of the latest request that a read-write server has answered, or 0 before there is a session. */
   confirmedAtMs = 0
+  /** When the last heartbeat was sent. */
+  heartbeatAtMs: number = -Infinity
+  readonly leases: SessionLeases
 
-  constructor(timeoutMs: number) {
+  constructor(timeoutMs: number, leases: SessionLeases) {
+    this.leases = leases
     this.timeoutMs = timeoutMs
   }
 
@@ -39,13 +48,19 @@ export class SessionTimes {
 
   /** How long each of `serverCount` servers may take to accept the session. */
   dialMs(serverCount: number): number {
-    return this.timeoutMs / Math.max(dialsPerTimeout, serverCount)
+    const dialMs = this.timeoutMs / Math.max(dialsPerTimeout, serverCount)
+    if (this.leases.isEmpty) return dialMs
+    return Math.min(dialMs, Math.max(hurriedDialMsMin, this.timeoutMs / 6))
   }
 
   /** The time of the next connection attempt, ping or timeout, or undefined if there is none. */
   nextAtMs(phase: SessionPhase): number | undefined {
     if (phase.type === 'linked')
-      return Math.min(this.#pingAtMs(phase.connection), this.#silentAtMs(phase.connection))
+      return Math.min(
+        this.#nextHeartbeatAtMs(),
+        this.#pingAtMs(phase.connection),
+        this.#silentAtMs(phase.connection),
+      )
     if (phase.type === 'moving') return phase.move.dueAtMs
     const isTrying = phase.type !== 'unlinked' && phase.type !== 'ended'
     return isTrying ? Math.min(phase.untilMs, this.#giveUpAtMs()) : undefined
@@ -59,6 +74,7 @@ export class SessionTimes {
         return undefined
       case 'linked':
         if (nowMs >= this.#silentAtMs(phase.connection)) return 'silent'
+        if (nowMs >= this.#nextHeartbeatAtMs()) return 'heartbeat'
         return nowMs >= this.#pingAtMs(phase.connection) ? 'ping' : undefined
       default:
         if (nowMs >= this.#giveUpAtMs()) return 'giveUp'
@@ -71,7 +87,17 @@ export class SessionTimes {
     return connection.lastSentAtMs + this.timeoutMs / 3
   }
 
+  #nextHeartbeatAtMs(): number {
+    if (this.leases.isEmpty) return Infinity
+    return Math.max(this.heartbeatAtMs, this.leases.extendedAtMs) + this.timeoutMs / 12
+  }
+
   #silentAtMs(connection: Connection): number {
+    if (!this.leases.isEmpty)
+      return Math.max(
+        this.lastHeardAtMs + this.timeoutMs / 3,
+        connection.askedAtMs + this.timeoutMs / 4,
+      )
     return Math.max(
       this.lastHeardAtMs + (this.timeoutMs * 2) / 3,
       connection.askedAtMs + this.timeoutMs / 3,

@@ -25,6 +25,7 @@ import type { ZooKeeperError, ZooKeeperErrorCode } from '../zookeeper-error.ts'
 import type { Refusal } from './loss-recorder.ts'
 import type { SeenZxids } from './seen-zxids.ts'
 import { SessionClaim } from './session-claim.ts'
+import { type SessionLease, SessionLeases } from './session-lease.ts'
 import { type LinkOwner, SessionLink } from './session-link.ts'
 import type {
   Successor,
@@ -91,7 +92,7 @@ export class Session implements Successor {
     this.#seen = start.seen
     this.#claim = new SessionClaim(options)
     this.#trace = new SessionTrace(world.tracer, this.#claim)
-    this.#times = new SessionTimes(options.timeoutMs)
+    this.#times = new SessionTimes(options.timeoutMs, new SessionLeases(world.clock))
     this.#link = new SessionLink(
       {
         options,
@@ -137,6 +138,11 @@ export class Session implements Successor {
   /** See {@link SessionTimes.confirmedAtMs}. */
   get confirmedAtMs(): number {
     return this.#times.confirmedAtMs
+  }
+
+  /** See `ZooKeeper.sessionLease`. */
+  openLease(ended: () => void, notice: number): SessionLease {
+    return this.#link.openLease(ended, notice)
   }
 
   /** The server of the present connection. */

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { Connection } from '../../src/connection/connection.ts'
+import { nodeClock } from '../../src/node/node-world.ts'
+import { SessionLeases } from '../../src/session/session-lease.ts'
 import type { SessionPhase } from '../../src/session/session-phase.ts'
 import { SessionTimes } from '../../src/session/session-times.ts'
 
-const times = new SessionTimes(3_000)
+const times = new SessionTimes(3_000, new SessionLeases(nodeClock))
 times.lastHeardAtMs = 10_000
 
 function linked(lastSentAtMs: number, askedAtMs: number): SessionPhase {

@@ -2,12 +2,10 @@
  * An ephemeral node that represents this process, for example in the queue of a lock. It is watched, so that its loss is noticed.
  *
  * 1. `lost` is aborted when another client deletes the node, and when its session ends. {@link OwnNode.remove} does not abort it.
- * 2. After {@link OwnNode.hold}, `lost` is also aborted once the session timeout has passed since the latest answered request was sent. By
- *    then the servers may have expired the session, and another client may hold the resource. Replies that were buffered during a pause of
- *    this process do not extend that time.
+ * 2. After {@link OwnNode.hold}, `lost` is also aborted when the session's lease ends, which is before the session can expire.
  * 3. When `remove` resolves, the node is gone or will be deleted with its session.
  */
-import type { Alarm, SessionId, Zxid } from '@quorate/client/core'
+import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
@@ -20,9 +18,8 @@ import { removeNode } from './removal.ts'
 /**
  * When a disconnected holder treats its lock as lost.
  *
- * - `lease`: once the session timeout has passed since the client sent the last request that a
- *   server answered. Another client may hold the lock from then on.
- * - `session`: once the client considers its session expired.
+ * - `lease`: before the servers can expire its session, and so before another client can hold the lock.
+ * - `session`: once the client considers its session expired. Another client may hold the lock earlier.
  */
 export type LossPolicy = 'lease' | 'session'
 
@@ -35,7 +32,7 @@ export class OwnNode {
   readonly #owner: SessionId
   readonly #lost: AbortSource = abortSource()
   readonly #releases: (() => void)[] = []
-  #alarm: Alarm | undefined
+  #lease: SessionLease | undefined
   #removal: Promise<void> | undefined
 
   constructor(zk: BytesClient, { path, name, czxid, owner }: CreatedNode) {
@@ -89,9 +86,11 @@ export class OwnNode {
     if (this.isRemoved) throw releasedError(this.path)
   }
 
-  /** Marks the node as holding a resource. With the policy 'lease', this starts the lease timer. */
+  /** Marks the node as holding a resource. With the policy 'lease', this opens a lease on the session. */
   hold(policy: LossPolicy = 'lease'): void {
-    if (policy === 'lease') this.#watchLease()
+    if (policy !== 'lease' || this.lost.aborted || this.isRemoved) return
+    this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
+    this.#checkLease()
   }
 
   /** Deletes the node. Repeated calls return the same promise. */
@@ -116,25 +115,14 @@ export class OwnNode {
     if (sessionOf(this.zk) === this.#owner) await removeNode(this.zk, this.path)
   }
 
-  #watchLease(): void {
-    if (this.lost.aborted || this.isRemoved) return
-    const { clock } = this.zk.world
-    const leftMs = Math.max(0, this.#leaseEndMs() - clock.nowMs())
-    this.#alarm = clock.wakeAfter(leftMs, () => {
-      this.#checkLease()
-      this.#watchLease()
-    })
-  }
-
   #checkLease(): void {
-    if (this.#alarm === undefined || this.zk.world.clock.nowMs() < this.#leaseEndMs()) return
-    this.#lose(
-      `no server has answered a request sent within the session timeout of ${this.zk.timeout} ms`,
-    )
+    if (this.#lease?.leftMs === 0) this.#leaseEnded()
   }
 
-  #leaseEndMs(): number {
-    return this.zk.confirmedAtMs + this.zk.timeout
+  #leaseEnded(): void {
+    this.#lose(
+      `no server has confirmed the session for two thirds of its timeout of ${this.zk.timeout} ms`,
+    )
   }
 
   #lose(why: string, cause?: unknown): void {
@@ -145,8 +133,7 @@ export class OwnNode {
   }
 
   #stop(): void {
-    this.#alarm?.cancel()
-    this.#alarm = undefined
+    this.#lease?.[Symbol.dispose]()
     for (const release of this.#releases.splice(0)) release()
   }
 }

@@ -93,15 +93,15 @@ describe('an own node', () => {
     assert.equal(node.isHeld, false)
   })
 
-  it('that is held is lost when no server has answered for the session timeout', async () => {
+  it('that is held is lost when no server has answered for two thirds of the session timeout', async () => {
     await using virtual = await startInMemoryServer()
     const zk = await virtual.client({ timeout: 6_000 })
     const node = await OwnNode.create(bytesClient(zk), { parent: '/own', name: 'n-' }, limit)
     node.hold()
     virtual.isolate(zk, { isSilent: true })
-    await virtual.advance(5_900)
+    await virtual.advance(3_900)
     assert.ok(node.isHeld)
     await virtual.advance(200)
-    assert.match(node.lost.reason.message, /within the session timeout of 6000 ms/)
+    assert.match(node.lost.reason.message, /two thirds of its timeout of 6000 ms/)
   })
 })

@@ -1,0 +1,119 @@
+/**
+ * Tracks how long a session certainly lives, for those who must stop before it can expire (ADR 66).
+ *
+ * 1. A reply promises two thirds of the timeout, counted from the sending of its request. It does not promise the whole timeout,
+ *    because a server answers for up to a third of it without telling its leader.
+ * 2. A handshake that shortens the timeout replaces all earlier promises.
+ * 3. A lease that has ended stays ended.
+ */
+import type { Alarm, Clock } from '../world.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
+
+/** The time for which a session cannot expire. Obtain one with `ZooKeeper.sessionLease`, and dispose of it. */
+export interface SessionLease extends Disposable {
+  /** The milliseconds until the session can time out, or 0. Reading it checks the clock, and may end the lease. */
+  readonly leftMs: number
+}
+
+/** Timers stand still while the machine is suspended, so the clock is read at least this often. */
+const checkEveryMsMax = 1_000
+
+export class SessionLeases {
+  readonly #clock: Clock
+  /** The leases that have not ended, each with the part of the timeout by which it ends early. */
+  readonly #open = new Set<{ readonly ended: () => void; readonly notice: number }>()
+  #noticeMax = 0
+  #timeoutMs = 0
+  #endMs = -Infinity
+  #isOver = false
+  #alarm: Alarm | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.size === 0
+  }
+
+  /** The send time of the request that last extended the leases. */
+  get extendedAtMs(): number {
+    return this.#endMs - this.#promisedMs
+  }
+
+  /** See `ZooKeeper.sessionLease`. */
+  open(ended: () => void, notice: number): SessionLease {
+    if (!(notice >= 0 && notice <= 0.25))
+      throw new ZooKeeperError('BadArguments', {
+        message: `The notice of a session lease is ${String(notice)}. Give a part of the timeout from 0 to 0.25.`,
+      })
+    const lease = { ended, notice }
+    const isFirstToEnd = this.isEmpty || notice > this.#noticeMax
+    this.#open.add(lease)
+    if (isFirstToEnd) {
+      this.#noticeMax = notice
+      this.#schedule()
+    }
+    const leftMs = (): number => this.#check()
+    return {
+      get leftMs(): number {
+        return leftMs()
+      },
+      [Symbol.dispose]: () => {
+        if (this.#open.delete(lease) && this.isEmpty) this.#alarm?.cancel()
+      },
+    }
+  }
+
+  /** A server has granted this timeout in a handshake that began at `dialedAtMs`. */
+  granted(timeoutMs: number, dialedAtMs: number): void {
+    if (timeoutMs < this.#timeoutMs) this.#endMs = -Infinity
+    this.#timeoutMs = timeoutMs
+    this.extend(dialedAtMs, timeoutMs)
+    this.#schedule()
+  }
+
+  /** A connection with this timeout has answered a request. During a move, that may be the old connection. */
+  extend(sentAtMs: number, timeoutMs: number): void {
+    if (timeoutMs === this.#timeoutMs)
+      this.#endMs = Math.max(this.#endMs, sentAtMs + this.#promisedMs)
+  }
+
+  /** The session has ended. The leases end after its state event, which has the cause. */
+  end(): void {
+    this.#isOver = true
+    this.#schedule()
+  }
+
+  get #promisedMs(): number {
+    return (this.#timeoutMs * 2) / 3
+  }
+
+  /** Ends the leases that are due. @returns the time left */
+  #check(endsAll = false): number {
+    const leftMs = Math.max(0, this.#endMs - this.#clock.nowMs())
+    if (!endsAll && leftMs > this.#timeoutMs * this.#noticeMax) return leftMs
+    const due = []
+    this.#noticeMax = 0
+    for (const lease of this.#open)
+      if (endsAll || leftMs <= this.#timeoutMs * lease.notice) due.push(lease)
+      else this.#noticeMax = Math.max(this.#noticeMax, lease.notice)
+    for (const lease of due) if (this.#open.delete(lease)) lease.ended()
+    if (this.isEmpty) this.#alarm?.cancel()
+    return leftMs
+  }
+
+  #schedule(): void {
+    this.#alarm?.cancel()
+    if (this.isEmpty) return
+    const dueInMs = this.#endMs - this.#timeoutMs * this.#noticeMax - this.#clock.nowMs()
+    const delayMs = this.#isOver ? 0 : Math.min(checkEveryMsMax, Math.max(1, dueInMs))
+    this.#alarm = this.#clock.wakeAfter(delayMs, () => {
+      try {
+        this.#check(this.#isOver)
+      } finally {
+        this.#schedule()
+      }
+    })
+  }
+}
