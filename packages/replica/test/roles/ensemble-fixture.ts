@@ -10,6 +10,7 @@ import type {
   Proposal,
   ReconfigurationRequest,
 } from '@quorate/consensus'
+import { receiptSession } from '@quorate/consensus/internal'
 import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quorate/protocol'
 import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
@@ -41,6 +42,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   isTurnEndWanted = false
   /** If false, messages to the leader are held. */
   isHeard = true
+  #timers: { readonly atMs: number; readonly run: () => void }[] = []
 
   constructor(world: TestEnsemble, serverId: number) {
     this.world = world
@@ -76,6 +78,19 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     this.isTurnEndWanted = true
   }
 
+  after(delayMs: number, run: () => void): void {
+    this.#timers.push({ atMs: this.world.nowMs + delayMs, run })
+  }
+
+  /** Runs the earliest timer that is due. @returns whether there was one */
+  runTimer(): boolean {
+    const next = this.#timers.sort((a, b) => a.atMs - b.atMs).at(0)
+    if (next === undefined || next.atMs > this.world.nowMs) return false
+    this.#timers.shift()
+    next.run()
+    return true
+  }
+
   txnApplied(): void {}
 
   failed(error: Error): void {
@@ -92,6 +107,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     this.leader = this.learner = undefined
     this.fromLeader = []
     this.toLeader = []
+    this.#timers = []
     this.closed.length = 0
   }
 
@@ -138,6 +154,10 @@ class TestLeaderTerm implements LeaderTerm {
     this.confirmations.push({ after: this.lastZxid, confirmed })
   }
 
+  confirmQuorum(confirmed: () => void): void {
+    this.confirmations.push({ after: 0, confirmed })
+  }
+
   answerSync(learner: Learner): void {
     const server = learner as TestServer
     server.fromLeader.push(() => server.learner!.syncAnswered())
@@ -169,6 +189,7 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
     epoch,
     leaderId: 1,
     hasConfirmedSync: peers.isLeaderApache !== true,
+    hasExpiryGrace: peers.isLeaderApache !== true,
     fencesMoves: peers.isMasterApache !== true,
     isLeaderBefore35: peers.isLeaderBefore35 === true,
     turnEnded() {},
@@ -180,6 +201,10 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
     sync: () => send((leader) => leader.syncAsked(server)),
     revalidate: (session, timeoutMs) =>
       send((leader) => leader.revalidationAsked(server, session, timeoutMs)),
+    reportTouches() {
+      server.learner!.takeTouches((id) => send((leader) => leader.sessionTouched(server, id)))
+      this.revalidate(receiptSession, 0)
+    },
   }
 }
 
@@ -190,7 +215,7 @@ export class TestEnsemble {
   isCommitting = true
   /** If false, messages from the leader are held. */
   isLeaderHeard = true
-  /** If false, leadership confirmations are held. */
+  /** If false, no quorum answers the leader: confirmations of its leadership and of sessions are held. */
   isConfirming = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
@@ -255,11 +280,11 @@ export class TestEnsemble {
     return touches
   }
 
-  /** Lets everything happen that can happen now. */
+  /** Lets everything happen that can happen now. Timers run after the messages that have arrived. */
   settle(): void {
     if (this.#isSettling) return
     this.#isSettling = true
-    while (this.#step());
+    while (this.#step() || this.servers.some((server) => server.runTimer()));
     this.#isSettling = false
   }
 

@@ -142,7 +142,7 @@ test('a session that reconnects to the same learner replaces its old connection,
   const [, follower] = world.servers
   const old = follower.connectedClient()
   const { sessionId } = old.connection
-  comeBack(follower, sessionId, 5_000)
+  ping(comeBack(follower, sessionId, 5_000))
   assert.ok(old.isClosed)
   assert.equal(world.ping().get(sessionId), 5_000)
 })
@@ -350,6 +350,8 @@ test('a connection that was closed while a request waited does not keep its sess
     const client = server.connectedClient({ timeOut: 4_000 })
     create(client, '/mine', ephemeral)
     vanish(client)
+    // With a recent confirmation, the third server can answer a handshake while confirmations are held.
+    comeBack(world.servers[2], server.connectedClient().connection.sessionId)
     world.isConfirming = false
     sendSync(client)
     sendCreate(client, '/a')
@@ -363,6 +365,7 @@ test('a connection that was closed while a request waited does not keep its sess
       world.advance(1_000)
     }
     assert.ok(gone.isClosed)
+    assert.ok(!world.leading.tree.timeoutMsBySession.has(gone.connection.sessionId))
   }
 })
 
