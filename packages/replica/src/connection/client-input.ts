@@ -142,6 +142,11 @@ export class ClientInput {
       this.#host.drop(connection, 'FRAME_TOO_SHORT', shortFrame(end - start))
       return false
     }
+    // A reply would promise that the session lives on. Earlier requests get their replies, and the close follows them.
+    if (session?.isExpired === true && connection.outstandingCount === 0) {
+      this.#host.drop(connection, 'SESSION_REFUSED', 'The session has expired')
+      return false
+    }
     if (session !== undefined && !connection.admitted.isInRun) this.#touch(connection)
     if (session !== undefined && this.#lacksRoom(connection, bytes, start, end)) {
       this.#throttleUntilRoom(connection)

@@ -6,6 +6,8 @@
  * 2. Output is sent until a third of the timeout after the last confirmed activity. Later output waits for a confirmation.
  * 3. If a confirmation takes a third of the timeout, the connection is closed, so that the client can move in time.
  * 4. No confirmation helps a client that has stopped sending. It gets its output, but is disconnected before its timeout has passed.
+ * 5. A confirmation names no session, and a leader ignores those that it has expired. So one that arrives a whole timeout after the last
+ *    confirmed activity proves nothing, and the connection is closed.
  */
 import type { LogCode } from '@quorate/consensus'
 import { assertInvariant } from '@quorate/protocol'
@@ -49,6 +51,9 @@ export class SessionLease {
   heardMs: number = Infinity
   askedMs = 0
   confirmedMs = 0
+  /** When its handshake began, and in which term. A confirmation in that term shows that the leader had not been deposed. */
+  handshakeMs = 0
+  handshakeTerm = 0
   /** When output was last sent under rule 4, until a confirmation covers that. */
   overdrawnMs: number | undefined
   withheld: Uint8Array[] | undefined
@@ -88,6 +93,8 @@ export class SessionLeases<Connection extends LeasedConnection> {
   #leaderMs = -Infinity
   /** A part of the leader's grace, so that a slightly late ping need not wait. */
   #slackMs = 0
+  /** The number of terms that have ended. */
+  #term = 0
 
   constructor(ports: LeasePorts<Connection>) {
     this.#ports = ports
@@ -104,6 +111,8 @@ export class SessionLeases<Connection extends LeasedConnection> {
     const { atMs, isCommitted } = handshake
     const { lease } = connection
     lease.heardMs = -Infinity
+    lease.handshakeMs = atMs
+    lease.handshakeTerm = this.#term
     lease.askedMs = isCommitted ? atMs : Math.min(atMs, this.#leaderMs)
     this.#extend(connection, lease.askedMs)
     this.heard(connection)
@@ -134,6 +143,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
 
   /** The rounds in flight will not be answered. */
   termEnded(): void {
+    this.#term++
     for (const round of this.#rounds) {
       for (const connection of round.keys()) {
         connection.lease.askedMs = connection.lease.confirmedMs
@@ -258,10 +268,21 @@ export class SessionLeases<Connection extends LeasedConnection> {
   #confirmed(connection: Connection, heardMs: number): void {
     const { lease, isClosed } = connection
     assertInvariant(heardMs >= lease.confirmedMs, 'confirmations arrive in order', heardMs)
+    if (this.#hasLapsed(connection))
+      return this.#drop(
+        connection,
+        'SESSION_UNCONFIRMED',
+        `The session may have expired, because no activity was confirmed within its timeout of ${connection.sessionTimeoutMs} ms`,
+      )
     this.#extend(connection, heardMs)
     if (isClosed || lease.withheld === undefined) return
     if (this.#ports.clock.nowMs > lease.untilMs) this.#hurry(connection)
     else this.#release(connection)
+  }
+
+  #hasLapsed({ lease, sessionTimeoutMs }: Connection): boolean {
+    const acceptedMs = lease.handshakeTerm === this.#term ? lease.handshakeMs : -Infinity
+    return this.#ports.clock.nowMs >= Math.max(lease.confirmedMs, acceptedMs) + sessionTimeoutMs
   }
 
   #release(connection: Connection): void {

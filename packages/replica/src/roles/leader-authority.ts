@@ -349,8 +349,8 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#globals.revalidate(learner, id, timeoutMs)
   }
 
-  sessionTouched(learner: Learner, id: SessionId): void {
-    this.#globals.touched(learner, id)
+  sessionTouched(learner: Learner, id: SessionId, timeoutMs = 0): void {
+    this.#globals.touched(learner, id, timeoutMs)
   }
 
   /** The learner's sessions have until their timeout to reconnect to another server. */

@@ -3,6 +3,7 @@
  *
  * 1. A session has one owner: the connection or learner that it last connected to.
  * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that is not connected to it.
+ * 3. The latest handshake may be one that its client has abandoned, so activity counts for the timeout of its own connection (ADR 66).
  *
  * Compatibility: an Apache ZooKeeper leader refuses a session at once, even if it has been deposed and does not know it yet. It does not
  * know the sessions that its successor created, so their clients lose live sessions. In Quorate a quorum confirms the leader first.
@@ -66,6 +67,10 @@ export class LeaderSessions implements SessionExpiryHost {
       this.#term.confirmLeadership(() => this.#host.refuse(connection, id))
       return
     }
+    // One process has one set of bounds, so here a shorter timeout is what the client has asked for.
+    if (this.#parts.isStandalone && session.owner !== undefined && timeoutMs < session.timeoutMs)
+      this.#sessions.replaceTimeout(session, this.#host.nowMs, timeoutMs)
+    session.timeoutMs = timeoutMs
     const mustWait = this.#moveTo(connection, session, timeoutMs)
     session.needsTakeoverFence = true
     if (!mustWait) return this.#host.welcome(connection, session)
@@ -105,14 +110,14 @@ export class LeaderSessions implements SessionExpiryHost {
 
   /**
    * Compatibility: an Apache leader adopts the timeout that a learner reports with a touch, even from a connection that the session
-   * has left. Quorate keeps the timeout that the client was given last.
+   * has left. Quorate never moves a deadline back, and never counts less than the timeout of the latest handshake.
    */
-  touched(learner: Learner, id: SessionId): void {
+  touched(learner: Learner, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) return
     session.heardAt = learner
     session.reportedAtMs = this.#host.nowMs
-    this.#sessions.touch(session, this.#host.nowMs)
+    this.#sessions.touch(session, this.#host.nowMs, Math.max(timeoutMs, session.latestTimeoutMs))
   }
 
   ticked(): void {
@@ -124,7 +129,7 @@ export class LeaderSessions implements SessionExpiryHost {
   ending(id: SessionId): void {
     const session = this.#sessions.get(id)
     if (session === undefined) return
-    const { timeoutMs, isExpired } = session
+    const { latestTimeoutMs: timeoutMs, isExpired } = session
     const holder = holderOf(session)
     this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired, holder })
   }
@@ -159,10 +164,10 @@ export class LeaderSessions implements SessionExpiryHost {
   #moveTo(owner: object, session: Session, timeoutMs: number): boolean {
     const { tree, pipeline } = this.#parts
     const { nowMs, wallMs } = this.#host
-    session.timeoutMs = timeoutMs
+    session.revalidatedTimeoutMs = owner instanceof ClientConnection ? undefined : timeoutMs
     session.owner = owner
     session.reportedAtMs = nowMs
-    this.#sessions.touch(session, nowMs)
+    this.#sessions.touch(session, nowMs, timeoutMs)
     // The first createSession of an upgraded session may still be in flight, with a shorter timeout.
     const proposedMs = tree.timeoutMsBySession.get(session.id) ?? 0
     if (timeoutMs > proposedMs)
@@ -181,7 +186,8 @@ export class LeaderSessions implements SessionExpiryHost {
     const hasGateway = options.group !== undefined
     if (pausedMs <= options.tickTimeMs || (isStandalone && !hasGateway)) return
     for (const session of this.#sessions.all()) {
-      if (hasGateway || holderOf(session).kind !== 'here') this.#sessions.touch(session, nowMs)
+      if (hasGateway || holderOf(session).kind !== 'here')
+        this.#sessions.touch(session, nowMs, session.latestTimeoutMs)
     }
   }
 }

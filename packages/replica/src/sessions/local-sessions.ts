@@ -42,8 +42,7 @@ export class LocalSessions implements SessionExpiryHost {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): boolean {
     const session = this.#sessions.get(id)
     if (session === undefined) return false
-    session.timeoutMs = timeoutMs
-    this.touch(session)
+    this.#sessions.replaceTimeout(session, this.#host.nowMs, timeoutMs)
     this.#host.welcome(connection, session)
     return true
   }

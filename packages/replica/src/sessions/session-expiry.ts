@@ -31,7 +31,7 @@ export interface SessionExpiryOptions {
 
 /** Logs and counts the expiry of a session. Call it before the session leaves its bucket. */
 export function reportExpiry(host: AuthorityHost, session: Session): void {
-  const { timeoutMs, isLocal, isEndRequested } = session
+  const { latestTimeoutMs: timeoutMs, isLocal, isEndRequested } = session
   const sessionId = formatSessionId(session.id)
   const reason = isEndRequested
     ? 'an administrator has ended it'

@@ -2,8 +2,8 @@
  * The sessions that this server must keep alive, in buckets by expiry time.
  *
  * 1. A session is in exactly one bucket until it is closing, and in none afterwards.
- * 2. A bucket's time is a multiple of the tick and is never earlier than the last touch plus the timeout and `graceMs`. A session
- *    therefore expires at most one tick after both have passed.
+ * 2. A bucket's time is the first multiple of the tick after every touch plus its timeout and `graceMs`. A touch with a shorter timeout
+ *    does not move it back, because the client may rely on the longer one.
  * 3. The exception is the bucket of the sessions that an administrator has asked to end. It is always due, and no touch leaves it.
  *
  * Times are in milliseconds on a monotonic clock.
@@ -25,7 +25,10 @@ export class Session implements SessionHalves {
   readonly id: SessionId
   readonly idHigh: number
   readonly idLow: number
+  /** The timeout that this server has granted, or else the one in the log. */
   timeoutMs: number
+  /** On the leader: the timeout of the latest handshake, if that came through a learner. */
+  revalidatedTimeoutMs: number | undefined
   /** The time of its expiry bucket, or 0 if it is in no bucket. */
   expiresAtMs = 0
   isClosing = false
@@ -49,6 +52,10 @@ export class Session implements SessionHalves {
     this.timeoutMs = timeoutMs
   }
 
+  get latestTimeoutMs(): number {
+    return this.revalidatedTimeoutMs ?? this.timeoutMs
+  }
+
   /** Whether it expires next because an administrator has asked for that. */
   get isEndRequested(): boolean {
     return this.expiresAtMs === overdueMs
@@ -59,6 +66,7 @@ export class Session implements SessionHalves {
     this.expiresAtMs = 0
     this.isClosing = false
     this.isExpired = false
+    this.revalidatedTimeoutMs = undefined
     this.owner = undefined
     this.heardAt = undefined
   }
@@ -101,13 +109,21 @@ export class SessionTracker {
   /** Starts to track an existing `Session` object with its full timeout. */
   adopt(session: Session, nowMs: number): Session {
     this.#sessions.set(session.id, session)
-    this.#enterBucket(session, nowMs)
+    this.#moveToBucket(session, this.#bucketOf(nowMs + session.timeoutMs))
     return session
   }
 
   /** Restarts the session's timeout. A session in no bucket is closing or has ended, and further input does not revive it. */
-  touch(session: Session, nowMs: number): void {
-    if (session.expiresAtMs > 0) this.#enterBucket(session, nowMs)
+  touch(session: Session, nowMs: number, timeoutMs: number = session.timeoutMs): void {
+    if (session.expiresAtMs <= 0) return
+    const expiresAtMs = this.#bucketOf(nowMs + timeoutMs)
+    if (expiresAtMs > session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
+  }
+
+  /** Like {@link touch}, but it replaces a longer timeout at once. No client may still rely on that one. */
+  replaceTimeout(session: Session, nowMs: number, timeoutMs: number): void {
+    session.timeoutMs = timeoutMs
+    if (session.expiresAtMs > 0) this.#moveToBucket(session, this.#bucketOf(nowMs + timeoutMs))
   }
 
   /** Makes a session expire at the next check, whatever its client sends. @returns whether the session is tracked */
@@ -117,10 +133,8 @@ export class SessionTracker {
     return session !== undefined
   }
 
-  #enterBucket(session: Session, nowMs: number): void {
-    const dueMs = nowMs + session.timeoutMs + this.graceMs
-    const expiresAtMs = (Math.floor(dueMs / this.#tickMs) + 1) * this.#tickMs
-    if (expiresAtMs !== session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
+  #bucketOf(dueMs: number): number {
+    return (Math.floor((dueMs + this.graceMs) / this.#tickMs) + 1) * this.#tickMs
   }
 
   #moveToBucket(session: Session, expiresAtMs: number): void {

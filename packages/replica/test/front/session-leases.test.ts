@@ -93,7 +93,8 @@ test('a reconnect is answered only by a leader that a quorum has confirmed', asy
 })
 
 test('the next term repeats an unanswered round, and an old answer counts for nothing', async () => {
-  const { clock, sent, state, leases, write, confirm } = fixture({ isCommitted: false })
+  const { clock, sent, state, leases, write, confirm } = fixture()
+  await clock.advance(4_500)
   write(1)
   await clock.advance(0)
   state.isInTerm = false
@@ -150,3 +151,29 @@ for (const isStandalone of [false, true])
       await clock.advance(500)
       assert.equal(state.code, pingsAgain ? '' : 'CLIENT_OVERDUE')
     })
+
+test('a later leader does not confirm a reconnect that a deposed one may have accepted', async () => {
+  const { clock, sent, state, leases, write, confirm } = fixture({ isCommitted: false })
+  write(1)
+  await clock.advance(0)
+  leases.termEnded()
+  await clock.advance(20)
+  confirm()
+  assert.deepEqual([sent, state.code], [[], 'SESSION_UNCONFIRMED'])
+})
+
+test('a confirmation counts only while the session cannot have expired', async () => {
+  for (const [silentMs, expected] of [
+    [11_999, [[1], '']],
+    [12_000, [[], 'SESSION_UNCONFIRMED']],
+  ] as const) {
+    const { clock, sent, state, ping, confirm } = fixture()
+    await clock.advance(1_000)
+    confirm()
+    await clock.advance(silentMs - 1_000)
+    ping(1)
+    await clock.advance(0)
+    confirm()
+    assert.deepEqual([sent, state.code], expected)
+  }
+})

@@ -121,7 +121,7 @@ export class LearningTerm implements LearnerTerm {
   }
 
   observerTouched(session: SessionId, timeoutMs: number): void {
-    this.#observerTouches.set(session, timeoutMs)
+    this.#observerTouches.set(session, Math.max(timeoutMs, this.#observerTouches.get(session) ?? 0))
   }
 
   // Messages from the leader.

@@ -44,9 +44,9 @@ export class RequestOrigins {
       this.#locationBySession.set(session, { origin })
   }
 
-  /** @param reportedMs the timeout reported by an origin that saw the session, which may since have left that origin */
+  /** The client may have left the origin that reports it, or have abandoned the latest revalidation, so the longer timeout counts. */
   timeoutMsOf(session: SessionId, reportedMs: number): number {
-    return this.#locationBySession?.get(session)?.timeoutMs ?? reportedMs
+    return Math.max(this.#locationBySession?.get(session)?.timeoutMs ?? 0, reportedMs)
   }
 
   /** Forgets the session's location, so that its requests are accepted from any origin. */

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { Capability, encode, OpCode, pathRecord } from '@quorate/protocol'
+import { useClient, world, zk } from '../support/fake-client.ts'
+import { type GrantedSession, typesOf } from '../support/fake-world.ts'
+
+useClient('a:1,b:2,c:3')
+
+const quorate = { timeOut: 12_000, capabilities: Capability.statChecks }
+
+async function leaseOn(session: GrantedSession) {
+  await world.connect(zk, session)
+  const startMs = world.clock.nowMs()
+  const ends: number[] = []
+  const open = (notice = 0) =>
+    zk.sessionLease(() => ends.push(world.clock.nowMs() - startMs), notice)
+  return { ends, open, lease: open() }
+}
+
+describe('a session lease', () => {
+  it('ends two thirds of the timeout after the last answered heartbeat was sent', async () => {
+    const { ends, open, lease } = await leaseOn(quorate)
+    open(0.25)
+    await world.advance(3_500)
+    const pings = await world.sentRequests()
+    assert.deepEqual(typesOf(pings), [OpCode.ping, OpCode.ping, OpCode.ping])
+    for (const { xid } of pings.slice(0, 2)) await world.reply(xid)
+    assert.equal(lease.leftMs, 6_500)
+    await world.advance(60_000)
+    assert.deepEqual([ends, lease.leftMs], [[7_000, 10_000], 0])
+  })
+
+  it('outlasts a silent server and one that does not accept the session', async () => {
+    const { ends, lease } = await leaseOn(quorate)
+    await world.advance(6_100)
+    assert.equal(world.links.length, 3)
+    await world.accept(quorate)
+    assert.ok(lease.leftMs > 7_900)
+    assert.deepEqual(ends, [])
+  })
+
+  it('is extended only by a sync on a server that may have lost its leader', async () => {
+    const { lease } = await leaseOn({ timeOut: 12_000 })
+    await world.advance(500)
+    const read = zk.exists('/a')
+    await world.replyToNext({ err: -101 })
+    await read
+    assert.equal(lease.leftMs, 7_500)
+    await world.advance(500)
+    const [sync] = await world.sentRequests()
+    assert.equal(sync.type, OpCode.sync)
+    await world.reply(sync.xid, { body: encode(pathRecord, { path: '/' }) })
+    assert.equal(lease.leftMs, 8_000)
+  })
+
+  it('shrinks with the timeout', async () => {
+    const { ends } = await leaseOn(quorate)
+    await world.dropConnection(25)
+    await world.accept({ ...quorate, timeOut: 600 })
+    await world.advance(500)
+    assert.deepEqual(ends, [425])
+  })
+
+  it('ends with its session, and leaves no timer', async () => {
+    const { ends } = await leaseOn(quorate)
+    await world.loseSession()
+    await world.advance(0)
+    assert.deepEqual([ends, world.alarmCount], [[100], 0])
+  })
+
+  it('costs no heartbeat after its disposal', async () => {
+    const { ends, lease } = await leaseOn(quorate)
+    lease[Symbol.dispose]()
+    await world.advance(3_900)
+    assert.deepEqual(await world.sentRequests(), [])
+    await world.advance(60_000)
+    assert.deepEqual(ends, [])
+  })
+
+  it('refuses a notice in milliseconds', () => {
+    assert.throws(() => zk.sessionLease(() => {}, 3_000), { code: 'BadArguments' })
+  })
+})

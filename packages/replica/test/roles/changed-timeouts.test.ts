@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type SessionId, sessionPassword } from '@quorate/protocol'
+import { ping } from '../replica-fixture.ts'
+import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+
+function comeBack(server: TestServer, sessionId: SessionId, timeOut: number) {
+  const client = server.client()
+  client.connect({ sessionId, passwd: sessionPassword(sessionId), timeOut })
+  return client
+}
+
+for (const [used, abandoned] of [
+  [1, 2],
+  [0, 1],
+  [1, 0],
+])
+  test(`an abandoned handshake on server ${abandoned} leaves the timeout that server ${used} has granted`, () => {
+    const world = new TestEnsemble()
+    const client = world.servers[used].connectedClient({ timeOut: 30_000 })
+    comeBack(world.servers[abandoned], client.connection.sessionId, 4_000)
+    for (let round = 0; round < 5; round++) {
+      world.advance(1_000, 10)
+      assert.deepEqual([client.isClosed, client.connection.sessionTimeoutMs], [false, 30_000])
+      ping(client)
+      world.ping()
+    }
+  })
+
+for (const at of [0, 2])
+  test(`a shorter timeout on server ${at} applies once the longer one has run out`, () => {
+    const world = new TestEnsemble()
+    const { sessionId } = world.servers[1].connectedClient({ timeOut: 12_000 }).connection
+    const client = comeBack(world.servers[at], sessionId, 4_000)
+    for (let round = 0; round < 10; round++) {
+      world.advance(1_000)
+      ping(client)
+      world.ping()
+    }
+    const isAlive = () => world.servers[0].tree.timeoutMsBySession.has(sessionId)
+    world.advance(1_000, 4)
+    assert.ok(isAlive())
+    world.advance(1_000, 4)
+    assert.ok(!isAlive())
+  })
