@@ -93,9 +93,9 @@ test('a reconnect is answered only by a leader that a quorum has confirmed', asy
 })
 
 test('the next term repeats an unanswered round, and an old answer counts for nothing', async () => {
-  const { clock, sent, state, leases, write, confirm } = fixture()
+  const { clock, sent, state, leases, ping, confirm } = fixture()
   await clock.advance(4_500)
-  write(1)
+  ping(1)
   await clock.advance(0)
   state.isInTerm = false
   leases.termEnded()

@@ -202,7 +202,9 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
     revalidate: (session, timeoutMs) =>
       send((leader) => leader.revalidationAsked(server, session, timeoutMs)),
     reportTouches() {
-      server.learner!.takeTouches((id) => send((leader) => leader.sessionTouched(server, id)))
+      server.learner!.takeTouches((id, timeoutMs) =>
+        send((leader) => leader.sessionTouched(server, id, timeoutMs)),
+      )
       this.revalidate(receiptSession, 0)
     },
   }
@@ -275,7 +277,7 @@ export class TestEnsemble {
     for (const server of this.servers)
       server.learner?.takeTouches((id, timeoutMs) => {
         touches.set(id, timeoutMs)
-        this.leading.leader!.sessionTouched(server, id)
+        this.leading.leader!.sessionTouched(server, id, timeoutMs)
       })
     return touches
   }
