@@ -1,6 +1,8 @@
 /** A server that is silently cut off from the majority, or lags far behind it, lets its clients go in time to keep their sessions. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { ZooKeeper } from '@quorate/client'
+import { Mutex } from '@quorate/recipes'
 import { Prng } from '@quorate/simulator'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
 import { tryCreate } from '../../harness/node-calls.ts'
@@ -95,4 +97,27 @@ export async function runCutOff(
   await network.heal()
   await ensemble.awaitServing()
   return new Map([['acknowledged writes', await clients.finish()]])
+}
+
+/** Cuts off the only server of a mutex's holder. @returns how long before a rival had the lock its holder gave it up */
+export async function cutOffHolder(
+  consensus: Consensus,
+  role: 'follower' | 'leader',
+  mode: Mode = {},
+): Promise<number> {
+  const network = await RelayNetwork.create({ voterCount: 3, observerCount: 0 }, new Prng('cut'))
+  await using ensemble = new RelayedEnsemble(network, consensus, mode)
+  await Promise.all(ensemble.members.map((member) => member.start()))
+  await ensemble.awaitServing()
+  const leader = await ensemble.awaitLeader()
+  const follower = ensemble.members.findLast((member) => member !== leader)!
+  const [server, other] = role === 'leader' ? [leader, follower] : [follower, leader]
+  await using holder = new ZooKeeper(server.address, { timeout: shortestSessionMs })
+  await using rival = new ZooKeeper(other.address)
+  const held = await new Mutex(holder, '/apps/lock').acquire()
+  let lostAtMs = Infinity
+  held.lost.addEventListener('abort', () => (lostAtMs = performance.now()))
+  await ensemble.cutOff(server)
+  await new Mutex(rival, '/apps/lock').acquire()
+  return performance.now() - lostAtMs
 }
