@@ -93,14 +93,14 @@ inline beginLease() {
 #endif
 }
 
-/* LeaderSessions.touched. A closing session is ignored in silence. */
+/* LeaderSessions.touched, which extends by at least this much. A closing session is ignored in silence. */
 inline touchSession() {
   if
   :: !isDeposed && !isExpired ->
 #ifdef WITHOUT_CONNECTION_TIMEOUT
      extendSession(latestTimeout)
 #else
-     extendSession(max(latestTimeout, ownTimeout))
+     extendSession(ownTimeout)
 #endif
   :: else
   fi

@@ -41,7 +41,8 @@ export class FullDiskAuthority extends WritelessAuthority {
     if (this.locals.reattach(connection, id, timeoutMs)) return
     const session = this.#sessions.get(id)
     if (session === undefined) return this.host.refuse(connection, id)
-    session.timeoutMs = timeoutMs
+    // A longer timeout cannot be logged, so it would not outlast the full disk.
+    session.timeoutMs = Math.min(timeoutMs, this.tree.timeoutMsBySession.get(id)!)
     this.host.welcome(connection, session)
   }
 

@@ -70,8 +70,8 @@ export class LeaderSessions implements SessionExpiryHost {
     // One process has one set of bounds, so here a shorter timeout is what the client has asked for.
     if (this.#parts.isStandalone && session.owner !== undefined && timeoutMs < session.timeoutMs)
       this.#sessions.replaceTimeout(session, this.#host.nowMs, timeoutMs)
-    session.timeoutMs = timeoutMs
     const mustWait = this.#moveTo(connection, session, timeoutMs)
+    session.timeoutMs = timeoutMs
     session.needsTakeoverFence = true
     if (!mustWait) return this.#host.welcome(connection, session)
     this.#term.confirmLeadership(() => {
@@ -165,14 +165,18 @@ export class LeaderSessions implements SessionExpiryHost {
     const { tree, pipeline } = this.#parts
     const { nowMs, wallMs } = this.#host
     session.revalidatedTimeoutMs = owner instanceof ClientConnection ? undefined : timeoutMs
+    session.longestTimeoutMs = Math.max(session.longestTimeoutMs, session.timeoutMs, timeoutMs)
     session.owner = owner
     session.reportedAtMs = nowMs
     this.#sessions.touch(session, nowMs, timeoutMs)
-    // The first createSession of an upgraded session may still be in flight, with a shorter timeout.
+    // Another createSession may still be in flight, with any timeout, and the last one counts.
     const proposedMs = tree.timeoutMsBySession.get(session.id) ?? 0
     if (timeoutMs > proposedMs)
-      pipeline.createSession(serverWrite(OpCode.createSession, session, wallMs), timeoutMs)
-    return timeoutMs > proposedMs && !this.#parts.isStandalone
+      pipeline.createSession(
+        serverWrite(OpCode.createSession, session, wallMs),
+        session.longestTimeoutMs,
+      )
+    return timeoutMs > proposedMs
   }
 
   /**

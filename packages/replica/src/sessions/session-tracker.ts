@@ -29,6 +29,8 @@ export class Session implements SessionHalves {
   timeoutMs: number
   /** On the leader: the timeout of the latest handshake, if that came through a learner. */
   revalidatedTimeoutMs: number | undefined
+  /** On the leader: the longest timeout up to the latest handshake, or 0 before one. */
+  longestTimeoutMs = 0
   /** The time of its expiry bucket, or 0 if it is in no bucket. */
   expiresAtMs = 0
   isClosing = false

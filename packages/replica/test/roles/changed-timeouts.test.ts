@@ -43,3 +43,21 @@ for (const at of [0, 2])
     world.advance(1_000, 4)
     assert.ok(!isAlive())
   })
+
+test('the log keeps the longest of two timeouts that are proposed together', () => {
+  const world = new TestEnsemble()
+  const { sessionId } = world.servers[0].connectedClient({ timeOut: 4_000 }).connection
+  world.isCommitting = false
+  for (const [at, timeOut] of [
+    [1, 30_000],
+    [2, 10_000],
+  ]) {
+    world.servers[at]
+      .client()
+      .sendConnect({ sessionId, passwd: sessionPassword(sessionId), timeOut })
+    world.settle()
+  }
+  world.isCommitting = true
+  world.settle()
+  assert.equal(world.servers[0].tree.timeoutMsBySession.get(sessionId), 30_000)
+})
