@@ -73,6 +73,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
+    ['models', 30, 'heavy', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
     ['seeds/regressions', 200, 'light', simulate(...regressions)],
     ['seeds/default', 85, 'light', fresh(rotation, 4, '')],
     ['seeds/short', 125, 'light', fresh(rotation, 7, short)],
@@ -93,6 +94,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/large', 60, 'alone', cases('large', 23_500)],
     ['cases/corrections', 50, 'heavy', cases('corrections', 23_700)],
     ['cases/damage', 90, 'heavy', cases('damage', 23_900)],
+    ['cases/locks', 90, 'heavy', cases('locks', 24_100)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

@@ -1,8 +1,12 @@
 /** Schedules in which a server must not simply resume a held connection. Random faults rarely produce them. */
+import assert from 'node:assert/strict'
+import { ErrorCode } from '@quorate/protocol'
 import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
+import { disconnect } from '../../src/faults/withhold.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
 import { usPerMs } from '../../src/world.ts'
+import { bareConnection } from './bare-connection.ts'
 import {
   block,
   elapsed,
@@ -16,6 +20,8 @@ import {
   unblock,
 } from './scenario.ts'
 import { clientOfFollower, clientOfLeader, type Mover, sync, write } from './scripted-client.ts'
+
+const read = { type: 'exists', path: '/', watch: false } as const
 
 export const holdScenarios = {
   /** A follower misses the end of a term. Meanwhile its client moves and syncs, and concludes that its write has failed. */
@@ -44,9 +50,72 @@ export const holdScenarios = {
     yield () => leader.transferLeadership(other)
     yield () => other.epoch > epoch
     near.fail('the connection was reset')
-    yield () => client.ask({ type: 'exists', path: '/', watch: false }) !== undefined
+    yield () => client.ask(read) !== undefined
     for (const it of [leader, other]) join(targets, server, it)
     yield () => near.peer!.isOver
+  },
+
+  /** A follower sees its client's session move. A delayed write reaches it under the next leader. */
+  *'move-seen-by-follower'(targets, leader) {
+    yield* moveBeforeElection(yield* clientOfFollower(targets, leader), leader)
+  },
+
+  /** The same, but the client leaves the leader. */
+  *'move-seen-by-leader'(targets, leader) {
+    const mover = yield* clientOfLeader(targets, leader)
+    yield* moveBeforeElection(mover, mover.server)
+  },
+
+  /** A client moves, and syncs only after its new connection has been resumed. Its old server misses that whole term. */
+  *'sync-after-resume'(targets, leader) {
+    const { client, near, server, other } = yield* clientOfFollower(targets, leader)
+    for (const it of [leader, other]) separate(targets, server, it)
+    client.ask(write)
+    yield () => near.queuedBytes === 0
+    near.fail('the connection was reset')
+    yield () => client.ask(read) !== undefined
+    yield* handOver({ from: leader, to: other })
+    client.ask(sync)
+    yield () => client.isIdle
+    yield* handOver({ from: other, to: leader })
+    for (const it of [leader, other]) join(targets, server, it)
+    yield () => server.epoch === leader.epoch
+  },
+
+  /** Both connections of a session resume. The abandoned one claims it first, and receives a write after the other's sync. */
+  *'abandoned-connection-claims'(targets, leader) {
+    const { client, near, server, other } = yield* clientOfFollower(targets, leader)
+    for (const it of [leader, other]) separate(targets, server, it)
+    client.ask(sync)
+    yield elapsed(targets, 20)
+    near.peer!.stall(1_500 * usPerMs)
+    client.ask(write)
+    yield elapsed(targets, 20)
+    near.fail('the connection was reset')
+    yield () => client.ask(read) !== undefined
+    yield* handOver({ from: leader, to: other })
+    for (const it of [leader, other]) join(targets, server, it)
+    yield () => server.role === 'following' && server.epoch === other.epoch
+    yield elapsed(targets, 50)
+    client.ask(sync)
+    yield () => near.peer!.isOver
+  },
+
+  /** A process takes a session over, and reuses the xid of a write that is still uncommitted. It must get its own result. */
+  *'takeover-reuses-xid'(targets, leader) {
+    const [server, other] = othersOf(targets, leader)
+    const first = yield* bareConnection(targets, server)
+    const servers = [leader, server, other]
+    for (const { disk } of servers) disk.conditions.syncMostUs = 300 * usPerMs
+    // Some clients start at 0, the only xid that the checkers allow to repeat.
+    first.send(0, { type: 'delete', path: '/missing', version: -1 })
+    yield elapsed(targets, 5)
+    const second = yield* bareConnection(targets, other, first.session)
+    second.send(0, { type: 'delete', path: '/zookeeper', version: -1 })
+    for (const { disk } of servers) disk.conditions.syncMostUs = calmDisk.syncMostUs
+    yield () => second.errors.length > 0
+    assert.notEqual(second.errors[0], ErrorCode.NoNode, "the reply is the previous owner's")
+    second.send(1, { type: 'closeSession' })
   },
 
   /** A follower with a watching client is cut off, and is sent a snapshot when it returns. */
@@ -99,6 +168,21 @@ export const holdScenarios = {
     yield* replace(targets, server)
     yield () => server.role !== undefined
   },
+
+  /** A leader is elected again and applies its tail, but is partitioned before it can commit it. The tail is then truncated. */
+  *'tail-applied-while-held'(targets, leader) {
+    const { server, other } = yield* leaderWithTail(targets, leader)
+    const { loggedZxid } = server
+    separate(targets, leader, other)
+    yield () => server.role === undefined
+    join(targets, server, other)
+    yield () => server.lastZxid >= loggedZxid
+    disconnect(targets, other, server.host.name)
+    separate(targets, server, other)
+    join(targets, leader, other)
+    yield* replace(targets, server)
+    yield () => server.role === 'following'
+  },
 } satisfies Record<string, Script>
 
 export type HoldScenario = keyof typeof holdScenarios
@@ -124,6 +208,23 @@ export function playHoldScenario(name: HoldScenario, options: PlayOptions): Play
   const livenessBoundMs = localSessionsEnabled ? 10_000 : 2_000
   const light = { clientCount: 2, loadPerSecond: 50, livenessBoundMs }
   return play({ ...light, createMember, ...options }, holdScenarios[name])
+}
+
+function* handOver({ from, to }: Record<'from' | 'to', EnsembleServer>): Generator<() => boolean> {
+  yield () => from.transferLeadership(to)
+  yield () => to.role === 'leading' && from.role === 'following'
+}
+
+/** The client leaves a delayed write behind and syncs on another server, which then becomes the leader. */
+function* moveBeforeElection(mover: Mover, leader: EnsembleServer): Generator<() => boolean> {
+  const { client, near, other } = mover
+  near.peer!.stall(1_000 * usPerMs)
+  client.ask(write)
+  near.fail('the connection was reset')
+  yield () => client.ask(sync) !== undefined
+  yield () => client.isIdle
+  yield* handOver({ from: leader, to: other })
+  yield () => near.peer!.isOver
 }
 
 /** Makes a client's server the leader, which then logs a write that reaches no other server. */

@@ -2,6 +2,8 @@
 import type { PlantedFault, SourceEdit } from '../planted-fault.ts'
 
 const hold = 'replica/src/hold/connection-hold.ts'
+const leader = 'replica/src/roles/leader-authority.ts'
+const learner = 'replica/src/roles/learner-authority.ts'
 const termHost = 'replica/src/composition/term-host.ts'
 
 /** Lets `flush(true)` write to a held connection. */
@@ -50,6 +52,20 @@ export const holdFaults: readonly PlantedFault[] = [
         planted: `    if (this.#service === undefined) return
     for (const it of this.#service.connections()) if (it.hasOnlyEvents) it.flush(true)
 `,
+      },
+    ],
+  },
+  {
+    name: 'truncated-write-answered',
+    explanation: 'A held connection keeps the reply to a write that is truncated, and sends it.',
+    scenario: 'tail-applied-while-held',
+    edits: [
+      forcedFlush,
+      {
+        file: termHost,
+        original: '  historyChanges(): void {',
+        planted: `  historyChanges(): void {
+    for (const it of this.#service?.connections() ?? []) it.flush(true)`,
       },
     ],
   },
@@ -129,18 +145,75 @@ export const holdFaults: readonly PlantedFault[] = [
     edits: [{ file: hold, original: 'if (connection.isSuperseded)', planted: 'if (false)' }],
   },
   {
+    name: 'learner-overlooks-move',
+    explanation: 'A learner resumes a connection although it has applied the fence of a later one.',
+    scenario: 'move-seen-by-follower',
+    edits: [{ file: learner, original: ' else this.#host.otherTxnApplied(bytes)', planted: '' }],
+  },
+  {
+    name: 'leader-overlooks-move',
+    explanation:
+      'A former leader resumes a connection although it has given the session to another server.',
+    scenario: 'move-seen-by-leader',
+    edits: [{ file: leader, original: 'isSuperseded = true', planted: 'isSuperseded = false' }],
+  },
+  {
+    name: 'resumed-without-fence',
+    explanation:
+      'The first `sync` of a resumed connection leaves no transaction, so the previous server resends its writes.',
+    scenario: 'sync-after-resume',
+    edits: [
+      {
+        file: hold,
+        original: 'connection.flow.resume()',
+        planted: 'connection.flow.resume()\n    connection.session.needsTakeoverFence = false',
+      },
+    ],
+  },
+  {
+    name: 'failed-fence-ignored',
+    explanation:
+      'A server answers a `sync` although an earlier connection has claimed the session and can still write.',
+    scenario: 'abandoned-connection-claims',
+    edits: [
+      {
+        file: learner,
+        original: 'if (this.#tree.result.isMoved) this.#dropMoved(connection)',
+        planted: '',
+      },
+      {
+        file: leader,
+        original: '!this.#barriers.fenceTakeover(request)',
+        planted: '!this.#barriers.fenceTakeover(request) && false',
+      },
+    ],
+  },
+  {
+    name: 'takeover-without-fence',
+    explanation:
+      'A learner gives the new owner of a session the result of the previous owner’s write.',
+    scenario: 'takeover-reuses-xid',
+    edits: [
+      {
+        file: learner,
+        original: 'if (session.needsTakeoverFence) this.#fenceTakeover(request)',
+        planted: '',
+      },
+    ],
+  },
+  {
     name: 'sync-hides-move',
     explanation:
       'The first `sync` after a reconnection leaves no transaction, so the previous server resumes its connection and resends its writes.',
     scenario: 'move-in-missed-term',
     edits: [
       {
-        file: 'replica/src/roles/learner-authority.ts',
+        file: learner,
         original: 'if (request.session.needsTakeoverFence && this.#options.group === undefined)',
         planted: 'if (false)',
       },
       {
-        file: 'replica/src/roles/leader-authority.ts',
+        file: leader,
         original: `this.#fenceTakeover(request)
     if (type === OpCode.sync)`,
         planted: `if (type !== OpCode.sync) this.#fenceTakeover(request)
@@ -155,7 +228,7 @@ export const holdFaults: readonly PlantedFault[] = [
     scenario: 'delayed-write-after-move',
     edits: [
       {
-        file: 'replica/src/roles/learner-authority.ts',
+        file: learner,
         original: '      session.resetTracking()\n',
         planted: `      session.resetTracking()
       this.#term.revalidate(session.id, session.timeoutMs)
