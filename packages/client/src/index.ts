@@ -35,6 +35,7 @@ export type {
   WatchOptions,
   WatchStreamOptions,
 } from './options.ts'
+export type { AuthSource } from './auth/credential.ts'
 export { digestMd5, type DigestMd5Options } from './auth/digest-md5.ts'
 export type {
   AsyncSaslExchange,

@@ -9,9 +9,9 @@ import {
   openAcl,
   type SessionId,
   type Stat,
-  utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
+import type { AuthSource } from './auth/credential.ts'
 import type { CallOptions } from './calls/call.ts'
 import { Caller, callerByClient } from './calls/caller.ts'
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
@@ -515,16 +515,13 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
 
   /**
    * Adds credentials to the session, for example `addAuth('digest', 'user:password')`. The client sends them again on every later
-   * connection.
-   * @throws ZooKeeperError `AuthFailed` if the server does not know the scheme or rejects the credentials
+   * connection, and uses no connection on which they are refused. If `auth` is a function, it is called for each connection. If that
+   * function is asynchronous, await this call before making calls that need the identity.
+   * @throws ZooKeeperError `AuthFailed` if the server does not know the scheme or rejects the credentials, or if the function throws or
+   *   takes more than a third of the session timeout
    */
-  async addAuth(
-    scheme: string,
-    auth: string | Uint8Array | null,
-    options: CallOptions = {},
-  ): Promise<void> {
-    const bytes = typeof auth === 'string' ? utf8Encode(auth) : auth
-    await this.#caller.authenticate(scheme, bytes, options)
+  async addAuth(scheme: string, auth: AuthSource, options: CallOptions = {}): Promise<void> {
+    await this.#caller.authenticate(scheme, auth, options)
   }
 
   /**
@@ -684,8 +681,8 @@ export interface ZooKeeperEvents {
   /** A new session has replaced an expired one, and `onExpired` has finished. */
   readonly renewed: SessionRenewal
   /**
-   * The client reached no server in its first 2 seconds. The event is emitted once, with the last failure, and the client keeps trying. On
-   * Node.js it becomes a process warning if it has no listener.
+   * The client reached no server in its first 2 seconds (`ConnectionLoss`), or cannot log in again (`AuthFailed`, `ThrottledOp`). Each
+   * problem is emitted once, and the client keeps trying. On Node.js the event becomes a process warning if it has no listener.
    */
   readonly unreachable: ZooKeeperError
 }

@@ -1,19 +1,22 @@
-/** The credentials of a session. They are sent again on each of its connections. */
-import { authPacket, bytesEqual, encode, OpCode } from '@quorate/protocol'
+/**
+ * The credentials of a session. They are sent again on each of its connections.
+ *
+ * 1. A credential whose `addAuth` call fails is dropped.
+ * 2. An accepted credential is dropped only for a newer one of the same owner that a server has accepted too.
+ */
+import { OpCode } from '@quorate/protocol'
 import { Call, type CallOptions, type PendingCalls } from '../calls/call.ts'
-import type { Connection, Credential } from '../connection/connection.ts'
+import type { Connection } from '../connection/connection.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { headerOnly } from '../calls/operations.ts'
-import { kindOf } from '../codecs/value-kind.ts'
-import { ZooKeeperError, type ZooKeeperErrorCode } from '../zookeeper-error.ts'
-
-/** The arguments of `addAuth`. */
-export interface Claim {
-  readonly scheme: string
-  readonly auth: Uint8Array | null
-}
+import type { Clock } from '../world.ts'
+import type { ZooKeeperErrorCode } from '../zookeeper-error.ts'
+import { type Claim, Credential, sourceTimeout } from './credential.ts'
 
 export interface CredentialsOptions {
+  readonly clock: Clock
+  /** How long `addAuth` waits for the result of a function. */
+  readonly loadMs: number
   readonly deadlines: Deadlines
   /** The maximum size of a request, in bytes. */
   readonly bytesMax: number
@@ -36,6 +39,23 @@ export class Credentials {
     return this.#claimed.filter(({ call }) => call.isSettled)
   }
 
+  /** What a new connection must present. A credential that has failed gives way to a newer one of the same owner. */
+  get required(): readonly Credential[] {
+    return [...new Set(this.accepted.map((it) => (it.hasFailed && this.successorOf(it)) || it))]
+  }
+
+  successorOf(credential: Credential): Credential | undefined {
+    const newest = this.#claimed.findLast((other) => other.hasOwnerOf(credential))
+    return newest === credential || !this.#claimed.includes(credential) ? undefined : newest
+  }
+
+  /** A server has accepted everything that was {@link required}. Drops the credentials that were replaced. */
+  loggedIn(): void {
+    this.#claimed = this.#claimed.filter(
+      (it) => !(it.hasFailed && this.successorOf(it)?.call.isSettled),
+    )
+  }
+
   /**
    * Adds a credential.
    * @param claimed sends the credential or starts to connect. It may fail the call instead.
@@ -45,21 +65,28 @@ export class Credentials {
     options: CallOptions,
     claimed: (credential: Credential) => void,
   ): Promise<void> {
-    const { deadlines, bytesMax, pending, whyLate } = this.#options
+    const { clock, loadMs, deadlines, bytesMax, pending, whyLate } = this.#options
     return new Promise<void>((resolve, reject) => {
-      // Credentials are sent first on every connection, so one that cannot be sent, or that ends the connection, must never be kept.
-      const packet = packetOf(claim, bytesMax)
       const operation = { ...headerOnly('auth', OpCode.auth), isWrite: false }
       const call = new Call(operation, () => resolve(), reject, pending)
       call.limit(deadlines, options, whyLate)
-      const credential = { packet, call }
-      claimed(credential)
       if (call.isSettled) return
+      const credential = new Credential(claim, call, bytesMax)
       this.#claimed = [...this.#claimed, credential]
       // Drop a credential that was rejected or abandoned. If it was accepted, drop its earlier duplicate.
       call.onSettled((error) =>
-        this.drop(error === undefined ? this.#predecessorOf(credential) : credential),
+        this.#drop(error === undefined ? this.#predecessorOf(credential) : credential),
       )
+      credential.load({
+        isWaiting: () => !call.isSettled,
+        loaded: () => claimed(credential),
+        failed: (error) => call.failWith(error),
+      })
+      if (call.isSettled || credential.packet !== undefined) return
+      const alarm = clock.wakeAfter(loadMs, () => {
+        if (credential.packet === undefined) call.failWith(sourceTimeout('auth'))
+      })
+      call.onSettled(() => alarm.cancel())
     })
   }
 
@@ -68,15 +95,14 @@ export class Credentials {
   }
 
   /** Removes a credential, so that it is not sent again. */
-  drop(credential: Credential | undefined): void {
+  #drop(credential: Credential | undefined): void {
     this.#claimed = this.#claimed.filter((other) => other !== credential)
   }
 
   /** A duplicate that still awaits its reply must stay, or nothing would settle its call after a lost connection. */
   #predecessorOf(credential: Credential): Credential | undefined {
     return this.#claimed.find(
-      (other) =>
-        other !== credential && other.call.isSettled && bytesEqual(other.packet, credential.packet),
+      (other) => other !== credential && other.call.isSettled && credential.covers(other),
     )
   }
 
@@ -85,30 +111,3 @@ export class Credentials {
     for (const { call } of this.#claimed) call.fail(code, cause)
   }
 }
-
-/** @throws ZooKeeperError BadArguments for an invalid scheme or credential; RequestTooLarge */
-function packetOf({ scheme, auth }: Claim, bytesMax: number): Uint8Array {
-  if (typeof scheme !== 'string' || scheme === '')
-    throw refused(
-      `the scheme must be a name such as 'digest', but is ${scheme === '' ? 'empty' : kindOf(scheme)}.`,
-    )
-  if (auth !== null && !(auth instanceof Uint8Array))
-    throw refused(
-      `the credential must be a string, a Uint8Array or null, but is ${kindOf(auth)}. Check for an unset environment variable.`,
-    )
-  const packet = encode(authPacket, { type: 0, scheme, auth })
-  const length = packet.length + headerBytes
-  if (length <= bytesMax) return packet
-  const cause = new Error(`the request has ${length} bytes, and the limit is ${bytesMax}`)
-  throw new ZooKeeperError('RequestTooLarge', { op: 'auth', cause })
-}
-
-function refused(why: string): ZooKeeperError {
-  return new ZooKeeperError('BadArguments', {
-    op: 'auth',
-    message: `Invalid arguments for addAuth: ${why}`,
-  })
-}
-
-/** The size of a request's xid and type. */
-const headerBytes = 8

@@ -25,6 +25,8 @@ export type SaslMechanism = () => SaslExchange
 /** The client's side of a SASL exchange whose steps may wait, for example for a Kerberos KDC. */
 export interface AsyncSaslExchange {
   readonly isAsync: true
+  /** Whether the mechanism proves a password. If so, every reply must have a token, and a refusal advises to check the password. */
+  readonly usesPassword?: boolean
   /** Returns the first token. */
   start(): Promise<Uint8Array>
   /**
@@ -52,6 +54,7 @@ export class Authentication {
   readonly #listener: SaslListener
   #hasChallenge = false
   #hasEnded = false
+  #isStepPending = false
 
   constructor(
     connection: Connection,
@@ -61,6 +64,10 @@ export class Authentication {
     this.#connection = connection
     this.#exchange = exchange
     this.#listener = listener
+  }
+
+  get isWaitingForMechanism(): boolean {
+    return this.#isStepPending
   }
 
   start(): void {
@@ -76,6 +83,7 @@ export class Authentication {
   }
 
   #step(next: () => ReturnType<AsyncSaslExchange['answer']>): void {
+    this.#isStepPending = true
     let result: ReturnType<typeof next>
     try {
       result = next()
@@ -91,6 +99,7 @@ export class Authentication {
   }
 
   #proceed(token: Uint8Array | undefined): void {
+    this.#isStepPending = false
     if (this.#hasEnded) return
     if (token === undefined) {
       this.cancel()
@@ -106,7 +115,7 @@ export class Authentication {
   }
 
   #challengeOf(token: unknown): Uint8Array {
-    const mayBeNull = this.#hasChallenge && isAsync(this.#exchange)
+    const mayBeNull = this.#hasChallenge && !usesPassword(this.#exchange)
     this.#hasChallenge = true
     if (token instanceof Uint8Array) return token
     if (mayBeNull) return noBytes
@@ -128,6 +137,10 @@ function isAsync(exchange: SaslExchange | AsyncSaslExchange): exchange is AsyncS
   return 'isAsync' in exchange
 }
 
+function usesPassword(exchange: SaslExchange | AsyncSaslExchange): boolean {
+  return !isAsync(exchange) || exchange.usesPassword === true
+}
+
 function tokenRequest(token: Uint8Array): Operation<unknown> {
   return {
     name: 'sasl',
@@ -144,9 +157,9 @@ function isRefusal({ code }: ZooKeeperError): boolean {
 }
 
 function rejection(cause: Error, exchange: SaslExchange | AsyncSaslExchange): ZooKeeperError {
-  const remedy = isAsync(exchange)
-    ? "The server's log gives the reason."
-    : 'Check the user name and the password.'
+  const remedy = usesPassword(exchange)
+    ? 'Check the user name and the password.'
+    : "The server's log gives the reason."
   const message = `The server rejected the SASL credentials. ${remedy}`
   return new ZooKeeperError('AuthFailed', { op: 'sasl', message, cause })
 }

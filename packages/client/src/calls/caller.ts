@@ -1,5 +1,6 @@
 /** Submits the calls of one client or chroot view to the shared session, with its chroot and defaults, until it is closed. */
 import { type Acl, type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
+import type { AuthSource } from '../auth/credential.ts'
 import type { CallOptions, Operation } from './call.ts'
 import type { Chroot } from '../nodes/chroot.ts'
 import * as operations from './operations.ts'
@@ -99,7 +100,7 @@ export class Caller {
   }
 
   /** Adds a credential to the session, for this connection and all later ones. */
-  async authenticate(scheme: string, auth: Uint8Array | null, options: CallOptions): Promise<void> {
+  async authenticate(scheme: string, auth: AuthSource, options: CallOptions): Promise<void> {
     this.#requireOpen()
     await this.shared.session.authenticate(scheme, auth, this.limited(options))
   }

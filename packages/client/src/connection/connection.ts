@@ -26,6 +26,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
+import type { Credential } from '../auth/credential.ts'
 import { Call } from '../calls/call.ts'
 import type { FrameSink } from './frame-decoder.ts'
 import { PushedPages } from './pushed-pages.ts'
@@ -34,14 +35,6 @@ import type { WantedWatches } from '../watches/watch-intent.ts'
 import { type WatchExchange, WatchMultiplexer } from '../watches/watch-multiplexer.ts'
 import type { Link, World } from '../world.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
-
-/** A credential that the session sends on each connection. */
-export interface Credential {
-  /** The AuthPacket. */
-  readonly packet: Uint8Array
-  /** The `addAuth` call. The first reply settles it. */
-  readonly call: Call
-}
 
 export interface ConnectionListener {
   /** A watch fired. Servers before 3.9 send no zxid. */
@@ -52,8 +45,8 @@ export interface ConnectionListener {
   confirmed(sentAtMs: number): void
   /** A write that had to wait may be sent now. */
   capacityFreed(): void
-  /** The server has rejected this credential, and will close the connection. */
-  refused(credential: Credential): void
+  /** The server has replied to a credential. After an error, it will close the connection. */
+  credentialAnswered(credential: Credential, error: ZooKeeperError | undefined): void
   /** The server wants the session to continue on another server. */
   askedToMove(notice: MoveNotice): void
   /** The server violated the protocol, so the connection is unusable. */
@@ -319,12 +312,13 @@ export class Connection implements FrameSink {
     this.#pingTimesMs.push(this.#world.clock.nowMs())
   }
 
-  /** Sends the credential, unless this connection has already carried it. */
+  /** Sends the credential, unless this connection has already carried it or its secret is not known yet. */
   sendAuth(credential: Credential): void {
-    if (this.#credentialsSent.has(credential)) return
+    const { packet } = credential
+    if (packet === undefined || this.#credentialsSent.has(credential)) return
     this.#credentialsSent.add(credential)
     this.#credentialsInFlight.push(credential)
-    this.#frame(Xid.auth, OpCode.auth, (writer) => writer.writeBytes(credential.packet))
+    this.#frame(Xid.auth, OpCode.auth, (writer) => writer.writeBytes(packet))
   }
 
   /** Servers before 3.6 do not know `setWatches2`, so it is used only if there are persistent watches. */
@@ -463,11 +457,10 @@ export class Connection implements FrameSink {
     const credential = this.#credentialsInFlight.shift()
     if (credential === undefined)
       throw new Error('the server replied to an addAuth that was never sent')
-    if (err === 0) credential.call.succeed(undefined)
-    else {
-      this.#listener.refused(credential)
-      credential.call.failWith(new ZooKeeperError(errorCodeOf(err), { op: 'auth' }))
-    }
+    const error = err === 0 ? undefined : new ZooKeeperError(errorCodeOf(err), { op: 'auth' })
+    if (error === undefined) credential.call.succeed(undefined)
+    else credential.call.failWith(error)
+    this.#listener.credentialAnswered(credential, error)
   }
 
   /** Appends a request to the current batch, and returns the frame's length without the length field. */

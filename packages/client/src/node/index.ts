@@ -9,7 +9,7 @@ import {
   ZooKeeper as PlainZooKeeper,
   type ZooKeeperOptions as PlainOptions,
 } from '../index.ts'
-import type { AsyncSaslMechanism, SaslMechanism } from '../auth/sasl.ts'
+import type { AsyncSaslMechanism, SaslExchange, SaslMechanism } from '../auth/sasl.ts'
 import { kindOf } from '../codecs/value-kind.ts'
 import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -30,9 +30,16 @@ export interface SaslCredentials {
   readonly password: string
 }
 
+/** Like {@link SaslCredentials}, with a function that returns the current password. The client calls it once per connection. */
+export interface RotatingSaslCredentials {
+  readonly username: string
+  readonly password: () => string | PromiseLike<string>
+}
+
 /** Credentials for DIGEST-MD5, the settings of a Kerberos login, or a mechanism. */
 export type SaslOption =
   | SaslCredentials
+  | RotatingSaslCredentials
   | { readonly kerberos: KerberosOptions }
   | SaslMechanism
   | AsyncSaslMechanism
@@ -80,13 +87,34 @@ export function saslMechanism(sasl: SaslOption): SaslMechanism | AsyncSaslMechan
   if (typeof sasl === 'function') return sasl
   if (typeof sasl === 'object' && sasl !== null && 'kerberos' in sasl)
     return kerberos(sasl.kerberos)
-  for (const name of ['username', 'password'] as const)
-    if (typeof sasl?.[name] !== 'string')
-      throw new ZooKeeperError('BadArguments', {
-        message: `The option sasl.${name} must be a string, but is ${kindOf(sasl?.[name])}. Check for an unset environment variable.`,
-      })
+  const username = checkedText('username', sasl?.username)
+  const { password } = sasl
+  if (typeof password !== 'function') return passwordMechanism(username, password)
+  return () => {
+    let exchange: SaslExchange
+    return {
+      isAsync: true,
+      usesPassword: true,
+      async start() {
+        exchange = passwordMechanism(username, await password())()
+        return new Uint8Array(0)
+      },
+      answer: (challenge: Uint8Array) => exchange.answer(challenge),
+    }
+  }
+}
+
+function checkedText(name: keyof SaslCredentials, value: unknown): string {
+  if (typeof value === 'string') return value
+  throw new ZooKeeperError('BadArguments', {
+    message: `The option sasl.${name} must be a string, but is ${kindOf(value)}. Check for an unset environment variable.`,
+  })
+}
+
+function passwordMechanism(username: string, password: unknown): SaslMechanism {
   return digestMd5({
-    ...sasl,
+    username,
+    password: checkedText('password', password),
     md5: (bytes) => new Uint8Array(createHash('md5').update(bytes).digest()),
     nonce: () => randomBytes(24).toString('hex'),
   })

@@ -1,12 +1,14 @@
 /**
  * One dial of a server: the socket, the handshake, and the connection that results from them.
  *
- * 1. The socket carries the connect request, then the SASL exchange, and only then is the connection reported as established.
+ * 1. The socket carries the connect request, then the login, and only then is the connection reported as established.
  * 2. An error thrown while handling input ends the dial, never the process.
  * 3. After {@link Dial.close}, or after it has reported `closed`, a dial reports no further frame.
+ * 4. A handshake confirms the session only once the login has succeeded.
  */
 import type { ConnectResponse, MoveNotice } from '@quorate/protocol'
-import { Authentication } from '../auth/sasl.ts'
+import type { Credentials } from '../auth/credentials.ts'
+import { Login } from '../auth/login.ts'
 import type { Call } from '../calls/call.ts'
 import {
   readConnectResponse,
@@ -30,23 +32,23 @@ export interface DialParts {
   readonly world: World
   readonly watches: WatchSource
   readonly claim: SessionClaim
+  readonly credentials: Credentials
   readonly times: SessionTimes
   readonly trace: SessionTrace
   readonly lossRecorder: LossRecorder
 }
 
 export interface DialListener extends Pick<ConnectionListener, 'notified' | 'answered'> {
-  /** The server has accepted the session. SASL follows. */
+  /** The server has accepted the session. The login follows. */
   granted?(dial: Dial): void
   established?(connection: Connection): void
   /** The server reported that the session does not exist. The dial is closed, and `closed` does not follow. */
   sessionRefused?(refusal: Refusal): void
   /** `closed` follows. */
-  saslFailed?(error: ZooKeeperError): void
+  loginFailed?(error: ZooKeeperError): void
   /** The established connection has answered a request. */
   confirmed?(): void
   capacityFreed?: ConnectionListener['capacityFreed']
-  refused?: ConnectionListener['refused']
   /** All complete frames of a chunk of input have been handled. */
   inputHandled(): void
   /** @param unanswered the calls in flight, if the connection was established */
@@ -65,7 +67,7 @@ export class Dial {
   readonly #decoder: FrameDecoder
   #stage: 'opening' | 'connecting' | 'authenticating' | 'established' | 'closed' = 'opening'
   #connection: Connection | undefined
-  #authentication: Authentication | undefined
+  #login: Login | undefined
   #timeoutMs = 0
 
   constructor(parts: DialParts, server: ServerAddress, listener: DialListener) {
@@ -125,6 +127,12 @@ export class Dial {
     this.#fail(new Error(`${describeServer(this.server)} ${why}`))
   }
 
+  /** Ends a dial that has not been established in time, and reports `closed`. */
+  timeOut(): void {
+    this.#login?.timeOut()
+    this.leave('did not accept the session in time')
+  }
+
   #fail(cause: unknown): void {
     if (this.isClosed) return
     this.#link.close()
@@ -140,7 +148,7 @@ export class Dial {
   #end(): readonly Call[] {
     const wasEstablished = this.isEstablished
     this.#stage = 'closed'
-    this.#authentication?.cancel()
+    this.#login?.cancel()
     const unanswered = this.#connection?.abandon() ?? []
     return wasEstablished ? unanswered : []
   }
@@ -179,7 +187,7 @@ export class Dial {
   }
 
   #responded(response: ConnectResponse): void {
-    const { claim, lossRecorder, options, times, world } = this.#parts
+    const { claim, credentials, lossRecorder, options, times, world } = this.#parts
     if (response.timeOut <= 0) {
       // A read-only server does not know sessions created after it lost the quorum, so its refusal does not prove that the session expired.
       if (claim.resumable === undefined || response.readOnly)
@@ -188,32 +196,36 @@ export class Dial {
       this.listener.sessionRefused?.({ server: this.server, refusal: response.refusal })
       return
     }
+    // Otherwise a client that cannot log in would keep its session, and its ephemeral nodes, for as long as it retries.
+    if (claim.resumable === undefined || !claim.awaitsLogin)
+      times.lastHeardAtMs = world.clock.nowMs()
     claim.granted(response)
     lossRecorder.held()
+    // A shorter timeout replaces the leases at once. Any other extends them only after the login.
+    const leasedAtMs = response.timeOut < times.timeoutMs ? this.sinceMs : -Infinity
     times.timeoutMs = response.timeOut
-    times.lastHeardAtMs = world.clock.nowMs()
     this.#timeoutMs = response.timeOut
-    this.#confirmed(this.sinceMs)
-    if (!claim.isReadOnly) times.leases.granted(response.timeOut, this.sinceMs)
+    if (!claim.isReadOnly) times.leases.granted(response.timeOut, leasedAtMs)
     const connection = this.#connect(response)
     this.#connection = connection
     this.#stage = 'authenticating'
     this.listener.granted?.(this)
-    if (options.sasl === undefined) {
-      this.#established(connection)
-      return
-    }
-    this.#authentication = new Authentication(connection, options.sasl(this.server), {
-      authenticated: () => this.#established(connection),
-      refused: (error) => {
-        this.listener.saslFailed?.(error)
+    this.#login = new Login(connection, credentials, {
+      succeeded: () => this.#established(connection),
+      failed: (error, hasAlternative) => {
+        if (!hasAlternative) this.listener.loginFailed?.(error)
         this.#fail(error)
       },
     })
-    this.#authentication.start()
+    this.#login.start(options.sasl?.(this.server))
   }
 
   #established(connection: Connection): void {
+    const { claim, times, world } = this.#parts
+    claim.awaitsLogin = false
+    times.lastHeardAtMs = world.clock.nowMs()
+    this.#confirmed(this.sinceMs)
+    this.#extendLeases(this.sinceMs)
     this.#stage = 'established'
     this.#parts.trace.connectionChanged('connected', this.server)
     this.listener.established?.(connection)
@@ -232,17 +244,21 @@ export class Dial {
     }
     return new Connection(this.#link, world, start.xids, options, {
       notified: (event, zxid) => this.listener.notified(event, zxid),
-      answered: (zxid) => this.listener.answered(zxid),
+      answered: (zxid) => {
+        // The watches have yet to be restored from the zxid that the previous connection reached.
+        if (this.isEstablished) this.listener.answered(zxid)
+      },
       confirmed: (sentAtMs) => {
+        if (!this.isEstablished) return
         this.#confirmed(sentAtMs)
         if (this.#connection?.hasLeases || times.leases.isEmpty) this.#extendLeases(sentAtMs)
-        if (this.isEstablished) this.listener.confirmed?.()
+        this.listener.confirmed?.()
       },
       capacityFreed: () => this.listener.capacityFreed?.(),
-      refused: (credential) => {
-        this.listener.refused?.(credential)
+      credentialAnswered: (credential, error) => {
+        if (!this.isEstablished) return this.#login?.answered(credential, error)
         // The server closes the connection next, so any further request on it would be lost.
-        this.leave('rejected a credential')
+        if (error !== undefined) this.leave('rejected a credential')
       },
       askedToMove: (notice) => this.requestMove(notice),
       broke: (cause) => this.#fail(cause),

@@ -15,6 +15,8 @@ export interface Refusal {
 export class TransportRefusal extends Error {}
 
 export class LossRecorder {
+  /** The latest failed login since the last established connection. */
+  loginFailure: Error | undefined
   readonly #clock: Clock
   readonly #times: SessionTimes
   readonly #alarm: SessionTimer
@@ -63,7 +65,8 @@ export class LossRecorder {
       silentMs,
       unansweredMs: nowMs - confirmedAtMs,
       stallMs: this.#alarm.longestStallMs(stallRetentionMs),
-      cause,
+      hasLoginFailed: this.loginFailure !== undefined,
+      cause: this.loginFailure ?? cause,
     })
   }
 }

@@ -69,6 +69,8 @@ export class Move {
   #failureCount = 0
   #lastCause: unknown
   #isClaimedElsewhere = false
+  /** If so, each server is tried only once, because servers limit the rate of failed logins. */
+  #hasLoginFailed = false
 
   constructor(parts: DialParts, from: Dial, connection: Connection, owner: MoveOwner) {
     this.from = from
@@ -104,7 +106,7 @@ export class Move {
     if (stage.type === 'ended') return
     const isOver = this.#nowMs >= this.#endMs
     if (this.#nowMs < this.dueAtMs) this.#owner.rescheduled()
-    else if (stage.type === 'dialing') stage.dial.leave('did not accept the session in time')
+    else if (stage.type === 'dialing') stage.dial.timeOut()
     else if (stage.type === 'cutting' && isOver) this.#finish(stage.dial, stage.connection, false)
     else if (stage.type === 'cutting') {
       this.#oldConnection.sendPing()
@@ -150,7 +152,7 @@ export class Move {
         withheld.push({ event, zxid })
       },
       answered: (zxid) => void (reports.zxid = zxid),
-      // There is no `refused`: a rejected credential is kept, because the application would not learn that it has lost an identity.
+      loginFailed: () => void (this.#hasLoginFailed = true),
       inputHandled: () => this.#advance(),
       closed: (cause) => this.#dialFailed(cause),
     }
@@ -191,7 +193,8 @@ export class Move {
     const otherCount = this.#parts.start.servers.countOtherThan(this.from.server)
     const roundCount = ++this.#failureCount / Math.max(1, otherCount)
     // The only address may be that of a load balancer, so it is worth a second try. A session that can stay does not wait.
-    const pauseCountMax = this.#canStay ? 0 : otherCount === 0 ? 1 : pausesMs.length
+    const pauseCountMax =
+      this.#canStay || this.#hasLoginFailed ? 0 : otherCount === 0 ? 1 : pausesMs.length
     if (this.#nowMs >= this.#endMs) this.#giveUp()
     else if (!Number.isInteger(roundCount)) this.#dial()
     else if (roundCount > pauseCountMax) this.#giveUp()

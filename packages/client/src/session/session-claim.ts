@@ -9,6 +9,8 @@ const noSession = 0n as SessionId
 export class SessionClaim {
   /** Whether the current server is partitioned from the ensemble and accepts no writes. */
   isReadOnly = false
+  /** Whether a server has granted the session since the last successful login. */
+  awaitsLogin = false
   readonly #options: SessionOptions
   #identity: SessionIdentity | undefined
   /** Whether a read-only server created the session, so that no other server knows it. */
@@ -44,6 +46,7 @@ export class SessionClaim {
 
   /** Records that a server has created or resumed the session. */
   granted(response: ConnectResponse): void {
+    this.awaitsLogin = true
     this.isReadOnly = response.readOnly ?? false
     this.#isProvisional = this.isReadOnly && this.resumable === undefined
     this.#identity = {

@@ -9,10 +9,11 @@
  * 3. A move begins only when no request is in flight, so it interrupts no call.
  * 4. The server list is empty only until the first SRV lookup succeeds. Until then, the link pauses instead of dialing.
  * 5. The phase describes the latest dial. Earlier ones may still compete for a new session; see {@link DialRace}.
+ * 6. Retries of a failed login do not postpone giving up. The servers expire the session one timeout after the last retry.
  */
 import type { MoveNotice, WatcherEvent, Zxid } from '@quorate/protocol'
 import type { Call } from '../calls/call.ts'
-import type { Connection, Credential } from '../connection/connection.ts'
+import type { Connection } from '../connection/connection.ts'
 import { ReadWriteSearch } from '../connection/read-write-search.ts'
 import type { ServerList } from '../connection/server-list.ts'
 import { SrvRefresh, srvRetryMs } from '../connection/srv-refresh.ts'
@@ -45,8 +46,8 @@ export interface LinkOwner {
   restore(connection: Connection): void
   /** A move has ended on this connection, which may be the old one. @param hasGap whether persistent watches may have missed events */
   moved(server: ServerAddress, connection: Connection, hasGap: boolean): void
-  /** The SASL exchange failed. The link tries the next server afterwards. */
-  saslFailed(error: ZooKeeperError): void
+  /** The link tries the next server afterwards. @returns the pause before that, or undefined for the usual one */
+  loginFailed(error: ZooKeeperError): number | undefined
   /** A server reported that the session does not exist. */
   sessionRefused(refusal: Refusal): void
   /** No server accepted the session in time. The owner must call `end` or `reset`. */
@@ -56,7 +57,6 @@ export interface LinkOwner {
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
   /** The connection can take more calls. */
   capacityFreed(): void
-  credentialRefused(credential: Credential): void
 }
 
 export class SessionLink {
@@ -72,6 +72,8 @@ export class SessionLink {
   readonly #srv: SrvRefresh | undefined
   #phase: SessionPhase<Dial, Move> = { type: 'unlinked' }
   #lastCause: unknown
+  /** The pause that follows the dial whose login has just failed. */
+  #loginPauseMs: number | undefined
   #search: ReadWriteSearch | undefined
 
   constructor(parts: Omit<DialParts, 'lossRecorder'>, owner: LinkOwner) {
@@ -216,9 +218,10 @@ export class SessionLink {
       granted: (dial) => this.#granted(dial),
       established: (connection) => this.#established(connection),
       sessionRefused: (refusal) => owner.sessionRefused(refusal),
-      saslFailed: (error) => {
+      loginFailed: (error) => {
         this.#lastCause = error
-        owner.saslFailed(error)
+        this.#lossRecorder.loginFailure = error
+        this.#loginPauseMs = owner.loginFailed(error)
       },
       notified: (event, zxid) => {
         if (zxid !== undefined && isCatchingUp()) seen.reached(zxid)
@@ -229,7 +232,6 @@ export class SessionLink {
       // Only a reply resets the backoff: some servers accept the session and then close the connection at the first request.
       confirmed: () => this.#servers.succeeded(),
       capacityFreed: () => owner.capacityFreed(),
-      refused: (credential) => owner.credentialRefused(credential),
       inputHandled: () => {
         owner.inputHandled()
         this.#moveIfRequested()
@@ -250,7 +252,7 @@ export class SessionLink {
   #established(connection: Connection): void {
     if (this.#phase.type !== 'dialing') return
     const { dial } = this.#phase
-    this.#lastCause = undefined
+    this.#lastCause = this.#lossRecorder.loginFailure = undefined
     this.#phase = { type: 'linked', dial, connection }
     this.#owner.established(dial.server, connection)
     this.#schedule()
@@ -269,7 +271,8 @@ export class SessionLink {
       this.#schedule()
     } else if (this.#phase.type === 'dialing') {
       this.#lossRecorder.dialFailed()
-      this.#pause()
+      this.#pause(this.#loginPauseMs)
+      this.#loginPauseMs = undefined
     } else if (this.#phase.type === 'linked') {
       this.#owner.disconnected(unanswered, cause)
       if (!this.#owner.isClosing()) this.#pause()
@@ -348,7 +351,7 @@ export class SessionLink {
     if (phase.type === 'moving') return phase.move.tick()
     if (phase.type === 'linked') this.#srv?.poll(true)
     const nowMs = this.#world.clock.nowMs()
-    for (const dial of this.#race.overdue(nowMs)) dial.leave('did not accept the session in time')
+    for (const dial of this.#race.overdue(nowMs)) dial.timeOut()
     switch (this.#times.due(phase, nowMs)) {
       case 'giveUp':
         if ('dial' in phase) phase.dial.close()
@@ -356,7 +359,7 @@ export class SessionLink {
       case 'dial':
         return this.dial()
       case 'dialTimeout':
-        return this.leave('did not accept the session in time')
+        return 'dial' in phase ? phase.dial.timeOut() : undefined
       case 'silent':
         return this.leave(
           `did not respond for ${this.#times.leases.isEmpty ? 'two thirds' : 'a third'} of the session timeout`,

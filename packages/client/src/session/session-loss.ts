@@ -8,6 +8,8 @@ export type SessionLossReason =
   | 'silence'
   /** Like `silence`, but servers accepted connections and then closed them, as servers without a leader do. */
   | 'notServing'
+  /** The client could not log in again, and gave the session up. The servers expire it within one more timeout. */
+  | 'loginFailed'
   /** This process was paused for at least half of the session timeout, and the session expired. */
   | 'stall'
   /** The leader expired the session because it received no heartbeat within the session timeout. */
@@ -29,6 +31,8 @@ export interface SessionLossEvidence {
   readonly wasHeld: boolean
   /** Whether a server accepted a connection in the last round of attempts, but neither resumed nor rejected the session. */
   readonly isTurnedAway: boolean
+  /** Whether a login has failed since the last established connection. */
+  readonly hasLoginFailed?: boolean
   readonly timeoutMs: number
   /** The time since the last data from a server. */
   readonly silentMs: number
@@ -65,6 +69,7 @@ function reasonOf(evidence: SessionLossEvidence): SessionLossReason {
   if (!evidence.wasHeld && evidence.refusedBy !== undefined) return 'unknownToServer'
   if (evidence.refusal === SessionRefusal.closed) return 'closedElsewhere'
   if (evidence.stallMs >= evidence.timeoutMs / 2) return 'stall'
+  if (evidence.hasLoginFailed === true) return 'loginFailed'
   if (evidence.refusedBy === undefined) return evidence.isTurnedAway ? 'notServing' : 'silence'
   if (isOverdue(evidence) || evidence.refusal === SessionRefusal.expired) return 'expiredByServer'
   return evidence.refusal === SessionRefusal.local ? 'localToServer' : 'closedElsewhere'
@@ -86,6 +91,8 @@ function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): str
       return `${silent}. Check the network and the servers`
     case 'notServing':
       return `${silent}. Connections were accepted, but the session was not resumed. This happens when the servers have no leader, when their data is older than what this client has seen, or when a proxy reaches no server. Check that a majority of the servers are running and can reach each other`
+    case 'loginFailed':
+      return `the client could not log in again for ${seconds(silentMs)} (${timeout}). Check whether its password was rotated or its user was revoked`
     case 'stall':
       return `this process was paused for at least ${seconds(stallMs)} (${timeout}). Find what blocks its event loop, or request a longer timeout`
     case 'expiredByServer':

@@ -1,7 +1,8 @@
 /** The options, initial state and listener of a session. */
 import type { SetWatches2Request, WatcherEvent, Zxid } from '@quorate/protocol'
+import type { Credential } from '../auth/credential.ts'
 import type { Call } from '../calls/call.ts'
-import type { ConnectionLimits, Credential, XidSequence } from '../connection/connection.ts'
+import type { ConnectionLimits, XidSequence } from '../connection/connection.ts'
 import type { OpenCalls } from '../calls/open-calls.ts'
 import type { PendingLimits } from '../calls/pending-bound.ts'
 import type { AsyncSaslMechanism, SaslMechanism } from '../auth/sasl.ts'
@@ -10,6 +11,7 @@ import type { ServerList } from '../connection/server-list.ts'
 import type { SessionIdentity, StateChange } from './session-state.ts'
 import type { LastWrites } from '../calls/unresolved-writes.ts'
 import type { WantedWatches } from '../watches/watch-intent.ts'
+import type { ZooKeeperError } from '../zookeeper-error.ts'
 
 export interface SessionOptions extends ConnectionLimits, PendingLimits {
   /** The session timeout to ask for; the server has its own bounds. */
@@ -36,6 +38,8 @@ export interface Successor {
 
 export interface SessionListener {
   stateChanged(change: StateChange): void
+  /** A client that was connected before cannot log in. It keeps trying. */
+  loginFailed(error: ZooKeeperError): void
   /** The session was lost with unanswered writes whose outcomes the servers may know. The listener must settle them. */
   leftWrites(writes: LastWrites): void
   /** The session that has replaced this one, if any. It resends the pending reads. */
@@ -54,7 +58,7 @@ export interface SessionStart {
   readonly xids: XidSequence
   readonly credentials: readonly Credential[]
   readonly seen: SeenZxids
-  /** Whether the client had a session before. If so, a SASL rejection is final only once every server has rejected the client. */
+  /** Whether the client had a session before. If so, a refused login is final only once every server has rejected the client. */
   readonly isRenewal: boolean
   /** Where the calls of the session are counted until they are settled. */
   readonly openCalls: OpenCalls

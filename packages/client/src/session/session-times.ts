@@ -17,6 +17,8 @@ export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'heartbeat' | 'ping' | 'si
 
 /** At least this many dials fit in one session timeout, so that several are tried before the client gives up. */
 const dialsPerTimeout = 3
+const loginPauseMsFirst = 1_000
+const loginPauseMsMax = 15_000
 /** A lease does not shorten a dial below this, which a distant server may need. */
 const hurriedDialMsMin = 1_000
 
@@ -51,6 +53,15 @@ export class SessionTimes {
     const dialMs = this.timeoutMs / Math.max(dialsPerTimeout, serverCount)
     if (this.leases.isEmpty) return dialMs
     return Math.min(dialMs, Math.max(hurriedDialMsMin, this.timeoutMs / 6))
+  }
+
+  /**
+   * The longest pause after `failureCount` failed logins in a row. A server admits a burst of ten failures for one user and address, and
+   * then one per second. One client stays within that, and a session that can still be saved gets several attempts.
+   */
+  loginPauseMs(failureCount: number, hasSession: boolean): number {
+    const doubledMs = Math.min(loginPauseMsFirst, this.timeoutMs / 8) * 2 ** (failureCount - 1)
+    return Math.min(doubledMs, loginPauseMsMax, hasSession ? this.timeoutMs / 4 : this.timeoutMs)
   }
 
   /** The time of the next connection attempt, ping or timeout, or undefined if there is none. */

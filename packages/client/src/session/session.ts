@@ -4,13 +4,14 @@
  *
  * 1. Every call is settled: by its reply, by its own deadline, or when the session ends. Without a session, calls wait at most 4/3 of
  *    the timeout for one.
- * 2. An established connection carries, in this order: the credentials, the watches, the outcome query for writes that the previous
+ * 2. An established connection carries, in this order: new credentials, the watches, the outcome query for writes that the previous
  *    connection left unanswered, the calls that are sent again, and the calls that waited; see {@link CallQueue}.
- * 3. The session counts as expired when the link gives up, even if no server has said so. By then a leader has expired it, and the
+ * 3. The session counts as expired when the link gives up, even if no server has said so. A leader has expired it or soon will, and the
  *    application must not continue as if it held its locks (ZOOKEEPER-4508).
  * 4. A move to another server changes the state only if the application cannot otherwise learn that it may have missed events.
  */
 import { type MoveNotice, OpCode } from '@quorate/protocol'
+import type { AuthSource, Credential } from '../auth/credential.ts'
 import { Credentials } from '../auth/credentials.ts'
 import { Call, type CallOptions, type Operation } from '../calls/call.ts'
 import { CallQueue, isRead } from '../calls/call-queue.ts'
@@ -18,7 +19,7 @@ import { Deadlines } from '../calls/deadlines.ts'
 import { CallerStacks } from '../calls/error-stack.ts'
 import { exists, headerOnly, type NodePath } from '../calls/operations.ts'
 import { PendingBound } from '../calls/pending-bound.ts'
-import type { Connection, Credential } from '../connection/connection.ts'
+import type { Connection } from '../connection/connection.ts'
 import type { ServerList } from '../connection/server-list.ts'
 import { describeServer, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError, ZooKeeperErrorCode } from '../zookeeper-error.ts'
@@ -54,7 +55,7 @@ export class Session implements Successor {
   #state: SessionState = 'idle'
   readonly #claim: SessionClaim
   readonly #trace: SessionTrace
-  /** How many servers have rejected the SASL credentials since the last successful connection. */
+  /** How many logins have failed since the last successful connection. */
   #refusalCount = 0
   readonly #seen: SeenZxids
   #closing: Promise<void> | undefined
@@ -82,6 +83,8 @@ export class Session implements Successor {
     this.#isRenewal = start.isRenewal
     this.#credentials = new Credentials(
       {
+        clock: world.clock,
+        loadMs: options.timeoutMs / 3,
         deadlines: this.#deadlines,
         bytesMax: options.requestBytesMax,
         pending: this.#pending.calls,
@@ -100,6 +103,7 @@ export class Session implements Successor {
         world,
         watches,
         claim: this.#claim,
+        credentials: this.#credentials,
         times: this.#times,
         trace: this.#trace,
       },
@@ -189,7 +193,7 @@ export class Session implements Successor {
   }
 
   /** Sends a credential on this and every later connection. */
-  authenticate(scheme: string, auth: Uint8Array | null, options: CallOptions = {}): Promise<void> {
+  authenticate(scheme: string, auth: AuthSource, options: CallOptions = {}): Promise<void> {
     const claimed = this.#credentials.claim({ scheme, auth }, options, (credential) => {
       if (this.#refuseWhenOver(credential.call)) return
       const { connection } = this.#link
@@ -289,13 +293,12 @@ export class Session implements Successor {
       moving: () => this.#calls.suspend(),
       restore: (connection) => this.#restore(connection),
       moved: (server, connection, hasGap) => this.#moved(server, connection, hasGap),
-      saslFailed: (error) => this.#saslFailed(error),
+      loginFailed: (error) => this.#loginFailed(error),
       sessionRefused: (refusal) => this.#expire(refusal),
       gaveUp: () => this.#giveUp(),
       inputHandled: () => this.#pending.decreased(),
       notified: (event, zxid) => this.#listener.notified(event, zxid),
       capacityFreed: () => this.#calls.sendNext(),
-      credentialRefused: (credential) => this.#credentials.drop(credential),
     }
   }
 
@@ -339,15 +342,25 @@ export class Session implements Successor {
   /**
    * Another server, or the same one later, may accept the credentials, so an existing session keeps trying. Calls that wait for a
    * renewed session fail once every server has refused. Calls that wait for the first session fail at the first refusal.
+   * @returns the pause before the next dial, if the client was connected before
    */
-  #saslFailed(error: ZooKeeperError): void {
-    if (error.code !== 'AuthFailed' || this.#state !== 'connecting') return
-    this.#claim.startOver()
-    const isFinal = !this.#isRenewal || ++this.#refusalCount >= this.#servers.size
-    if (isFinal) this.#failWaiting('AuthFailed')
+  #loginFailed(error: ZooKeeperError): number | undefined {
+    const isOpening = this.#state === 'connecting'
+    const isFirst = isOpening && !this.#isRenewal
+    this.#refusalCount++
+    if (!isFirst) this.#listener.loginFailed(error)
+    if (isOpening && (error.code === 'AuthFailed' || !isFirst)) {
+      this.#claim.startOver()
+      if (isFirst || this.#refusalCount >= this.#servers.size) this.#failWaiting(error.code)
+    }
+    if (isFirst) return undefined
+    const pauseMs = this.#times.loginPauseMs(this.#refusalCount, !isOpening)
+    return pauseMs * (1 - this.#world.random.next() / 4)
   }
 
   #giveUp(): void {
+    // A new session whose login never completed has nothing to lose.
+    if (this.#state === 'connecting') this.#claim.startOver()
     if (this.#claim.resumable !== undefined) {
       this.#expire()
       return

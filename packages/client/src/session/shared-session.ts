@@ -85,6 +85,8 @@ export class SharedSession {
   /** Fires if the first connection takes too long. */
   #unreachableTimer: Alarm | undefined
   #hasReportedUnreachable = false
+  /** The codes of the failed logins that were reported since the last connection. */
+  readonly #reportedLoginCodes = new Set<string>()
   #isRenewing = false
   #connecting: PromiseWithResolvers<boolean> | undefined
   #rebuilding: Promise<void> = Promise.resolve()
@@ -205,6 +207,7 @@ export class SharedSession {
     const start = { ...before, servers, openCalls, xids: this.#xids }
     const session: Session = new Session(options, start, this.world, this.watches, {
       stateChanged: (change) => this.#stateChanged(change),
+      loginFailed: (error) => this.#reportLoginFailure(error),
       // Deferred, so that the session loss is reported before another session is created to query the outcomes of these writes.
       leftWrites: (last) => defer(() => void this.#settle(last)),
       // If `onExpired` is still running, let its reads fail. Otherwise it would continue in the next session, which calls it again.
@@ -249,6 +252,7 @@ export class SharedSession {
     const watches = new WatchRegistry<Watcher>()
     return new Session(options, start, this.world, watches, {
       stateChanged() {},
+      loginFailed() {},
       leftWrites: giveUpLastWrites,
       successor: () => undefined,
       canReportGap: () => true,
@@ -281,6 +285,7 @@ export class SharedSession {
       case 'connected':
         if (this.#wasConnected) this.#pushGaps()
         this.#wasConnected = true
+        this.#reportedLoginCodes.clear()
         this.#connecting?.resolve(true)
         return
       case 'idle':
@@ -309,6 +314,22 @@ export class SharedSession {
       message: `No ZooKeeper server was reached within ${unreachableAfterMs / 1000} s. The client keeps trying. Cause: ${why}.`,
       cause,
     })
+    this.#warn(error)
+  }
+
+  #reportLoginFailure(cause: ZooKeeperError): void {
+    const { code } = cause
+    if (this.#reportedLoginCodes.has(code)) return
+    this.#reportedLoginCodes.add(code)
+    const why =
+      code === 'ThrottledOp'
+        ? 'The server is limiting logins. Look for clients at this address that use a wrong password.'
+        : cause.message.slice(`${code}: `.length)
+    const message = `The client cannot log in again. It keeps trying, and gives up its session if that takes too long. ${why}`
+    this.#warn(new ZooKeeperError(code, { message, cause }))
+  }
+
+  #warn(error: ZooKeeperError): void {
     if (this.events.isHeard('unreachable')) this.events.emit('unreachable', error)
     else this.world.warn?.(error)
   }

@@ -61,6 +61,7 @@ describe('an identity', () => {
     await world.settle()
     world.lastLink.reply(-4)
     await reconnected(world)
+    await world.replyToNext({})
     await world.settle()
     for (const { type } of world.lastLink.requests())
       if (type === OpCode.auth) world.lastLink.reply(-4)
@@ -78,6 +79,7 @@ describe('an identity', () => {
     }
     await reconnected(world)
     await world.settle()
+    await world.reply(-4)
     const types = world.lastLink.requests().map(({ type }) => type)
     assert.deepEqual(types, [OpCode.auth, OpCode.getData])
   })

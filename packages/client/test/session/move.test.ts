@@ -119,8 +119,9 @@ describe('a client that is asked to move', () => {
     const late = zk.addAuth('digest', 'b:b')
     assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.auth])
     await world.reply(Xid.auth)
-    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.auth, OpCode.getData])
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.auth])
     await world.reply(Xid.auth)
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.getData])
     await late
   })
 

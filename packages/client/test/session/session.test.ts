@@ -327,6 +327,8 @@ describe('a lost connection', () => {
     await world.advance(100)
     const request = world.lastLink.accept()
     assert.equal(request.lastZxidSeen, 9)
+    await world.settle()
+    await world.reply(-4, { zxid: 12 })
     const sent = await world.sentRequests()
     assert.deepEqual(
       sent.map(({ xid, type }) => [xid, type]),

@@ -108,7 +108,7 @@ export class SessionPool<User extends PresentedCredentials = PresentedCredential
     const session = { key, address, zk, authenticated, countByKind: { request: 0, stream: 0 } }
     authenticated?.catch(() => this.#drop(session))
     zk.on('state', ({ state }) => {
-      // The server disconnects a revoked user, whose client would go on without its password.
+      // The server disconnects a revoked user, whose client would keep trying to log in.
       if (state === 'expired' || (state !== 'closed' && this.#isRevoked?.(user) === true))
         queueMicrotask(() => void this.#drop(session))
     })
