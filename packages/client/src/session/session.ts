@@ -342,19 +342,20 @@ export class Session implements Successor {
   /**
    * Another server, or the same one later, may accept the credentials, so an existing session keeps trying. Calls that wait for a
    * renewed session fail once every server has refused. Calls that wait for the first session fail at the first refusal.
-   * @returns the pause before the next dial, if the client was connected before
+   * @returns the pause before the next dial, or undefined for the usual one
    */
   #loginFailed(error: ZooKeeperError): number | undefined {
     const isOpening = this.#state === 'connecting'
     const isFirst = isOpening && !this.#isRenewal
-    this.#refusalCount++
+    // Each server gets one attempt before the pauses begin.
+    const pauseCount = ++this.#refusalCount - this.#servers.size + 1
     if (!isFirst) this.#listener.loginFailed(error)
     if (isOpening && (error.code === 'AuthFailed' || !isFirst)) {
       this.#claim.startOver()
-      if (isFirst || this.#refusalCount >= this.#servers.size) this.#failWaiting(error.code)
+      if (isFirst || pauseCount > 0) this.#failWaiting(error.code)
     }
-    if (isFirst) return undefined
-    const pauseMs = this.#times.loginPauseMs(this.#refusalCount, !isOpening)
+    if (isFirst || pauseCount <= 0) return undefined
+    const pauseMs = this.#times.loginPauseMs(pauseCount, !isOpening)
     return pauseMs * (1 - this.#world.random.next() / 4)
   }
 
