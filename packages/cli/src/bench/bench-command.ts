@@ -18,7 +18,12 @@ async function work(
   const measure = modes.get(mode)
   if (measure === undefined)
     throw new UsageError(`Invalid mode "${mode}": expected one of ${[...modes.keys()].join(', ')}.`)
-  const security = await loadConnectionSecurity(connection, process.env, warn)
+  // The load threads take only plain data, and their sessions never reconnect.
+  const {
+    saslFile: _sasl,
+    digestFile: _digest,
+    ...security
+  } = await loadConnectionSecurity(connection, process.env, warn)
   try {
     const servers = options.servers.map((server) => ({ ...server, ...security }))
     const figures = { mode, ...(await measure({ ...options, servers })) }

@@ -5,6 +5,7 @@ import { TLSSocket } from 'node:tls'
 import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { DataToolError } from '../backup/data-tool-error.ts'
+import { currentDigest } from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
 export interface AdminRequest {
@@ -96,8 +97,9 @@ export function send({
   })
 }
 
-function authorizationOf({ digest, tls }: ConnectionSecurity): string | undefined {
-  if (digest === undefined) return tls?.cert === undefined ? undefined : 'x509'
+function authorizationOf(security: ConnectionSecurity): string | undefined {
+  const digest = currentDigest(security)
+  if (digest === undefined) return security.tls?.cert === undefined ? undefined : 'x509'
   // Apache ZooKeeper's header format, which both servers accept, allows only printable ASCII without spaces.
   return /^[!-~]+$/.test(digest)
     ? `digest ${digest}`

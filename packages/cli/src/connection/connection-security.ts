@@ -24,7 +24,15 @@ export async function loadConnectionSecurity(
     const sources = new SecuritySources(flags, environment, warn)
     const [tls, sasl] = [await tlsOf(sources), await saslOf(sources)]
     const digest = digestOf(sources)
-    return { ...(tls && { tls }), ...(sasl && { sasl }), ...(digest && { digest }) }
+    const saslFile = sources.passwordFilesByFlag.get('sasl-password-file')
+    const digestFile = sources.passwordFilesByFlag.get('digest-password-file')
+    return {
+      ...(tls && { tls }),
+      ...(sasl && { sasl }),
+      ...(digest && { digest }),
+      ...(saslFile && { saslFile }),
+      ...(digestFile && { digestFile }),
+    }
   } catch (error) {
     throw error instanceof ConfigError ? unusableFile(error.message, error) : error
   }

@@ -10,10 +10,18 @@ export interface LoadedTls extends Omit<TlsOptions, 'ca' | 'cert' | 'key' | 'pfx
   readonly key?: string
 }
 
-/** Plain data, so that it can be sent to a worker thread. It holds secrets. */
+export interface PasswordFile {
+  readonly path: string
+  /** Returns the current password. */
+  readonly read: () => string
+}
+
+/** It holds secrets. Without the password files, it is plain data that can be sent to a worker thread. */
 export interface ConnectionSecurity {
   readonly tls?: LoadedTls
   readonly sasl?: SaslLogin
-  /** `user:password`. It is not a client option: send it with `addAuth`. */
+  /** `user:password`, as it was at the start. Send `currentDigest` instead. */
   readonly digest?: string
+  readonly saslFile?: PasswordFile
+  readonly digestFile?: PasswordFile
 }

@@ -1,9 +1,10 @@
 /** The places that connection settings come from: options, environment variables and the properties of Apache's Java client. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { decodeConfigText, parseJvmFlags, parseZooCfg } from '@quorate/server'
 import { describeStrayCharacters } from '@quorate/server/internal'
 import { invalidOptions, unusableFile } from './connection-error.ts'
 import type { ConnectionFlags } from './connection-flags.ts'
+import type { PasswordFile } from './security-options.ts'
 
 export const variableByPasswordFlag = {
   'tls-password-file': 'QUORATE_TLS_PASSWORD',
@@ -18,6 +19,8 @@ export class SecuritySources {
   readonly warn: (text: string) => void
   /** As in zkCli.sh, the last value wins: CLIENT_JVMFLAGS, then JVMFLAGS, then the client configuration. */
   readonly properties: Readonly<Record<string, string>>
+  /** The files that {@link password} has read, unless they can be read only once, like a pipe. */
+  readonly passwordFilesByFlag: Map<string, PasswordFile> = new Map()
 
   constructor(
     flags: ConnectionFlags,
@@ -60,10 +63,31 @@ export class SecuritySources {
    */
   password(flag: keyof typeof variableByPasswordFlag): string | undefined {
     const [file, variable] = [this.flags[flag], variableByPasswordFlag[flag]]
-    if (file !== undefined) return readPassword(flag, file, this.warn)
+    if (file !== undefined) {
+      const first = readPassword(flag, file, this.warn)
+      if (isRegularFile(file)) this.passwordFilesByFlag.set(flag, passwordFile(flag, file, first))
+      return first
+    }
     const password = this.environment[variable]
     return password ? checked(password, variable, this.warn) : undefined
   }
+}
+
+function passwordFile(flag: string, path: string, first: string): PasswordFile {
+  let password = first
+  const read = (): string => {
+    try {
+      if (isRegularFile(path)) password = readPassword(flag, path, () => {}) || password
+    } catch {
+      // Like a missing or empty file, an unreadable one is probably being replaced. Its last password may still work.
+    }
+    return password
+  }
+  return { path, read }
+}
+
+function isRegularFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true
 }
 
 /** The first line of the file. */

@@ -15,7 +15,14 @@ import {
   serverOption,
 } from './connection-flags.ts'
 import { loadConnectionSecurity } from './connection-security.ts'
-import { causeWithCode, denialAdvice, rejectedDigestText } from './login.ts'
+import {
+  causeWithCode,
+  clientSecurityOf,
+  currentDigest,
+  denialAdvice,
+  failedLoginText,
+  rejectedDigestText,
+} from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
 export type Client = ZooKeeper<'bytes'>
@@ -79,7 +86,7 @@ export async function withSession<Result>(
   options: Omit<ZooKeeperOptions<'bytes'>, 'codec'> = {},
 ): Promise<Result> {
   const credentials = loaded ?? (await loadConnectionSecurity(flags, process.env, warn))
-  const { digest: _, ...security } = credentials
+  const security = clientSecurityOf(credentials)
   const limits = { deadlineMs: timeoutMs, requestBytesMax: 2 ** 31 - 1, replyBytesMax: 2 ** 31 - 1 }
   const acl = defaultAcl && { defaultAcl }
   const zk = new ZooKeeper(servers, { ...security, ...limits, ...acl, ...options, codec: 'bytes' })
@@ -116,9 +123,12 @@ async function openSession(
     refusal = findings[0]
     await zk.close({ deadlineMs: 0 })
   }
-  zk.on('unreachable', (error) => void explain(error))
+  zk.on('unreachable', (error) => {
+    if (error.code === 'ConnectionLoss') void explain(error)
+    else warn(failedLoginText(error, credentials))
+  })
   try {
-    if (digest !== undefined) await zk.addAuth('digest', digest)
+    if (digest !== undefined) await zk.addAuth('digest', () => currentDigest(credentials)!)
     await zk.sync()
   } catch (cause) {
     isWaiting = false

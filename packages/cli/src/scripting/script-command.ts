@@ -66,6 +66,8 @@ export function withoutDeadline(zk: Client): Client {
 
 /** The client's own messages for these codes name its methods and options. */
 const sentences: Partial<Record<ZooKeeperErrorCode, (path: string) => string>> = {
+  AuthFailed: () =>
+    'The session has ended, because the login is no longer accepted. Check the credentials, or ask an administrator.',
   NoAuth: (path) => `Permission denied on ${path}.`,
   CursorExpired: (path) =>
     `The changes of ${path} after this position are no longer retained, or the ensemble was restored. Start again with --initial and without --from to get the current nodes.`,

@@ -1,7 +1,14 @@
 /** The shell: holds one connection at a time and the command history, and runs commands. line-reading.ts reads the input. */
 import { parseConnectString, ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { printableText } from '@quorate/log'
-import { causeWithCode, denialAdvice, rejectedDigestText } from '../connection/login.ts'
+import {
+  causeWithCode,
+  clientSecurityOf,
+  currentDigest,
+  denialAdvice,
+  failedLoginText,
+  rejectedDigestText,
+} from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import type { Client, Command, CommandContext, ShellControl, ShellOutput } from './command.ts'
 import { CommandError } from './command-error.ts'
@@ -186,21 +193,25 @@ export class Shell implements ShellControl, CommandContext {
   }
 
   #newClient(servers: string): Client {
-    const { digest, ...security } = this.#options.security ?? {}
+    const { security = {} } = this.#options
     const client = new ZooKeeper(servers, {
-      ...security,
+      ...clientSecurityOf(security),
       codec: 'bytes',
       timeout: this.#options.timeoutMs,
       readOnly: this.#options.acceptsReadOnly,
       requestBytesMax: frameBytesMax,
       replyBytesMax: frameBytesMax,
     })
-    this.#unsentDigest = digest
+    this.#unsentDigest = security.digest
     client.on('change', (change) => {
       this.#tell(changeText(change))
       this.#firstEvent.resolve(true)
     })
-    client.on('unreachable', ({ message }) => void this.#reportUnreachable(message))
+    client.on('unreachable', (error) => {
+      const text =
+        error.code === 'ConnectionLoss' ? error.message : failedLoginText(error, security)
+      void this.#reportUnreachable(text)
+    })
     client.on('state', ({ state }) => {
       if (state === 'expired') this.#expiry.resolve(false)
       const text = this.#printsState ? stateText(state, client.isReadOnly) : undefined
@@ -211,7 +222,7 @@ export class Shell implements ShellControl, CommandContext {
 
   async #logIn(client: Client, digest: string): Promise<void> {
     try {
-      await client.addAuth('digest', digest)
+      await client.addAuth('digest', () => currentDigest(this.#options.security!)!)
     } catch (error) {
       // The request that follows reports any other failure.
       if (!causeWithCode(error, 'AuthFailed') || loginFailureOf(error)) return

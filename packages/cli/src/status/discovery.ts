@@ -2,7 +2,7 @@
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
 import { askWord, type Member, type Membership, parseMembership } from '@quorate/server'
-import { causeWithCode } from '../connection/login.ts'
+import { causeWithCode, clientSecurityOf, currentDigest } from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 
@@ -50,15 +50,15 @@ export async function inShortSession<Result>(
   timeoutMs: number,
   work: (zk: ZooKeeper, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const { digest, ...options } = security
+  const { digest } = security
   const zk = new ZooKeeper(formatHostPort(address), {
-    ...options,
+    ...clientSecurityOf(security),
     readOnly: true,
     followConfig: false,
   })
   const signal = AbortSignal.timeout(timeoutMs)
   try {
-    if (digest !== undefined) await zk.addAuth('digest', digest, { signal })
+    if (digest !== undefined) await zk.addAuth('digest', () => currentDigest(security)!, { signal })
     return await work(zk, signal)
   } catch (cause) {
     if (signal.aborted) throw new Error(`no session within ${timeoutMs} ms`, { cause })
