@@ -78,6 +78,10 @@ export class ClientModel {
   /** A read-only server created the session. Other servers do not know it, so it can be lost without any server reporting its expiry. */
   #isProvisional = false
   #isConnected = false
+  /** An `addAuth` has succeeded, so each later connection begins with a login. The checker does not see its packets. */
+  #hasLogin = false
+  /** A server has granted the session since the last completed login. */
+  #awaitsLogin = false
   /** Whether the server of the latest connection records the outcomes of writes. A read-only server does not. */
   #recordsOutcomes = true
   #isRefused = false
@@ -142,10 +146,17 @@ export class ClientModel {
     this.#connectionCount++
     // After expiry, the client opens another session to query the outcomes of its last writes. The caller is not notified of it.
     if (this.#isOver) return
+    if (!this.#awaitsLogin || !this.#hasSession || this.#isProvisional) this.#heardAtUs = atUs
     this.#recordsOutcomes = !isReadOnly
     this.#isProvisional = isReadOnly && (this.#isProvisional || !this.#hasSession)
     this.#timeoutMs = timeoutMs
     this.#hasSession = true
+    if (this.#hasLogin) this.#awaitsLogin = true
+    else this.#established(atUs)
+  }
+
+  #established(atUs: number): void {
+    this.#awaitsLogin = false
     this.#isConnected = true
     this.#heardAtUs = atUs
     this.#hasWatchesToSet = Object.values(this.#watches.lists()).some(({ length }) => length > 0)
@@ -163,6 +174,7 @@ export class ClientModel {
     this.#connectionCount--
     // The server that has just been lost was in use after that dial.
     if (this.#wasLastDialBeside) this.#lastServer = undefined
+    if (this.#awaitsLogin) return
     this.#isConnected = false
     this.#lostAtUs = atUs
     for (const call of this.#calls.values()) {
@@ -184,6 +196,7 @@ export class ClientModel {
       return operation.type === 'outcomes' || operation.type === 'closeSession'
         ? undefined
         : this.#says(`sends ${describe(operation)} although its session has ended`)
+    if (this.#awaitsLogin) return this.#says(`sends ${describe(operation)} before it has logged in`)
     if (this.#hasWatchesToSet) {
       this.#hasWatchesToSet = false
       if (!this.#isUntracked) return this.#watchesProblem(operation)
@@ -309,6 +322,7 @@ export class ClientModel {
     if (typeof reply === 'string') return reply
     call.isSettled = true
     if (!call.isInFlight) this.#calls.delete(returned.call)
+    if (call.called.operation.type === 'auth' && returned.code === 'Ok') this.#hasLogin = true
     if (call.called.operation.type === 'auth' || this.#isUntracked) return undefined
     const problem =
       reply === undefined || isLate
@@ -324,6 +338,8 @@ export class ClientModel {
   stateTold({ state }: StateReported, atUs: number): string | undefined {
     if (state === 'connecting') return undefined
     if (state === 'idle') return this.#madeIdle(atUs)
+    if (state === 'connected' && this.#awaitsLogin && !this.#isOver && this.#connectionCount > 0)
+      this.#established(atUs)
     const [due] = this.#due
     if (due?.type === 'state' && due.state === state) {
       this.#due.shift()

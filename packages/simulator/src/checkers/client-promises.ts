@@ -17,7 +17,7 @@ const checkIntervalUs = 500 * usPerMs
  *    queries outcomes for two session timeouts.
  * 3. Every watch event on the wire is delivered once to each listener that waits for it, in the wire order of events and replies.
  * 4. The reported session state is accurate. Connected and disconnected match the wire. Expired is reported promptly when a server says so,
- *    or after 4/3 of the timeout in silence.
+ *    or after 4/3 of the timeout in silence. A client with credentials is connected only after its login, and sends no request before that.
  * 5. The client never dials the same server twice in a row if another is free, and registers all watches first on each new connection.
  */
 export class ClientPromises implements Checker {
