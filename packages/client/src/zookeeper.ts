@@ -202,10 +202,13 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   /**
    * Calls `ended` once, before the current session can time out or when it has ended otherwise. Until then, the client sends frequent
    * heartbeats and leaves a silent server early. Locks and elections use this; so can any owner of an ephemeral node.
+   *
+   * Call it right after a successful write or `sync`. Without a recent one, the lease may end at once.
+   * @param ended receives the time until the session can time out
    * @param notice the part of the timeout by which `ended` comes earlier, from 0 to 0.25
    * @throws ZooKeeperError `BadArguments` if `notice` is out of range
    */
-  sessionLease(ended: () => void, notice = 0): SessionLease {
+  sessionLease(ended: (leftMs: number) => void, notice = 0): SessionLease {
     return this.#session.openLease(ended, notice)
   }
 

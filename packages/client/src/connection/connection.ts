@@ -6,7 +6,8 @@
  * 2. A watch event is reported before the reply that follows it on the wire.
  * 3. For each write to a Quorate server, the outcome query and the bytes to resend are kept. The number of unanswered writes never exceeds
  *    the number of outcomes that the server keeps.
- * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time.
+ * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time. If the server has no
+ *    leases, a request that reaches the leader replaces a probe that does not.
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
@@ -41,8 +42,8 @@ export interface ConnectionListener {
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
   /** The server has replied, and has reached this zxid. */
   answered(zxid: Zxid): void
-  /** The server has answered a request that was sent at this time. */
-  confirmed(sentAtMs: number): void
+  /** The server has answered a request that was sent at this time. @param isFromLeader whether that took a leader */
+  confirmed(sentAtMs: number, isFromLeader: boolean): void
   /** A write that had to wait may be sent now. */
   capacityFreed(): void
   /** The server has replied to a credential. After an error, it will close the connection. */
@@ -118,6 +119,7 @@ export class Connection implements FrameSink {
   /** The first request that has not been flushed to the link, or {@link noXid} if all have been. */
   #unflushedXid = noXid
   #probeAtMs = Infinity
+  #probesLeader = false
   /** When each unanswered ping was sent, oldest first. */
   readonly #pingTimesMs: number[] = []
   /** The number of unanswered `setWatches` requests. */
@@ -266,7 +268,12 @@ export class Connection implements FrameSink {
     if (call.operation.holdsWrites) this.#holdsInFlight++
     call.operation.sent?.(this.pushes, xid)
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
-    if (this.#probeXid === noXid) this.#probeXid = xid
+    const probesLeader = !this.hasLeases && (call.operation.isWrite || type === OpCode.sync)
+    if (this.#probeXid === noXid || (probesLeader && !this.#probesLeader)) {
+      this.#probeXid = xid
+      this.#probeAtMs = Infinity
+      this.#probesLeader = probesLeader
+    }
     if (call.operation.isWrite && this.#terms !== undefined) this.#prepareForLoss(call, xid, start)
   }
 
@@ -364,7 +371,7 @@ export class Connection implements FrameSink {
       // Read the whole header before dequeuing the call. If reading threw afterwards, the call would never settle.
       reader.readLong()
       const err = reader.readInt()
-      if (xid === this.#probeXid) this.#confirm()
+      if (xid === this.#probeXid) this.#confirm(err)
       if (xid === Xid.changes) return this.pushes.take(reader)?.oversized()
       const call = this.#take(xid)
       call.operation.answered?.(err)
@@ -382,13 +389,13 @@ export class Connection implements FrameSink {
     if (xid === Xid.setWatches) this.#watchesAnswered(err)
     if (zxid > this.#zxid) this.#zxid = zxid
     if (zxid > 0 && xid !== Xid.notification) this.#listener.answered(zxid)
-    if (xid === this.#probeXid) this.#confirm()
+    if (xid === this.#probeXid) this.#confirm(err)
     switch (xid) {
       case Xid.notification:
         this.#notify(watcherEvent.decode(reader), zxid > 0 ? zxid : undefined)
         return
       case Xid.ping:
-        if (this.isPinging) this.#listener.confirmed(this.#pingTimesMs.shift()!)
+        if (this.isPinging) this.#listener.confirmed(this.#pingTimesMs.shift()!, false)
         return
       case Xid.setWatches:
         return
@@ -419,10 +426,10 @@ export class Connection implements FrameSink {
     this.#watchesInFlight--
   }
 
-  #confirm(): void {
+  #confirm(err: number): void {
     // A request that has not been flushed cannot have been answered, whatever the server sends.
     if (this.#probeAtMs === Infinity) return
-    this.#listener.confirmed(this.#probeAtMs)
+    this.#listener.confirmed(this.#probeAtMs, this.#probesLeader && err === 0)
     this.#probeXid = noXid
     this.#probeAtMs = Infinity
   }

@@ -232,7 +232,7 @@ export class Dial {
   }
 
   #connect(response: ConnectResponse): Connection {
-    const { start, times, watches, world } = this.#parts
+    const { start, watches, world } = this.#parts
     const options = {
       ...this.#parts.options,
       watches,
@@ -248,10 +248,10 @@ export class Dial {
         // The watches have yet to be restored from the zxid that the previous connection reached.
         if (this.isEstablished) this.listener.answered(zxid)
       },
-      confirmed: (sentAtMs) => {
+      confirmed: (sentAtMs, isFromLeader) => {
         if (!this.isEstablished) return
         this.#confirmed(sentAtMs)
-        if (this.#connection?.hasLeases || times.leases.isEmpty) this.#extendLeases(sentAtMs)
+        if (this.#connection?.hasLeases || isFromLeader) this.#extendLeases(sentAtMs)
         this.listener.confirmed?.()
       },
       capacityFreed: () => this.listener.capacityFreed?.(),

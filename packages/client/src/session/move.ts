@@ -96,7 +96,7 @@ export class Move {
     }
     // See invariant 1. The streams ask again when the move has ended.
     this.#oldConnection.pushes.interrupt()
-    // This renews the session and its leases, so that they have the whole timeout left when the move begins.
+    // This renews the session, so that it has the whole timeout left when the move begins.
     this.#oldConnection.sendPing()
     this.#dial()
   }

@@ -11,7 +11,7 @@ import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The time for which a session cannot expire. Obtain one with `ZooKeeper.sessionLease`, and dispose of it. */
 export interface SessionLease extends Disposable {
-  /** The milliseconds until the session can time out, or 0. Reading it checks the clock, and may end the lease. */
+  /** The milliseconds until the session can time out, or 0 once the lease has ended. Reading it checks the clock, and may end the lease. */
   readonly leftMs: number
 }
 
@@ -21,7 +21,7 @@ const checkEveryMsMax = 1_000
 export class SessionLeases {
   readonly #clock: Clock
   /** The leases that have not ended, each with the part of the timeout by which it ends early. */
-  readonly #open = new Set<{ readonly ended: () => void; readonly notice: number }>()
+  readonly #open = new Set<{ readonly ended: (leftMs: number) => void; readonly notice: number }>()
   #noticeMax = 0
   #timeoutMs = 0
   #endMs = -Infinity
@@ -42,7 +42,7 @@ export class SessionLeases {
   }
 
   /** See `ZooKeeper.sessionLease`. */
-  open(ended: () => void, notice: number): SessionLease {
+  open(ended: (leftMs: number) => void, notice: number): SessionLease {
     if (!(notice >= 0 && notice <= 0.25))
       throw new ZooKeeperError('BadArguments', {
         message: `The notice of a session lease is ${String(notice)}. Give a part of the timeout from 0 to 0.25.`,
@@ -54,7 +54,10 @@ export class SessionLeases {
       this.#noticeMax = notice
       this.#schedule()
     }
-    const leftMs = (): number => this.#check()
+    const leftMs = (): number => {
+      const sessionLeftMs = this.#check()
+      return this.#open.has(lease) && !this.#isOver ? sessionLeftMs : 0
+    }
     return {
       get leftMs(): number {
         return leftMs()
@@ -98,7 +101,7 @@ export class SessionLeases {
     for (const lease of this.#open)
       if (endsAll || leftMs <= this.#timeoutMs * lease.notice) due.push(lease)
       else this.#noticeMax = Math.max(this.#noticeMax, lease.notice)
-    for (const lease of due) if (this.#open.delete(lease)) lease.ended()
+    for (const lease of due) if (this.#open.delete(lease)) lease.ended(leftMs)
     if (this.isEmpty) this.#alarm?.cancel()
     return leftMs
   }

@@ -159,7 +159,7 @@ export class SessionLink {
   }
 
   /** See `ZooKeeper.sessionLease`. */
-  openLease(ended: () => void, notice: number): SessionLease {
+  openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
     const { leases } = this.#times
     const wasEmpty = leases.isEmpty
     const lease = leases.open(ended, notice)
@@ -327,7 +327,7 @@ export class SessionLink {
     if (!this.#owner.isClosing()) this.dial()
   }
 
-  #pause(pauseMs: number = this.#servers.pauseMs()): void {
+  #pause(pauseMs: number = Math.min(this.#servers.pauseMs(), this.#times.pauseMsMax)): void {
     this.#phase = { type: 'pausing', untilMs: this.#world.clock.nowMs() + pauseMs }
     this.#schedule()
   }

@@ -55,6 +55,11 @@ export class SessionTimes {
     return Math.min(dialMs, Math.max(hurriedDialMsMin, this.timeoutMs / 6))
   }
 
+  /** The longest pause between two dials. */
+  get pauseMsMax(): number {
+    return this.leases.isEmpty ? Infinity : this.timeoutMs / 24
+  }
+
   /**
    * The longest pause after `failureCount` failed logins in a row. A server admits a burst of ten failures for one user and address, and
    * then one per second. One client stays within that, and a session that can still be saved gets several attempts.

@@ -145,7 +145,7 @@ export class Session implements Successor {
   }
 
   /** See `ZooKeeper.sessionLease`. */
-  openLease(ended: () => void, notice: number): SessionLease {
+  openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
     return this.#link.openLease(ended, notice)
   }
 

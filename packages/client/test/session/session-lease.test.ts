@@ -53,6 +53,19 @@ describe('a session lease', () => {
     assert.equal(lease.leftMs, 8_000)
   })
 
+  it('begins with the last write or sync on such a server, even behind a read', async () => {
+    await world.connect(zk, { timeOut: 12_000 })
+    await world.advance(3_000)
+    const calls = [zk.exists('/a'), zk.sync('/')]
+    const [read, sync] = await world.sentRequests()
+    await world.reply(read.xid, { err: -101 })
+    const lease = zk.sessionLease(() => {})
+    assert.equal(lease.leftMs, 5_000)
+    await world.reply(sync.xid, { body: encode(pathRecord, { path: '/' }) })
+    await Promise.all(calls)
+    assert.equal(lease.leftMs, 8_000)
+  })
+
   it('shrinks with the timeout', async () => {
     const { ends } = await leaseOn(quorate)
     await world.dropConnection(25)
@@ -62,8 +75,9 @@ describe('a session lease', () => {
   })
 
   it('ends with its session, and leaves no timer', async () => {
-    const { ends } = await leaseOn(quorate)
+    const { ends, lease } = await leaseOn(quorate)
     await world.loseSession()
+    assert.equal(lease.leftMs, 0)
     await world.advance(0)
     assert.deepEqual([ends, world.alarmCount], [[100], 0])
   })

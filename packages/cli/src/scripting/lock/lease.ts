@@ -12,6 +12,7 @@ import type { Client } from '../../connection/tool-session.ts'
 const killNotice = 1 / 60
 const stopNotice = killNotice + 1 / 10
 const graceAfterLossMs = 1_000
+const lossProblem = 'its node was deleted, or its session has ended'
 
 export class Lease implements Disposable {
   readonly #zk: Client
@@ -23,11 +24,10 @@ export class Lease implements Disposable {
   constructor(zk: Client, { lost }: Pick<HeldLock<'bytes'>, 'lost'>) {
     this.#zk = zk
     this.#lease = zk.sessionLease(
-      () => this.#end('no server has confirmed it in time', this.#leftMs()),
+      (leftMs) => this.#end('no server has confirmed it in time', leftMs - zk.timeout * killNotice),
       stopNotice,
     )
-    const lose = (): void =>
-      this.#end(this.problem ?? 'its node was deleted, or its session has ended', graceAfterLossMs)
+    const lose = (): void => this.#end(this.problem ?? lossProblem, graceAfterLossMs)
     if (lost.aborted) lose()
     else lost.addEventListener('abort', lose)
   }
@@ -39,21 +39,16 @@ export class Lease implements Disposable {
 
   /** Why the lease has ended, if it has. This checks the clock, so it notices a pause of this process at once. */
   get problem(): string | undefined {
-    this.#leftMs()
-    return this.#problem
+    return this.#lease.leftMs > 0 ? this.#problem : (this.#problem ?? lossProblem)
   }
 
   /** The time until the command must be killed. */
   get killInMs(): number {
-    return Math.min(this.#leftMs(), this.#killAtMs - this.#zk.world.clock.nowMs())
+    return this.problem === undefined ? Infinity : this.#killAtMs - this.#zk.world.clock.nowMs()
   }
 
   [Symbol.dispose](): void {
     this.#lease[Symbol.dispose]()
-  }
-
-  #leftMs(): number {
-    return this.#lease.leftMs - this.#zk.timeout * killNotice
   }
 
   #end(problem: string, graceMs: number): void {
