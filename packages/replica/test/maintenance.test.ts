@@ -159,7 +159,7 @@ test('snapshots are requested after snapCount transactions, one at a time', () =
   assert.equal(here.images.length, 1, 'the first has not ended')
   const [image] = here.images
   while (image.writeNext(new JuteWriter(), 100));
-  here.replica.snapshotEnded()
+  here.endSnapshot!()
   writeMany(20)
   assert.equal(here.images.length, 2)
   assert.ok(here.images[1].zxid > image.zxid)

@@ -1,5 +1,6 @@
 /** A standalone replica whose disk completes immediately, and clients that record the frames they receive. */
 import assert from 'node:assert/strict'
+import type { Appointment } from '@quorate/consensus'
 import {
   type Acl,
   authPacket,
@@ -35,13 +36,14 @@ import type { SnapshotImage, Tree } from '@quorate/tree'
 import {
   type ClientConnection,
   type ClientLink,
-  Replica,
   replicaDefaults,
-  type ReplicaDriver,
   type ReplicaOptions,
   type ReplicaReport,
+  type ServerDriver,
+  ServerReplica,
 } from '@quorate/replica'
 import { freshTree } from '../../tree/test/tree-fixture.ts'
+import { DriverHistory } from '../src/compat/driver-history.ts'
 
 export interface Reply extends ReplyHeader {
   readonly body: Uint8Array
@@ -191,9 +193,9 @@ export const testOptions: ReplicaOptions = {
   random: () => 0.5,
 }
 
-export class TestReplica implements ReplicaDriver, ClientWorld {
+export class TestReplica implements ServerDriver, ClientWorld {
   readonly tree: Tree
-  readonly replica: Replica
+  readonly replica: ServerReplica
   readonly reports: ReplicaReport[] = []
   readonly txns: Uint8Array[] = []
   readonly images: SnapshotImage[] = []
@@ -202,6 +204,9 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   isDiskImmediate = true
   nowMs = 1_000_000
   wallMs = 1_700_000_000_000
+  /** Completes the snapshot that is being written. */
+  endSnapshot: (() => void) | undefined
+  readonly #history: DriverHistory
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
   #syncing: Zxid | undefined
   #isTurnEndWanted = false
@@ -213,13 +218,23 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
     start: { replayedCount?: number; replayedBytes?: number; isDiskless?: boolean } = {},
   ) {
     this.tree = tree
-    const now = { monotonicMs: this.nowMs, wallMs: this.wallMs }
-    this.replica = new Replica({ ...testOptions, ...options }, this, tree, { ...now, ...start })
+    this.#history = new DriverHistory(this, tree, start)
+    this.replica = new ServerReplica({
+      options: { ...testOptions, ...options },
+      driver: this,
+      storage: this.#history,
+      isDiskless: start.isDiskless === true,
+    })
+    this.replica.start(() => {})
+  }
+
+  get monotonicMs(): number {
+    return this.nowMs
   }
 
   client(remoteAddress = '127.0.0.1'): TestClient {
     const client = new TestClient(this, remoteAddress)
-    client.connection = this.replica.connected(client)
+    client.connection = this.replica.clientConnected(client)!
     return client
   }
 
@@ -231,7 +246,6 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    this.replica.advanceClock(this.nowMs, this.wallMs)
     this.replica.received(client.connection, bytes, 0, bytes.length)
     this.endTurn()
   }
@@ -244,20 +258,20 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   advance(ms: number): void {
     this.nowMs += ms
     this.wallMs += ms
-    this.replica.advanceClock(this.nowMs, this.wallMs)
     this.replica.ticked()
     this.endTurn()
   }
 
-  after(delayMs: number, run: () => void): void {
-    this.#timers.push({ atMs: this.nowMs + delayMs, run })
+  after(delayMs: number, run: () => void): Appointment {
+    const timer = { atMs: this.nowMs + delayMs, run }
+    this.#timers.push(timer)
+    return { cancel: () => void (timer.run = () => {}) }
   }
 
   /** Advances the clock without a tick, and runs the timers that are due. */
   runTimers(ms: number): void {
     this.nowMs += ms
     this.wallMs += ms
-    this.replica.advanceClock(this.nowMs, this.wallMs)
     const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs)
     this.#timers = this.#timers.filter(({ atMs }) => atMs > this.nowMs)
     for (const { run } of due) run()
@@ -281,7 +295,7 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
     const upTo = this.#syncing
     if (upTo === undefined) throw new Error('no fsync is in flight')
     this.#syncing = undefined
-    this.replica.synced(upTo)
+    this.#history.synced(upTo)
     this.endTurn()
   }
 
@@ -289,8 +303,15 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
     this.#isTurnEndWanted = true
   }
 
-  takeSnapshot(image: SnapshotImage): void {
+  writeSnapshot(image: SnapshotImage, ended: () => void): void {
     this.images.push(image)
+    this.endSnapshot = ended
+  }
+
+  abortSnapshot(): void {}
+
+  failed(error: Error): void {
+    throw error
   }
 
   report(report: ReplicaReport): void {

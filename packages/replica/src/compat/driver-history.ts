@@ -30,10 +30,14 @@ export class DriverHistory implements StandaloneHistory {
   readonly replayed: Replayed
   lastZxid: Zxid
   durableZxid: Zxid
-  readonly #driver: ReplicaDriver
+  readonly #driver: Pick<ReplicaDriver, 'append' | 'sync'>
   #synced: (() => void) | undefined
 
-  constructor(driver: ReplicaDriver, tree: Tree, replayed: Partial<Replayed>) {
+  constructor(
+    driver: Pick<ReplicaDriver, 'append' | 'sync'>,
+    tree: Tree,
+    replayed: Partial<Replayed>,
+  ) {
     const { replayedCount = 0, replayedBytes = 0 } = replayed
     this.#driver = driver
     this.tree = tree

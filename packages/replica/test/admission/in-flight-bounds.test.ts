@@ -39,7 +39,7 @@ function createFrames(client: TestClient, prefix: string, count: number): Uint8A
 /** Completes fsyncs until nothing is in flight, and returns their number. */
 function completeSyncs(world: TestReplica): number {
   for (let count = 0; ; count++) {
-    if (world.replica.view().outstandingCount === 0) return count
+    if (world.replica.inspection.view().outstandingCount === 0) return count
     world.completeSync()
   }
 }
@@ -51,12 +51,12 @@ test('no more requests of one packet are accepted than may be in flight', () => 
   world.isDiskImmediate = false
   client.sendRaw(createFrames(client, '/n', 10))
   assert.equal(world.txns.length - txnsBefore, 3)
-  assert.equal(world.replica.view().outstandingCount, 3)
+  assert.equal(world.replica.inspection.view().outstandingCount, 3)
   assert.equal(client.isPaused, true)
   completeSyncs(world)
   assert.deepEqual(client.takeXids(), [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 'all are answered, in order')
   assert.equal(client.isPaused, false)
-  assert.equal(world.replica.counters()['request_throttle_wait_count'], 3)
+  assert.equal(world.replica.inspection.counters()['request_throttle_wait_count'], 3)
 })
 
 test('requests that wait for a write count as well', () => {
@@ -65,7 +65,7 @@ test('requests that wait for a write count as well', () => {
   world.isDiskImmediate = false
   const reads = Array.from({ length: 6 }, () => readFrame(client, '/a'))
   client.sendRaw(joined(createFrame(client, '/a'), ...reads))
-  assert.equal(world.replica.view().outstandingCount, 3)
+  assert.equal(world.replica.inspection.view().outstandingCount, 3)
   completeSyncs(world)
   assert.equal(client.takeXids().length, 7)
 })
@@ -114,7 +114,7 @@ test('connections that wait take turns', () => {
   world.isDiskImmediate = false
   clients.forEach((client, i) => client.sendRaw(createFrames(client, `/c${i}-`, 4)))
   let turnCount = 0
-  for (; world.replica.view().outstandingCount > 0; turnCount++) {
+  for (; world.replica.inspection.view().outstandingCount > 0; turnCount++) {
     world.completeSync()
     const answered = clients.map((client) => client.connection.requests.answeredCount)
     assert.ok(
@@ -163,7 +163,7 @@ test('globalOutstandingLimit still counts where it is the lower one', () => {
   const client = world.connectedClient()
   world.isDiskImmediate = false
   client.sendRaw(createFrames(client, '/n', 5))
-  assert.equal(world.replica.view().outstandingCount, 3)
+  assert.equal(world.replica.inspection.view().outstandingCount, 3)
   completeSyncs(world)
   assert.equal(client.takeXids().length, 5)
 })
@@ -301,7 +301,7 @@ test('a session does not expire because the server does not read its pings', () 
   client.sendRaw(joined(createFrame(client, '/slow'), readFrame(client, '/slow')))
   assert.equal(client.isPaused, true)
   for (let i = 0; i < 5; i++) world.advance(3_000)
-  assert.equal(world.replica.view().sessionCount, 1)
+  assert.equal(world.replica.inspection.view().sessionCount, 1)
   world.completeSync()
   assert.deepEqual([client.isPaused, client.isClosed], [false, false])
   world.isDiskImmediate = true

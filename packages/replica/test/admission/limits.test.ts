@@ -197,7 +197,10 @@ test('any stored text is read or refused with a code, and any frame has paths wi
 
 test('each read of a pipeline is counted', () => {
   const { world, client } = limited()
-  const counts = () => [world.replica.view().latency.count, client.connection.latency.count]
+  const counts = () => [
+    world.replica.inspection.view().latency.count,
+    client.connection.latency.count,
+  ]
   const expected = counts().map((count) => count + 50)
   sendReads(client, '/a', 50)
   assert.deepEqual([counts(), client.connection.lastCxid], [expected, 50])

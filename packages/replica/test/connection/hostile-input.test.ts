@@ -53,7 +53,7 @@ test('a ConnectRequest that is cut short ends the connection', () => {
     assert.equal(client.isClosed, true)
     assert.deepEqual(client.takeFrames(), [])
   }
-  assert.equal(world.replica.view().sessionCount, 0)
+  assert.equal(world.replica.inspection.view().sessionCount, 0)
 })
 
 test('the frames of a stream are the same wherever it is cut', () => {

@@ -50,7 +50,7 @@ function ensemble(options: MemberWorldOptions, count = 3) {
 
 /** The reasons for which the server has released connections. */
 function releases({ member }: MemberMachine): string[] {
-  return Object.entries(member.counters()).flatMap(([name, count]) =>
+  return Object.entries(member.inspection.counters()).flatMap(([name, count]) =>
     name.startsWith('connections_released_') && count > 0 ? [name.slice(21)] : [],
   )
 }
@@ -125,7 +125,7 @@ for (const consensus of consensusNames)
         client.takeXidsAndErrors(),
         [Xid.notification, ...sent, Xid.ping].map((xid) => [xid, Ok]),
       )
-      assert.equal(one.member.counters()['requests_resubmitted'], 0)
+      assert.equal(one.member.inspection.counters()['requests_resubmitted'], 0)
     })
 
     test('syncs and linearizable reads start again, and later writes wait for them', () => {
@@ -230,7 +230,7 @@ for (const consensus of consensusNames)
             .map(({ xid, body }) => [xid, Number(decode(pathRecord, body).path.slice(4))]),
           [0, missedCount + 1, missedCount + 2].map((number, at) => [sent[at], number]),
         )
-        assert.equal(leader.member.counters()['requests_resubmitted'], 2)
+        assert.equal(leader.member.inspection.counters()['requests_resubmitted'], 2)
         leader.crash()
         leader.start()
         assert.deepEqual(settle().member.tree.digest, leader.member.tree.digest)

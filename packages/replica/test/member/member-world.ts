@@ -3,11 +3,12 @@ import { type ConsensusName, parseMembership, zabDefaults } from '@quorate/conse
 import { rethrow } from '@quorate/log'
 import { type ConnectRequest, purePlatform } from '@quorate/protocol'
 import {
-  EnsembleMember,
   type EnsembleMemberOptions,
+  type MemberDriver,
   replicaDefaults,
   type ReplicaOptions,
   type ReplicaReport,
+  ServerReplica,
   type StoreOptions,
 } from '@quorate/replica'
 import { MemoryStoreDirectory, type MemoryStoreOptions } from '@quorate/tree'
@@ -19,8 +20,12 @@ import { Host } from '../../../simulator/src/host.ts'
 import { Network } from '../../../simulator/src/network/network.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Scheduler } from '../../../simulator/src/scheduler.ts'
+import { asMember, replicaPartsOf } from '../../../simulator/src/server/ensemble-member-factory.ts'
 import { KnownTxns } from '../../../simulator/src/server/known-txns.ts'
-import { SimulatedMemberDriver } from '../../../simulator/src/server/simulated-member-driver.ts'
+import {
+  type Member,
+  SimulatedMemberDriver,
+} from '../../../simulator/src/server/simulated-member-driver.ts'
 import { SimulatedMemberships } from '../../../simulator/src/server/simulated-memberships.ts'
 import { usPerMs, type World } from '../../../simulator/src/world.ts'
 import { stateOf } from '../persistence/disk-history-fixture.ts'
@@ -39,6 +44,14 @@ export interface MemberWorldOptions {
   readonly reconfigEnabled?: boolean
   /** Where a member keeps its tree. Default: in memory. */
   readonly storeOf?: (serverId: number) => StoreOptions
+  readonly createMember?: typeof createReplica
+}
+
+function createReplica(
+  driver: MemberDriver,
+  options: EnsembleMemberOptions,
+): ServerReplica & Member {
+  return asMember(new ServerReplica(replicaPartsOf(driver, options)))
 }
 
 const tickTimeMs = 200
@@ -125,7 +138,7 @@ export class MemberMachine implements ClientWorld {
   /** Whether the next start announces to its peers that it can enforce grants. */
   canEnforce = true
   snapshotCount = 0
-  member!: EnsembleMember
+  member!: ServerReplica
   memberships!: SimulatedMemberships
   readonly #host: Host
   readonly #options: MemberWorldOptions
@@ -142,6 +155,7 @@ export class MemberMachine implements ClientWorld {
 
   start(): void {
     const { world, disk } = this
+    const { createMember = createReplica } = this.#options
     this.isUp = true
     const configuration = { initialText: world.membershipText, parse: parseMembership }
     this.memberships = new SimulatedMemberships(disk, configuration, ignore)
@@ -171,7 +185,7 @@ export class MemberMachine implements ClientWorld {
         snapshotStarted: ignore,
         snapshotEnded: () => this.snapshotCount++,
       },
-      createMember: (port) => (this.member = new EnsembleMember(this.#memberOptions(), port)),
+      createMember: (port) => (this.member = createMember(port, this.#memberOptions())),
     })
     if (!this.canEnforce) Object.assign(this.member['terms'], { enforcesGrants: undefined })
     driver.report = (report) => this.reports.push(report)

@@ -18,7 +18,7 @@ function warnings({ reports }: TestReplica) {
 }
 
 function gauge({ replica }: TestReplica): number {
-  return replica.counters()['quorate_nodes_near_limit']
+  return replica.inspection.counters()['quorate_nodes_near_limit']
 }
 
 /** Each name takes 10 bytes of a reply. */

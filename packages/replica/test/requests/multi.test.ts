@@ -158,7 +158,7 @@ test('each read of a multiRead answers for itself, and leaves no watch', () => {
     end,
   ].join('')
   assert.match(hex(body), new RegExp(`^${expected}$`))
-  assert.equal(world.replica.view().watchCount, 0)
+  assert.equal(world.replica.inspection.view().watchCount, 0)
 })
 
 test('sequential names and stats inside a multi reflect the state at their operation', () => {

@@ -30,8 +30,8 @@ test('a read that waited too long for a write is refused, and leaves no watch', 
     [early, ThrottledOp],
     [late, Ok],
   ])
-  assert.equal(world.replica.view().watchCount, 1)
-  assert.equal(world.replica.counters()['throttled_ops'], 1)
+  assert.equal(world.replica.inspection.view().watchCount, 1)
+  assert.equal(world.replica.inspection.counters()['throttled_ops'], 1)
 })
 
 test('pings, authentication and the end of the session are never refused', () => {

@@ -185,9 +185,9 @@ test('a client that is gone before its session exists leaves one that expires', 
   world.endTurn()
   world.completeSync()
   world.isDiskImmediate = true
-  assert.equal(world.replica.view().sessionCount, 1)
+  assert.equal(world.replica.inspection.view().sessionCount, 1)
   world.advance(12_001)
-  assert.equal(world.replica.view().sessionCount, 0)
+  assert.equal(world.replica.inspection.view().sessionCount, 0)
   assert.equal(world.tree.timeoutMsBySession.size, 0)
 })
 
@@ -245,10 +245,9 @@ test('sessions that expire together do so over several event-loop iterations, be
   for (let i = 0; i < 1_200; i++) world.client().connect({ timeOut: 4_000 })
   const before = world.txns.length
   world.nowMs += 6_001
-  world.replica.advanceClock(world.nowMs, world.wallMs)
   world.replica.ticked()
   assert.equal(world.txns.length - before, 125, 'of one tick')
   world.endTurn()
   assert.equal(world.txns.length - before, 1_200)
-  assert.equal(world.replica.view().sessionCount, 0)
+  assert.equal(world.replica.inspection.view().sessionCount, 0)
 })

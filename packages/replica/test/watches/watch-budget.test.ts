@@ -22,7 +22,7 @@ function longPath(name: string): string {
 }
 
 function metrics(world: TestReplica): readonly number[] {
-  const counters = world.replica.counters()
+  const counters = world.replica.inspection.counters()
   return [counters['long_watch_path_bytes'], counters['watches_refused']]
 }
 

@@ -1,12 +1,15 @@
 /** How the members of simulated ensembles are configured. */
-import { engineDefaults, zabDefaults } from '@quorate/consensus'
+import { engineDefaults, type PeerLink, zabDefaults } from '@quorate/consensus'
 import { purePlatform } from '@quorate/protocol'
 import {
-  EnsembleMember,
   type EnsembleMemberOptions,
   type MemberDriver,
+  type PeerDriver,
   replicaDefaults,
+  ServerReplica,
+  type ServerReplicaParts,
 } from '@quorate/replica'
+import { peerDriverOf } from '@quorate/replica/internal'
 import { superDigest } from '../client/super-user.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { Member } from './simulated-member-driver.ts'
@@ -92,5 +95,36 @@ export function memberOptions(
 
 /** Creates the real member. Tests substitute faulty ones. */
 export function createEnsembleMember(driver: MemberDriver, options: EnsembleMemberOptions): Member {
-  return new EnsembleMember(options, driver)
+  return asMember(new ServerReplica(replicaPartsOf(driver, options)))
+}
+
+export function replicaPartsOf(
+  driver: MemberDriver,
+  options: EnsembleMemberOptions,
+  peers: PeerDriver = peerDriverOf(driver),
+): ServerReplicaParts {
+  const { consensus = 'zab', zab, electionHandshakeTimeoutMs, saysAllAddresses } = options
+  const { disk, dataDirectory, logDirectory } = driver
+  return {
+    options: options.replica,
+    driver,
+    isDiskless: zab.isDiskless,
+    storage: { ...options.history, disk, dataDirectory, logDirectory },
+    ensemble: {
+      consensus,
+      engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
+      isReadOnlyModeEnabled: options.isReadOnlyModeEnabled,
+      peers,
+    },
+  }
+}
+
+/** Adds the methods through which the driver reaches any member, including one that a test substitutes. */
+export function asMember(replica: ServerReplica): ServerReplica & Member {
+  return Object.assign(replica, {
+    sessionsView: () => replica.inspection.sessionsView(),
+    learnerConnected: (link: PeerLink) => replica.accept('quorum', link),
+    observerConnected: (link: PeerLink) => replica.accept('observer-master', link),
+    electionConnected: (link: PeerLink) => replica.accept('election', link),
+  })
 }

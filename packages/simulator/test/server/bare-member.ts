@@ -17,7 +17,7 @@ import { encode, OpCode, purePlatform, type SessionId, txn, type Zxid } from '@q
 import { DiskHistory, type MemberDriver } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import type { Member } from '../../src/server/simulated-member-driver.ts'
-import { peerDriverOf } from '../../../replica/src/compat/ensemble-member.ts'
+import { peerDriverOf } from '@quorate/replica/internal'
 
 const submittedPerTick = 5
 

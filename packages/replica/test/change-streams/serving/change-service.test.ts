@@ -116,7 +116,10 @@ describe('a waiting stream', () => {
       [[1, 1, ['created /app/a x']]],
     )
     assert.deepEqual(reader.lines(), ['created /app/b x'])
-    assert.deepEqual([waitingCount(leader), leader.member.counters()['changes_delivered']], [1, 2])
+    assert.deepEqual(
+      [waitingCount(leader), leader.member.inspection.counters()['changes_delivered']],
+      [1, 2],
+    )
   })
 
   test('is woken by any change of a transaction', () => {

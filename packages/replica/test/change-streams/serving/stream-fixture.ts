@@ -200,5 +200,5 @@ export function lineOf(record: ChangeRecord | HistoryRecord): string {
 }
 
 export function waitingCount({ member }: MemberMachine): number {
-  return member.counters()['change_streams_waiting']
+  return member.inspection.counters()['change_streams_waiting']
 }

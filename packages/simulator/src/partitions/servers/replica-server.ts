@@ -13,9 +13,9 @@ import type {
   ServerReplica,
   ServerReplicaParts,
 } from '@quorate/replica'
+import { asMember, replicaPartsOf } from '../../server/ensemble-member-factory.ts'
 import { type EnsembleOperator, EnsembleServer } from '../../server/ensemble-server.ts'
 import type { Machine, MachineParts } from '../../server/machine.ts'
-import { dataDirectory } from '../../server/simulated-driver.ts'
 import type { Member, SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'
 import { ThreadHost } from './thread-host.ts'
 
@@ -65,39 +65,27 @@ export abstract class ReplicaServer extends EnsembleServer {
     driver: SimulatedMemberDriver,
     options: EnsembleMemberOptions,
   ): Member {
-    const { thread, disk } = this
+    const { thread } = this
     const { memberships, membershipWrites } = driver
-    const { consensus = 'zab', zab, electionHandshakeTimeoutMs, saysAllAddresses } = options
     const dial = this.dial(driver)
-    const ensemble: ServerReplicaParts['ensemble'] = {
-      consensus,
-      engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
-      isReadOnlyModeEnabled: false,
-      peers: {
-        memberships,
-        membershipWrites,
-        // A promise of a process that has ended may still run its continuation.
-        dial: (...target) => (thread.isRunning ? dial(...target) : { cancel() {} }),
-        dialChanges: this.dialChanges(),
+    const peers: PeerDriver = {
+      memberships,
+      membershipWrites,
+      // A promise of a process that has ended may still run its continuation.
+      dial: (...target) => (thread.isRunning ? dial(...target) : { cancel() {} }),
+      dialChanges: this.dialChanges(),
+    }
+    Object.assign(driver, {
+      yieldToInput: (run: () => void) => thread.defer(run),
+      failed: (error: Error) => {
+        if (thread.isRunning) this.failed(error)
       },
-    }
-    this.replicaParts = {
-      options: options.replica,
-      driver: Object.assign(driver, {
-        yieldToInput: (run: () => void) => thread.defer(run),
-        failed: (error: Error) => {
-          if (thread.isRunning) this.failed(error)
-        },
-      }),
-      storage: { ...options.history, disk, dataDirectory, logDirectory: dataDirectory },
-      ...(!this.#parts.isStandalone && { ensemble }),
-    }
-    const replica = (this.#replica = this.createReplica(this.replicaParts))
-    return Object.assign(replica, {
-      sessionsView: () => replica.inspection.sessionsView(),
+    })
+    const parts = replicaPartsOf(driver, { ...options, isReadOnlyModeEnabled: false }, peers)
+    this.replicaParts = this.#parts.isStandalone ? { ...parts, ensemble: undefined } : parts
+    this.#replica = this.createReplica(this.replicaParts)
+    return Object.assign(asMember(this.#replica), {
       learnerConnected: (link: PeerLink) => this.acceptLearner(link),
-      observerConnected: (link: PeerLink) => replica.accept('observer-master', link),
-      electionConnected: (link: PeerLink) => replica.accept('election', link),
     })
   }
 }
