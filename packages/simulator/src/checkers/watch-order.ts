@@ -5,27 +5,28 @@
  *    missing or duplicated, and they are in the order of the changes.
  * 2. The events for changes since the zxid that the client passed to setWatches arrive before the reply to setWatches.
  * 3. All events for changes up to that zxid arrived on the previous connection, which is still open if the client is moving.
+ * 4. For a tenant, these rules apply to exactly the events that its grants permit.
  */
-import { ErrorCode, EventType, type Zxid } from '@quorate/protocol'
+import { ErrorCode, EventType, OpCode, type Zxid } from '@quorate/protocol'
+import { accessPath } from '@quorate/replica/internal'
 import { watchKind } from '../client/client-watches.ts'
 import type { WatchLists } from '../client/operation.ts'
+import { textOf } from '../client/operation-codec.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Disconnected, Notified, Observation, Replied } from '../history/observation.ts'
 import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
 import { stepsOf, type Step } from '../history/txn-steps.ts'
 import { isTenant } from '../workload/guarded.ts'
+import { rulesIn } from './access/access-model.ts'
+import { GrantedEvents, type RuleChange, type WatchEvent } from './access/granted-events.ts'
 import type { Checker } from './checker.ts'
 import { WatchTables } from './watch-tables.ts'
-
-interface WatchEvent {
-  readonly event: EventType
-  readonly path: string
-  readonly zxid: Zxid
-}
 
 interface WatchedConnection {
   readonly client: string
   readonly tables: WatchTables
+  /** Only a tenant's connection has it. */
+  readonly granted: GrantedEvents | undefined
   /** Watch events that have arrived but have not yet been checked against a reply. */
   received: Notified[]
   /** How many committed transactions have been applied to this connection's watch tables. */
@@ -40,6 +41,7 @@ export class WatchOrder implements Checker {
   readonly #committed: CommittedTree
   readonly #cursor: CommittedCursor
   readonly #txns: { readonly zxid: Zxid; readonly steps: readonly Step[] }[] = []
+  readonly #ruleChanges: RuleChange[] = []
   readonly #connections = new Map<number, WatchedConnection>()
   /** For each client, the last closed connection that was used. */
   readonly #left = new Map<string, WatchedConnection>()
@@ -52,14 +54,15 @@ export class WatchOrder implements Checker {
   observe(observation: Observation): string | undefined {
     switch (observation.type) {
       case 'connected':
-        // A read-only server may report changes that were never committed, and grants withhold some of a tenant's events.
-        if (observation.isReadOnly === true || isTenant(observation.client)) {
+        // A read-only server may report changes that were never committed.
+        if (observation.isReadOnly === true) {
           this.#left.delete(observation.client)
           return undefined
         }
         this.#connections.set(observation.connection, {
           client: observation.client,
           tables: new WatchTables(),
+          granted: isTenant(observation.client) ? new GrantedEvents(this.#ruleChanges) : undefined,
           received: [],
           txnCount: 0,
           isUsed: false,
@@ -82,6 +85,8 @@ export class WatchOrder implements Checker {
     const connection = this.#connections.get(reply.connection)
     const { operation, zxid } = reply
     if (connection === undefined || operation === undefined || zxid < 0) return undefined
+    this.#readCommits()
+    connection.granted?.replied(reply)
     if (zxid === 0) {
       // Nothing has changed yet, or this is an auth reply, which the server sends without reading the tree.
       this.#register(connection.tables, reply)
@@ -92,14 +97,15 @@ export class WatchOrder implements Checker {
       const problem = this.#missed(connection, operation.relativeZxid)
       if (problem !== undefined) return problem
     }
-    const expected = this.#advance(connection, zxid)
+    const fired = this.#advance(connection, zxid)
     if (operation.type === 'setWatches')
-      expected.push(...this.#catchUp(operation.watches, operation.relativeZxid, zxid))
+      fired.push(...this.#catchUp(operation.watches, operation.relativeZxid, zxid))
     const { received } = connection
     if (received.length > 0) connection.received = []
-    const wrongAt = expected.findIndex((event, at) => !isSameEvent(event, received[at]))
-    if (wrongAt >= 0 || received.length > expected.length) {
-      const at = wrongAt < 0 ? expected.length : wrongAt
+    const choices = connection.granted?.advance(fired, zxid) ?? [fired]
+    if (choices.every((it) => firstDifference(it, received) !== undefined)) {
+      const expected = choices[0]!
+      const at = firstDifference(expected, received)!
       return `before the reply to ${reply.xid} at ${formatZxid(zxid)} on n${reply.connection} of ${reply.client}, event ${at + 1} is ${describeEvent(received[at]) ?? 'missing'}; expected ${describeEvent(expected[at]) ?? 'none'}`
     }
     this.#register(connection.tables, reply)
@@ -120,18 +126,28 @@ export class WatchOrder implements Checker {
       this.#left.get(client)
     if (left === undefined) return undefined
     this.#left.delete(client)
-    const missed = this.#advance(left, since).find(
-      (event) => !isSameEvent(event, left.received.shift()),
-    )
+    const fired = this.#advance(left, since)
+    // The events that follow a login are not due before a later reply.
+    const [expected] = (fired.length > 0 ? left.granted?.advance(fired, since) : undefined) ?? [
+      fired,
+    ]
+    const missed = expected!.find((event) => !isSameEvent(event, left.received.shift()))
     return missed === undefined
       ? undefined
       : `${client} sets its watches since ${formatZxid(since)} but has not received ${describeEvent(missed)}`
   }
 
+  #readCommits(): void {
+    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
+      const { zxid, txn } = next
+      this.#txns.push({ zxid, steps: stepsOf(txn) })
+      if (txn.body.type === OpCode.setData && txn.body.path === accessPath)
+        this.#ruleChanges.push({ zxid, rules: rulesIn(textOf(txn.body.data)) })
+    }
+  }
+
   /** The events of all changes up to `zxid`. */
   #advance(connection: WatchedConnection, zxid: Zxid): WatchEvent[] {
-    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next())
-      this.#txns.push({ zxid: next.zxid, steps: stepsOf(next.txn) })
     const events: WatchEvent[] = []
     if (connection.tables.isEmpty) connection.txnCount = this.#countUpTo(connection.txnCount, zxid)
     for (; connection.txnCount < this.#txns.length; connection.txnCount++) {
@@ -211,6 +227,15 @@ export class WatchOrder implements Checker {
 const eventNames = new Map<number, string>(
   Object.entries(EventType).map(([name, number]) => [number, name]),
 )
+
+function firstDifference(
+  expected: readonly WatchEvent[],
+  received: readonly WatchEvent[],
+): number | undefined {
+  const at = expected.findIndex((event, i) => !isSameEvent(event, received[i]))
+  if (at >= 0) return at
+  return received.length > expected.length ? expected.length : undefined
+}
 
 function isSameEvent(a: WatchEvent, b: WatchEvent | undefined): boolean {
   return b !== undefined && a.zxid === b.zxid && a.event === b.event && a.path === b.path

@@ -1,8 +1,8 @@
 /** What one version of the access rules allows a tenant. It shares no code with the servers' checks. */
-import { digestId, isSequential } from '@quorate/protocol'
+import { digestId, EventType, isSequential } from '@quorate/protocol'
 import type { AccessRules } from '@quorate/replica/internal'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
-import { parentOf } from '../../history/txn-steps.ts'
+import { parentOf, type Step } from '../../history/txn-steps.ts'
 import { isAtOrBelow } from '../../partitions/model/units.ts'
 import { addresses } from '../../workload/guarded.ts'
 
@@ -22,6 +22,14 @@ export function needsOf(operation: Operation | WriteOperation): readonly Need[] 
   if (type !== 'create') return [{ path, isWrite: type === 'setData' || type === 'delete' }]
   if (isSequential(operation.mode)) return [{ path: parentOf(path), isWrite: true }]
   return [{ path, isWrite: true, isOnTheWay: operation.data === '' }]
+}
+
+export function needsToSee({ event, path }: Pick<Step, 'event' | 'path'>): readonly Need[] {
+  return [{ path, isOnTheWay: event !== EventType.nodeChildrenChanged }]
+}
+
+export function rulesIn(text = ''): AccessRules | undefined {
+  return text === '' ? undefined : (JSON.parse(text) as AccessRules)
 }
 
 /** Without needs, this is whether the credentials are accepted. */

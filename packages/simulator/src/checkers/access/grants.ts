@@ -1,21 +1,13 @@
-import { ErrorCode, EventType, OpCode } from '@quorate/protocol'
-import { accessPath, type AccessRules } from '@quorate/replica/internal'
+import { ErrorCode } from '@quorate/protocol'
 import { describe } from '../../client/operation.ts'
-import { textOf } from '../../client/operation-codec.ts'
 import type { Notified, Observation, Replied } from '../../history/observation.ts'
 import { isTenant } from '../../workload/guarded.ts'
 import type { Checker } from '../checker.ts'
-import { allows, type Need, needsOf } from './access-model.ts'
-
-interface Server {
-  /** The versions that its trees have had, in order. Undefined stands for no rules. */
-  readonly versions: (AccessRules | undefined)[]
-  /** A gateway keeps the version with this index until its server's new tree is served. */
-  keptIndex: number | undefined
-}
+import { allows, type Need, needsOf, needsToSee } from './access-model.ts'
+import { indexInUse, type RuleVersions, ServerRules } from './server-rules.ts'
 
 interface Connection {
-  readonly server: Server
+  readonly server: RuleVersions
   /** For each unanswered request, the index of the server's version when it was sent. */
   readonly sentIndexes: number[]
   /** The same for the last answered request. Whatever follows that reply was judged no earlier. */
@@ -34,11 +26,12 @@ const served: ReadonlySet<number> = new Set([Ok, NoNode, NodeExists])
  *
  * 1. A request or a login is served only if a version that the server had between the request and its reply allows all of it.
  * 2. It is refused only if such a version forbids it.
- * 3. An event is allowed by a version that the server has had since the last answered request was sent.
+ * 3. An event is allowed by a version that the server has had since the last answered request was sent. The watch checkers require
+ *    the permitted events.
  */
 export class Grants implements Checker {
   readonly name = 'grants'
-  readonly #servers = new Map<string, Server>()
+  readonly #servers = new ServerRules()
   readonly #connections = new Map<number, Connection>()
   readonly #count: (what: string) => void
 
@@ -47,9 +40,10 @@ export class Grants implements Checker {
   }
 
   observe(observation: Observation): string | undefined {
-    if (!('client' in observation && 'connection' in observation)) return this.#follow(observation)
+    if (!('client' in observation && 'connection' in observation))
+      return this.#servers.follow(observation)
     if (observation.type === 'connected' && isTenant(observation.client)) {
-      const server = this.#server(observation.server)
+      const server = this.#servers.of(observation.server)
       const fromIndex = indexInUse(server)
       this.#connections.set(observation.connection, { server, sentIndexes: [], fromIndex })
     }
@@ -62,21 +56,6 @@ export class Grants implements Checker {
     }
     if (observation.type === 'notified') return this.#notified(connection, observation)
     return observation.type === 'replied' ? this.#replied(connection, observation) : undefined
-  }
-
-  #follow(observation: Observation): undefined {
-    const { type } = observation
-    if (type === 'termStarted') this.#server(observation.server).keptIndex = undefined
-    else if (type === 'loaded' || type === 'recovered') {
-      const server = this.#server(observation.server)
-      if (type === 'loaded' && observation.cause !== 'recovered')
-        server.keptIndex = indexInUse(server)
-      server.versions.push(rulesIn(observation.view.accessRules))
-    } else if (type === 'applied' && !observation.isReplay) {
-      const { body } = observation.txn
-      if (body.type === OpCode.setData && body.path === accessPath)
-        this.#server(observation.server).versions.push(rulesIn(textOf(body.data)))
-    }
   }
 
   #replied(connection: Connection, { client, xid, operation, err }: Replied): string | undefined {
@@ -95,25 +74,12 @@ export class Grants implements Checker {
 
   #notified(connection: Connection, { client, event, path }: Notified): string | undefined {
     this.#count('events')
-    const needs = [{ path, isOnTheWay: event !== EventType.nodeChildrenChanged }]
+    const needs = needsToSee({ event, path })
     const problem =
       objection(connection, needs, true) &&
       objection({ ...connection, credentials: connection.offeredCredentials }, needs, true)
     return problem && `${client} got event ${event} for ${path} ${problem}`
   }
-
-  #server(name: string): Server {
-    if (!this.#servers.has(name)) this.#servers.set(name, { versions: [], keptIndex: undefined })
-    return this.#servers.get(name)!
-  }
-}
-
-function indexInUse({ versions, keptIndex }: Server): number {
-  return keptIndex ?? versions.length - 1
-}
-
-function rulesIn(text = ''): AccessRules | undefined {
-  return text === '' ? undefined : (JSON.parse(text) as AccessRules)
 }
 
 function objection(

@@ -57,6 +57,7 @@ export class PartitionCheckers {
   readonly root: CheckerSet = new CheckerSet((name, text) => this.#runner.violate(name, text))
   readonly #runner: Runner
   readonly #options: CheckerOptions
+  readonly #watches: WatchEvents
   readonly #isolation = new GroupIsolation(this.history)
   readonly #gateways = new HeldGateways()
   readonly #toleranceByGroup = new Map<GroupId, FailureTolerance>()
@@ -67,13 +68,14 @@ export class PartitionCheckers {
     this.#runner = runner
     this.#options = options
     this.singleLog = new SingleLogView(runner, history, views)
+    this.#watches = new WatchEvents(history, views)
     runner.checkers.add([
       new UnitOwnership(history),
       new RisingTokens(),
       new SessionFencing(history),
       new ReplyOrder(),
       new CrossGroupOrder(history, views),
-      new WatchEvents(history, views),
+      this.#watches,
       ...(options.isQuiet ? [this.#isolation] : []),
       this.#gateways,
       new GroupOutcomes(history, views),
@@ -119,6 +121,7 @@ export class PartitionCheckers {
   #observeReplica(group: GroupId, observation: Observation): void {
     if (group === 0) {
       this.singleLog.observeRoot(observation)
+      this.#watches.observeRoot(observation)
       this.root.observe(observation, this.#runner.scheduler.nowUs)
     }
     const problem = this.#gateways.observeReplica(group, observation, this.#runner.scheduler.nowUs)

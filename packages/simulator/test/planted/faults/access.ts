@@ -3,6 +3,27 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 const gate = 'replica/src/access/access-gate.ts'
 
+/** Replicas and gateways share this code, but have different checkers. */
+const eventFaults: readonly PlantedFault[] = [
+  {
+    name: 'events-need-write-grant',
+    explanation: 'A client that may only read a node gets no events for it.',
+    edits: [
+      {
+        file: gate,
+        original: 'this.#admits(client, rightToSee(type),',
+        planted: 'this.#admits(client, Right.write,',
+      },
+    ],
+  },
+  {
+    name: 'early-events-dropped',
+    explanation:
+      'A client that restores its watches before it logs in loses the events that it has missed.',
+    edits: [{ file: gate, original: 'return taken', planted: 'return []' }],
+  },
+]
+
 const faults: readonly PlantedFault[] = [
   {
     name: 'multi-checked-in-part',
@@ -19,6 +40,13 @@ const faults: readonly PlantedFault[] = [
         planted: 'null?.admitsEvent(',
       },
     ],
+  },
+  ...eventFaults,
+  ...eventFaults.map((fault) => ({ ...fault, name: `gateway-${fault.name}`, hasPartitions: true })),
+  {
+    name: 'early-events-reversed',
+    explanation: 'The events that were kept for a login are sent in reverse order.',
+    edits: [{ file: gate, original: 'return taken', planted: 'return taken.reverse()' }],
   },
   {
     name: 'connection-keeps-grants',

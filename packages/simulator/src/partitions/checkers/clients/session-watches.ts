@@ -8,6 +8,7 @@ import { EventType } from '@quorate/protocol'
 import type { WatchLists } from '../../../client/operation.ts'
 import { parentOf } from '../../../history/txn-steps.ts'
 import type { Change, CombinedTree } from '../../model/combined-tree.ts'
+import type { TenantRights } from './tenant-rights.ts'
 
 export type WatchKind = keyof WatchLists
 
@@ -16,7 +17,11 @@ export interface Watch {
   mayAfter: number
   /** The watch must report changes after this index. */
   mustAfter: number
+  /** A one-shot watch was set again at this index or later, so no earlier event has used it up. Default: `mayAfter`. */
+  setAt?: number | undefined
 }
+
+type Bound = 'mayAfter' | 'mustAfter'
 
 const { nodeCreated, nodeDeleted, nodeDataChanged, nodeChildrenChanged } = EventType
 
@@ -36,12 +41,14 @@ export class SessionWatches {
     recursive: new Map(),
   }
   readonly #tree: CombinedTree
+  readonly #rights: TenantRights | undefined
   /** For each path, the ordinals of the changes that its last event may have reported, in ascending order. */
   readonly #cursorsByPath = new Map<string, readonly number[]>()
   /** The number of changes in the tree that were examined by {@link firstUnreported}. */
   #examinedCount: number
 
-  constructor(tree: CombinedTree) {
+  constructor(tree: CombinedTree, rights?: TenantRights) {
+    this.#rights = rights
     this.#tree = tree
     this.#examinedCount = 0
   }
@@ -92,13 +99,29 @@ export class SessionWatches {
     return found
   }
 
+  /** Whether an event that grants withheld may have used up this one-shot watch by the index. */
+  mayBeSpent(kind: WatchKind, path: string, upTo: number = Infinity): boolean {
+    const [watch, rights] = [this.byKind[kind].get(path), this.#rights]
+    if (watch === undefined || rights === undefined) return false
+    return this.#tree
+      .changesOf(path)
+      .some(
+        (change) =>
+          change.index > (watch.setAt ?? watch.mayAfter) &&
+          change.index <= upTo &&
+          oneShotKindsByEvent.get(change.event)!.includes(kind) &&
+          rights.mayWithhold(change),
+      )
+  }
+
   /** Whether some watch must, or may, report the change. */
-  #isCovered(change: Change, bound: keyof Watch): boolean {
+  #isCovered(change: Change, bound: Bound): boolean {
     return this.#hasOneShot(change, bound) || this.#hasLasting(change, bound)
   }
 
-  #hasLasting(change: Change, bound: keyof Watch): boolean {
+  #hasLasting(change: Change, bound: Bound): boolean {
     const { persistent, recursive } = this.byKind
+    if (bound === 'mustAfter' && this.#rights?.mayWithhold(change) === true) return false
     if (covers(persistent.get(change.path), change, bound)) return true
     if (recursive.size === 0 || change.event === nodeChildrenChanged) return false
     for (let path = change.path; ; path = parentOf(path)) {
@@ -107,12 +130,16 @@ export class SessionWatches {
     }
   }
 
-  #hasOneShot(change: Change, bound: keyof Watch): boolean {
+  #hasOneShot(change: Change, bound: Bound): boolean {
     const kinds = oneShotKindsByEvent.get(change.event)!
-    return kinds.some((kind) => covers(this.byKind[kind].get(change.path), change, bound))
+    return kinds.some(
+      (kind) =>
+        covers(this.byKind[kind].get(change.path), change, bound) &&
+        (bound === 'mayAfter' || !this.mayBeSpent(kind, change.path, change.index)),
+    )
   }
 }
 
-function covers(watch: Watch | undefined, change: Change, bound: keyof Watch): boolean {
+function covers(watch: Watch | undefined, change: Change, bound: Bound): boolean {
   return watch !== undefined && watch[bound] < change.index
 }

@@ -1,13 +1,22 @@
 import { ErrorCode, EventType, type SessionId, WatcherType } from '@quorate/protocol'
+import { ServerRules } from '../../../checkers/access/server-rules.ts'
 import type { Checker } from '../../../checkers/checker.ts'
 import { watchKind } from '../../../client/client-watches.ts'
 import type { Operation, WatchLists } from '../../../client/operation.ts'
-import type { Invoked, Notified, Observation, Replied } from '../../../history/observation.ts'
+import type {
+  Connected,
+  Invoked,
+  Notified,
+  Observation,
+  Replied,
+} from '../../../history/observation.ts'
 import { isTenant } from '../../../workload/guarded.ts'
+import { isRefusedByGrants } from '../../../workload/tenants.ts'
 import type { CombinedHistory } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
 import type { SessionViews } from './session-views.ts'
 import { SessionWatches, type WatchKind } from './session-watches.ts'
+import { TenantRights } from './tenant-rights.ts'
 
 interface Watcher {
   readonly watches: SessionWatches
@@ -15,10 +24,17 @@ interface Watcher {
   connection?: number
   /** For each movable subtree, the commit index that its watch events have reached on this connection. */
   readonly floorByUnit: Map<string, number>
-  /** For each unanswered `setWatches`, the paths of its one-shot watches. They may fire without a change. */
-  readonly restoring: (readonly string[])[]
+  /** The lists of each `setWatches` whose events may still arrive. Their one-shot watches may fire without a change. */
+  readonly restoring: WatchLists[]
+  /** The commit index at the start of the connection. */
+  connectedAt: number
+  /** Only a tenant has them. */
+  readonly rights: TenantRights | undefined
+  /** A tenant's login, until the reply after its own. If it follows `setWatches`, the events that were kept for it arrive in between. */
+  login?: { readonly credentials: string; readonly isLate: boolean; err?: number } | undefined
 }
 
+const oneShotKinds = ['data', 'exist', 'child'] as const
 const lastingKinds = ['persistent', 'recursive'] as const
 
 /**
@@ -29,29 +45,33 @@ const lastingKinds = ['persistent', 'recursive'] as const
  * 2. The events of one unit arrive in the order of its changes.
  * 3. No event is lost: it arrives before any reply that shows a later state, of whichever group. As in Apache ZooKeeper, persistent
  *    watches miss what happens between two connections, and a watch on an absent node misses a node that came and went meanwhile.
+ * 4. A tenant may miss only the events that `TenantRights` excuses. Such an event uses up a one-shot watch.
  */
 export class WatchEvents implements Checker {
   readonly name = 'watch-events'
   readonly #history: CombinedHistory
   readonly #views: SessionViews
   readonly #watchers = new Map<SessionId, Watcher>()
+  readonly #rules = new ServerRules()
+  readonly #tenants: TenantRights[] = []
 
   constructor(history: CombinedHistory, views: SessionViews) {
     this.#history = history
     this.#views = views
   }
 
+  /** Takes an observation of a replica of the root group, which stores the access rules. */
+  observeRoot(observation: Observation): void {
+    this.#rules.follow(observation)
+    for (const rights of this.#tenants) rights.refresh(this.#history.index)
+  }
+
   observe(observation: Observation): string | undefined {
-    // Grants withhold some of a tenant's events.
-    if ('client' in observation && isTenant(observation.client)) return undefined
-    if (observation.type === 'connected') {
-      const watcher = this.#watcher(observation.session)
-      watcher.connection = observation.connection
-      return this.#disconnected(watcher)
-    }
+    if (observation.type === 'connected') return this.#connected(observation)
     // A moving client discards what its old connection still delivers.
     if ('session' in observation && 'connection' in observation && 'client' in observation)
-      if (this.#watcher(observation.session).connection !== observation.connection) return undefined
+      if (this.#watchers.get(observation.session)?.connection !== observation.connection)
+        return undefined
     switch (observation.type) {
       case 'invoked':
         return this.#invoked(observation)
@@ -66,6 +86,27 @@ export class WatchEvents implements Checker {
     }
   }
 
+  #connected({ client, session, connection, server }: Connected): undefined {
+    const { tree, index } = this.#history
+    if (!this.#watchers.has(session)) {
+      const rights = isTenant(client) ? new TenantRights() : undefined
+      if (rights !== undefined) this.#tenants.push(rights)
+      const watches = new SessionWatches(tree, rights)
+      this.#watchers.set(session, {
+        watches,
+        rights,
+        floorByUnit: new Map(),
+        restoring: [],
+        connectedAt: index,
+      })
+    }
+    const watcher = this.#watcher(session)
+    this.#disconnected(watcher)
+    watcher.connection = connection
+    watcher.connectedAt = index
+    watcher.rights?.moved(this.#rules.of(server), index)
+  }
+
   #invoked({ session, operation }: Invoked): undefined {
     const watcher = this.#watcher(session)
     const { byKind } = watcher.watches
@@ -75,6 +116,8 @@ export class WatchEvents implements Checker {
       if (watch === undefined)
         byKind[kind].set(path, { mayAfter: this.#views.of(session).floor, mustAfter: Infinity })
     }
+    if (operation.type === 'auth' && watcher.rights !== undefined)
+      watcher.login = { credentials: operation.credentials, isLate: watcher.restoring.length > 0 }
     if (operation.type === 'addWatch') allow(watchKind(operation, true)!, operation.path)
     if (operation.type === 'removeWatches') {
       const watch = byKind[removedKind(operation)].get(operation.path)
@@ -82,22 +125,35 @@ export class WatchEvents implements Checker {
     }
     if (operation.type !== 'setWatches') return
     const { watches } = operation
-    watcher.restoring.push([...watches.data, ...watches.exist, ...watches.child])
+    watcher.restoring.push(watches)
     // A client that has renewed its session also restores the one-shot watches of the old one.
     for (const kind of Object.keys(watches) as WatchKind[])
       for (const path of watches[kind]) allow(kind, path)
   }
 
-  #replied({ client, session, xid, operation, err }: Replied): string | undefined {
+  #replied(reply: Replied): string | undefined {
+    const { client, session, xid, operation, err } = reply
     const watcher = this.#watcher(session)
+    this.#followLogin(watcher, reply)
     const { shown } = this.#views.of(session)
     const lost = shown && watcher.watches.firstUnreported(shown.earliest)
     if (lost !== undefined)
       return `${client} got the reply to ${xid}, which shows index ${shown?.earliest}, without event ${lost.event} for ${lost.path} at index ${lost.index}`
-    if (operation === undefined) return undefined
-    if (operation.type === 'setWatches') this.#restored(watcher, operation.watches)
-    else this.#answered(watcher, session, operation, err)
+    if (operation === undefined || isRefusedByGrants(reply)) return undefined
+    if (operation.type !== 'setWatches') this.#answered(watcher, session, operation, err)
+    else if (watcher.login === undefined) this.#restored(watcher, session)
     return undefined
+  }
+
+  #followLogin(watcher: Watcher, { session, operation, err }: Replied): void {
+    const { login, rights, restoring } = watcher
+    if (login === undefined) return
+    if (operation?.type === 'auth') login.err = err
+    else if (login.err !== undefined) {
+      watcher.login = undefined
+      if (login.err === ErrorCode.Ok) rights!.loggedIn(login.credentials)
+      if (login.isLate) while (restoring.length > 0) this.#restored(watcher, session)
+    }
   }
 
   #answered({ watches }: Watcher, session: SessionId, operation: Operation, err: number): void {
@@ -107,16 +163,28 @@ export class WatchEvents implements Checker {
     if (kind === undefined || !('path' in operation)) return
     const { shown, floor } = this.#views.of(session)
     const old = watches.byKind[kind].get(operation.path)
+    const setAt = shown?.earliest ?? floor
+    const live = watches.mayBeSpent(kind, operation.path) ? undefined : old
     watches.byKind[kind].set(operation.path, {
-      mayAfter: old?.mayAfter ?? shown?.earliest ?? floor,
-      mustAfter: Math.min(old?.mustAfter ?? Infinity, shown?.latest ?? this.#history.index),
+      mayAfter: old?.mayAfter ?? setAt,
+      mustAfter: Math.min(live?.mustAfter ?? Infinity, shown?.latest ?? this.#history.index),
+      setAt,
     })
   }
 
-  #restored(watcher: Watcher, lists: WatchLists): void {
+  #restored(watcher: Watcher, session: SessionId): void {
     const { byKind } = watcher.watches
     const { tree, index } = this.#history
-    watcher.restoring.shift()
+    const lists = watcher.restoring.shift()!
+    for (const kind of oneShotKinds)
+      for (const path of lists[kind]) {
+        const watch = byKind[kind].get(path)
+        if (watch === undefined || watcher.rights === undefined) continue
+        // The client does not know that a withheld event has used up its watch, so it sets the watch again.
+        if (watch.mustAfter === Infinity || watcher.watches.mayBeSpent(kind, path))
+          Object.assign(watch, { mustAfter: index, setAt: this.#views.of(session).floor })
+      }
+    excuseForbidden(watcher, lists)
     for (const kind of lastingKinds)
       for (const path of lists[kind]) byKind[kind].get(path)!.mustAfter = index
     for (const path of lists.exist) {
@@ -130,8 +198,10 @@ export class WatchEvents implements Checker {
   #notified({ client, session, event, path }: Notified): string | undefined {
     // The combined tree leaves out the node of the limits.
     if (path.startsWith('/zookeeper/cluster')) return undefined
-    const { watches, restoring, floorByUnit } = this.#watcher(session)
-    const mayBeExtra = restoring.some((paths) => paths.includes(path))
+    const { watches, restoring, floorByUnit, login } = this.#watcher(session)
+    const mayBeExtra =
+      login?.isLate === true ||
+      restoring.some((lists) => oneShotKinds.some((kind) => lists[kind].includes(path)))
     const changes = watches.report(event, path, mayBeExtra)
     if (mayBeExtra) return undefined
     const received = `${client} received event ${event} for ${path}`
@@ -148,21 +218,29 @@ export class WatchEvents implements Checker {
     return undefined
   }
 
-  #disconnected({ watches, floorByUnit, restoring }: Watcher): undefined {
-    restoring.length = 0
+  #disconnected(watcher: Watcher): undefined {
+    const { watches, floorByUnit, restoring, rights } = watcher
+    for (const lists of restoring.splice(0)) excuseForbidden(watcher, lists)
+    rights?.moved(undefined, this.#history.index)
+    watcher.login = undefined
     for (const kind of lastingKinds) watches.byKind[kind].clear()
     floorByUnit.clear()
   }
 
   #watcher(session: SessionId): Watcher {
-    let watcher = this.#watchers.get(session)
-    if (watcher === undefined) {
-      const watches = new SessionWatches(this.#history.tree)
-      watcher = { watches, floorByUnit: new Map(), restoring: [] }
-      this.#watchers.set(session, watcher)
-    }
-    return watcher
+    return this.#watchers.get(session)!
   }
+}
+
+/** A one-shot watch that fires as it is restored is used up, even if grants withhold the event. */
+function excuseForbidden({ watches, rights, connectedAt }: Watcher, lists: WatchLists): void {
+  for (const kind of oneShotKinds)
+    for (const path of lists[kind]) {
+      const watch = watches.byKind[kind].get(path)
+      const event = kind === 'child' ? EventType.nodeChildrenChanged : EventType.nodeDataChanged
+      if (watch !== undefined && rights?.mayWithhold({ event, path, index: connectedAt }) === true)
+        watch.mustAfter = Infinity
+    }
 }
 
 /** The workload removes persistent watches only. */
