@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, EventType, OpCode, WatcherType } from '@quorate/protocol'
+import { ErrorCode, EventType, OpCode, utf8Encode, WatcherType } from '@quorate/protocol'
+import { accessPath, formatAccess, noRules } from '@quorate/replica/internal'
 import { WatchOrder } from '../../src/checkers/watch-order.ts'
 import type { Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
@@ -149,4 +150,30 @@ test('watch-order: what a client says that it knows, it was told', () => {
   assert.equal(judged(watchOrder, right), undefined)
   const wrong = [...created, changed, lost, again, replied(2, 2, since(2), at2)]
   assert.match(judged(watchOrder, wrong)!, /since 2 but has not received nodeDataChanged \/x/)
+})
+
+function grant(zxid: number, path: string): Observation {
+  const grants = [{ subject: 'everyone', path, allow: 'read' } as const]
+  const data = utf8Encode(formatAccess({ ...noRules, mode: 'enforce', grants })).slice()
+  return applied(txnOf(zxid, setBody(accessPath, zxid, data)))
+}
+
+test('watch-order: a tenant gets exactly the events that its grants permit, in order', () => {
+  const history = [
+    { ...connected(), client: 'tenant1' } as Observation,
+    applied(txnOf(1, createBody('/x'))),
+    replied(1, 1, { type: 'addWatch', path: '/x', isRecursive: false }),
+    ...['/x', '/y', '/x'].flatMap((path, at) => [
+      grant(2 * at + 2, path),
+      applied(txnOf(2 * at + 3, setBody('/x', at + 1))),
+    ]),
+  ]
+  const judge = (...zxids: readonly number[]): string | undefined => {
+    const events = zxids.map((zxid) => event(EventType.nodeDataChanged, '/x', zxid))
+    return judged(watchOrder, [...history, ...events, replied(2, 7, ping)])
+  }
+  assert.equal(judge(3, 7), undefined)
+  assert.match(judge(3)!, /event 2 is missing/)
+  assert.match(judge(7, 3)!, /event 1 is nodeDataChanged \/x at 7/)
+  assert.match(judge(3, 5, 7)!, /event 2 is nodeDataChanged \/x at 5/)
 })

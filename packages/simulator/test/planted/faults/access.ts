@@ -87,5 +87,6 @@ const faults: readonly PlantedFault[] = [
 export const accessFaults: readonly PlantedFault[] = faults.map((fault) => ({
   ...fault,
   hasTenants: true,
-  isAlwaysSearched: true,
+  // That search takes about ten partitioned runs.
+  isAlwaysSearched: fault.name !== 'gateway-early-events-dropped',
 }))
