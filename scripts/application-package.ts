@@ -19,6 +19,7 @@ const specifierByEntry: Readonly<Record<string, string>> = {
   recipes: '@quorate/recipes',
   // The other tarballs import these, and so share the application's classes.
   internal: '@quorate/client/internal',
+  'internal-core': '@quorate/client/internal-core',
   'internal-tls': '@quorate/client/internal-tls',
   'internal-recipes': '@quorate/recipes/internal',
 }

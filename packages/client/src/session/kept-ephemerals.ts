@@ -8,6 +8,8 @@ import * as operations from '../calls/operations.ts'
 import type { NodePath } from '../calls/operations.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'
+import { mayPass, Setbacks } from '../passing-errors.ts'
+import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The data and ACL to recreate a node with. */
@@ -36,6 +38,7 @@ export interface Restoration {
   readonly session: Session
   readonly previousSessionId: SessionId
   readonly pauses: Pauses
+  readonly world: World
 }
 
 export class KeptEphemerals {
@@ -93,28 +96,39 @@ export class KeptEphemerals {
   }
 
   /**
-   * Sends the creates for all nodes at once, ahead of any later call. Nodes that fail are no longer kept. A node that was being written
-   * when the session was lost waits for the outcome of that write.
+   * Sends the creates for all nodes at once, ahead of any later call. A node that was being written when the session was lost waits for
+   * the outcome of that write. A shortage or a denial may last, so such a node is reported and then restored in the background. Nodes
+   * that fail for good are no longer kept.
    */
   async restore(restoration: Restoration): Promise<readonly UnrestoredNode[]> {
-    const unrestored: UnrestoredNode[] = []
-    let isLostAgain = false
-    this.#lostOwners.add(restoration.previousSessionId)
+    const { session, world } = restoration
+    const unrestoredByPath = new Map<string, UnrestoredNode>()
+    let pendingCount = this.#nodesByPath.size
+    if (pendingCount > 0) this.#lostOwners.add(restoration.previousSessionId)
+    const restoreOne = async (path: NodePath, reported: () => void): Promise<void> => {
+      const kept = (): KeptEntry | undefined => this.#nodesByPath.get(path.server)
+      const report = (error: ZooKeeperError): void => {
+        unrestoredByPath.set(path.server, { path: path.client, error })
+        reported()
+      }
+      const setbacks = new Setbacks(world, `The restoration of ${path.client}`)
+      const error = await restore({ kept, setbacks, report }, this.#lostOwners, restoration)
+      if (hasEnded(session) || (error !== undefined && isOver(error))) return
+      if (--pendingCount === 0) this.#lostOwners.clear()
+      if (error === undefined) return void unrestoredByPath.delete(path.server)
+      this.#nodesByPath.delete(path.server)
+      setbacks.gaveUp(error)
+      report(error)
+    }
     await Promise.all(
-      [...this.#nodesByPath].map(async ([server, { path }]) => {
-        const kept = (): KeptEntry | undefined => this.#nodesByPath.get(server)
-        const error = await restore(kept, this.#lostOwners, restoration)
-        if (error === undefined) return
-        if (isOver(error)) {
-          isLostAgain = true
-          return
-        }
-        this.#nodesByPath.delete(server)
-        unrestored.push({ path: path.client, error })
-      }),
+      [...this.#nodesByPath.values()].map(
+        ({ path }) =>
+          new Promise<void>(
+            (resolve, reject) => void restoreOne(path, resolve).then(resolve, reject),
+          ),
+      ),
     )
-    if (!isLostAgain) this.#lostOwners.clear()
-    return unrestored
+    return [...unrestoredByPath.values()]
   }
 
   #await(write: Promise<unknown>, path: string): void {
@@ -135,14 +149,16 @@ export class KeptEphemerals {
   }
 }
 
-/** Also retried: NodeExists ends when the lost session's node is deleted, and NotReadOnly ends when a quorum returns. */
-const transientCodes: ReadonlySet<string> = new Set(['NodeExists', 'NotReadOnly'])
-/** The pause after an attempt that failed with a transient error. */
-const retryPauseMs = 100
+interface RestoredNode {
+  /** Returns the node's current entry, or undefined once this client has deleted it. */
+  readonly kept: () => KeptEntry | undefined
+  readonly setbacks: Setbacks
+  /** Lets the renewal complete without this node. */
+  readonly report: (error: ZooKeeperError) => void
+}
 
-/** @param kept returns the node's current entry, or undefined once this client has deleted it */
 async function restore(
-  kept: () => KeptEntry | undefined,
+  { kept, setbacks, report }: RestoredNode,
   lostOwners: ReadonlySet<bigint>,
   { session, pauses }: Restoration,
 ): Promise<ZooKeeperError | undefined> {
@@ -156,13 +172,14 @@ async function restore(
       return undefined
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
-      if (!error.retryable && !transientCodes.has(error.code)) return error
       if (error.code === 'NodeExists') {
         const verdict = await replaceOwn(entry.path, kept, lostOwners, session)
         if (verdict !== 'again') return verdict === 'restored' ? undefined : error
-      }
+      } else if (!mayPass(error)) return error
+      else if (!mayPass(error, false) && session.state === 'connected') report(error)
+      if (hasEnded(session)) return error
+      await pauses.wait(setbacks.failed(error))
     }
-    await pauses.wait(retryPauseMs)
   }
 }
 
@@ -195,6 +212,10 @@ async function replaceOwn(
 
 function createOf({ data, acl }: KeptNode): operations.CreateArguments {
   return { data, acl, mode: CreateMode.ephemeral, ttl: 0 }
+}
+
+function hasEnded({ state }: Session): boolean {
+  return state === 'expired' || state === 'closed'
 }
 
 function isOver({ code }: ZooKeeperError): boolean {

@@ -3,8 +3,8 @@ import type { SessionId } from '@quorate/protocol'
 import type { KeptEphemerals, UnrestoredNode } from './kept-ephemerals.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'
-import type { Random } from '../world.ts'
-import { ZooKeeperError } from '../zookeeper-error.ts'
+import { mayPass, Setbacks } from '../passing-errors.ts'
+import type { World } from '../world.ts'
 
 /** Describes the replacement of an expired session by a new one. */
 export interface SessionRenewal {
@@ -12,7 +12,10 @@ export interface SessionRenewal {
   readonly previousSessionId: SessionId
   /** A `SessionLoss` that explains why the previous session ended. */
   readonly cause: unknown
-  /** The nodes created with `keep` that could not be recreated, for example because another client has taken the path. */
+  /**
+   * The nodes created with `keep` that could not be recreated, for example because another client has taken the path. After `NoAuth`,
+   * `QuotaExceeded` or `SystemError`, the client keeps trying in the background.
+   */
   readonly unrestored: readonly UnrestoredNode[]
   /** @deprecated Use {@link unrestored}. */
   readonly unkept: readonly UnrestoredNode[]
@@ -33,22 +36,20 @@ export interface RenewalOptions {
   /** Resolves to true when a server accepts the session, or to false if the session ends first. */
   readonly connected: Promise<boolean>
   readonly kept: KeptEphemerals
+  readonly world: World
   readonly pauses: Pauses
 }
 
 export interface Rebuilding {
   readonly session: Session
-  readonly random: Random
+  readonly world: World
   readonly pauses: Pauses
 }
 
-const rebuildPauseMsFirst = 50
-const rebuildPauseMsMax = 5000
-
 /** Opens the session, and first recreates the nodes created with `keep`. Resolves to undefined if this session is lost too. */
 export async function renew(options: RenewalOptions): Promise<SessionRenewal | undefined> {
-  const { session, lost, pauses, kept } = options
-  const restored = kept.restore({ session, previousSessionId: lost.id, pauses })
+  const { session, lost, pauses, kept, world } = options
+  const restored = kept.restore({ session, previousSessionId: lost.id, pauses, world })
   session.open()
   const isConnected = await options.connected
   const unrestored = await restored
@@ -64,25 +65,26 @@ export async function renew(options: RenewalOptions): Promise<SessionRenewal | u
 }
 
 /**
- * Runs the application's hook, and retries it after retryable errors for as long as the session lives.
- * @throws the hook's first error that is not retryable
+ * Runs the application's hook, and retries it after errors that can pass for as long as the session lives.
+ * @throws the hook's first error that cannot pass
  */
 export async function rebuilt(
   hook: () => Promise<void>,
-  { session, random, pauses }: Rebuilding,
+  { session, world, pauses }: Rebuilding,
 ): Promise<void> {
-  let pauseMs = rebuildPauseMsFirst
+  const setbacks = new Setbacks(world, 'The onExpired function')
   while (!isOver(session)) {
     try {
       await hook()
       return
     } catch (error) {
       if (isOver(session)) return
-      if (!(error instanceof ZooKeeperError) || !error.retryable) throw error
+      if (!mayPass(error)) {
+        setbacks.gaveUp(error)
+        throw error
+      }
+      await pauses.wait(setbacks.failed(error))
     }
-    const delayMs = pauseMs * (0.5 + random.next() / 2)
-    await pauses.wait(delayMs)
-    pauseMs = Math.min(rebuildPauseMsMax, pauseMs * 2)
   }
 }
 

@@ -348,6 +348,7 @@ export class SharedSession {
       session,
       connected: this.#connecting.promise,
       kept: this.kept,
+      world: this.world,
       pauses: this.#pauses,
     })
     this.#rebuilding = this.#finishRenewal(this.#rebuilding, renewed, session)
@@ -364,9 +365,8 @@ export class SharedSession {
     if (renewal === undefined || session !== this.#session) return
     this.#isRenewing = false
     try {
-      const { random } = this.world
       const hook = (): Promise<void> => this.#runHook(renewal, session)
-      await rebuilt(hook, { session, random, pauses: this.#pauses })
+      await rebuilt(hook, { session, world: this.world, pauses: this.#pauses })
       if (session === this.#session && this.isRenewed) this.events.emit('renewed', renewal)
     } catch (error) {
       // Close a half-rebuilt client, because its ephemeral nodes would signal that it is healthy. If the client is already closing, the

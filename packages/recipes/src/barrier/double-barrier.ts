@@ -16,6 +16,7 @@ import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { codeOf } from '../foundation/outcome.ts'
+import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { removeNode } from '../foundation/removal.ts'
@@ -84,7 +85,9 @@ export class DoubleBarrier {
     try {
       using part = limit.within(member.lost, () => member.lost.reason)
       const members = await this.#members(part)
-      if (members.length < this.memberCount) await part.wait(ready.listen)
+      const hasOpened = async (): Promise<boolean> =>
+        (await this.#client.exists(this.#readyPath, part.call)) !== null
+      if (members.length < this.memberCount) await untilEvent(this.#client, ready, hasOpened, part)
       else await ensureNode(this.#client, this.#readyPath, part)
     } catch (error) {
       member.abandon()

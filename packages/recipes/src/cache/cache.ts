@@ -5,6 +5,7 @@
  * 2. While {@link Cache.isExact} is true, no node is newer: the copy equals the tree at that transaction.
  * 3. Each node passes through its versions in order and ends at the latest. Versions that are quickly replaced may be skipped.
  * 4. What changed during a connection loss is reported afterwards. No change is reported twice.
+ * 5. Once loaded, the cache outlasts every error that can pass. It keeps its copy, shows a {@link Cache.problem}, and loads again.
  *
  * A {@link StreamSource} keeps the copy current if the server has a change stream, and a {@link WatchSource} otherwise.
  */
@@ -17,10 +18,12 @@ import {
   ZooKeeperError,
   type Zxid,
 } from '@quorate/client/core'
+import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Limit } from '../foundation/limit.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
+import { mayResume, pause, Setbacks } from '../foundation/outcome.ts'
 import type { CacheChange, CacheChanges, CachedNode } from './cache-change.ts'
 import { ChangeFeed } from './change-feed.ts'
 import { LocalCopy } from './local-copy.ts'
@@ -74,7 +77,9 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   readonly #feeds = new Set<ChangeFeed<V>>()
   readonly #condition: Condition
   #source: Source
-  #isEnded = false
+  readonly #setbacks: Setbacks
+  readonly #ending: AbortSource = abortSource()
+  #problem: unknown
   /** The error that ended the cache, unless it was closed. */
   #error: unknown
 
@@ -82,6 +87,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     this.path = path
     this.#zk = zk
     this.#condition = new Condition(zk.world.clock, path)
+    this.#setbacks = new Setbacks(zk.world, `The cache of ${path}`)
     this.#copy = new LocalCopy(codec, {
       stored: () => this.#checkSize(nodesMax),
       changed: (change, wasThere) => {
@@ -93,13 +99,19 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
       path,
       scope,
       copy: this.#copy,
-      progressed: () => this.#condition.check(),
+      progressed: () => {
+        if (!this.#copy.isLoading) this.#problem = undefined
+        this.#condition.check()
+      },
       replace: (next) => {
         void this.#source.close()
         this.#source = next === 'stream' ? new StreamSource(owner) : new WatchSource(owner)
         this.#condition.check()
       },
-      ended: (error) => void this.#end(error),
+      ended: (error) => {
+        if (this.#copy.isReady && mayResume(zk, error, true)) void this.#resume(owner, error)
+        else void this.#end(error)
+      },
     }
     this.#source = mayStream(zk) ? new StreamSource(owner) : new WatchSource(owner)
   }
@@ -115,6 +127,11 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   /** Whether the cache equals the tree at {@link zxid}, with no newer changes in it. */
   get isExact(): boolean {
     return this.#copy.isExact
+  }
+
+  /** The error that keeps the copy from being updated, if any. After a refusal, the cache keeps trying and then clears it. */
+  get problem(): unknown {
+    return this.#error ?? this.#problem
   }
 
   /** The number of nodes, including those without a valid value. */
@@ -203,6 +220,27 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     await this.close()
   }
 
+  get #isEnded(): boolean {
+    return this.#ending.signal.aborted
+  }
+
+  /** Starts a new source after a pause. Callers that wait for the copy to catch up get the error meanwhile. */
+  async #resume(owner: SourceOwner, error: unknown): Promise<void> {
+    void this.#source.close()
+    this.#source = {
+      catchUp: () => {
+        throw error
+      },
+      close: () => Promise.resolve(),
+    }
+    this.#problem = error
+    this.#copy.markInexact()
+    this.#condition.check()
+    await pause(this.#zk, this.#setbacks.failed(error), this.#ending.signal)
+    if (this.#isEnded || this.#zk.state === 'closed') await this.#end(undefined)
+    else owner.replace(mayStream(this.#zk) ? 'stream' : 'watch')
+  }
+
   #checkSize(nodesMax: number): void {
     if (this.size <= nodesMax || this.#isEnded) return
     const message = `The cache of ${this.path} has more than ${nodesMax} nodes. Raise nodesMax or cache a smaller subtree.`
@@ -221,7 +259,8 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   /** Closes the source after an error too. A caller that has received the error need not close the cache. */
   async #end(error: unknown): Promise<void> {
     if (this.#isEnded) return
-    this.#isEnded = true
+    this.#ending.abort()
+    if (this.#copy.isReady) this.#setbacks.gaveUp(error)
     this.#error = error
     this.#copy.markInexact()
     this.#condition.fail(error ?? new ZooKeeperError('Closed', { path: this.path }))

@@ -6,15 +6,10 @@
  *    another read, unless the reply's mzxid shows that the first one covered it.
  * 3. Wanted nodes are kept in the order of their events, so every change older than the first one's event has been read.
  */
-import {
-  type ReadResult,
-  type Stat,
-  type World,
-  ZooKeeperError,
-  type Zxid,
-} from '@quorate/client/core'
+import { type ReadResult, type Stat, ZooKeeperError, type Zxid } from '@quorate/client/core'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import type { BytesClient } from '../foundation/bytes-client.ts'
+import { codeOf, hasEnded, isTransient, pause } from '../foundation/outcome.ts'
 
 /** Receives the results of the reads. */
 export interface ReaderListener {
@@ -57,7 +52,6 @@ const retryAfterMs = 200
 
 export class NodeReader {
   readonly #zk: BytesClient
-  readonly #world: World
   readonly #listener: ReaderListener
   #wantedByPath = new Map<string, Wanted>()
   /** Entries that have been superseded are skipped when they are dequeued. */
@@ -77,7 +71,6 @@ export class NodeReader {
 
   constructor(zk: BytesClient, listener: ReaderListener) {
     this.#zk = zk
-    this.#world = zk.world
     this.#listener = listener
   }
 
@@ -248,6 +241,8 @@ export class NodeReader {
       else if (error instanceof ZooKeeperError && (error.code === 'NoAuth' || isTooLarge(error))) {
         this.#listingCount--
         this.#listener.unreadable(path, error)
+        // If a grant is missing rather than an ACL entry, this read is refused as a whole.
+        if (error.code === 'NoAuth') this.changed(path, undefined, false)
       } else await this.#failed(error, () => this.#listings.push(path))
     }
     this.#done(round)
@@ -259,15 +254,12 @@ export class NodeReader {
     // The client is closing. The watch ends once its other calls have finished, and that ends this reader.
     if (error instanceof ZooKeeperError && error.code === 'Closed') return
     // A lost session may be renewed. If it is not, the watch ends, and that ends this reader.
-    const mayRetry =
-      error instanceof ZooKeeperError && (error.retryable || error.code === 'SessionExpired')
-    if (!mayRetry) {
+    if (!isTransient(error) && codeOf(error) !== 'SessionExpired') {
       this.#listener.failed(error)
       return
     }
-    await new Promise<void>((resolve) => {
-      this.#world.clock.wakeAfter(retryAfterMs, resolve)
-    })
+    if (hasEnded(this.#zk)) return
+    await pause(this.#zk, retryAfterMs, this.#closing.signal)
     if (round === this.#round) retry()
   }
 

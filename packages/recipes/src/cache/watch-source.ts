@@ -12,6 +12,7 @@ import {
   type Zxid,
 } from '@quorate/client/core'
 import { parentOf } from '../foundation/container.ts'
+import { recheck } from '../foundation/rechecks.ts'
 import type { LocalCopy } from './local-copy.ts'
 import { NodeReader, type ReaderListener } from './node-reader.ts'
 import { coversChildren, type Source, type SourceOwner } from './source.ts'
@@ -22,6 +23,7 @@ export class WatchSource implements Source {
   readonly #copy: LocalCopy<unknown>
   readonly #watch: WatchStream
   readonly #reader: NodeReader
+  readonly #stopChecking: () => void
   /** How many runs of `#settleSoon` have begun and ended. When a run ends, all events received before it began have been handled. */
   #begunCheckCount = 0
   #endedCheckCount = 0
@@ -34,6 +36,12 @@ export class WatchSource implements Source {
     this.#copy = owner.copy
     this.#reader = new NodeReader(owner.zk, this.#readerListener())
     this.#watch = owner.zk.watch(owner.path, { recursive: owner.scope !== 'node' })
+    // A missing grant silences the watch. The reader tells that from an ACL that hides only the root.
+    this.#stopChecking = recheck(
+      owner.zk,
+      async () => void (await owner.zk.exists(owner.path)),
+      () => this.#reader.changed(owner.path, undefined, false),
+    )
     void this.#follow()
     this.#reload()
   }
@@ -54,6 +62,7 @@ export class WatchSource implements Source {
 
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#stopChecking()
     this.#reader.end()
     await this.#watch.return()
   }

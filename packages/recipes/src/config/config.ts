@@ -121,10 +121,10 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   /**
-   * The error that prevents the node's current data from being used, or undefined if there is none.
+   * The error that prevents the node's current data from being read or used, or undefined if there is none.
    */
   get problem(): unknown {
-    return this.#problem
+    return this.#cache.problem ?? this.#problem
   }
 
   /**

@@ -96,6 +96,11 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     return this.versioned.value
   }
 
+  /** The error that keeps this view from being updated, if any. See {@link Cache.problem}. */
+  get problem(): unknown {
+    return this.#cache.problem
+  }
+
   /** {@link value} with its version, which is -1 if there is no valid node. */
   get versioned(): VersionedValue<V> {
     return this.#cache.node(this.path) ?? { value: this.#settings.initial, version: -1 }

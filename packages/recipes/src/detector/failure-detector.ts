@@ -91,6 +91,11 @@ export class FailureDetector implements AsyncDisposable {
     await this.#cache.ready(options)
   }
 
+  /** The error that keeps this view from being updated, if any. See {@link Cache.problem}. */
+  get problem(): unknown {
+    return this.#cache.problem
+  }
+
   /** The status of each current member, by id. */
   get members(): ReadonlyMap<string, MemberStatus> {
     return this.#feed.value

@@ -5,6 +5,8 @@
 import type { Alarm, CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed } from '../foundation/container.ts'
+import { Setbacks } from '../foundation/outcome.ts'
+import { endBlock } from '../foundation/removal.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
 
 /** Options of {@link heartbeat}. */
@@ -37,6 +39,7 @@ export class Heartbeat implements AsyncDisposable {
   readonly #client: BytesClient
   readonly #node: PersistentNode<string>
   readonly #intervalMs: number
+  readonly #setbacks: Setbacks
   #alarm: Alarm | undefined
   #count = 0
 
@@ -44,6 +47,7 @@ export class Heartbeat implements AsyncDisposable {
     this.#client = client
     this.#node = node
     this.#intervalMs = intervalMs
+    this.#setbacks = new Setbacks(client.world, `The heartbeat of ${node.path}`)
     this.#schedule()
     // Cancel the timer, which would otherwise keep the process alive.
     void node.ended.then(() => this.#stop())
@@ -61,7 +65,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close()
+    await endBlock(() => this.close())
   }
 
   #stop(): void {
@@ -71,8 +75,10 @@ export class Heartbeat implements AsyncDisposable {
 
   #schedule(): void {
     this.#alarm = this.#client.world.clock.wakeAfter(this.#intervalMs, () => {
-      // Ignore a failed write: the heartbeat is then late, which is what the detectors should notice.
-      this.#node.set(String(++this.#count), { deadlineMs: this.#intervalMs }).catch(() => {})
+      // A failed write is not repeated: the heartbeat is then late, which is what the detectors should notice.
+      this.#node
+        .set(String(++this.#count), { deadlineMs: this.#intervalMs })
+        .catch((error: unknown) => this.#setbacks.failed(error))
       this.#schedule()
     })
   }

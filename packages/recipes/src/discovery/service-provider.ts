@@ -55,6 +55,11 @@ export class ServiceProvider<P>
     await this.#cache.ready(options)
   }
 
+  /** The error that keeps this view from being updated, if any. See {@link Cache.problem}. */
+  get problem(): unknown {
+    return this.#cache.problem
+  }
+
   /**
    * All registered instances, ordered by id. Nodes that do not contain a valid instance are
    * omitted.

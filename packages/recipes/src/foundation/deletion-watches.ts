@@ -5,14 +5,15 @@
  * 2. It uses a child watch, set by the call that finds the node. Such a watch ignores data changes, is not set on a missing node, and needs
  *    no codec.
  * 3. A waiter's listing of the node is at least as recent as every event that this client has received so far.
- *
  * 4. The end of the session fails all waiters, because no more events will arrive. After a reconnection the client restores its watches,
  *    and reports the deletions that it missed.
+ * 5. The node is also read periodically, which finds a deletion whose event was dropped. A refusal of that read fails the waiters.
  */
 import { type Change, type StateChange, ZooKeeperError } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
-import { codeOf, isTransient, pauseBeforeRetry } from './outcome.ts'
+import { codeOf, isTransient, pauseBeforeRetry, refusalOf } from './outcome.ts'
+import { recheck } from './rechecks.ts'
 
 export interface DeletionListener {
   /** The node was deleted, or does not exist. */
@@ -25,6 +26,7 @@ interface Watched {
   readonly waiters: Set<DeletionListener>
   /** Whether the watch is set on the server, or has been requested. */
   isArmed: boolean
+  stopChecking?: () => void
 }
 
 class DeletionWatches {
@@ -46,9 +48,23 @@ class DeletionWatches {
       this.#leaveSession ??= this.#zk.on('state', (change) => this.#stateChanged(change))
     }
     const { waiters } = watched
+    if (waiters.size === 0) watched.stopChecking = recheck(this.#zk, () => this.check(path))
     waiters.add(listener)
     if (!watched.isArmed) void this.#arm(path, watched)
-    return () => void waiters.delete(listener)
+    return () => {
+      if (waiters.delete(listener) && waiters.size === 0) watched.stopChecking?.()
+    }
+  }
+
+  async check(path: string): Promise<void> {
+    const watched = this.#watchedByPath.get(path)
+    if (watched === undefined) return
+    try {
+      await this.#zk.children(path)
+    } catch (error) {
+      if (codeOf(error) === 'NoNode') this.#notifyDeleted(path, watched)
+      else if (refusalOf(error) !== undefined) this.#fail(path, watched, error)
+    }
   }
 
   #stateChanged({ state, cause }: StateChange): void {
@@ -93,6 +109,7 @@ class DeletionWatches {
   }
 
   #forget(path: string, watched: Watched): void {
+    watched.stopChecking?.()
     if (this.#watchedByPath.get(path) === watched) this.#watchedByPath.delete(path)
     if (this.#watchedByPath.size > 0) return
     this.#leaveSession?.()
@@ -110,6 +127,11 @@ export function onDeleted(zk: BytesClient, path: string, listener: DeletionListe
     watchesByClient.set(zk, watches)
   }
   return watches.listen(path, listener)
+}
+
+/** Reads a watched node ahead of its periodic check, because another call was refused. */
+export function checkWatched(zk: BytesClient, path: string): void {
+  void watchesByClient.get(zk)?.check(path)
 }
 
 /**

@@ -1,6 +1,14 @@
-/** Decides whether and when to retry a call that has failed. */
-import { type SessionId, ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client/core'
+/** Applies the client's table of passing errors to the calls of recipes, and pauses between their attempts. */
+import {
+  type AbortSignalLike,
+  type SessionId,
+  ZooKeeperError,
+  type ZooKeeperErrorCode,
+} from '@quorate/client/core'
+import { mayPass } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
+
+export { isTransient, mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
 
 export function codeOf(error: unknown): ZooKeeperErrorCode | undefined {
   return error instanceof ZooKeeperError ? error.code : undefined
@@ -11,18 +19,14 @@ export function mayHaveBeenApplied(error: unknown): boolean {
   return error instanceof ZooKeeperError && error.applied === 'unknown'
 }
 
-/** Whether the error is transient, such as a lost connection or a busy server, and the session may still be alive. */
-export function isTransient(error: unknown): boolean {
-  const code = codeOf(error)
-  return code !== undefined && transientCodes.has(code)
+/** Whether the client is closed, or its session has expired and is not renewed. */
+export function hasEnded({ state }: BytesClient): boolean {
+  return state === 'expired' || state === 'closed'
 }
 
-/**
- * Like {@link isTransient}, for callers that retry indefinitely. It includes read-only servers, which accept writes again once they have disk
- * space or a leader.
- */
-export function isTransientOrReadOnly(error: unknown): boolean {
-  return isTransient(error) || codeOf(error) === 'NotReadOnly'
+/** Whether a recipe should try again, in this session or the next. @param hasRun whether the servers have accepted its calls before */
+export function mayResume(zk: BytesClient, error: unknown, hasRun: boolean): boolean {
+  return !hasEnded(zk) && (mayPass(error, hasRun) || codeOf(error) === 'SessionExpired')
 }
 
 /** Whether the session that the call was made in has ended. */
@@ -31,14 +35,23 @@ export function isSessionOver(error: unknown): boolean {
   return code === 'SessionExpired' || code === 'Closed'
 }
 
-const transientCodes: ReadonlySet<ZooKeeperErrorCode> = new Set<ZooKeeperErrorCode>([
-  'ConnectionLoss',
-  'OperationTimeout',
-  'Overloaded',
-  'RequestTimeout',
-  'SessionMoved',
-  'ThrottledOp',
-])
+/** Resolves after the delay, or as soon as the signal aborts or the client ends, so that its timer keeps no process alive. */
+export function pause(zk: BytesClient, delayMs: number, signal?: AbortSignalLike): Promise<void> {
+  if (hasEnded(zk) || signal?.aborted) return Promise.resolve()
+  return new Promise((resolve) => {
+    const end = (): void => {
+      alarm.cancel()
+      stopListening()
+      signal?.removeEventListener('abort', end)
+      resolve()
+    }
+    const alarm = zk.world.clock.wakeAfter(delayMs, end)
+    const stopListening = zk.on('state', () => {
+      if (hasEnded(zk)) end()
+    })
+    signal?.addEventListener('abort', end)
+  })
+}
 
 const pauseMsMin = 50
 
@@ -46,10 +59,8 @@ const pauseMsMin = 50
  * The pause before retrying a call after a transient error. A client with too many pending calls rejects new ones immediately (Overloaded).
  * Retrying without a pause would keep the event loop from reading any reply, and so would never end.
  */
-export async function pauseBeforeRetry(zk: BytesClient): Promise<void> {
-  const { clock, random } = zk.world
-  const delayMs = pauseMsMin * (1 + random.next())
-  await new Promise<void>((resolve) => void clock.wakeAfter(delayMs, resolve))
+export function pauseBeforeRetry(zk: BytesClient): Promise<void> {
+  return pause(zk, pauseMsMin * (1 + zk.world.random.next()))
 }
 
 /** The session ID, unsigned for comparison with ephemeral owners. Undefined before there is a session. */
@@ -60,5 +71,5 @@ export function sessionOf(zk: BytesClient): SessionId | undefined {
 
 /** Whether the call failed because its session expired, and that session has been renewed. */
 export function isInNextSession(zk: BytesClient, error: unknown): boolean {
-  return codeOf(error) === 'SessionExpired' && zk.state !== 'expired' && zk.state !== 'closed'
+  return codeOf(error) === 'SessionExpired' && !hasEnded(zk)
 }

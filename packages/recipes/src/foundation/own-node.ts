@@ -4,16 +4,17 @@
  * 1. `lost` is aborted when another client deletes the node, and when its session ends. {@link OwnNode.remove} does not abort it.
  * 2. After {@link OwnNode.hold}, `lost` is also aborted when the session's lease ends, which is before the session can expire.
  * 3. When `remove` resolves, the node is gone or will be deleted with its session.
+ * 4. A lost node that may still exist is deleted one session timeout later, which gives its holder time to stop.
  */
 import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
 import type { Limit } from './limit.ts'
-import { isSessionOver, sessionOf } from './outcome.ts'
+import { isSessionOver, pause, refusalOf, sessionOf } from './outcome.ts'
 import { type CreatedNode, protectedCreate, type ProtectedNode } from './protected-create.ts'
 import { RecipeError } from './recipe-error.ts'
-import { removeNode } from './removal.ts'
+import { removeNode, removeNodeIf } from './removal.ts'
 
 /**
  * When a disconnected holder treats its lock as lost.
@@ -34,6 +35,7 @@ export class OwnNode {
   readonly #releases: (() => void)[] = []
   #lease: SessionLease | undefined
   #removal: Promise<void> | undefined
+  #isRemovalRefused = false
 
   constructor(zk: BytesClient, { path, name, czxid, owner }: CreatedNode) {
     this.zk = zk
@@ -43,7 +45,11 @@ export class OwnNode {
     this.#owner = owner
     this.#releases.push(
       onDeleted(zk, path, {
-        deleted: () => this.#lose('the node was deleted'),
+        deleted: () => {
+          this.#lose('the node was deleted')
+          // Cancel the removal of the lost node.
+          this.#stop()
+        },
         failed: (error) => {
           const why = isSessionOver(error) ? 'the session has ended' : 'the node cannot be watched'
           this.#lose(why, error)
@@ -93,10 +99,21 @@ export class OwnNode {
     this.#checkLease()
   }
 
-  /** Deletes the node. Repeated calls return the same promise. */
+  /** Deletes the node. Repeated calls return the same promise, unless it has been rejected. */
   remove(): Promise<void> {
-    this.#removal ??= this.#remove()
+    if (this.#removal === undefined || this.#isRemovalRefused) {
+      this.#isRemovalRefused = false
+      this.#removal = this.#remove()
+      this.#removal.catch(() => (this.#isRemovalRefused = true))
+    }
     return this.#removal
+  }
+
+  /** Deletes the node, but not a later one with the same name. */
+  async removeByCzxid(): Promise<void> {
+    const { zk, path, czxid } = this
+    if (sessionOf(zk) === this.#owner)
+      await removeNodeIf(zk, path, (stat) => stat.czxid === czxid, `${path} (czxid ${czxid})`)
   }
 
   /** Stops watching the node, because the caller will delete it itself, for example in a transaction. */
@@ -105,7 +122,7 @@ export class OwnNode {
     this.#stop()
   }
 
-  /** Deletes the node in the background. If that fails, the node is deleted with its session. */
+  /** Deletes the node in the background. */
   abandon(): void {
     this.remove().catch(() => {})
   }
@@ -129,13 +146,26 @@ export class OwnNode {
     if (this.isRemoved || this.lost.aborted) return
     this.#stop()
     const message = `${this.path} is no longer held: ${why}. Stop the work that it protects and acquire it again.`
+    if (sessionOf(this.zk) === this.#owner) this.#removeLater().catch(() => {})
     this.#lost.abort(new RecipeError('LockLost', { path: this.path, message, cause }))
+  }
+
+  async #removeLater(): Promise<void> {
+    const stopped = abortSource()
+    this.#releases.push(() => stopped.abort())
+    await pause(this.zk, this.zk.timeout, stopped.signal)
+    if (!stopped.signal.aborted) await this.removeByCzxid()
   }
 
   #stop(): void {
     this.#lease?.[Symbol.dispose]()
     for (const release of this.#releases.splice(0)) release()
   }
+}
+
+/** The refusal that caused a LockLost error, which a new node would meet too. Any other error is returned unchanged. */
+export function underlyingError(error: unknown): unknown {
+  return error instanceof RecipeError && refusalOf(error.cause) !== undefined ? error.cause : error
 }
 
 export function releasedError(path: string): RecipeError {

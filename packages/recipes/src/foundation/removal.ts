@@ -3,33 +3,40 @@
  * #732).
  *
  * A removal ends when the node is gone, or when the session ends and takes its ephemeral nodes with it. It ignores deadlines and signals.
- * If the server is read-only, which may last long, the caller gets that error and the removal continues in the background.
+ * If the server refuses it, which may last long, the caller gets that error and the removal continues in the background. A repeated
+ * removal replaces that background work.
  */
 import { childPath, type Stat } from '@quorate/client/core'
+import { type AbortSource, abortSource } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import {
   codeOf,
+  isSessionOver,
   isTransient,
-  isTransientOrReadOnly,
+  mayPass,
+  pause,
   pauseBeforeRetry,
   sessionOf,
+  Setbacks,
 } from './outcome.ts'
 
 /** Deletes the node. Also resolves if the node is already gone or the session has ended. */
 export function removeNode(zk: BytesClient, path: string): Promise<void> {
-  return persist(zk, () => zk.delete(path))
+  return persist(zk, path, () => zk.delete(path))
 }
 
 /**
  * Like `removeNode`, for a node that may be missing or belong to another client. It syncs first, because the current server may lag behind
  * the one that received the create.
+ * @param name identifies the node, if several of this session may have had the path
  */
 export function removeNodeIf(
   zk: BytesClient,
   path: string,
   isOurs: (stat: Stat) => boolean,
+  name: string = path,
 ): Promise<void> {
-  return persist(zk, async () => {
+  return persist(zk, name, async () => {
     await zk.sync(path)
     const stat = await zk.exists(path)
     if (stat !== null && isOurs(stat)) await zk.delete(path)
@@ -44,7 +51,7 @@ export async function endBlock(tidyUp: () => Promise<void>): Promise<void> {
   try {
     await tidyUp()
   } catch (error) {
-    if (!isTransientOrReadOnly(error)) throw error
+    if (!mayPass(error)) throw error
   }
 }
 
@@ -55,39 +62,60 @@ export async function removeProtected(
   prefix: string,
 ): Promise<void> {
   try {
-    await persist(zk, async () => {
+    await persist(zk, `${childPath(parent, prefix)}*`, async () => {
       await zk.sync(parent)
       for (const name of await zk.children(parent))
         if (name.startsWith(prefix)) await zk.delete(childPath(parent, name))
     })
   } catch {
-    // A node that cannot be deleted, for example after an ACL change, stays until the session ends.
+    // A refused removal continues in the background.
   }
 }
 
-function persist(zk: BytesClient, remove: () => Promise<void>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    removeWithRetries(zk, remove, reject).then(resolve, reject)
-  })
-}
+/** Cancels the background removals of each client, by the name of their node. */
+const refusedByClient = new WeakMap<BytesClient, Map<string, AbortSource>>()
 
-async function removeWithRetries(
-  zk: BytesClient,
-  remove: () => Promise<void>,
-  refused: (error: unknown) => void,
-): Promise<void> {
+async function persist(zk: BytesClient, name: string, remove: () => Promise<void>): Promise<void> {
   const session = sessionOf(zk)
-  for (;;) {
+  const attempt = async (): Promise<unknown> => {
     try {
-      await remove()
-      return
+      return await remove()
     } catch (error) {
-      const code = codeOf(error)
-      if (code === 'NoNode' || code === 'SessionExpired' || code === 'Closed') return
-      if (sessionOf(zk) !== session) return
-      if (!isTransientOrReadOnly(error)) throw error
-      if (!isTransient(error)) refused(error)
+      const isGone = codeOf(error) === 'NoNode' || isSessionOver(error) || sessionOf(zk) !== session
+      return isGone ? undefined : error
+    }
+  }
+  refusedByClient.get(zk)?.get(name)?.abort()
+  for (;;) {
+    const error = await attempt()
+    if (error === undefined) return
+    if (!isTransient(error)) {
+      if (mayPass(error)) void continueRefused(zk, name, attempt, error)
+      throw error
     }
     await pauseBeforeRetry(zk)
   }
+}
+
+/** @param attempt resolves to its error, if the node may remain */
+async function continueRefused(
+  zk: BytesClient,
+  name: string,
+  attempt: () => Promise<unknown>,
+  refusal: unknown,
+): Promise<void> {
+  const session = sessionOf(zk)
+  const refusedByName = refusedByClient.get(zk) ?? new Map<string, AbortSource>()
+  const replaced = abortSource()
+  refusedByName.get(name)?.abort()
+  refusedByClient.set(zk, refusedByName.set(name, replaced))
+  const setbacks = new Setbacks(
+    zk.world,
+    `The removal of ${name}, which may block others until this client is closed,`,
+  )
+  for (let error = refusal; mayPass(error); error = await attempt()) {
+    await pause(zk, setbacks.failed(error), replaced.signal)
+    if (replaced.signal.aborted || sessionOf(zk) !== session) break
+  }
+  if (refusedByName.get(name) === replaced) refusedByName.delete(name)
 }

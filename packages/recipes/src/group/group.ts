@@ -54,6 +54,11 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
     await this.#cache.ready(options)
   }
 
+  /** The error that keeps this view from being updated, if any. See {@link Cache.problem}. */
+  get problem(): unknown {
+    return this.#cache.problem
+  }
+
   /** The value of each member, by id. */
   get members(): ReadonlyMap<string, V> {
     const members = new Map<string, V>()

@@ -51,6 +51,11 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
     return this.#cache.ready(options)
   }
 
+  /** The error that keeps this view from being updated, if any. See {@link Cache.problem}. */
+  get problem(): unknown {
+    return this.#cache.problem
+  }
+
   /** One identifier per member, in no particular order. */
   get members(): readonly string[] {
     const members: string[] = []

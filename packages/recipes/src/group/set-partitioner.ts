@@ -10,7 +10,7 @@ import { type AbortSource, abortSource, onAbort, type Signal } from '../foundati
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Limit } from '../foundation/limit.ts'
-import { isTransientOrReadOnly } from '../foundation/outcome.ts'
+import { mayPass, mayResume, pause, Setbacks } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
@@ -71,7 +71,6 @@ export function setPartitioner(
 }
 
 const settleMsDefault = 1000
-const retryAfterMs = 100
 
 /** One member of a group that divides a set of items. Create one with {@link setPartitioner}. */
 export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
@@ -84,6 +83,8 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   readonly #party: Party
   readonly #condition: Condition
   readonly #closing: AbortSource = abortSource()
+  readonly #setbacks: Setbacks
+  #hasRun = false
   #members: readonly string[] = []
   #changedAtMs: number
   #locks: HeldLock<'bytes'>[] = []
@@ -98,6 +99,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     this.#divide = options.divide ?? dealt
     this.#condition = new Condition(zk.world.clock, path)
     this.#changedAtMs = zk.world.clock.nowMs()
+    this.#setbacks = new Setbacks(zk.world, `The partitioner on ${path}`)
     this.#party = party(zk, childPath(path, 'party'), { shallow: true })
     this.#party.join(this.identifier).catch((error: unknown) => this.#condition.fail(error))
     void this.#follow()
@@ -200,7 +202,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
       await limit.join(this.#release())
     } catch (error) {
       // The locks are deleted once a server accepts writes again. Their next holders wait until then.
-      if (limit.isOver || !isTransientOrReadOnly(error)) throw error
+      if (limit.isOver || !mayPass(error)) throw error
     }
   }
 
@@ -216,16 +218,15 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
         onAbort(held.lost, () => share.abort(held.lost.reason))
       }
       attempt.check()
+      this.#hasRun = true
       return true
     } catch (error) {
-      if (limit.isOver) {
-        // Not awaited: while disconnected, the release keeps trying until the session ends.
-        this.#release().catch(() => {})
-        throw limit.errorOf(error)
-      }
+      // Not awaited: while disconnected, the release keeps trying until the session ends.
+      this.#release().catch(() => {})
+      if (limit.isOver) throw limit.errorOf(error)
       if (share.signal.aborted) return false
-      if (!isTransientOrReadOnly(error)) throw error
-      await limit.pause(retryAfterMs).catch(() => {})
+      if (!mayResume(this.#zk, error, this.#hasRun)) throw error
+      await pause(this.#zk, this.#setbacks.failed(error), attempt.signal)
       return false
     }
   }

@@ -5,6 +5,7 @@
  *    (`lossPolicy` decides how long), so its writes must use `leadership.guarded` or carry `leadership.token`.
  * 2. A latch that loses its leadership or its queue position automatically rejoins at the end of the queue.
  * 3. A latch ends on `close`, or when its client fails permanently. In that case `states` throws the error.
+ * 4. Once it has read the queue, it outlasts refusals. It does not lead while it may not read its own node.
  *
  * Layout: Curator's LeaderLatch, `_c_<uuid>-latch-NNNNNNNNNN` with the id as data.
  */
@@ -20,7 +21,7 @@ import { Condition } from '../foundation/condition.ts'
 import { Feed } from '../foundation/feed.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
-import { codeOf, isTransientOrReadOnly, sessionOf } from '../foundation/outcome.ts'
+import { mayResume, pause, sessionOf, Setbacks } from '../foundation/outcome.ts'
 import type { LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { curatorPrefix } from '../foundation/protected-create.ts'
 import { removeProtected } from '../foundation/removal.ts'
@@ -73,6 +74,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   #joined: Promise<void> | undefined
   /** The name prefix of the latch's latest node. */
   #prefix: string | undefined
+  #hasRun = false
 
   constructor(zk: ZooKeeper<C>, path: string, options: LeaderLatchOptions = {}) {
     this.path = path
@@ -174,18 +176,20 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
 
   /** Returns the error that ended the latch, or undefined if it was closed. */
   async #participate(onQueued: () => void, limit: Limit): Promise<unknown> {
-    const { clock, random } = this.#client.world
+    const setbacks = new Setbacks(this.#client.world, `The leader latch on ${this.path}`)
     for (;;) {
       try {
         const node = await reachFront(this.#client, this.#place(onQueued), limit)
         await this.#lead(node, limit)
       } catch (error) {
         if (limit.isOver) return undefined
-        const isOver = this.#client.state === 'expired' || this.#client.state === 'closed'
-        if (isOver || !(isTransientOrReadOnly(error) || codeOf(error) === 'SessionExpired'))
+        if (!mayResume(this.#client, error, this.#hasRun)) {
+          if (this.#hasRun) setbacks.gaveUp(error)
+          // The failed attempt removes its own node.
+          this.#prefix = undefined
           return error
-        const delayMs = retryAfterMs * (1 + random.next())
-        await new Promise<void>((resolve) => void clock.wakeAfter(delayMs, resolve))
+        }
+        await pause(this.#client, setbacks.failed(error), limit.signal)
       }
     }
   }
@@ -222,6 +226,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
       kinds: [latchName],
       waitsFor: () => true,
       onQueued,
+      onListed: () => void (this.#hasRun = true),
     }
   }
 
@@ -234,5 +239,3 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     return new Limit(this.#client.world.clock, options, { op, path: this.path })
   }
 }
-
-const retryAfterMs = 100

@@ -3,22 +3,23 @@
  * to the end of the queue, so that the others get their turns.
  *
  * A task that throws ends the selector. A lost connection or session does not while the client continues, and neither does a task that
- * fails because of that loss.
+ * fails because of that loss or because its signal was aborted. Once it has read the queue, the selector also outlasts refusals.
  */
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
-import { type AbortSource, abortSource, onAbort } from '../foundation/abort-source.ts'
+import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
-import { codeOf, isSessionOver, isTransientOrReadOnly } from '../foundation/outcome.ts'
+import { isSessionOver, mayPass, mayResume, pause, Setbacks } from '../foundation/outcome.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import type { Contender } from '../lock/contenders.ts'
+import { HeldLock } from '../lock/held-lock.ts'
 import type { LockOptions } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
-import { type Leadership, runAsLeader } from './run-as-leader.ts'
+import { carryOut, type Leadership } from './run-as-leader.ts'
 
 /**
  * Runs a task repeatedly, in one process at a time. After each run the selector moves to the end of
  * the queue, like Curator's LeaderSelector with `autoRequeue`. A task that throws ends the
- * selector, unless the error only reports the loss of its leadership.
+ * selector, unless the error only reports the loss of its leadership or the abort of its signal.
  */
 export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly path: string
@@ -29,6 +30,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
   readonly #closing: AbortSource = abortSource()
   #leadership: { readonly stop: AbortSource } | undefined
   #ended: Promise<void> | undefined
+  #hasRun = false
 
   constructor(
     zk: ZooKeeper<C>,
@@ -84,56 +86,53 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
   }
 
   async #run(): Promise<void> {
-    const { clock, random } = this.#client.world
-    while (!this.#closing.signal.aborted) {
-      const outcome = await this.#takeTurn()
-      if (outcome === 'again' || this.#closing.signal.aborted) continue
-      const delayMs = retryAfterMs * (1 + random.next())
-      await new Promise<void>((resolve) => void clock.wakeAfter(delayMs, resolve))
-    }
+    const setbacks = new Setbacks(this.#client.world, `The leader selector on ${this.path}`)
+    while (!this.#closing.signal.aborted) await this.#takeTurn(setbacks)
   }
 
   /** @throws the task's error, or a client error that is not recoverable */
-  async #takeTurn(): Promise<'again' | 'later'> {
+  async #takeTurn(setbacks: Setbacks): Promise<void> {
     const stop = abortSource()
     const release = onAbort(this.#closing.signal, () => stop.abort())
     let hasFailed = false
     try {
-      await runAsLeader(
-        this.#zk,
-        this.path,
-        async (leadership) => {
-          this.#leadership = { stop }
-          hasFailed = true
-          await this.#runTask(leadership)
-          hasFailed = false
-        },
-        { ...this.#options, signal: stop.signal },
-      )
-      return 'again'
+      const { signal } = stop
+      const mutex = new Mutex(this.#zk, this.path, this.#options)
+      const node = await mutex.reach({ ...this.#options, signal }, () => (this.#hasRun = true))
+      await using held = new HeldLock(this.#zk, node)
+      this.#leadership = { stop }
+      hasFailed = true
+      await carryOut(held, (leadership) => this.#runTask(leadership), signal)
+      hasFailed = false
     } catch (error) {
       // The task's own error ends the selector. Any other error came from acquiring or releasing the leadership, and may be retried.
       if (hasFailed) throw error
-      if (stop.signal.aborted) return 'again'
-      const isOver = this.#client.state === 'expired' || this.#client.state === 'closed'
-      if (isOver || !(isTransientOrReadOnly(error) || codeOf(error) === 'SessionExpired'))
-        throw error
-      return 'later'
+      if (stop.signal.aborted) return
+      if (!mayResume(this.#client, error, this.#hasRun)) throw error
+      await pause(this.#client, setbacks.failed(error), stop.signal)
     } finally {
-      this.#leadership = undefined
       release()
     }
   }
 
-  /** @throws the task's error, unless it only reports the loss of the leadership */
+  /** @throws the task's error, unless it only reports the loss of the leadership or the abort of its signal */
   async #runTask(leadership: Leadership<C>): Promise<void> {
     try {
       await this.#task(leadership)
     } catch (error) {
+      if (isAbortOf(leadership.signal, error)) return
       // Guarded writes fail once the leadership is lost. The next attempt shows whether the client can continue.
-      if (leadership.isHeld || !(isLockLost(error) || isSessionOver(error))) throw error
+      if (leadership.isHeld || !(isLockLost(error) || isSessionOver(error) || mayPass(error)))
+        throw error
+    } finally {
+      this.#leadership = undefined
     }
   }
 }
 
-const retryAfterMs = 100
+/** `fetch` throws the signal's reason, Node.js and the client make it the cause, and some libraries throw a bare AbortError. */
+function isAbortOf({ aborted, reason }: Signal, error: unknown): boolean {
+  if (!aborted) return false
+  const { name, cause } = (error ?? {}) as Partial<Error>
+  return error === reason || cause === reason || (name === 'AbortError' && cause === undefined)
+}

@@ -52,7 +52,8 @@ export async function runAsLeader<C extends ClientCodec, R>(
   return await carryOut(held, task, options.signal)
 }
 
-async function carryOut<C extends ClientCodec, R>(
+/** Runs the task with a signal that follows the lock and `stop`. */
+export async function carryOut<C extends ClientCodec, R>(
   held: HeldLock<C>,
   task: (leadership: Leadership<C>) => Promise<R> | R,
   stop: CallOptions['signal'],

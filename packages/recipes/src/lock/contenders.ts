@@ -21,7 +21,7 @@ import {
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import type { Limit } from '../foundation/limit.ts'
 import { codeOf, isSessionOver } from '../foundation/outcome.ts'
-import { OwnNode } from '../foundation/own-node.ts'
+import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import type { ProtectedNode } from '../foundation/protected-create.ts'
 import { isLockLost, RecipeError } from '../foundation/recipe-error.ts'
 import { type Sequenced, sortSequenced } from '../foundation/sequence.ts'
@@ -33,6 +33,8 @@ export interface Place extends ProtectedNode {
   waitsFor(kind: string): boolean
   /** Called each time the contender's node has been created. */
   readonly onQueued?: () => void
+  /** Called each time the contender has read the queue, which shows that it has the access that it needs. */
+  readonly onListed?: () => void
   /** Waits until the queue may have advanced. Default: until the blocking node is deleted. */
   readonly untilMoved?: (blocker: string, limit: Limit) => Promise<void>
 }
@@ -65,10 +67,12 @@ export async function reachFront(zk: BytesClient, place: Place, limit: Limit): P
       for (;;) {
         using part = limit.within(node.lost, () => node.lost.reason)
         const blocker = await view.blocker(part)
+        place.onListed?.()
         if (blocker === undefined) return node
         await untilMoved(childPath(place.parent, blocker.name), part)
       }
-    } catch (error) {
+    } catch (thrown) {
+      const error = underlyingError(thrown)
       node.abandon()
       // If the session was not renewed, the next create fails and ends the loop.
       const isPlaceLost = isLockLost(error) || isSessionOver(error)
@@ -88,7 +92,8 @@ export async function takeFront(
     if ((await new WaiterView(node, place).blocker(limit)) === undefined) return node
     await limit.join(node.remove())
     return undefined
-  } catch (error) {
+  } catch (thrown) {
+    const error = underlyingError(thrown)
     node.abandon()
     if (limit.isOver || !isLockLost(error)) throw limit.errorOf(error)
     return undefined

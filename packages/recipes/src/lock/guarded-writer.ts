@@ -19,6 +19,9 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { bytesClient } from '../foundation/bytes-client.ts'
+import { checkWatched } from '../foundation/deletion-watches.ts'
+import { refusalOf } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 
 /** A node that must exist for a guarded write to succeed. */
@@ -114,6 +117,9 @@ export class GuardedWriter<C extends ClientCodec> {
       const results = await add(guarded).commit(options)
       return results.slice(this.#guards.length) as unknown as Results
     } catch (error) {
+      // The client may have lost its access to the lock too.
+      if (refusalOf(error) !== undefined)
+        for (const { path } of this.#guards) checkWatched(bytesClient(this.#zk), path)
       throw this.#errorOf(error)
     }
   }

@@ -71,12 +71,13 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
 
   /**
    * Releases the lock, even a lost one. Resolves when its node is deleted or its session has ended.
-   * If the signal or deadline ends the wait, the release continues in the background.
+   * If the signal or deadline ends the wait, the release continues in the background. So does a
+   * release that the server refuses, which rejects and may be repeated.
    */
   async release(options: CallOptions = {}): Promise<void> {
     const { path } = this
     using limit = new Limit(this.#node.zk.world.clock, options, { op: 'release', path })
-    this.#release ??= this.#giveBack()
+    this.#release = this.#release?.catch(() => this.#node.remove()) ?? this.#giveBack()
     await limit.join(this.#release)
   }
 

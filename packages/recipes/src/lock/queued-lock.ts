@@ -56,9 +56,9 @@ export class QueuedLock<C extends ClientCodec> implements Lock<C> {
   }
 
   /** For use by other recipes: like {@link acquire}, but returns the lock's node. */
-  async reach(options: AcquireOptions): Promise<OwnNode> {
+  async reach(options: AcquireOptions, onListed: () => void = () => {}): Promise<OwnNode> {
     using limit = this.#limit('acquire', options)
-    const node = await reachFront(this.#client, this.#place(), limit)
+    const node = await reachFront(this.#client, { ...this.#place(), onListed }, limit)
     node.hold(this.#options.lossPolicy)
     return node
   }

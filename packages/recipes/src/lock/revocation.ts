@@ -6,6 +6,7 @@ import type { CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
 import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
+import { recheck } from '../foundation/rechecks.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 
 /** What Curator's Revoker writes. */
@@ -35,23 +36,26 @@ export async function requestRevocation(
 /** Returns a signal that is aborted once a revocation of this node has been requested, even if that was earlier. */
 export function revocationOf(node: OwnNode): Signal {
   const source = abortSource()
+  const stop = recheck(node.zk, () =>
+    node.isHeld && !source.signal.aborted ? look(node, source, false) : stop(),
+  )
   void look(node, source)
   return source.signal
 }
 
-async function look(node: OwnNode, source: AbortSource): Promise<void> {
+async function look(node: OwnNode, source: AbortSource, isWatched = true): Promise<void> {
   const { zk, path } = node
   const { platform } = zk.world
   if (node.isRemoved || source.signal.aborted) return
   try {
-    const data = await zk.get(path, { watch: () => void look(node, source) })
+    const data = await zk.get(path, { watch: isWatched && (() => void look(node, source)) })
     const text = data === null ? '' : platform.utf8Decode(data, 0, data.length)
     if (text === revokeMessage)
       source.abort(new Error(`Another client has requested the release of the lock ${path}.`))
   } catch (error) {
-    // Stop watching a node that cannot be read. If it was deleted, its `lost` signal reports that.
+    // A refused read is left to the periodic check. If the node was deleted, its `lost` signal reports that.
     if (!isTransient(error)) return
     await pauseBeforeRetry(zk)
-    await look(node, source)
+    await look(node, source, isWatched)
   }
 }

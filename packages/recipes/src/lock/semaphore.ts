@@ -13,7 +13,8 @@ import { onDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { codeOf } from '../foundation/outcome.ts'
-import { OwnNode } from '../foundation/own-node.ts'
+import { untilEvent } from '../foundation/rechecks.ts'
+import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
 import { type Contender, contendersOf, idValue, reachFront } from './contenders.ts'
@@ -154,7 +155,8 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
       }
       await limit.join(lease.remove())
       return undefined
-    } catch (error) {
+    } catch (thrown) {
+      const error = underlyingError(thrown)
       lease?.abandon()
       if (limit.isOver || !isLockLost(error)) throw limit.errorOf(error)
       return undefined
@@ -177,7 +179,9 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
       lease.check()
       if (children.length <= this.leaseCount) return true
       if (!waits) return false
-      await part.wait(change.listen)
+      const isFree = async (): Promise<boolean> =>
+        (await this.#countNodes(false, part)) <= this.leaseCount
+      await untilEvent(this.#client, change, isFree, part)
     }
   }
 

@@ -5,6 +5,7 @@
  * 2. A node of an earlier session of this client is replaced immediately. For another client's node, it waits for the deletion.
  * 3. After {@link PersistentNode.close}, no node is created, and the existing one is gone or will be deleted with its session.
  * 4. A rejected value fails only the call that set it. The node keeps its previous value.
+ * 5. Once the node has existed, it outlasts every error that can pass.
  */
 import {
   type Acl,
@@ -27,9 +28,13 @@ import { changeAcl, isWorld, openPermsOf } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import {
   codeOf,
-  isTransientOrReadOnly,
+  hasEnded,
   mayHaveBeenApplied,
+  mayResume,
+  pause,
+  refusalOf,
   sessionOf,
+  Setbacks,
 } from '../foundation/outcome.ts'
 import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
 
@@ -103,6 +108,7 @@ export class PersistentNode<V> implements AsyncDisposable {
   #held: Wanted | undefined
   #owner: SessionId | undefined
   #mayBeOurs = false
+  #hasRun = false
   #wake = (): void => {}
   #closed: Promise<void> | undefined
 
@@ -117,7 +123,8 @@ export class PersistentNode<V> implements AsyncDisposable {
 
   /** Whether the node exists, as far as this process knows. */
   get exists(): boolean {
-    return this.#held !== undefined
+    const isOwned = !this.#settings.mode.ephemeral || this.#owner === sessionOf(this.#zk)
+    return this.#held !== undefined && isOwned
   }
 
   /** @deprecated Use {@link exists}. */
@@ -165,7 +172,7 @@ export class PersistentNode<V> implements AsyncDisposable {
 
   /** Deletes the node. Resolves when it is deleted or its session has ended. */
   close(): Promise<void> {
-    this.#closed ??= this.#close()
+    this.#closed = this.#closed?.catch(() => this.#close()) ?? this.#close()
     return this.#closed
   }
 
@@ -177,7 +184,7 @@ export class PersistentNode<V> implements AsyncDisposable {
     this.#closing.abort()
     await this.#keeping
     // The reply to a create may have been lost, so only the servers know whether this client owns a node.
-    if (!this.#mayBeOurs || this.#isEnded) return
+    if (!this.#mayBeOurs || hasEnded(this.#zk)) return
     const { with: other } = this.#settings
     if (other !== undefined) await removeNode(this.#zk, other.path)
     await removeNodeIf(this.#zk, this.path, (stat) => this.#isOurs(stat))
@@ -185,10 +192,6 @@ export class PersistentNode<V> implements AsyncDisposable {
 
   #encode(value: V): Uint8Array | null {
     return encodeValue(this.#settings.codec, this.path, value)
-  }
-
-  get #isEnded(): boolean {
-    return this.#zk.state === 'expired' || this.#zk.state === 'closed'
   }
 
   #isOurs(stat: Stat): boolean {
@@ -199,19 +202,22 @@ export class PersistentNode<V> implements AsyncDisposable {
     const { clock } = this.#zk.world
     const subject = { op: 'keep', path: this.path }
     using limit = new Limit(clock, { signal: this.#closing.signal }, subject)
+    const setbacks = new Setbacks(this.#zk.world, `The persistent node ${this.path}`)
     while (!limit.isOver) {
       try {
         await this.#put(limit)
+        this.#hasRun = true
         this.#condition.check()
         await this.#untilRepairNeeded(limit)
       } catch (error) {
         if (limit.isOver) break
-        if (this.#isEnded || isRefusal(error)) {
+        if (!mayResume(this.#zk, error, this.#hasRun)) {
+          if (this.#hasRun) setbacks.gaveUp(error)
           this.#held = undefined
           this.#condition.fail(error)
           return
         }
-        await limit.pause(retryAfterMs * (1 + this.#zk.world.random.next())).catch(() => {})
+        await pause(this.#zk, setbacks.failed(error), limit.signal)
       }
     }
     this.#held = undefined
@@ -231,8 +237,9 @@ export class PersistentNode<V> implements AsyncDisposable {
         if (limit.isOver) throw error
         if (this.exists && wanted !== this.#held && mayHaveBeenApplied(error))
           this.#held = unknownValue
-        if (this.#isEnded || !isRefusal(error) || !this.#dropRefusedValue(wanted, error))
-          throw error
+        // A value that was accepted before is not the reason for a refusal.
+        const isKept = mayResume(this.#zk, error, wanted === this.#written)
+        if (hasEnded(this.#zk) || isKept || !this.#dropRefusedValue(wanted, error)) throw error
       }
     }
   }
@@ -253,6 +260,10 @@ export class PersistentNode<V> implements AsyncDisposable {
 
   /** @returns false if another attempt is needed */
   async #tryPut(wanted: Wanted, limit: Limit): Promise<boolean> {
+    // A server that is short of space may refuse a create before it finds that the node exists.
+    if (this.exists && (await this.#takeOver(wanted, limit))) return true
+    this.#held = undefined
+    const mayHaveBeenOurs = this.#mayBeOurs
     try {
       // If the reply is lost, the next attempt finds the node and recognizes it as this client's.
       this.#mayBeOurs = true
@@ -262,6 +273,7 @@ export class PersistentNode<V> implements AsyncDisposable {
       if (limit.isOver) throw error
       const code = codeOf(error)
       if (code === 'NodeExists') return await this.#takeOver(wanted, limit)
+      if (refusalOf(error) && !mayHaveBeenApplied(error)) this.#mayBeOurs = mayHaveBeenOurs
       if (code !== 'NoNode') throw error
       await ensureContainer(this.#zk, parentOf(this.path), limit)
       return false
@@ -300,6 +312,7 @@ export class PersistentNode<V> implements AsyncDisposable {
         if (this.#held !== wanted) await this.#zk.set(this.path, wanted.bytes, limit.call)
         return true
       }
+      this.#held = undefined
       // Delete by version, because the earlier session's node may expire meanwhile and be replaced by another client's.
       const { version } = stat
       if (this.#sessions.has(owner)) await this.#zk.delete(this.path, { version, ...limit.call })
@@ -340,8 +353,6 @@ export class PersistentNode<V> implements AsyncDisposable {
   }
 }
 
-const retryAfterMs = 100
-
 /**
  * The ACL for an existing node that is more open to the world than `wanted`. Named identities keep their entries. So does the world if
  * an operator has set the ACL, unless anyone could have done that.
@@ -355,11 +366,6 @@ function closedAcl(
   const isDeliberate = version !== 0 && (openPerms & Perms.admin) === 0
   if (isDeliberate || (openPerms & ~openPermsOf(wanted)) === 0) return undefined
   return [...wanted, ...found.filter((entry) => !isWorld(entry))]
-}
-
-/** Whether the same call would fail again, in this session and in another one. */
-function isRefusal(error: unknown): boolean {
-  return codeOf(error) !== 'SessionExpired' && !isTransientOrReadOnly(error)
 }
 
 /** Unsigned, as session ids are compared here. */

@@ -26,7 +26,7 @@ import {
   writeDerived,
 } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isInNextSession, isTransientOrReadOnly } from '../foundation/outcome.ts'
+import { codeOf, mayResume, Setbacks } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { PersistentNode, type PersistentNodeOptions } from './persistent-node.ts'
 
@@ -128,27 +128,28 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
     const { clock } = this.#zk.world
     const subject = { op: 'touch', path: this.path }
     using limit = new Limit(clock, { signal: this.#closing.signal }, subject)
+    const setbacks = new Setbacks(this.#zk.world, `The refresh of ${this.path}`)
     try {
       for (;;) {
         await this.#node.ready(limit.call)
-        const isTouched = await this.#touchOnce(limit)
-        // Refresh twice per TTL, as Curator does, so that one late refresh is harmless.
-        await limit.pause(isTouched ? this.#ttlMs / 2 : Math.min(retryAfterMs, this.#ttlMs / 4))
+        await limit.pause(await this.#touchOnce(setbacks, limit))
       }
     } catch (error) {
       // `ready()` reports the node's own failure, but not that it will expire.
-      if (codeOf(error) === 'NoAuth' && this.exists) this.#zk.world.warn?.(error as Error)
+      if (!limit.isOver && this.exists) setbacks.gaveUp(error)
     }
   }
 
-  /** @returns false if another attempt is needed */
-  async #touchOnce(limit: Limit): Promise<boolean> {
+  /** @returns the pause before the next refresh, in ms */
+  async #touchOnce(setbacks: Setbacks, limit: Limit): Promise<number> {
     try {
       await this.#refreshChild(limit)
-      return true
+      // Refresh twice per TTL, as Curator does, so that one late refresh is harmless.
+      return this.#ttlMs / 2
     } catch (error) {
-      if (codeOf(error) === 'NoNode' || codeOf(error) === 'NodeExists') return false
-      return this.#endIfFatal(error, limit)
+      const isRace = codeOf(error) === 'NoNode' || codeOf(error) === 'NodeExists'
+      if (!isRace && !mayResume(this.#zk, error, true)) throw error
+      return Math.min(setbacks.failed(error), this.#ttlMs / 4)
     }
   }
 
@@ -193,14 +194,4 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
       return undefined
     }
   }
-
-  /** Returns false to retry after a temporary error or a session renewal, and rethrows any other error. */
-  #endIfFatal(error: unknown, limit: Limit): false {
-    if (limit.isOver || !(isInNextSession(this.#zk, error) || isTransientOrReadOnly(error)))
-      throw error
-    return false
-  }
 }
-
-/** The pause before a failed refresh is retried. */
-const retryAfterMs = 100

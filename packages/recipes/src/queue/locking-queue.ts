@@ -26,12 +26,15 @@ import {
   isInNextSession,
   isTransient,
   mayHaveBeenApplied,
+  mayPass,
+  pause,
   pauseBeforeRetry,
   sessionOf,
+  Setbacks,
 } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
-import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
+import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { orderByPriority, priorityName } from './priority.ts'
 import { decodeItem, itemCodec, type PutOptions, putItem, type QueueOptions } from './queue.ts'
@@ -166,12 +169,13 @@ export class LockingQueue<V> {
         lock.remove().catch(() => {})
         throw error
       }
-      await removeNode(this.#zk, lock.path)
+      await lock.remove()
       return undefined
     }
   }
 
   async #lock(path: string): Promise<ItemLock | undefined> {
+    const setbacks = new Setbacks(this.#zk.world, `The claim of ${path}`)
     for (let isInDoubt = false; ;) {
       try {
         const { stat } = await this.#zk.createWithStat(path, this.#id, { ephemeral: true })
@@ -179,18 +183,22 @@ export class LockingQueue<V> {
       } catch (error) {
         const code = codeOf(error)
         isInDoubt ||= mayHaveBeenApplied(error)
-        if (code === 'NodeExists') return isInDoubt ? await this.#own(path) : undefined
+        if (code === 'NodeExists') return isInDoubt ? await this.#own(path, setbacks) : undefined
         if (code === 'NoNode') {
           using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
           await ensurePersistent(this.#zk, this.#taken, limit)
-        } else if (!isTransient(error) && !isInNextSession(this.#zk, error)) throw error
-        else await pauseBeforeRetry(this.#zk)
+          continue
+        }
+        // A lock that may exist must be found even after a refusal, or it would block its item.
+        const isRetried = isInDoubt ? mayPass(error) : isTransient(error)
+        if (!isRetried && !isInNextSession(this.#zk, error)) throw error
+        await pause(this.#zk, setbacks.failed(error))
       }
     }
   }
 
   /** Finds the lock that a create may have made before its reply was lost. */
-  async #own(path: string): Promise<ItemLock | undefined> {
+  async #own(path: string, setbacks: Setbacks): Promise<ItemLock | undefined> {
     try {
       const { value, stat } = await this.#zk.getWithStat(path)
       const isOurs =
@@ -200,9 +208,9 @@ export class LockingQueue<V> {
       return isOurs ? new ItemLock(this.#zk, path, stat.czxid) : undefined
     } catch (error) {
       if (codeOf(error) === 'NoNode') return undefined
-      if (!isTransient(error)) throw error
-      await pauseBeforeRetry(this.#zk)
-      return await this.#own(path)
+      if (!mayPass(error)) throw error
+      await pause(this.#zk, setbacks.failed(error))
+      return await this.#own(path, setbacks)
     }
   }
 }
@@ -235,9 +243,8 @@ class ItemLock {
   /** Resolves when the lock is gone, or will go with its session. */
   async remove(): Promise<void> {
     this.node.handOver()
-    if (sessionOf(this.zk) !== this.session) return
     // If this lock was lost, the next holder's lock may have the same name.
-    await removeNodeIf(this.zk, this.path, ({ czxid }) => czxid === this.node.czxid)
+    await this.node.removeByCzxid()
   }
 }
 
@@ -312,7 +319,9 @@ export class TakenItem<V> implements AsyncDisposable {
   }
 
   #free(): Promise<void> {
-    this.#freeing ??= this.#lock.remove().finally(() => this.#done(true))
+    this.#freeing =
+      this.#freeing?.catch(() => this.#lock.remove()) ??
+      this.#lock.remove().finally(() => this.#done(true))
     return this.#freeing
   }
 

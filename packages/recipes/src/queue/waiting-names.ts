@@ -2,7 +2,7 @@
  * Caches the ordered names of a queue's items from the last listing, and wakes the consumers that wait for more.
  *
  * The children are listed again only when no cached name is left, or a new item may sort first. Each name goes to one consumer, which
- * either takes the item or finds it gone.
+ * either takes the item or finds it gone. An empty listing is also repeated when it is old, because a server may have dropped an event.
  */
 import type { Zxid } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
@@ -10,7 +10,8 @@ import { Condition } from '../foundation/condition.ts'
 import { ensurePersistent } from '../foundation/container.ts'
 import { type CzxidByName, mayRepeat, readCzxids } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
+import { codeOf, hasEnded, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
+import { recheck, recheckIntervalMs } from '../foundation/rechecks.ts'
 
 /** Selects the children that are items and sorts them: by czxid if those are given, otherwise by number. */
 export type Order = (names: readonly string[], czxidByName?: CzxidByName) => readonly string[]
@@ -39,8 +40,9 @@ export class WaitingNames {
   readonly #out = new Set<string>()
   /** The czxids of the last listing, if it contained a name that may be reused. */
   #czxidByName: CzxidByName | undefined
+  #trustedUntilMs = 0
   #waiterCount = 0
-  #stopListening: () => void = () => {}
+  #stops: readonly (() => void)[] = []
 
   constructor(zk: BytesClient, settings: NamesSettings) {
     this.#zk = zk
@@ -80,23 +82,30 @@ export class WaitingNames {
   }
 
   get #isListingDue(): boolean {
-    return this.#isStale || (this.#names.length === 0 && (this.#mayBeMore || this.#isOver))
-  }
-
-  /** Whether the session has ended, so that no watch will fire. A listing then rejects with the reason. */
-  get #isOver(): boolean {
-    return this.#zk.state === 'expired' || this.#zk.state === 'closed'
+    const isOld =
+      this.#zk.state === 'connected' && this.#zk.world.clock.nowMs() >= this.#trustedUntilMs
+    // No watch fires after the session has ended. A listing then rejects with the reason.
+    return (
+      this.#isStale ||
+      (this.#names.length === 0 && (this.#mayBeMore || isOld || hasEnded(this.#zk)))
+    )
   }
 
   /** Resolves when `next` may return a name. @throws the limit's error */
   async more(limit: Limit): Promise<void> {
     // Listen only while there are waiters, because the client keeps its listeners in memory.
     if (this.#waiterCount++ === 0)
-      this.#stopListening = this.#zk.on('state', () => this.#condition.check())
+      this.#stops = [
+        this.#zk.on('state', () => this.#condition.check()),
+        recheck(this.#zk, () => {
+          this.#trustedUntilMs = -Infinity
+          this.#condition.check()
+        }),
+      ]
     try {
       await this.#condition.within(limit, () => this.#names.length > 0 || this.#isListingDue)
     } finally {
-      if (--this.#waiterCount === 0) this.#stopListening()
+      if (--this.#waiterCount === 0) for (const stop of this.#stops) stop()
     }
   }
 
@@ -111,12 +120,13 @@ export class WaitingNames {
   async #list(): Promise<void> {
     const { path, order, takenPath } = this.#settings
     for (;;) {
+      const isWatched = this.#isStale || this.#mayBeMore
       this.#isStale = false
       this.#mayBeMore = false
       try {
         const [names, taken] = await Promise.all([
-          this.#children(path, this.#itemsChanged),
-          takenPath === undefined ? [] : this.#children(takenPath, this.refresh),
+          this.#children(path, isWatched && this.#itemsChanged),
+          takenPath === undefined ? [] : this.#children(takenPath, isWatched && this.refresh),
         ])
         const isTaken = new Set(taken)
         this.#czxidByName = names.some(isReusable)
@@ -125,6 +135,9 @@ export class WaitingNames {
         this.#names = order(names, this.#czxidByName)
           .filter((name) => !isTaken.has(name) && !this.#out.has(name))
           .toReversed()
+        this.#trustedUntilMs = this.#zk.world.clock.nowMs() + recheckIntervalMs(this.#zk)
+        // No watch has announced these items, so the next listing sets the watches again.
+        if (!isWatched && this.#names.length > 0) this.refresh()
         return
       } catch (error) {
         this.#isStale = true
@@ -134,7 +147,7 @@ export class WaitingNames {
     }
   }
 
-  async #children(path: string, watch: () => void): Promise<readonly string[]> {
+  async #children(path: string, watch: (() => void) | false): Promise<readonly string[]> {
     for (;;) {
       try {
         return await this.#zk.children(path, { watch })

@@ -1,6 +1,7 @@
 /** Waits for a lock, and holds it until a command has exited or, without a command, until this process is interrupted. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
+import { mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
 import { type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
@@ -25,7 +26,6 @@ export interface HolderOptions {
 
 type Held = HeldLock<'bytes'>
 
-const retryAfterMs = 250
 /** For the processes that outlive an interrupted command. */
 const leftoverGraceMs = 10_000
 const closeAfterFailureMs = 1_000
@@ -101,20 +101,22 @@ export class Holder {
   /** Waits through outages of any length. A slow reply must not cost the place in the queue, so --timeout does not apply. */
   async #wait(signal: AbortSignal): Promise<Held> {
     const zk = withoutDeadline(this.#zk)
+    const { sessionId, world } = zk
+    const setbacks = new Setbacks({ clock: world.clock, random: world.random }, 'The wait')
     let reported: string | undefined
     using _ = { [Symbol.dispose]: zk.on('renewed', () => void (reported = undefined)) }
     for (;;) {
       try {
         return await (await this.#mutex(zk, signal)).acquire({ signal })
       } catch (error) {
-        if (!isTemporary(error)) throw error
+        if (!isTemporary(error, zk.sessionId !== sessionId)) throw error
         if (error.code !== reported)
           this.#messages.warn(
             `Cannot join the queue at ${this.#options.path} (${error.code}). Still waiting.`,
           )
         reported = error.code
+        await delay(setbacks.failed(error), undefined, { signal })
       }
-      await delay(retryAfterMs, undefined, { signal })
     }
   }
 
@@ -156,8 +158,8 @@ export class Holder {
   }
 }
 
-/** A server with a full disk is read-only. */
-function isTemporary(error: unknown): error is ZooKeeperError {
-  if (!(error instanceof ZooKeeperError)) return false
-  return error.retryable || error.code === 'SessionExpired' || error.code === 'NotReadOnly'
+/** A denial ends the command: a client without access can leave the queue only by closing its session. */
+function isTemporary(error: unknown, isRejoining: boolean): error is ZooKeeperError {
+  if (!(error instanceof ZooKeeperError) || refusalOf(error) === 'denial') return false
+  return mayPass(error, isRejoining) || error.code === 'SessionExpired'
 }

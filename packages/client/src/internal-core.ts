@@ -1,0 +1,2 @@
+/** What Quorate's I/O-free packages share with the client. This is not a public API, and it may change in any release. */
+export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'
