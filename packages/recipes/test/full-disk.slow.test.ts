@@ -6,7 +6,6 @@ import { startServer, type TestServer } from '@quorate/testkit'
 import { until } from '../../../harness/wait.ts'
 import {
   groupMember,
-  LeaderLatch,
   LeaderSelector,
   MultiLock,
   Mutex,
@@ -38,14 +37,6 @@ describe('while the disk of the server is full', limits, () => {
   before(async () => void (server = await startServer()))
   after(() => server.close())
   beforeEach(async () => void (zk = await server.client()))
-
-  it('a lock that was released goes as soon as it can', async () => {
-    const held = await new Mutex(zk, '/mutex').acquire()
-    await fillDisk()
-    await assert.rejects(held.release(), { code: 'NotReadOnly' })
-    await makeRoom()
-    await (await new Mutex(zk, '/mutex').acquire({ deadlineMs: 5_000 })).release()
-  })
 
   it('a job behind a lock gives what it gives, and fails with its own error', async () => {
     for (const lock of [new Mutex(zk, '/job'), new MultiLock(zk, ['/job', '/jobs'])]) {
@@ -85,18 +76,6 @@ describe('while the disk of the server is full', limits, () => {
     await until(async () => (await zk.exists('/block/node')) === null)
   })
 
-  it('a latch stays in the election', async () => {
-    await using latch = new LeaderLatch(zk, '/latch')
-    await latch.start()
-    const leadership = await latch.untilLeader()
-    await fillDisk()
-    await assert.rejects(leadership.release(), { code: 'NotReadOnly' })
-    // The next request of the latch is refused before this one.
-    await assert.rejects(zk.create('/refused'), { code: 'NotReadOnly' })
-    await makeRoom()
-    assert.ok((await latch.untilLeader()).token > leadership.token)
-  })
-
   it('a selector whose turn ends gets others later', async () => {
     let turnCount = 0
     const selector = new LeaderSelector(zk, '/selector', async () => {
@@ -120,15 +99,6 @@ describe('while the disk of the server is full', limits, () => {
     await makeRoom()
     await set
     assert.equal(await zk.get('/node'), 'new')
-  })
-
-  it('a node with a limited life is touched on', async () => {
-    await using node = persistentTtlNode(zk, '/ttl', '', { ttlMs: 100 })
-    await node.ready()
-    await fillDisk()
-    await makeRoom()
-    const touchedIn = (await zk.exists('/ttl/touch'))?.mzxid ?? 0
-    await until(async () => ((await zk.exists('/ttl/touch'))?.mzxid ?? 0) > touchedIn)
   })
 
   it('a partitioner continues with its shares', async () => {

@@ -185,6 +185,7 @@ const table = {
   ACCESS_CHANGED: { area: 'clients', level: 'info', meaning: 'Changed users and grants now apply.' },
   ACCESS_UNREADABLE: { area: 'clients', level: 'error', meaning: 'The stored users and grants cannot be read, so the server gives nodes only to superusers.', action: 'Upgrade the server, or delete `/zookeeper/cluster/access` as a superuser.' },
   ACCESS_REVOKED: { area: 'clients', level: 'warn', meaning: 'The server has closed a connection whose identity was revoked, or whose password has ended.', action: 'Stop the client, or give it valid credentials.' },
+  ACCESS_REGAINED: { area: 'clients', level: 'warn', meaning: 'A client got a grant after it had missed watch events. The server has closed its connection, so that it reads again.', action: 'Add a new grant before you remove the old one.' },
   LOGINS_LIMITED: { area: 'clients', level: 'warn', meaning: 'An address tried ten wrong passwords for one user. The server checks one attempt per second, and closes the other connections.', action: 'Correct or stop that client.' },
   LIMITS_CHANGED: { area: 'clients', level: 'info', meaning: 'Changed limits now apply.' },
   LIMITS_UNREADABLE: { area: 'clients', level: 'error', meaning: 'The stored limits cannot be read, so the server keeps the previous ones.', action: 'Upgrade the server, or delete `/zookeeper/cluster/limits` as a superuser.' },

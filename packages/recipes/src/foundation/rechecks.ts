@@ -37,7 +37,7 @@ class Rechecks {
   add(check: Check): () => void {
     this.#checks.add(check)
     if (this.#checks.size === 1) {
-      this.#stopListening = this.#zk.on('state', () => this.#runRound())
+      this.#stopListening = this.#zk.on('state', this.#runRound)
       this.#schedule()
     }
     return () => {
@@ -51,10 +51,10 @@ class Rechecks {
     const zk = this.#zk
     this.#alarm?.cancel()
     if (zk.state === 'connected' && this.#checks.size > 0)
-      this.#alarm = zk.world.clock.wakeAfter(recheckIntervalMs(zk), () => this.#runRound())
+      this.#alarm = zk.world.clock.wakeAfter(recheckIntervalMs(zk), this.#runRound)
   }
 
-  #runRound(): void {
+  readonly #runRound = (): void => {
     this.#schedule()
     if (this.#zk.state !== 'connected') return
     for (const check of [...this.#checks].slice(0, checksPerRoundMax)) {

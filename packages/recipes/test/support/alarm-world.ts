@@ -25,6 +25,10 @@ export class AlarmWorld implements World {
   }
   readonly #pending = new Set<{ readonly delayMs: number }>()
 
+  get delaysMs(): readonly number[] {
+    return [...this.#pending].map(({ delayMs }) => delayMs)
+  }
+
   /** Whether a timer with this delay is pending. */
   isSet(delayMs: number): boolean {
     return [...this.#pending].some((alarm) => alarm.delayMs === delayMs)

@@ -5,6 +5,7 @@
  * 1. A request is judged whenever it is offered to admission, by the rules that this server has applied.
  * 2. A request with several operations is refused as a whole, and so is one that cannot be decoded.
  * 3. Superusers, and so the servers' agents, need no grant.
+ * 4. A client that has missed an event is disconnected when its grants grow. Nothing else makes it read again what it watches.
  */
 import {
   CreateMode,
@@ -24,6 +25,7 @@ import { type Frame, RequestView } from '../front/request-view.ts'
 import { disclosureOf } from '../requests/outcome-access.ts'
 import { withheldBytesMax, withheldMs } from '../watches/withheld-events.ts'
 import { type AccessPolicy, configPath, noPolicy, Principal } from './access-policy.ts'
+import type { Grant } from './access-rules.ts'
 import { Right } from './grant-tree.ts'
 import type { RefusalReport, Refusals } from './refusals.ts'
 
@@ -44,6 +46,8 @@ export class AccessGate {
   readonly #refusals: Refusals
   readonly #view = new RequestView()
   readonly #restoring = new Set<AdmittedClient>()
+  /** The clients that have missed an event, with the latest rules that hide it. */
+  readonly #hidingPolicyByClient = new Map<AdmittedClient, AccessPolicy>()
   #policy = noPolicy
 
   constructor(ports: GatePorts, refusals: Refusals) {
@@ -70,6 +74,18 @@ export class AccessGate {
       client.earlyEvents = undefined
       this.#restoring.delete(client)
     }
+  }
+
+  /** Removes and returns the clients that must reconnect; see invariant 4. */
+  takeRegranted(): readonly AdmittedClient[] {
+    const regranted: AdmittedClient[] = []
+    if (this.#hidingPolicyByClient.size > 0) this.refresh()
+    for (const client of this.#hidingPolicyByClient.keys()) {
+      if (!client.isClosed && this.#noteHidden(client)) continue
+      this.#hidingPolicyByClient.delete(client)
+      if (!client.isClosed) regranted.push(client)
+    }
+    return regranted
   }
 
   /** @returns Ok, or the error with which the request `bytes[start, end)` is refused */
@@ -119,6 +135,7 @@ export class AccessGate {
   ): boolean {
     this.refresh()
     if (!this.isActive || this.#admits(client, rightToSee(type), { bytes, start, end })) return true
+    this.#noteHidden(client)
     const early = client.earlyEvents
     if (early !== undefined && (early.bytes += eventBytes + end - start) <= withheldBytesMax)
       early.events.push({ type, path: new Uint8Array(bytes.subarray(start, end)) })
@@ -134,6 +151,8 @@ export class AccessGate {
     for (const it of early.events)
       (principal.has(rightToSee(it.type), it.path, 0, it.path.length) ? taken : kept).push(it)
     early.events = kept
+    if (kept.length === 0 && early.bytes <= withheldBytesMax)
+      this.#hidingPolicyByClient.delete(client)
     return taken
   }
 
@@ -202,6 +221,25 @@ export class AccessGate {
     const { identities } = client.peer
     if (principal?.policy === this.#policy && principal.identities === identities) return principal
     return (client.principal = new Principal(this.#policy, identities, this.#ports.clock.wallMs))
+  }
+
+  /** Records that the current rules hide events from the client. @returns false instead if they show more than the recorded rules */
+  #noteHidden(client: AdmittedClient): boolean {
+    const policy = this.#policy
+    const hiding = this.#hidingPolicyByClient.get(client) ?? policy
+    if (hiding !== policy) {
+      const { identities } = client.peer
+      const before = new Principal(hiding, identities, this.#ports.clock.wallMs)
+      const subjects = policy.subjectsOf(identities)
+      const isNew = ({ subject, path }: Grant): boolean => {
+        if (!subjects.includes(subject)) return false
+        const bytes = utf8Encode(path)
+        return !before.has(Right.read, bytes, 0, bytes.length)
+      }
+      if (policy.mode !== 'enforce' || policy.rules.grants.some(isNew)) return false
+    }
+    this.#hidingPolicyByClient.set(client, policy)
+    return true
   }
 
   #beginWithholding(client: AdmittedClient): void {

@@ -169,6 +169,10 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
       }
     this.admission.ticked()
     this.gate.ticked()
+    for (const { ordinal } of this.gate.takeRegranted()) {
+      const reason = 'The client has a new grant, and missed watch events without it'
+      this.#backend.drop(this.#connections.get(ordinal)!, 'ACCESS_REGAINED', reason)
+    }
     this.replies.ticked()
   }
 

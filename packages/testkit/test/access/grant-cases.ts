@@ -166,6 +166,23 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual([await shown(), app.notifications], [[false, false], []])
   },
 
+  async 'a regained grant disconnects only a client that has missed an event'({
+    open,
+    root,
+    change,
+  }) {
+    await using app = await open('app:first')
+    await using idle = await open('app:first')
+    await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 1 })
+    await change({ grants: [] })
+    await app.sync('/')
+    await root.set(mine, 'missed')
+    await app.sync(mine)
+    await change({})
+    assert.ok(await app.client.awaitClose())
+    assert.deepEqual([app.notifications, (await idle.sync('/')).err], [[], Ok])
+  },
+
   async 'a lost grant ends a waiting stream'({ servers, root, change }) {
     await using app = await servers.client({ sasl: { username: 'app', password: 'first' } })
     const stream = app.changes(mine)[Symbol.asyncIterator]()
