@@ -11,15 +11,15 @@ import {
   formatLimits,
   limitsPath,
 } from '@quorate/replica/internal'
-import { TestServer } from '@quorate/testkit'
 import { until } from '../../../harness/wait.ts'
 import { grant, password, user } from '../../replica/test/access/rules-fixture.ts'
 import { budgetBytes, FakeGauge } from '../../server/test/memory/fake-gauge.ts'
 import { TestClients } from '../../testkit/src/client/test-clients.ts'
 import { MemoryMachine } from '../../testkit/src/disk/memory-machine.ts'
-import { AdminPort } from '../../testkit/src/server/admin-port.ts'
+import { AdminPort, adminSettings } from '../../testkit/src/server/admin-port.ts'
 import { silence } from '../../testkit/src/server/hosted-server.ts'
 import { serverConfig } from '../../testkit/src/server/server-settings.ts'
+import { TestServer } from '../../testkit/src/server/test-server.ts'
 import * as r from '../src/index.ts'
 import { AlarmWorld } from './support/alarm-world.ts'
 import { LossyWorld } from './support/lossy-world.ts'
@@ -33,6 +33,7 @@ const rules: AccessRules = {
 }
 const rotated = { users: [user('app', { passwords: [password('app', 'second')] })] }
 const settings = {
+  ...adminSettings({}),
   'DigestAuthenticationProvider.superDigest': digestId('root:secret'),
   'quorate.memoryBytesMax': budgetBytes,
 }
@@ -211,7 +212,8 @@ async function lockOut(s: Scene): Promise<void> {
   await until(
     async () => (await ephemeralsIn({ other: s.other, path: '/app' }, sessionId)).length === 0,
   )
-  await s.untilEach('a report', (it) => it.showsTrouble?.() ?? true)
+  // A consumer has no place to give up, so it waits as through any outage.
+  await s.untilEach('a report', (it) => it.name.endsWith('queue') || (it.showsTrouble?.() ?? true))
   assert.match(s.warnings.join(), /cannot log in again/)
 }
 

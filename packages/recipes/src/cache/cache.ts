@@ -79,6 +79,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   #source: Source
   readonly #setbacks: Setbacks
   readonly #ending: AbortSource = abortSource()
+  readonly #stopListening: () => void
   #problem: unknown
   /** The error that ended the cache, unless it was closed. */
   #error: unknown
@@ -94,13 +95,19 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
         for (const feed of this.#feeds) feed.push(change, wasThere)
       },
     })
+    // The sources wait for the next session, which may take long if the login is refused.
+    this.#stopListening = zk.on('state', ({ state, cause }) => {
+      const message = `The cache of ${path} is not updated until the client has a new session.`
+      if (state === 'expired')
+        this.#problem = new ZooKeeperError('SessionExpired', { path, message, cause })
+    })
     const owner: SourceOwner = {
       zk,
       path,
       scope,
       copy: this.#copy,
       progressed: () => {
-        if (!this.#copy.isLoading) this.#problem = undefined
+        if (!this.#copy.isLoading && zk.state === 'connected') this.#problem = undefined
         this.#condition.check()
       },
       replace: (next) => {
@@ -260,6 +267,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   async #end(error: unknown): Promise<void> {
     if (this.#isEnded) return
     this.#ending.abort()
+    this.#stopListening()
     if (this.#copy.isReady) this.#setbacks.gaveUp(error)
     this.#error = error
     this.#copy.markInexact()

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { type Leadership, LeaderSelector, runAsLeader } from '../../src/index.ts'
@@ -129,6 +130,21 @@ describe('LeaderSelector', { timeout: 60_000 }, () => {
       throw new Error('of the task')
     })
     await assert.rejects(selector.start(), /of the task/)
+  })
+
+  it('survives the abort of its own signal, but not that of another', async () => {
+    const zk = await server.client()
+    const steps: ((signal: AbortSignal) => unknown)[] = [
+      (signal) => delay(60_000, undefined, { signal }),
+      (signal) => signal.throwIfAborted(),
+      (signal) => zk.get('/data', { signal }),
+      () => delay(60_000, undefined, { signal: AbortSignal.abort('foreign') }),
+    ]
+    const selector = new LeaderSelector(zk, '/aborted', async ({ signal }) => {
+      selector.interrupt()
+      await steps.shift()!(signal)
+    })
+    await assert.rejects(selector.start(), { name: 'AbortError', cause: 'foreign' })
   })
 
   it('continues when its task fails because of a lost session', async () => {

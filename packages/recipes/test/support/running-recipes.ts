@@ -200,12 +200,17 @@ export const rows: Record<string, Row> = {
     const [mine, theirs] = [stage.zk, stage.other].map(
       (it) => new r.DoubleBarrier(it, stage.path, 2),
     )
+    let partner: Running | undefined
     const running = waiting(
       () => mine.enter(),
-      async () => void theirs.enter().catch(() => {}),
+      async () =>
+        (partner = waiting(
+          () => theirs.enter(),
+          async () => {},
+        )),
     )
     await until(() => hasNode(stage))
-    return running
+    return { ...running, isWell: () => [running, partner!].map((it) => it.isWell()).every(Boolean) }
   },
   'a queue': queueRow(r.queue),
   'a priority queue': queueRow(r.priorityQueue),
