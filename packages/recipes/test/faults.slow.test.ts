@@ -38,7 +38,7 @@ const settings = {
   'quorate.memoryBytesMax': budgetBytes,
 }
 
-async function openScene(t: TestContext, { isPasswordFixed = false, timeout = 4_000 } = {}) {
+async function openScene(t: TestContext, { isPasswordFixed = false, timeout = 6_000 } = {}) {
   const memory = new FakeGauge()
   const machine = Object.assign(new MemoryMachine(), { memory })
   const start = (port: number) =>

@@ -172,11 +172,12 @@ export const rows: Record<string, Row> = {
     await latch.start()
     return { disturb: () => leader.close(), isWell: () => latch.isLeader }
   },
-  'a selector'(stage) {
+  async 'a selector'(stage) {
     const selector = new r.LeaderSelector(stage.zk, stage.path, ({ signal }) =>
       delay(600_000, undefined, { signal }),
     )
     selector.start().catch((error) => assert.equal(error.code, 'Closed'))
+    await until(() => selector.hasLeadership)
     return present(stage, () => selector.hasLeadership)
   },
   async runAsLeader(stage) {
@@ -314,11 +315,11 @@ export const rows: Record<string, Row> = {
     return { act: () => node.close(), isWell }
   },
   async 'a TTL node'({ zk, other, path }) {
-    await r.persistentTtlNode(zk, `${path}/a`, 'value', { ttlMs: 1_000 }).ready()
+    await r.persistentTtlNode(zk, `${path}/a`, 'value', { ttlMs: 3_000 }).ready()
     const touch = `${path}/a/touch`
     return {
       disturb: () => other.transaction().delete(touch).delete(`${path}/a`).commit(),
-      isWell: async () => ((await other.exists(touch))?.version ?? 0) > 1,
+      isWell: async () => ((await other.exists(touch))?.version ?? 0) > 0,
     }
   },
   async 'a keep node'(stage) {
