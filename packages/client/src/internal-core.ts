@@ -1,2 +1,3 @@
 /** What Quorate's I/O-free packages share with the client. This is not a public API, and it may change in any release. */
+export { abandonSession } from './calls/caller.ts'
 export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'

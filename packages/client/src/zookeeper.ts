@@ -90,8 +90,7 @@ export interface ZooKeeperOptions<C extends ClientCodec> extends ClientOptions<C
    * - `'renew'`: the client opens a new session, restores its watches and recreates the ephemeral nodes that were created with `keep`.
    *   Watch streams receive a gap.
    * - A function: as `'renew'`, and the function is then called to rebuild any other state. Other calls do not wait for it. If it throws a
-   *   `retryable` error, or a refusal that can pass (full memory or disk, a limit, denied access), it is called again. Any other error
-   *   closes the client.
+   *   `retryable` error, it is called again. Any other error closes the client.
    */
   readonly onExpired?: 'end' | 'renew' | OnExpired<C>
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it, type TestContext } from 'node:test'
 import { nodeWorld } from '@quorate/client'
-import { digestId, ZooKeeper } from '@quorate/client/core'
+import { digestId, type SessionLoss, type SessionRenewal, ZooKeeper } from '@quorate/client/core'
 import {
   accessAcl,
   accessPath,
@@ -161,6 +161,16 @@ const faults: Record<string, (scene: Scene) => Promise<void>> = {
     await s.untilEach('a report', (it) => (it.showsTrouble ?? it.hasWarned)())
     await s.change({})
   },
+  async 'a grant that stays missing'(s) {
+    const { sessionId } = s.zk
+    const renewed = new Promise<SessionRenewal>((resolve) => s.zk.on('renewed', resolve))
+    await s.change({ grants: [] })
+    await s.disturb()
+    await s.act()
+    await untilFreed(s, sessionId)
+    assert.equal(((await renewed).cause as SessionLoss).reason, 'removalDenied')
+    await s.change({})
+  },
   async 'a grant that is missing between two checks'(s) {
     await s.change({ grants: [] })
     await s.disturb()
@@ -203,15 +213,17 @@ async function limited(s: Scene, bound: object, refused: readonly string[]): Pro
   await s.other.delete(limitsPath)
 }
 
+function untilFreed({ other }: Scene, sessionId: bigint | undefined) {
+  return until(async () => (await ephemeralsIn({ other, path: '/app' }, sessionId)).length === 0)
+}
+
 /** Ends the client's password. The client must say so, and give up all its places. */
 async function lockOut(s: Scene): Promise<void> {
   const { sessionId } = s.zk
   await s.change(rotated)
   await s.disturb()
   await s.act()
-  await until(
-    async () => (await ephemeralsIn({ other: s.other, path: '/app' }, sessionId)).length === 0,
-  )
+  await untilFreed(s, sessionId)
   // A consumer has no place to give up, so it waits as through any outage.
   await s.untilEach('a report', (it) => it.name.endsWith('queue') || (it.showsTrouble?.() ?? true))
   assert.match(s.warnings.join(), /cannot log in again/)

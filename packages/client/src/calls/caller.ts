@@ -12,6 +12,11 @@ import { ZooKeeperError } from '../zookeeper-error.ts'
 /** For the calls that are not part of the public API. */
 export const callerByClient: WeakMap<object, Caller> = new WeakMap()
 
+/** See `Session.abandon`. */
+export function abandonSession(client: object, blockingPath: string): void {
+  callerByClient.get(client)!.shared.session.abandon(blockingPath)
+}
+
 export class Caller {
   readonly shared: SharedSession
   readonly chroot: Chroot

@@ -51,7 +51,12 @@ export class LossRecorder {
   }
 
   /** @param cause why the last connection or dial failed */
-  loss(refused: Refusal | undefined, cause: unknown, serverCount: number): SessionLoss {
+  loss(
+    refused: Refusal | undefined,
+    cause: unknown,
+    serverCount: number,
+    blockingPath?: string,
+  ): SessionLoss {
     const { timeoutMs, lastHeardAtMs, confirmedAtMs, stallRetentionMs } = this.#times
     const nowMs = this.#clock.nowMs()
     const silentMs = nowMs - lastHeardAtMs
@@ -65,6 +70,7 @@ export class LossRecorder {
       silentMs,
       unansweredMs: nowMs - confirmedAtMs,
       stallMs: this.#alarm.longestStallMs(stallRetentionMs),
+      ...(blockingPath === undefined ? {} : { blockingPath }),
       hasLoginFailed: this.loginFailure !== undefined,
       cause: this.loginFailure ?? cause,
     })

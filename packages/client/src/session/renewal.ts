@@ -3,7 +3,7 @@ import type { SessionId } from '@quorate/protocol'
 import type { KeptEphemerals, UnrestoredNode } from './kept-ephemerals.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'
-import { mayPass, Setbacks } from '../passing-errors.ts'
+import { isTransient, Setbacks } from '../passing-errors.ts'
 import type { World } from '../world.ts'
 
 /** Describes the replacement of an expired session by a new one. */
@@ -65,8 +65,8 @@ export async function renew(options: RenewalOptions): Promise<SessionRenewal | u
 }
 
 /**
- * Runs the application's hook, and retries it after errors that can pass for as long as the session lives.
- * @throws the hook's first error that cannot pass
+ * Runs the application's hook, and retries it after retryable errors for as long as the session lives.
+ * @throws the hook's first error that is not retryable
  */
 export async function rebuilt(
   hook: () => Promise<void>,
@@ -79,7 +79,7 @@ export async function rebuilt(
       return
     } catch (error) {
       if (isOver(session)) return
-      if (!mayPass(error)) {
+      if (!isTransient(error)) {
         setbacks.gaveUp(error)
         throw error
       }

@@ -133,8 +133,8 @@ export class SessionLink {
   }
 
   /** Explains the loss of the session from what the link has observed. */
-  loss(refused: Refusal | undefined): SessionLoss {
-    return this.#lossRecorder.loss(refused, this.lastCause, this.#servers.size)
+  loss(refused: Refusal | undefined, blockingPath?: string): SessionLoss {
+    return this.#lossRecorder.loss(refused, this.lastCause, this.#servers.size, blockingPath)
   }
 
   /** Dials the next server, and keeps trying servers until one accepts the session or the link gives up. */

@@ -10,6 +10,8 @@ export type SessionLossReason =
   | 'notServing'
   /** The client could not log in again, and gave the session up. The servers expire it within one more timeout. */
   | 'loginFailed'
+  /** A recipe was not allowed to delete a node that blocks other clients, and gave the session up in the same way. */
+  | 'removalDenied'
   /** This process was paused for at least half of the session timeout, and the session expired. */
   | 'stall'
   /** The leader expired the session because it received no heartbeat within the session timeout. */
@@ -33,6 +35,8 @@ export interface SessionLossEvidence {
   readonly isTurnedAway: boolean
   /** Whether a login has failed since the last established connection. */
   readonly hasLoginFailed?: boolean
+  /** The node that the client gave the session up for. */
+  readonly blockingPath?: string
   readonly timeoutMs: number
   /** The time since the last data from a server. */
   readonly silentMs: number
@@ -66,6 +70,7 @@ export class SessionLoss extends Error {
 }
 
 function reasonOf(evidence: SessionLossEvidence): SessionLossReason {
+  if (evidence.blockingPath !== undefined) return 'removalDenied'
   if (!evidence.wasHeld && evidence.refusedBy !== undefined) return 'unknownToServer'
   if (evidence.refusal === SessionRefusal.closed) return 'closedElsewhere'
   if (evidence.stallMs >= evidence.timeoutMs / 2) return 'stall'
@@ -93,6 +98,8 @@ function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): str
       return `${silent}. Connections were accepted, but the session was not resumed. This happens when the servers have no leader, when their data is older than what this client has seen, or when a proxy reaches no server. Check that a majority of the servers are running and can reach each other`
     case 'loginFailed':
       return `the client could not log in again for ${seconds(silentMs)} (${timeout}). Check whether its password was rotated or its user was revoked`
+    case 'removalDenied':
+      return `the client gave it up, because it may not delete ${evidence.blockingPath}, which blocks other clients. Check its grants and the ACL of the parent`
     case 'stall':
       return `this process was paused for at least ${seconds(stallMs)} (${timeout}). Find what blocks its event loop, or request a longer timeout`
     case 'expiredByServer':

@@ -221,6 +221,13 @@ export class Session implements Successor {
     return this.#claim.resumable
   }
 
+  /** Lets the session expire, to be rid of a node. Closing it would leave the holders of its other locks no time to stop. */
+  abandon(blockingPath: string): void {
+    if (this.#closing !== undefined || this.#link.hasEnded) return
+    this.#link.leave(`refused to delete ${blockingPath}`)
+    this.#end('expired', 'SessionExpired', this.#link.loss(undefined, blockingPath))
+  }
+
   /** Applies another caller's deadline and signal to a close that is already in flight. */
   #limitClose(options: CallOptions): void {
     const last = this.#last

@@ -14,7 +14,7 @@ import type { Limit } from './limit.ts'
 import { isSessionOver, pause, refusalOf, sessionOf } from './outcome.ts'
 import { type CreatedNode, protectedCreate, type ProtectedNode } from './protected-create.ts'
 import { RecipeError } from './recipe-error.ts'
-import { removeNode, removeNodeIf } from './removal.ts'
+import { givingUpSession, removeNode, removeNodeIf } from './removal.ts'
 
 /**
  * When a disconnected holder treats its lock as lost.
@@ -33,6 +33,7 @@ export class OwnNode {
   readonly #owner: SessionId
   readonly #lost: AbortSource = abortSource()
   readonly #releases: (() => void)[] = []
+  readonly #onRefused: (error: unknown) => void
   #lease: SessionLease | undefined
   #removal: Promise<void> | undefined
   #isRemovalRefused = false
@@ -43,6 +44,7 @@ export class OwnNode {
     this.name = name
     this.czxid = czxid
     this.#owner = owner
+    this.#onRefused = givingUpSession(zk, path)
     this.#releases.push(
       onDeleted(zk, path, {
         deleted: () => {
@@ -92,6 +94,18 @@ export class OwnNode {
     if (this.isRemoved) throw releasedError(this.path)
   }
 
+  /**
+   * Call this before {@link hold}. After a pause, or a long wait on an Apache ZooKeeper server, the lease would otherwise end at once.
+   * @throws ZooKeeperError, or RecipeError LockLost
+   */
+  async confirm(limit: Limit): Promise<void> {
+    while (leaseLeftMs(this.zk) < this.zk.timeout / 4)
+      await this.zk.sync(this.path, limit.call).catch((error: unknown) => {
+        throw limit.errorOf(error)
+      })
+    this.check()
+  }
+
   /** Marks the node as holding a resource. With the policy 'lease', this opens a lease on the session. */
   hold(policy: LossPolicy = 'lease'): void {
     if (policy !== 'lease' || this.lost.aborted || this.isRemoved) return
@@ -113,7 +127,10 @@ export class OwnNode {
   async removeByCzxid(): Promise<void> {
     const { zk, path, czxid } = this
     if (sessionOf(zk) === this.#owner)
-      await removeNodeIf(zk, path, (stat) => stat.czxid === czxid, `${path} (czxid ${czxid})`)
+      await removeNodeIf(zk, path, (stat) => stat.czxid === czxid, {
+        name: `${path} (czxid ${czxid})`,
+        onRefused: this.#onRefused,
+      })
   }
 
   /** Stops watching the node, because the caller will delete it itself, for example in a transaction. */
@@ -129,7 +146,7 @@ export class OwnNode {
 
   async #remove(): Promise<void> {
     this.#stop()
-    if (sessionOf(this.zk) === this.#owner) await removeNode(this.zk, this.path)
+    if (sessionOf(this.zk) === this.#owner) await removeNode(this.zk, this.path, this.#onRefused)
   }
 
   #checkLease(): void {
@@ -161,6 +178,11 @@ export class OwnNode {
     this.#lease?.[Symbol.dispose]()
     for (const release of this.#releases.splice(0)) release()
   }
+}
+
+function leaseLeftMs(zk: BytesClient): number {
+  using lease = zk.sessionLease(() => {})
+  return lease.leftMs
 }
 
 /** The refusal that caused a LockLost error, which a new node would meet too. Any other error is returned unchanged. */

@@ -4,9 +4,11 @@
  *
  * A removal ends when the node is gone, or when the session ends and takes its ephemeral nodes with it. It ignores deadlines and signals.
  * If the server refuses it, which may last long, the caller gets that error and the removal continues in the background. A repeated
- * removal replaces that background work.
+ * removal replaces that background work. If the node is a contender's, and its removal stays denied for a session timeout, the client
+ * gives its session up, because nothing else frees that place.
  */
 import { childPath, type Stat } from '@quorate/client/core'
+import { abandonSession } from '@quorate/client/internal-core'
 import { type AbortSource, abortSource } from './abort-source.ts'
 import type { BytesClient } from './bytes-client.ts'
 import {
@@ -16,27 +18,46 @@ import {
   mayPass,
   pause,
   pauseBeforeRetry,
+  refusalOf,
   sessionOf,
   Setbacks,
 } from './outcome.ts'
 
+/** Receives each refusal of a background removal. */
+type OnRefused = (error: unknown) => void
+
+interface Removal {
+  /** Identifies the node. Several nodes of one session may have had the same path. */
+  readonly name: string
+  readonly onRefused?: OnRefused | undefined
+}
+
+/** The {@link OnRefused} of a node that blocks other clients. */
+export function givingUpSession(zk: BytesClient, path: string): OnRefused {
+  let deniedAtMs = Infinity
+  return (error) => {
+    const nowMs = zk.world.clock.nowMs()
+    deniedAtMs = refusalOf(error) === 'denial' ? Math.min(deniedAtMs, nowMs) : Infinity
+    if (nowMs - deniedAtMs >= zk.timeout) abandonSession(zk, path)
+  }
+}
+
 /** Deletes the node. Also resolves if the node is already gone or the session has ended. */
-export function removeNode(zk: BytesClient, path: string): Promise<void> {
-  return persist(zk, path, () => zk.delete(path))
+export function removeNode(zk: BytesClient, path: string, onRefused?: OnRefused): Promise<void> {
+  return persist(zk, { name: path, onRefused }, () => zk.delete(path))
 }
 
 /**
  * Like `removeNode`, for a node that may be missing or belong to another client. It syncs first, because the current server may lag behind
  * the one that received the create.
- * @param name identifies the node, if several of this session may have had the path
  */
 export function removeNodeIf(
   zk: BytesClient,
   path: string,
   isOurs: (stat: Stat) => boolean,
-  name: string = path,
+  removal: Removal = { name: path },
 ): Promise<void> {
-  return persist(zk, name, async () => {
+  return persist(zk, removal, async () => {
     await zk.sync(path)
     const stat = await zk.exists(path)
     if (stat !== null && isOurs(stat)) await zk.delete(path)
@@ -62,7 +83,7 @@ export async function removeProtected(
   prefix: string,
 ): Promise<void> {
   try {
-    await persist(zk, `${childPath(parent, prefix)}*`, async () => {
+    await persist(zk, { name: `${childPath(parent, prefix)}*` }, async () => {
       await zk.sync(parent)
       for (const name of await zk.children(parent))
         if (name.startsWith(prefix)) await zk.delete(childPath(parent, name))
@@ -75,7 +96,11 @@ export async function removeProtected(
 /** Cancels the background removals of each client, by the name of their node. */
 const refusedByClient = new WeakMap<BytesClient, Map<string, AbortSource>>()
 
-async function persist(zk: BytesClient, name: string, remove: () => Promise<void>): Promise<void> {
+async function persist(
+  zk: BytesClient,
+  removal: Removal,
+  remove: () => Promise<void>,
+): Promise<void> {
   const session = sessionOf(zk)
   const attempt = async (): Promise<unknown> => {
     try {
@@ -85,12 +110,12 @@ async function persist(zk: BytesClient, name: string, remove: () => Promise<void
       return isGone ? undefined : error
     }
   }
-  refusedByClient.get(zk)?.get(name)?.abort()
+  refusedByClient.get(zk)?.get(removal.name)?.abort()
   for (;;) {
     const error = await attempt()
     if (error === undefined) return
     if (!isTransient(error)) {
-      if (mayPass(error)) void continueRefused(zk, name, attempt, error)
+      if (mayPass(error)) void continueRefused(zk, removal, attempt, error)
       throw error
     }
     await pauseBeforeRetry(zk)
@@ -100,7 +125,7 @@ async function persist(zk: BytesClient, name: string, remove: () => Promise<void
 /** @param attempt resolves to its error, if the node may remain */
 async function continueRefused(
   zk: BytesClient,
-  name: string,
+  { name, onRefused }: Removal,
   attempt: () => Promise<unknown>,
   refusal: unknown,
 ): Promise<void> {
@@ -109,11 +134,9 @@ async function continueRefused(
   const replaced = abortSource()
   refusedByName.get(name)?.abort()
   refusedByClient.set(zk, refusedByName.set(name, replaced))
-  const setbacks = new Setbacks(
-    zk.world,
-    `The removal of ${name}, which may block others until this client is closed,`,
-  )
+  const setbacks = new Setbacks(zk.world, `The removal of ${name}, which may block other clients,`)
   for (let error = refusal; mayPass(error); error = await attempt()) {
+    onRefused?.(error)
     await pause(zk, setbacks.failed(error), replaced.signal)
     if (replaced.signal.aborted || sessionOf(zk) !== session) break
   }

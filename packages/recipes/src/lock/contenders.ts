@@ -147,7 +147,9 @@ class WaiterView {
       const message = `The lock node ${node.path} was deleted while waiting. Acquire the lock again.`
       throw new RecipeError('LockLost', { path: node.path, message })
     }
-    return queue.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
+    const blocker = queue.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
+    if (blocker === undefined) await node.confirm(limit)
+    return blocker
   }
 
   /** The queue in order. Nodes after the waiter's may be omitted. */

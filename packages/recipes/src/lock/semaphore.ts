@@ -150,6 +150,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
         limit,
       )
       if (await this.#isAdmitted(lease, turn, limit, waits)) {
+        await lease.confirm(limit)
         lease.hold(lossPolicy)
         return new HeldLock(this.#zk, lease)
       }

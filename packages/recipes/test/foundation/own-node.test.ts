@@ -93,6 +93,18 @@ describe('an own node', () => {
     assert.equal(node.isHeld, false)
   })
 
+  it('renews a lease that a stall has used up, before it is held', async () => {
+    let stalledMs = 0
+    const clock = { ...nodeWorld.clock, nowMs: () => nodeWorld.clock.nowMs() + stalledMs }
+    await using zk = new ZooKeeper(server.connectString, {}, { ...nodeWorld, clock })
+    const node = await OwnNode.create(bytesClient(zk), { parent: '/own', name: 'n-' }, limit)
+    await zk.sync()
+    stalledMs = zk.timeout * 0.7
+    await node.confirm(limit)
+    node.hold()
+    assert.ok(node.isHeld)
+  })
+
   it('that is held is lost when no server has answered for two thirds of the session timeout', async () => {
     await using virtual = await startInMemoryServer()
     const zk = await virtual.client({ timeout: 6_000 })

@@ -143,8 +143,8 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
       return process.memoryUsage().heapUsed
     }
     const beforeBytes = await heapBytesAfter(500)
-    const grownBytes = (await heapBytesAfter(1_000)) - beforeBytes
-    assert.ok(grownBytes < 500_000, `${grownBytes} bytes stay behind 1000 waits`)
+    const grownBytes = (await heapBytesAfter(10_000)) - beforeBytes
+    assert.ok(grownBytes < 5_000_000, `${grownBytes} bytes stay behind 10,000 waits`)
   })
 
   it('is refused at its start what the servers refuse', async () => {

@@ -146,10 +146,9 @@ export class AccessGate {
   takeEvents(client: AdmittedClient): EarlyEvents['events'] {
     const early = client.earlyEvents
     if (early === undefined) return []
-    const principal = this.#principalOf(client)
     const [taken, kept]: [EarlyEvents['events'], EarlyEvents['events']] = [[], []]
     for (const it of early.events)
-      (principal.has(rightToSee(it.type), it.path, 0, it.path.length) ? taken : kept).push(it)
+      (this.mayRead(client, it.path, rightToSee(it.type)) ? taken : kept).push(it)
     early.events = kept
     if (kept.length === 0 && early.bytes <= withheldBytesMax)
       this.#hidingPolicyByClient.delete(client)

@@ -142,8 +142,12 @@ export class ClientInput {
       this.#host.drop(connection, 'FRAME_TOO_SHORT', shortFrame(end - start))
       return false
     }
-    // A reply would promise that the session lives on. Earlier requests get their replies, and the close follows them.
-    if (session?.isExpired === true && connection.outstandingCount === 0) {
+    // A reply would promise that the session lives on. A write fails after the close, and later requests wait for it.
+    if (
+      session?.isExpired === true &&
+      connection.outstandingCount === 0 &&
+      !operationIn(bytes, start, end).isWrite
+    ) {
       this.#host.drop(connection, 'SESSION_REFUSED', 'The session has expired')
       return false
     }

@@ -68,6 +68,15 @@ test('writes of a session that is expiring fail, and its ephemerals go', () => {
   assert.equal(world.tree.ephemeralCount, 0)
 })
 
+test('a session that is expiring gets no reply to a ping', () => {
+  const world = new TestReplica()
+  const client = world.connectedClient()
+  world.isDiskImmediate = false
+  world.advance(20_000)
+  client.sendFrame(Uint8Array.of(255, 255, 255, 254, 0, 0, 0, 11))
+  assert.deepEqual([client.takeXids(), client.isClosed], [[], true])
+})
+
 test('answers keep the order of the requests while the disk is slow', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
