@@ -6,8 +6,7 @@
  * 2. A watch event is reported before the reply that follows it on the wire.
  * 3. For each write to a Quorate server, the outcome query and the bytes to resend are kept. The number of unanswered writes never exceeds
  *    the number of outcomes that the server keeps.
- * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time. If the server has no
- *    leases, a request that reaches the leader replaces a probe that does not.
+ * 4. One request at a time is the probe. When it or a ping is answered, the listener gets its send time.
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
@@ -42,7 +41,7 @@ export interface ConnectionListener {
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
   /** The server has replied, and has reached this zxid. */
   answered(zxid: Zxid): void
-  /** The server has answered a request that was sent at this time. @param isFromLeader whether that took a leader */
+  /** The server has answered a request that was sent at this time or later. @param isFromLeader whether that took a leader */
   confirmed(sentAtMs: number, isFromLeader: boolean): void
   /** A write that had to wait may be sent now. */
   capacityFreed(): void
@@ -119,7 +118,8 @@ export class Connection implements FrameSink {
   /** The first request that has not been flushed to the link, or {@link noXid} if all have been. */
   #unflushedXid = noXid
   #probeAtMs = Infinity
-  #probesLeader = false
+  /** The send time of the last probe that was answered. */
+  #probedAtMs = -Infinity
   /** When each unanswered ping was sent, oldest first. */
   readonly #pingTimesMs: number[] = []
   /** The number of unanswered `setWatches` requests. */
@@ -268,12 +268,7 @@ export class Connection implements FrameSink {
     if (call.operation.holdsWrites) this.#holdsInFlight++
     call.operation.sent?.(this.pushes, xid)
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
-    const probesLeader = !this.hasLeases && (call.operation.isWrite || type === OpCode.sync)
-    if (this.#probeXid === noXid || (probesLeader && !this.#probesLeader)) {
-      this.#probeXid = xid
-      this.#probeAtMs = Infinity
-      this.#probesLeader = probesLeader
-    }
+    if (this.#probeXid === noXid) this.#probeXid = xid
     if (call.operation.isWrite && this.#terms !== undefined) this.#prepareForLoss(call, xid, start)
   }
 
@@ -371,7 +366,7 @@ export class Connection implements FrameSink {
       // Read the whole header before dequeuing the call. If reading threw afterwards, the call would never settle.
       reader.readLong()
       const err = reader.readInt()
-      if (xid === this.#probeXid) this.#confirm(err)
+      if (xid === this.#probeXid) this.#confirm()
       if (xid === Xid.changes) return this.pushes.take(reader)?.oversized()
       const call = this.#take(xid)
       call.operation.answered?.(err)
@@ -389,7 +384,7 @@ export class Connection implements FrameSink {
     if (xid === Xid.setWatches) this.#watchesAnswered(err)
     if (zxid > this.#zxid) this.#zxid = zxid
     if (zxid > 0 && xid !== Xid.notification) this.#listener.answered(zxid)
-    if (xid === this.#probeXid) this.#confirm(err)
+    if (xid === this.#probeXid) this.#confirm()
     switch (xid) {
       case Xid.notification:
         this.#notify(watcherEvent.decode(reader), zxid > 0 ? zxid : undefined)
@@ -426,10 +421,11 @@ export class Connection implements FrameSink {
     this.#watchesInFlight--
   }
 
-  #confirm(err: number): void {
+  #confirm(): void {
     // A request that has not been flushed cannot have been answered, whatever the server sends.
     if (this.#probeAtMs === Infinity) return
-    this.#listener.confirmed(this.#probeAtMs, this.#probesLeader && err === 0)
+    this.#probedAtMs = this.#probeAtMs
+    this.#listener.confirmed(this.#probeAtMs, false)
     this.#probeXid = noXid
     this.#probeAtMs = Infinity
   }
@@ -446,6 +442,12 @@ export class Connection implements FrameSink {
   }
 
   #answer(call: Call, err: number, reader: JuteReader): void {
+    if (
+      !this.hasLeases &&
+      err === 0 &&
+      (call.operation.isWrite || call.operation.type === OpCode.sync)
+    )
+      this.#listener.confirmed(this.#probedAtMs, true)
     const exchange =
       call.operation.watch === undefined ? undefined : this.#exchangesByCall.get(call)
     call.answer(exchange?.outcome?.(err) ?? err, reader)
