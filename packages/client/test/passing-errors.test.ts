@@ -6,7 +6,8 @@ import { FakeWorld } from './support/fake-world.ts'
 
 it('only work that has run waits for a shortage or a denial', () => {
   const codes = ['ThrottledOp', 'NotReadOnly', 'SystemError', 'AuthFailed', 'InvalidACL'] as const
-  const passing = (hasRun: boolean) => codes.filter((it) => mayPass(new ZooKeeperError(it), hasRun))
+  const passing = (hasRun: boolean) =>
+    codes.filter((code) => mayPass(new ZooKeeperError(code), hasRun))
   assert.deepEqual([passing(false), passing(true)], [codes.slice(0, 2), codes.slice(0, 4)])
 })
 

@@ -69,7 +69,7 @@ async function startRecipes(t: TestContext, options?: Parameters<typeof openScen
     Object.entries(rows).map(async ([name, start]) => {
       const path = await other.create(`/app/${name.replaceAll(' ', '-')}.row`)
       const hasWarned = (code = '') =>
-        warnings.some((it) => it.startsWith(code) && it.includes(path))
+        warnings.some((one) => one.startsWith(code) && one.includes(path))
       return { name, hasWarned, ...(await start({ zk, other, path })) }
     }),
   )
@@ -92,10 +92,10 @@ async function startRecipes(t: TestContext, options?: Parameters<typeof openScen
   return {
     ...scene,
     untilEach,
-    disturb: () => Promise.all(all.map(async (it) => it.disturb?.())),
-    act: () => Promise.allSettled(all.map(async (it) => it.act?.())),
+    disturb: () => Promise.all(all.map(async (one) => one.disturb?.())),
+    act: () => Promise.allSettled(all.map(async (one) => one.act?.())),
     untilWarned: (code: string, names: readonly string[]) =>
-      untilEach(code, (it) => !names.includes(it.name) || it.hasWarned(code)),
+      untilEach(code, (one) => !names.includes(one.name) || one.hasWarned(code)),
   }
 }
 type Scene = Awaited<ReturnType<typeof startRecipes>>
@@ -158,7 +158,7 @@ const faults: Record<string, (scene: Scene) => Promise<void>> = {
     await s.change({ grants: [] })
     await s.disturb()
     await s.act()
-    await s.untilEach('a report', (it) => (it.showsTrouble ?? it.hasWarned)())
+    await s.untilEach('a report', (one) => (one.showsTrouble ?? one.hasWarned)())
     await s.change({})
   },
   async 'a grant that stays missing'(s) {
@@ -225,7 +225,10 @@ async function lockOut(s: Scene): Promise<void> {
   await s.act()
   await untilFreed(s, sessionId)
   // A consumer has no place to give up, so it waits as through any outage.
-  await s.untilEach('a report', (it) => it.name.endsWith('queue') || (it.showsTrouble?.() ?? true))
+  await s.untilEach(
+    'a report',
+    (one) => one.name.endsWith('queue') || (one.showsTrouble?.() ?? true),
+  )
   assert.match(s.warnings.join(), /cannot log in again/)
 }
 
@@ -234,7 +237,7 @@ describe('every long-lived recipe', { concurrency: 3 }, () => {
     it(`resumes or gives up its place after ${name}`, async (t) => {
       const scene = await startRecipes(t, { isPasswordFixed: name.includes('fixed') })
       await fault(scene)
-      await scene.untilEach('recovery', (it) => it.isWell())
+      await scene.untilEach('recovery', (one) => one.isWell())
     })
 
   it('leaves no timer when its client is closed during a fault', async (t) => {
@@ -242,7 +245,7 @@ describe('every long-lived recipe', { concurrency: 3 }, () => {
     await s.change({ grants: [] })
     await s.disturb()
     await s.act()
-    await s.untilEach('a report', (it) => (it.showsTrouble ?? it.hasWarned)())
+    await s.untilEach('a report', (one) => (one.showsTrouble ?? one.hasWarned)())
     await s.zk.close()
     await s.other.sync()
     assert.deepEqual(s.alarms.delaysMs, [])
@@ -277,4 +280,42 @@ it('a latch steps down as soon as a guarded write shows that its grant is missin
   await change({ grants: [] })
   await assert.rejects(guarded.create('/app/a'), { code: 'NoAuth' })
   await until(() => !latch.isLeader)
+})
+
+it('a selector outlasts a task whose guarded write has met a missing grant', async (t) => {
+  const { zk, change, warnings } = await openScene(t, { timeout: 600_000 })
+  let turnCount = 0
+  const selector = new r.LeaderSelector(zk, '/app/selector', async ({ guarded }) => {
+    if (++turnCount === 1) await change({ grants: [] })
+    await guarded.set('/app', '')
+  })
+  const ended = selector.start()
+  await until(() => warnings.join().includes('The leader selector'))
+  await change({})
+  await until(() => turnCount > 1)
+  await Promise.all([selector.close(), ended])
+})
+
+it('a release needs no write grant if the node is gone', async (t) => {
+  const { zk, other, change } = await openScene(t)
+  const held = await new r.Mutex(zk, '/app/lock').acquire()
+  await change({ grants: [grant('user:app', '/app', 'read')] })
+  await assert.rejects(held.release(), { code: 'NoAuth' })
+  await other.delete(held.path)
+  await held.release()
+})
+
+it('a partitioner that cannot lock its items leaves the party', async (t) => {
+  const { zk, other, change } = await openScene(t, { timeout: 3_000 })
+  const run = async () => {
+    for await (const { items } of r.setPartitioner(zk, '/app/p', { items: ['a'], settleMs: 0 })) {
+      const lock = `/app/p/locks/${items[0]}`
+      await other.delete(`${lock}/${(await other.children(lock))[0]}`)
+      await change({
+        grants: [grant('user:app', '/app', 'read'), grant('user:app', '/app/p/party')],
+      })
+    }
+  }
+  await assert.rejects(run(), { code: 'NoAuth' })
+  assert.deepEqual(await ephemeralsIn({ other, path: '/app' }, zk.sessionId), [])
 })

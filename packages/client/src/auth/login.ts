@@ -51,6 +51,10 @@ export class Login {
     this.#listener.succeeded()
   }
 
+  get isWaitingForSecret(): boolean {
+    return this.#loading.size > 0 || this.#sasl?.isWaitingForMechanism === true
+  }
+
   /** Fails the login if it waits for a secret, and not for the server. */
   timeOut(): void {
     const [loading] = this.#loading

@@ -127,6 +127,11 @@ export class Dial {
     this.#fail(new Error(`${describeServer(this.server)} ${why}`))
   }
 
+  /** If so, the delay is not the server's. */
+  get isWaitingForSecret(): boolean {
+    return this.#login?.isWaitingForSecret === true
+  }
+
   /** Ends a dial that has not been established in time, and reports `closed`. */
   timeOut(): void {
     this.#login?.timeOut()

@@ -352,7 +352,12 @@ export class SessionLink {
     if (phase.type === 'linked') this.#srv?.poll(true)
     const nowMs = this.#world.clock.nowMs()
     for (const dial of this.#race.overdue(nowMs)) dial.timeOut()
-    switch (this.#times.due(phase, nowMs)) {
+    if (phase.type === 'dialing' && phase.dial.isWaitingForSecret)
+      this.#phase = {
+        ...phase,
+        untilMs: Math.max(phase.untilMs, phase.dial.sinceMs + this.#times.timeoutMs / 3),
+      }
+    switch (this.#times.due(this.#phase, nowMs)) {
       case 'giveUp':
         if ('dial' in phase) phase.dial.close()
         return this.#owner.gaveUp()

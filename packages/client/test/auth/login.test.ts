@@ -76,6 +76,19 @@ for (const code of ['AuthFailed', 'ThrottledOp'] as const)
     assert.deepEqual([await attempt(), zk.state], [['app:1'], 'connected'])
   })
 
+it('waits for a slow function although a lease shortens the dials', async () => {
+  const secret = Promise.withResolvers<string>()
+  const sources = ['app:1', secret.promise]
+  await add(() => sources.shift()!)
+  using _ = zk.sessionLease(() => {})
+  world.lastLink.break()
+  await attempt()
+  await world.advance(timeout / 4)
+  secret.resolve('app:2')
+  await world.replyToNext({})
+  assert.equal(zk.state, 'connected')
+})
+
 describe('a refused password', () => {
   beforeEach(() => add('app:1'))
 

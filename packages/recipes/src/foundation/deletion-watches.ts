@@ -130,8 +130,8 @@ export function onDeleted(zk: BytesClient, path: string, listener: DeletionListe
 }
 
 /** Reads a watched node ahead of its periodic check, because another call was refused. */
-export function checkWatched(zk: BytesClient, path: string): void {
-  void watchesByClient.get(zk)?.check(path)
+export async function checkWatched(zk: BytesClient, path: string): Promise<void> {
+  await watchesByClient.get(zk)?.check(path)
 }
 
 /**

@@ -13,6 +13,7 @@ import { onDeleted } from './deletion-watches.ts'
 import type { Limit } from './limit.ts'
 import { isSessionOver, pause, refusalOf, sessionOf } from './outcome.ts'
 import { type CreatedNode, protectedCreate, type ProtectedNode } from './protected-create.ts'
+import { recheck } from './rechecks.ts'
 import { RecipeError } from './recipe-error.ts'
 import { givingUpSession, removeNode, removeNodeIf } from './removal.ts'
 
@@ -111,6 +112,11 @@ export class OwnNode {
     if (policy !== 'lease' || this.lost.aborted || this.isRemoved) return
     this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
     this.#checkLease()
+  }
+
+  /** Calls `read` periodically until the node is lost or removed. */
+  recheck(read: () => Promise<void>): void {
+    if (this.isHeld) this.#releases.push(recheck(this.zk, read))
   }
 
   /** Deletes the node. Repeated calls return the same promise, unless it has been rejected. */

@@ -20,7 +20,7 @@ import {
   pauseBeforeRetry,
   sessionOf,
 } from './outcome.ts'
-import { removeProtected } from './removal.ts'
+import { givingUpSession, removeProtected } from './removal.ts'
 import { randomUuid } from './uuid.ts'
 
 export interface ProtectedNode {
@@ -54,6 +54,9 @@ export async function protectedCreate(
 ): Promise<CreatedNode> {
   const { parent, value, mode = ephemeralSequential, prefixOf = curatorPrefix } = node
   const prefix = prefixOf(randomUuid(zk.world.random))
+  const onRefused = mode.ephemeral
+    ? givingUpSession(zk, `${childPath(parent, prefix)}*`)
+    : undefined
   let isInDoubt = false
   for (;;) {
     try {
@@ -71,7 +74,7 @@ export async function protectedCreate(
       isInDoubt ||= isNext || mayHaveBeenApplied(error)
       const isParentMissing = codeOf(error) === 'NoNode' && parent !== '/'
       if (limit.isOver || !(isParentMissing || isNext || (isInDoubt && isTransient(error)))) {
-        if (isInDoubt) void removeProtected(zk, parent, prefix)
+        if (isInDoubt) void removeProtected(zk, parent, prefix, onRefused)
         throw limit.errorOf(error)
       }
       if (isParentMissing) await ensureContainer(zk, parent, limit)

@@ -32,19 +32,26 @@ interface Removal {
   readonly onRefused?: OnRefused | undefined
 }
 
-/** The {@link OnRefused} of a node that blocks other clients. */
+/** The {@link OnRefused} of a node of the current session that blocks other clients. */
 export function givingUpSession(zk: BytesClient, path: string): OnRefused {
+  const session = sessionOf(zk)
   let deniedAtMs = Infinity
   return (error) => {
     const nowMs = zk.world.clock.nowMs()
     deniedAtMs = refusalOf(error) === 'denial' ? Math.min(deniedAtMs, nowMs) : Infinity
-    if (nowMs - deniedAtMs >= zk.timeout) abandonSession(zk, path)
+    if (nowMs - deniedAtMs >= zk.timeout && sessionOf(zk) === session) abandonSession(zk, path)
   }
 }
 
 /** Deletes the node. Also resolves if the node is already gone or the session has ended. */
 export function removeNode(zk: BytesClient, path: string, onRefused?: OnRefused): Promise<void> {
-  return persist(zk, { name: path, onRefused }, () => zk.delete(path))
+  return persist(zk, { name: path, onRefused }, () =>
+    zk.delete(path).catch(async (error: unknown) => {
+      // A missing grant is reported for a missing node too.
+      if (codeOf(error) !== 'NoAuth' || (await zk.exists(path).catch(() => {})) !== null)
+        throw error
+    }),
+  )
 }
 
 /**
@@ -81,9 +88,10 @@ export async function removeProtected(
   zk: BytesClient,
   parent: string,
   prefix: string,
+  onRefused?: OnRefused,
 ): Promise<void> {
   try {
-    await persist(zk, { name: `${childPath(parent, prefix)}*` }, async () => {
+    await persist(zk, { name: `${childPath(parent, prefix)}*`, onRefused }, async () => {
       await zk.sync(parent)
       for (const name of await zk.children(parent))
         if (name.startsWith(prefix)) await zk.delete(childPath(parent, name))
@@ -93,8 +101,12 @@ export async function removeProtected(
   }
 }
 
-/** Cancels the background removals of each client, by the name of their node. */
-const refusedByClient = new WeakMap<BytesClient, Map<string, AbortSource>>()
+interface BackgroundRemoval extends Pick<Removal, 'onRefused'> {
+  readonly replaced: AbortSource
+}
+
+/** The background removals of each client, by the name of their node. */
+const refusedByClient = new WeakMap<BytesClient, Map<string, BackgroundRemoval>>()
 
 async function persist(
   zk: BytesClient,
@@ -110,12 +122,14 @@ async function persist(
       return isGone ? undefined : error
     }
   }
-  refusedByClient.get(zk)?.get(removal.name)?.abort()
+  const earlier = refusedByClient.get(zk)?.get(removal.name)
+  earlier?.replaced.abort()
+  const { name, onRefused = earlier?.onRefused } = removal
   for (;;) {
     const error = await attempt()
     if (error === undefined) return
     if (!isTransient(error)) {
-      if (mayPass(error)) void continueRefused(zk, removal, attempt, error)
+      if (mayPass(error)) void continueRefused(zk, { name, onRefused }, attempt, error)
       throw error
     }
     await pauseBeforeRetry(zk)
@@ -130,15 +144,15 @@ async function continueRefused(
   refusal: unknown,
 ): Promise<void> {
   const session = sessionOf(zk)
-  const refusedByName = refusedByClient.get(zk) ?? new Map<string, AbortSource>()
+  const refusedByName = refusedByClient.get(zk) ?? new Map<string, BackgroundRemoval>()
   const replaced = abortSource()
-  refusedByName.get(name)?.abort()
-  refusedByClient.set(zk, refusedByName.set(name, replaced))
+  refusedByName.get(name)?.replaced.abort()
+  refusedByClient.set(zk, refusedByName.set(name, { replaced, onRefused }))
   const setbacks = new Setbacks(zk.world, `The removal of ${name}, which may block other clients,`)
   for (let error = refusal; mayPass(error); error = await attempt()) {
     onRefused?.(error)
     await pause(zk, setbacks.failed(error), replaced.signal)
     if (replaced.signal.aborted || sessionOf(zk) !== session) break
   }
-  if (refusedByName.get(name) === replaced) refusedByName.delete(name)
+  if (refusedByName.get(name)?.replaced === replaced) refusedByName.delete(name)
 }

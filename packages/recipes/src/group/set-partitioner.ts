@@ -10,7 +10,7 @@ import { type AbortSource, abortSource, onAbort, type Signal } from '../foundati
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Limit } from '../foundation/limit.ts'
-import { mayPass, mayResume, pause, Setbacks } from '../foundation/outcome.ts'
+import { mayPass, mayResume, pause, refusalOf, Setbacks } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
@@ -85,6 +85,8 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   readonly #closing: AbortSource = abortSource()
   readonly #setbacks: Setbacks
   #hasRun = false
+  /** When the current call of `next` was first refused a lock. */
+  #refusedAtMs = Infinity
   #members: readonly string[] = []
   #changedAtMs: number
   #locks: HeldLock<'bytes'>[] = []
@@ -121,6 +123,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     using limit = new Limit(clock, options, { op: 'next', path: this.path })
     limit.until(this.#closing.signal, () => this.#closing.signal.reason)
     await this.#giveBack(limit)
+    this.#refusedAtMs = Infinity
     for (;;) {
       await this.#settled(limit)
       const share = abortSource()
@@ -225,7 +228,11 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
       this.#release().catch(() => {})
       if (limit.isOver) throw limit.errorOf(error)
       if (share.signal.aborted) return false
-      if (!mayResume(this.#zk, error, this.#hasRun)) throw error
+      // The other members leave these items to this one, so it must not wait for long.
+      const nowMs = limit.clock.nowMs()
+      if (refusalOf(error) !== undefined) this.#refusedAtMs = Math.min(this.#refusedAtMs, nowMs)
+      const mayWait = this.#hasRun && nowMs - this.#refusedAtMs < this.#zk.timeout
+      if (!mayResume(this.#zk, error, mayWait)) throw error
       await pause(this.#zk, this.#setbacks.failed(error), attempt.signal)
       return false
     }

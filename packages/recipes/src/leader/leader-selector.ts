@@ -8,7 +8,15 @@
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type AbortSource, abortSource, onAbort, type Signal } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
-import { isSessionOver, mayPass, mayResume, pause, Setbacks } from '../foundation/outcome.ts'
+import { checkWatched } from '../foundation/deletion-watches.ts'
+import {
+  isSessionOver,
+  mayPass,
+  mayResume,
+  pause,
+  refusalOf,
+  Setbacks,
+} from '../foundation/outcome.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import type { Contender } from '../lock/contenders.ts'
 import { HeldLock } from '../lock/held-lock.ts'
@@ -121,6 +129,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
       await this.#task(leadership)
     } catch (error) {
       if (isAbortOf(leadership.signal, error)) return
+      if (refusalOf(error) === 'denial') await checkWatched(this.#client, leadership.path)
       // Guarded writes fail once the leadership is lost. The next attempt shows whether the client can continue.
       if (leadership.isHeld || !(isLockLost(error) || isSessionOver(error) || mayPass(error)))
         throw error

@@ -119,7 +119,7 @@ export class GuardedWriter<C extends ClientCodec> {
     } catch (error) {
       // The client may have lost its access to the lock too.
       if (refusalOf(error) !== undefined)
-        for (const { path } of this.#guards) checkWatched(bytesClient(this.#zk), path)
+        for (const { path } of this.#guards) void checkWatched(bytesClient(this.#zk), path)
       throw this.#errorOf(error)
     }
   }

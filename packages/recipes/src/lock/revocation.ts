@@ -6,7 +6,6 @@ import type { CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
 import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
-import { recheck } from '../foundation/rechecks.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 
 /** What Curator's Revoker writes. */
@@ -36,9 +35,7 @@ export async function requestRevocation(
 /** Returns a signal that is aborted once a revocation of this node has been requested, even if that was earlier. */
 export function revocationOf(node: OwnNode): Signal {
   const source = abortSource()
-  const stop = recheck(node.zk, () =>
-    node.isHeld && !source.signal.aborted ? look(node, source, false) : stop(),
-  )
+  node.recheck(() => look(node, source, false))
   void look(node, source)
   return source.signal
 }

@@ -34,7 +34,7 @@ import {
 } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
-import { endBlock } from '../foundation/removal.ts'
+import { endBlock, givingUpSession } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { orderByPriority, priorityName } from './priority.ts'
 import { decodeItem, itemCodec, type PutOptions, putItem, type QueueOptions } from './queue.ts'
@@ -176,6 +176,11 @@ export class LockingQueue<V> {
 
   async #lock(path: string): Promise<ItemLock | undefined> {
     const setbacks = new Setbacks(this.#zk.world, `The claim of ${path}`)
+    const onRefused = givingUpSession(this.#zk, path)
+    const failed = (error: unknown): Promise<void> => {
+      onRefused(error)
+      return pause(this.#zk, setbacks.failed(error))
+    }
     for (let isInDoubt = false; ;) {
       try {
         const { stat } = await this.#zk.createWithStat(path, this.#id, { ephemeral: true })
@@ -183,7 +188,7 @@ export class LockingQueue<V> {
       } catch (error) {
         const code = codeOf(error)
         isInDoubt ||= mayHaveBeenApplied(error)
-        if (code === 'NodeExists') return isInDoubt ? await this.#own(path, setbacks) : undefined
+        if (code === 'NodeExists') return isInDoubt ? await this.#own(path, failed) : undefined
         if (code === 'NoNode') {
           using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
           await ensurePersistent(this.#zk, this.#taken, limit)
@@ -192,13 +197,16 @@ export class LockingQueue<V> {
         // A lock that may exist must be found even after a refusal, or it would block its item.
         const isRetried = isInDoubt ? mayPass(error) : isTransient(error)
         if (!isRetried && !isInNextSession(this.#zk, error)) throw error
-        await pause(this.#zk, setbacks.failed(error))
+        await failed(error)
       }
     }
   }
 
   /** Finds the lock that a create may have made before its reply was lost. */
-  async #own(path: string, setbacks: Setbacks): Promise<ItemLock | undefined> {
+  async #own(
+    path: string,
+    failed: (error: unknown) => Promise<void>,
+  ): Promise<ItemLock | undefined> {
     try {
       const { value, stat } = await this.#zk.getWithStat(path)
       const isOurs =
@@ -209,8 +217,8 @@ export class LockingQueue<V> {
     } catch (error) {
       if (codeOf(error) === 'NoNode') return undefined
       if (!mayPass(error)) throw error
-      await pause(this.#zk, setbacks.failed(error))
-      return await this.#own(path, setbacks)
+      await failed(error)
+      return await this.#own(path, failed)
     }
   }
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ZooKeeper } from '@quorate/client/core'
 import { until } from '../../../../harness/wait.ts'
+import { refusalOf } from '../../src/foundation/outcome.ts'
 import * as r from '../../src/index.ts'
 
 export interface Stage {
@@ -291,8 +292,9 @@ export const rows: Record<string, Row> = {
         share = await partitioner.next()
         follow()
       }
-      // A failure leaves the share ended.
-      share.ended.addEventListener('abort', () => void next().catch(() => {}))
+      // A lasting refusal rejects, and the application asks again. Any other failure leaves the share ended.
+      const ask = (): void => void next().catch((error) => refusalOf(error) && ask())
+      share.ended.addEventListener('abort', ask)
     }
     follow()
     return present(stage, () => share !== first && !share.ended.aborted)

@@ -84,7 +84,8 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
 
   /** Runs the earliest timer that is due. @returns whether there was one */
   runTimer(): boolean {
-    const next = this.#timers.sort((a, b) => a.atMs - b.atMs).at(0)
+    this.#timers.sort((a, b) => a.atMs - b.atMs)
+    const next = this.#timers.at(0)
     if (next === undefined || next.atMs > this.world.nowMs) return false
     this.#timers.shift()
     next.run()
