@@ -121,7 +121,8 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['interop/client', 255, 'light', interop('client/*')],
     // Chromium aborts its pending requests when another suite adds a network interface.
     ['interop/console', 135, 'alone', interop('console/*')],
-    ['interop/continuity', 230, 'heavy', interop('continuity/*')],
+    ['interop/continuity', 230, 'heavy', interop('continuity/continuity')],
+    ['interop/own-locks', 150, 'heavy', interop('continuity/own-locks')],
     ['interop/crash', 110, 'light', interop('{crash,ensemble}/!(stall|slow-disk)')],
     ['interop/cuts', 55, 'heavy', interop('cuts/*')],
     ['interop/differential', 125, 'light', interop('differential/*')],
