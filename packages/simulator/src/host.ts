@@ -173,6 +173,12 @@ export class Host implements Gate {
     this.#held.push({ cause, event })
   }
 
+  /** Runs the callback when the paused process resumes, before its timers, like code that the pause has interrupted. */
+  firstOnResume(what: string, run: () => void): void {
+    this.gate('timer', what, run)
+    this.#held.unshift(...this.#held.splice(-1))
+  }
+
   note(what: string, a?: Part, b?: Part, c?: Part): void {
     this.#scheduler.note(this.name, what, a, b, c)
   }

@@ -33,12 +33,14 @@ import { LockLeftovers } from './recipes/lock-leftovers.ts'
 import { LockWarnings } from './sessions/lock-warnings.ts'
 import { MultiAtomicity } from './multi-atomicity.ts'
 import { NodeRemovals } from './node-removals.ts'
+import { OneHolder } from './recipes/one-holder.ts'
 import { PartitionShares } from './recipes/partition-shares.ts'
 import { QuotaLimits } from './quota-limits.ts'
 import { ReadOnlyService } from './consensus/read-only-service.ts'
 import { ReadState } from './read-state.ts'
 import { RealTimeOrder } from './real-time-order.ts'
 import { RecoveredState } from './consensus/recovered-state.ts'
+import { ReplyLeases } from './sessions/reply-leases.ts'
 import { ReplyOrder } from './reply-order.ts'
 import { ServerFailures } from './consensus/server-failures.ts'
 import { SessionLifetimes } from './sessions/session-lifetimes.ts'
@@ -100,6 +102,7 @@ export function standardCheckers(options: {
     new EphemeralOwners(history),
     new SessionLifetimes(history, options.tickTimeMs),
     new LockWarnings(history),
+    new ReplyLeases(history),
     new LocalSessions(),
     new SessionRefusals(),
     new SessionMoves(history),
@@ -136,6 +139,7 @@ export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
   return [
     new FencingTokens(committed.history),
     new LockExclusion(committed),
+    new OneHolder(committed),
     new LockLeftovers(committed),
     new SharedData(committed),
     new KeptNodes(committed),

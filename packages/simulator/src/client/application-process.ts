@@ -14,6 +14,7 @@ import { usPerMs, type World } from '../world.ts'
 import type { ClientProcess, ClientSettings } from './client-process.ts'
 import { createClientWorld } from './client-world.ts'
 import type { ConnectionTap } from './connection-tap.ts'
+import { type Grant, reportHolding } from './holdings.ts'
 
 export interface ApplicationParts {
   readonly world: World
@@ -30,10 +31,14 @@ const startMsMax = 50
 const reopenMsMax = 300
 /** How often input is followed by a move notice, in the one process in three that gets any. */
 const moveChance = 0.02
+/** The pause between two reads of a holder that keeps working. */
+const readPauseMs = 100
 
 export abstract class ApplicationProcess implements ClientProcess {
   readonly host: Host
   isResting = false
+  /** While true, the process does not finish the work that it does under a lock. */
+  keepsWorking = false
   abstract readonly isIdle: boolean
   protected readonly parts: ApplicationParts
   protected readonly random: Prng
@@ -45,6 +50,7 @@ export abstract class ApplicationProcess implements ClientProcess {
   readonly #moveRandom: Prng
   /** The taps of connections that may still be open. */
   #taps: ConnectionTap[] = []
+  #workCount = 0
 
   /** @param kind distinguishes this process's random stream from others */
   constructor(host: Host, parts: ApplicationParts, kind: string) {
@@ -53,6 +59,16 @@ export abstract class ApplicationProcess implements ClientProcess {
     this.random = parts.world.random.fork(`${kind} ${host.name}`)
     this.#moveRandom = this.random.fork('moves')
     this.movesAround = this.#moveRandom.chance(1 / 3)
+  }
+
+  /** Whether the process is working under a lock. */
+  get isWorking(): boolean {
+    return this.#workCount > 0
+  }
+
+  /** The negotiated session timeout, or else the requested one. */
+  get timeoutMs(): number {
+    return this.zk?.timeout ?? this.parts.settings.sessionTimeoutMs
   }
 
   start(): void {
@@ -71,6 +87,7 @@ export abstract class ApplicationProcess implements ClientProcess {
     this.host.endProcess(losesPower)
     this.zk = undefined
     this.#taps = []
+    this.#workCount = 0
   }
 
   /** Creates a client and starts the workload. */
@@ -118,6 +135,21 @@ export abstract class ApplicationProcess implements ClientProcess {
       if (life !== this.host.life) return
       if (zk === undefined || zk === this.zk) job(...args)
     })
+  }
+
+  protected holds(zk: ZooKeeper, pathPrefix: string, grant: Grant): void {
+    reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant)
+  }
+
+  /** Spends a random time under a lock, and then reads for as long as {@link keepsWorking} is set. */
+  protected async work(zk: ZooKeeper, durationMsMax: number): Promise<void> {
+    this.#workCount++
+    await this.pause(this.random.below(durationMsMax))
+    while (this.keepsWorking) {
+      if (zk.state === 'connected') zk.exists('/').catch(() => {})
+      await this.pause(readPauseMs)
+    }
+    this.#workCount--
   }
 
   protected later(delayMs: number, what: string, run: () => void): void {

@@ -37,6 +37,7 @@ const lockingQueuePath = `${recipesRoot}/locking-queue`
 
 /** The maximum wait for an item. */
 const takeMsMax = 1_500
+const itemWorkMsMax = 400
 const priorityCount = 3
 /** How many numbers a client reserves at a time. It is small, so that clients often need a new block. */
 const blockSize = 3
@@ -106,6 +107,8 @@ export class DataClient extends JobProcess {
       this.#take(lockingQueuePath, async (deadlineMs) => {
         const item = await locked.take({ deadlineMs })
         const { value } = item
+        this.holds(zk, item.path.replace('/entries/', '/taken/'), item)
+        await this.work(zk, itemWorkMsMax)
         await item.consume()
         return value
       }),

@@ -101,6 +101,7 @@ export class MemberClient extends JobProcess {
       random: this.random,
       nowMs: () => this.host.monotonicMs,
       observe: (observation) => this.#tell(zk, observation),
+      holds: (pathPrefix, grant) => this.holds(zk, pathPrefix, grant),
       pause: (delayMs) => this.pause(delayMs),
       loop: (job) => this.loop(zk, job),
       follow: (job) => this.follow(zk, job),

@@ -14,6 +14,7 @@ import {
   type HeldLocks,
   LeaderLatch,
   LeaderSelector,
+  type Leadership,
   type Lock,
   MultiLock,
   Mutex,
@@ -28,6 +29,7 @@ import type { Host } from '../host.ts'
 import { contended, type Contended, heldTogether, tokenPath } from '../workload/contended.ts'
 import { usPerMs } from '../world.ts'
 import { ApplicationProcess, type ApplicationParts } from './application-process.ts'
+import type { Grant } from './holdings.ts'
 
 const waitMsMax = 2_000
 const holdMsMax = 400
@@ -45,7 +47,8 @@ const rushMs = 2_000
 
 type Held = HeldLock<'utf8'>
 /** A lock or a leadership. */
-type Guarded = Pick<Held, 'path' | 'token' | 'guarded'> & Partial<Pick<Held, 'revocation'>>
+type Guarded = Pick<Held, 'path' | 'token' | 'guarded' | 'lost' | 'isHeld'> &
+  Partial<Pick<Held, 'revocation'>>
 
 export class RecipeClient extends ApplicationProcess {
   /** All processes prefer the same lock for a while, and then the next one. This is the index of the first. */
@@ -131,7 +134,8 @@ export class RecipeClient extends ApplicationProcess {
       return await this.#holdTogether(zk, held)
     }
     if (what.kind === 'task') {
-      const task = (leadership: Guarded): Promise<void> => this.#hold(zk, what, leadership)
+      const task = (leadership: Leadership<'utf8'>): Promise<void> =>
+        this.#hold(zk, what, asLock(leadership))
       return await runAsLeader(zk, what.path, task, { deadlineMs })
     }
     if (what.kind === 'reentrant') return await this.#holdTwice(zk, what, deadlineMs)
@@ -146,7 +150,7 @@ export class RecipeClient extends ApplicationProcess {
     const mutex = new ReentrantMutex(zk, what.path)
     await using held = await mutex.acquire({ deadlineMs })
     this.#granted(zk, what.name, held)
-    await this.pause(this.random.below(holdMsMax))
+    await this.work(zk, holdMsMax)
     const again = await mutex.acquire({ deadlineMs })
     // If the first hold was lost meanwhile, this is a new grant.
     if (again.path !== held.path) this.#granted(zk, what.name, again)
@@ -154,7 +158,7 @@ export class RecipeClient extends ApplicationProcess {
     const client = this.host.name
     this.parts.world.observe({ type: 'heldOn', client, lock: what.name, path: held.path })
     await writeToken(held, what.name)
-    await this.pause(this.random.below(holdMsMax))
+    await this.work(zk, holdMsMax)
   }
 
   /** The writer becomes a reader, with no other writer in between. */
@@ -162,7 +166,7 @@ export class RecipeClient extends ApplicationProcess {
     const deadlineMs = 1 + this.random.below(waitMsMax)
     await using reading = await new ReadWriteLock(zk, path).downgrade(held, { deadlineMs })
     this.#granted(zk, name, reading)
-    await this.pause(this.random.below(holdMsMax))
+    await this.work(zk, holdMsMax)
   }
 
   /** Acts as leader a few times, if elected before the deadline. Occasionally the leadership is interrupted. */
@@ -170,7 +174,7 @@ export class RecipeClient extends ApplicationProcess {
     let turnCount = 0
     const selector = new LeaderSelector(zk, what.path, async (leadership) => {
       if (this.random.chance(0.3)) selector.interrupt()
-      await this.#hold(zk, what, leadership)
+      await this.#hold(zk, what, asLock(leadership))
       if (++turnCount >= turnsMax) void selector.close()
     })
     const ended = selector.start()
@@ -179,18 +183,20 @@ export class RecipeClient extends ApplicationProcess {
   }
 
   async #holdTogether(zk: ZooKeeper, held: HeldLocks<'utf8'>): Promise<void> {
-    for (const lock of held.locks) this.#granted(zk, nameOf(lock.path), lock)
+    for (const lock of held.locks) this.#granted(zk, nameOf(lock.path), lock, held)
     for (let i = this.random.below(writesMax + 1); i > 0; i--) {
-      await this.pause(this.random.below(holdMsMax))
+      await this.work(zk, holdMsMax)
       await writeTokens(held)
     }
-    await this.pause(this.random.below(holdMsMax))
+    await this.work(zk, holdMsMax)
   }
 
-  #granted(zk: ZooKeeper, lock: string, { path, token }: Pick<Held, 'path' | 'token'>): void {
+  #granted(zk: ZooKeeper, lock: string, held: Guarded, grant: Grant = held): void {
+    const { path, token } = held
     this.host.note('holds % with %', lock, path)
     const client = this.host.name
     this.parts.world.observe({ type: 'granted', client, lock, path, token, zxid: zk.lastZxid })
+    this.holds(zk, path, grant)
   }
 
   async #hold(zk: ZooKeeper, what: Contended, held: Guarded): Promise<void> {
@@ -198,11 +204,11 @@ export class RecipeClient extends ApplicationProcess {
     this.#granted(zk, lock, held)
     const asked = held.revocation?.()
     for (let i = this.random.below(writesMax + 1); i > 0; i--) {
-      await this.pause(this.random.below(holdMsMax))
+      await this.work(zk, holdMsMax)
       if (asked?.aborted === true) return this.host.note('is asked to release %', lock)
       if (what.kind !== 'read' && what.kind !== 'semaphore') await writeToken(held, lock)
     }
-    await this.pause(this.random.below(holdMsMax))
+    await this.work(zk, holdMsMax)
   }
 
   async #askForLock(zk: ZooKeeper, { path }: Contended): Promise<void> {
@@ -213,6 +219,19 @@ export class RecipeClient extends ApplicationProcess {
   async #removeSomebody(zk: ZooKeeper, what: Contended): Promise<void> {
     const names = await zk.children(what.path).catch(() => [])
     if (names.length > 0) await zk.delete(`${what.path}/${this.random.pick(names)}`)
+  }
+}
+
+function asLock(leadership: Leadership<'utf8'>): Guarded {
+  const { path, token, guarded, signal: lost } = leadership
+  return {
+    path,
+    token,
+    guarded,
+    lost,
+    get isHeld() {
+      return leadership.isHeld
+    },
   }
 }
 

@@ -87,6 +87,7 @@ export class SimulatedClient implements ClientProcess {
   #isReadOnlySession = false
   #link: Link | undefined
   #thinking: Appointment | undefined
+  #watching: Appointment | undefined
   #isStopping = false
 
   constructor(
@@ -119,7 +120,6 @@ export class SimulatedClient implements ClientProcess {
     this.#answeredZxid = 0
     this.#link = undefined
     this.#later(this.#random.below(50), 'dials', () => this.#dial())
-    this.#watchOver()
   }
 
   stop(): void {
@@ -176,6 +176,8 @@ export class SimulatedClient implements ClientProcess {
     }
     this.#link = link
     this.#heardAtUs = this.host.nowUs
+    this.#sentAtUs = this.host.nowUs
+    this.#watchOver(link)
   }
 
   #connectRequest(): Uint8Array {
@@ -241,6 +243,7 @@ export class SimulatedClient implements ClientProcess {
     const query = response.outcomes && this.#lostWrites.query(this.#session)
     if (query !== undefined) this.#ask(link, query)
     for (const operation of opening) this.#ask(link, operation)
+    this.#watchOver(link)
     this.#think()
   }
 
@@ -335,21 +338,17 @@ export class SimulatedClient implements ClientProcess {
     link.endpoint.send(encodeOperation(xid, operation))
   }
 
-  /** Pings the server when the connection is idle, and disconnects if the server stays silent. */
-  #watchOver(): void {
-    this.#later(Math.floor(this.#timeoutMs / 6), 'checks its session', () => {
-      const link = this.#link
-      const { nowUs } = this.host
-      const silentMs = (nowUs - this.#heardAtUs) / usPerMs
-      // Ping twice per third of the session timeout.
-      const isPingDue = (nowUs - this.#sentAtUs) / usPerMs >= this.#timeoutMs / 6
-      if (link !== undefined && silentMs > this.#patienceMs(link)) this.#leave(link)
-      else if (link?.session !== undefined && isPingDue) {
-        const isPinging = link.unanswered.some(({ operation }) => operation.type === 'ping')
-        if (!isPinging) this.#send(link, Xid.ping, { type: 'ping' })
-      }
-      this.#watchOver()
-    })
+  /** Like a stock client, pings after sending nothing for a third of the timeout, and disconnects if the server stays silent. */
+  #watchOver(link: Link): void {
+    this.#watching?.cancel()
+    if (link !== this.#link) return
+    const { nowUs } = this.host
+    const leaveAtUs = this.#heardAtUs + this.#patienceMs(link) * usPerMs
+    if (nowUs >= leaveAtUs) return this.#leave(link)
+    const idleUsMax = link.session === undefined ? Infinity : (this.#timeoutMs / 3) * usPerMs
+    if (nowUs >= this.#sentAtUs + idleUsMax) this.#send(link, Xid.ping, { type: 'ping' })
+    const delayMs = Math.ceil((Math.min(leaveAtUs, this.#sentAtUs + idleUsMax) - nowUs) / usPerMs)
+    this.#watching = this.#later(delayMs, 'checks its session', () => this.#watchOver(link))
   }
 
   /** How long a server may be silent. During the session handshake, each server gets an equal share of the timeout. */

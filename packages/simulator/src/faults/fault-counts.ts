@@ -20,6 +20,7 @@ export const faultKinds = [
   'network.block-quorum-port',
   'network.election-storm',
   'network.rejoin',
+  'network.strand',
   'disk.slow-sync',
   'disk.sync-error',
   'disk.write-error',
@@ -48,6 +49,8 @@ export const faultKinds = [
   'client.pause',
   'client.lull',
   'client.move-unnoticed',
+  'client.abandon-handshake',
+  'client.return-late',
   'membership.change',
 ] as const
 

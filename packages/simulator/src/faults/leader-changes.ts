@@ -139,7 +139,7 @@ function moveAway(targets: FaultTargets, near: Endpoint, random: Prng): () => vo
   }
 }
 
-function later(
+export function later(
   { world }: FaultTargets,
   delayMs: number,
   what: string,

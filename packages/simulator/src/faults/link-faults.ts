@@ -33,6 +33,17 @@ function routesBetween(here: readonly string[], there: readonly string[]): Route
   )
 }
 
+/** Partitions two groups of hosts until the returned function is called. */
+export function split(
+  targets: FaultTargets,
+  here: readonly string[],
+  there: readonly string[],
+  kind: FaultKind,
+): () => void {
+  targets.world.scheduler.note('nemesis', 'partitions % from %', here.join(' '), there.join(' '))
+  return block(targets, routesBetween(here, there), kind)
+}
+
 /** Splits the servers in two. Each client can reach one side or both. */
 const partition: Fault = {
   name: 'network.partition',
@@ -50,8 +61,7 @@ const partition: Fault = {
       if (side === 0) here.push(client)
       else if (side === 1) there.push(client)
     }
-    targets.world.scheduler.note('nemesis', 'partitions % from %', here.join(' '), there.join(' '))
-    return block(targets, routesBetween(here, there), 'network.partition')
+    return split(targets, here, there, 'network.partition')
   },
 }
 

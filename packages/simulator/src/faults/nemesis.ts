@@ -14,6 +14,7 @@ import { lull } from './lull.ts'
 import { networkFaults } from './network-faults.ts'
 import { withhold } from './withhold.ts'
 import { processFaults } from './process-faults.ts'
+import { sessionFaults } from './session-faults.ts'
 
 export const allFaults: readonly Fault[] = [
   ...networkFaults,
@@ -27,6 +28,7 @@ export const allFaults: readonly Fault[] = [
   withhold,
   blockQuorumPort,
   ...leaderChangeFaults,
+  ...sessionFaults,
 ]
 
 const name = 'nemesis'
@@ -70,7 +72,12 @@ export class Nemesis {
     const fault = this.#random.pick(this.#choices)
     this.#next = this.#targets.world.scheduler.after(delayUs, name, `plans ${fault.name}`, () => {
       for (const other of this.#faults) other.accompany?.(this.#targets, this.#accompanyingRandom)
-      this.#begin(fault)
+      const urgent = this.#faults.find(
+        (it) => !this.#running.has(it) && it.preempts?.(this.#targets, this.#accompanyingRandom),
+      )
+      if (urgent !== undefined)
+        this.#targets.world.scheduler.note(name, 'plans % instead', urgent.name)
+      this.#begin(urgent ?? fault)
       this.start()
     })
   }

@@ -10,6 +10,7 @@ import { calmDisk } from '../disk/simulated-disk.ts'
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
 import type { EnsembleServer } from '../server/ensemble-server.ts'
+import type { Machine } from '../server/machine.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 
@@ -100,7 +101,7 @@ function withholdFrom(
   }
 }
 
-function slowDown(servers: readonly EnsembleServer[]): () => void {
+export function slowDown(servers: readonly Machine[]): () => void {
   for (const { disk } of servers) {
     disk.conditions.isSlow = true
     disk.conditions.syncMostUs = withheldMsMax * usPerMs

@@ -379,6 +379,17 @@ export interface Granted {
   readonly zxid: Zxid
 }
 
+/** A process relies on a grant of a recipe. */
+export interface Holding {
+  readonly type: 'holding'
+  readonly client: string
+  readonly session: SessionId
+  /** The path of the ephemeral node that represents the grant, or as much of it as the recipe reveals. */
+  readonly pathPrefix: string
+  /** Asks the process whether it still does. A paused process answers false, and repeats this observation when it resumes. */
+  readonly isBelieved: () => boolean
+}
+
 /** A client has acquired a lock twice and released it once. */
 export interface HeldOn {
   readonly type: 'heldOn'
@@ -521,6 +532,7 @@ export type Observation =
   | ChangeReported
   | StateReported
   | Granted
+  | Holding
   | HeldOn
   | FaultsEnded
   | ServiceDue

@@ -19,6 +19,8 @@ export class Link {
   refuseChance = 0
   /** The chance that one dial arrives as two connections. */
   duplicateChance = 0
+  /** The next connection opens as usual, but delivers nothing for this long. */
+  nextHandshakeDelayUs = 0
   #busyUntilUs = 0
   #lastArrivalUs = 0
   #lastConnection = 0

@@ -194,6 +194,11 @@ export class Network {
     const isTwinFirst = isTwofold && this.#random.chance(0.5)
     if (isTwinFirst) this.#acceptTwin(near, target, accept)
     this.#accept(near, target, accept)
+    if (link.nextHandshakeDelayUs > 0) {
+      this.#world.faults.hit('client.abandon-handshake')
+      near.peer!.stall(link.nextHandshakeDelayUs)
+      link.nextHandshakeDelayUs = 0
+    }
     if (isTwofold && !isTwinFirst) this.#acceptTwin(near, target, accept)
   }
 

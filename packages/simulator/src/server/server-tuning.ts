@@ -22,6 +22,16 @@ export interface ServerTuning {
 const untunedChance = 0.15
 /** The chance that a server replaces settings of its ensemble. Each run picks one. */
 const ownSettingsChances = [0, 0.3, 1]
+/** The share of runs in which the servers disagree on the bounds of session timeouts, as during a rolling change. */
+const ownBoundsChance = 0.5
+/** Clients ask for 600 to 3,000 ms. */
+const timeoutBounds: readonly Partial<ReplicaOptions>[] = [
+  {},
+  { maxSessionTimeoutMs: 500 },
+  { maxSessionTimeoutMs: 800 },
+  { minSessionTimeoutMs: 2_000 },
+  { minSessionTimeoutMs: 3_000 },
+]
 
 export function drawTuning(world: World, host: Host): ServerTuning {
   if (world.variesServers !== true) return {}
@@ -29,8 +39,10 @@ export function drawTuning(world: World, host: Host): ServerTuning {
   if (random.chance(untunedChance)) return {}
   const ownChance = world.random.fork('own settings').pick(ownSettingsChances)
   const own = random.chance(ownChance) ? drawOwnSettings(random) : {}
+  const hasOwnBounds = world.random.fork('timeout bounds').chance(ownBoundsChance)
+  const bounds = hasOwnBounds ? random.fork('timeout bounds').pick(timeoutBounds) : {}
   const tuning = {
-    replica: { ...own.replica, ...drawClientService(random) },
+    replica: { ...own.replica, ...bounds, ...drawClientService(random) },
     engine: { ...own.engine, ...drawCatchUp(random) },
     indexDistanceBytes: random.pick([1, 1_000, 1_048_576]),
   }

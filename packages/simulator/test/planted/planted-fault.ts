@@ -7,6 +7,7 @@ import type { ConsensusName } from '@quorate/consensus'
 import type { StorageChoice } from '@quorate/simulator'
 import type { Race } from '../partitions/races.ts'
 import type { HoldScenario } from '../scenarios/hold-scenarios.ts'
+import type { LeaseScenario } from '../scenarios/lease-scenarios.ts'
 import type { LogScenario } from '../scenarios/log-scenarios.ts'
 import type { RequestScenario } from '../scenarios/request-scenarios.ts'
 import type { StreamScenario } from '../scenarios/stream-scenarios.ts'
@@ -29,7 +30,13 @@ export interface PlantedFault {
   /** The engine that the runs use; by default Zab. */
   readonly consensus?: ConsensusName
   /** A scripted schedule that takes the place of the random faults. */
-  readonly scenario?: LogScenario | HoldScenario | RequestScenario | StreamScenario | undefined
+  readonly scenario?:
+    | LogScenario
+    | HoldScenario
+    | LeaseScenario
+    | RequestScenario
+    | StreamScenario
+    | undefined
   readonly edits: readonly SourceEdit[]
   /** Processes that use recipes are added to the default mix, the same for all of these faults. */
   readonly hasRecipes?: boolean

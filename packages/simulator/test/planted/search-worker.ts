@@ -2,6 +2,7 @@
 import { flushCompileCache } from 'node:module'
 import { runRequest } from '@quorate/simulator'
 import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts'
+import { isLeaseScenario, playLeaseScenario } from '../scenarios/lease-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
 import { isRequestScenario, playRequestScenario } from '../scenarios/request-scenarios.ts'
 import { playReplayedTail } from '../scenarios/stream-scenarios.ts'
@@ -20,6 +21,8 @@ process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
   if (scenario === undefined) process.send?.(await runRequest(request))
   else if (scenario === 'replayed-tail') process.send?.(await playReplayedTail({ seed, consensus }))
   else if (isHoldScenario(scenario)) process.send?.(playHoldScenario(scenario, { seed, consensus }))
+  else if (isLeaseScenario(scenario))
+    process.send?.(await playLeaseScenario(scenario, { seed, consensus }))
   else if (isRequestScenario(scenario))
     process.send?.(playRequestScenario(scenario, { seed, consensus }))
   else process.send?.(playLogScenario(scenario, { seed, consensus }))

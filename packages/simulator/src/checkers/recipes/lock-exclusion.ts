@@ -20,7 +20,7 @@ const grantsKept = 64
  *
  * A client that has acquired a lock twice and released it once still holds it: its session has not deleted the node.
  *
- * A disconnected holder may believe that it still holds the lock. {@link FencingTokens} checks what it can still do.
+ * {@link OneHolder} checks that a holder knows of its loss in time, and {@link FencingTokens} what it can do if it ignores that.
  */
 export class LockExclusion implements Checker {
   readonly name = 'lock-exclusion'

@@ -1,8 +1,9 @@
-import { OpCode, type SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import type { TxnHistory } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'
-import { type Checker, committingTypes } from '../checker.ts'
+import type { Checker } from '../checker.ts'
+import { CommittedExpiries } from './committed-expiries.ts'
 
 interface Belief {
   readonly client: string
@@ -25,8 +26,7 @@ interface Belief {
 export class LockWarnings implements Checker {
   readonly name = 'lock-warnings'
   readonly reads: Checker['reads'] = [
-    ...committingTypes,
-    'proposed',
+    ...CommittedExpiries.reads,
     'accepted',
     'connected',
     'disconnected',
@@ -35,15 +35,13 @@ export class LockWarnings implements Checker {
     'serverClosed',
     'ticked',
   ]
-  readonly #cursor: CommittedCursor
+  readonly #expiries: CommittedExpiries
   /** The connections that are open at both ends. */
   readonly #open = new Map<number, { readonly server: string; sentAtUs: number }>()
   readonly #beliefs = new Map<number, Belief>()
-  readonly #expiring = new Set<SessionId>()
-  readonly #expired = new Set<SessionId>()
 
   constructor(history: TxnHistory) {
-    this.#cursor = new CommittedCursor(history)
+    this.#expiries = new CommittedExpiries(history)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {
@@ -72,16 +70,10 @@ export class LockWarnings implements Checker {
       case 'serverSent':
         this.#sent(observation.connection, atUs)
         return undefined
-      case 'proposed': {
-        const { header, body } = observation.txn
-        if (body.type === OpCode.closeSession && header.cxid === 0)
-          this.#expiring.add(header.clientId)
-        return undefined
-      }
       case 'ticked':
         return this.#problem(atUs, observation.server)
       default:
-        return this.#commitExpiries() ? this.#problem(atUs) : undefined
+        return this.#expiries.observe(observation, atUs) ? this.#problem(atUs) : undefined
     }
   }
 
@@ -96,25 +88,10 @@ export class LockWarnings implements Checker {
     if (atUs - belief.heardAtUs <= belief.timeoutUs / 3) belief.promisedAtUs = atUs
   }
 
-  /** @returns whether there were any */
-  #commitExpiries(): boolean {
-    const { size } = this.#expired
-    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
-      const { header, body } = next.txn
-      if (
-        body.type === OpCode.closeSession &&
-        header.cxid === 0 &&
-        this.#expiring.has(header.clientId)
-      )
-        this.#expired.add(header.clientId)
-    }
-    return this.#expired.size > size
-  }
-
   #problem(atUs: number, tickedServer?: string): string | undefined {
     for (const [connection, belief] of this.#beliefs) {
       const { client, session, timeoutUs, sentAtUs, promisedAtUs } = belief
-      if (!this.#expired.has(session)) continue
+      if (!this.#expiries.atUsBySession.has(session)) continue
       const { server } = this.#open.get(connection)!
       const silentUs = atUs - (server === tickedServer ? sentAtUs : promisedAtUs)
       if (silentUs < (timeoutUs * 2) / 3)

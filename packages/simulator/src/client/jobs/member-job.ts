@@ -2,6 +2,7 @@
 import type { SessionId, ZooKeeper } from '@quorate/client/core'
 import type { MemberObservation } from '../../history/member-observation.ts'
 import type { Prng } from '../../prng.ts'
+import type { Grant } from '../holdings.ts'
 
 /** The common ancestor of all nodes of these recipes. */
 export const memberRoot = '/member-recipes'
@@ -17,6 +18,8 @@ export interface JobParts {
   readonly nowMs: () => number
   /** Drops observations once the process has replaced this client. */
   readonly observe: (observation: MemberObservation) => void
+  /** Reports a grant that no other process may have at the same time. */
+  readonly holds: (pathPrefix: string, grant: Grant) => void
   readonly pause: (delayMs: number) => Promise<void>
   /** Repeats the job until the process is asked to stop. */
   readonly loop: (job: () => Promise<void>) => void

@@ -50,12 +50,19 @@ export class PartitionJob implements MemberJob {
   }
 
   #taken(share: Share): void {
-    const { client, observe, zk } = this.#parts
+    const { client, holds, observe, zk } = this.#parts
     const session = sessionOf(this.#parts)
     if (session === undefined || share.ended.aborted) return
     this.#share = share
     const { items } = share
     observe({ type: 'shareTaken', client, session, items, zxid: zk.lastZxid })
+    const isOver = (): boolean => share.ended.aborted || share !== this.#share
+    const lost = {
+      get aborted() {
+        return isOver()
+      },
+    }
+    for (const item of items) holds(`${partitionPath}/locks/${item}/`, { lost })
   }
 
   #ended(): void {

@@ -16,6 +16,7 @@ import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
 import { NodeRemovals } from '../../checkers/node-removals.ts'
 import { EphemeralOwners } from '../../checkers/sessions/ephemeral-owners.ts'
 import { LockWarnings } from '../../checkers/sessions/lock-warnings.ts'
+import { ReplyLeases } from '../../checkers/sessions/reply-leases.ts'
 import { SessionLifetimes } from '../../checkers/sessions/session-lifetimes.ts'
 import { SessionRefusals } from '../../checkers/sessions/session-refusals.ts'
 import { recipeCheckers } from '../../checkers/standard-checkers.ts'
@@ -62,6 +63,7 @@ export class SingleLogView implements Checker {
       new EphemeralOwners(this.#log),
       this.#lifetimes,
       new LockWarnings(this.#log),
+      new ReplyLeases(this.#log),
       new SessionRefusals(),
       new MultiAtomicity(),
       new NodeRemovals(this.#tree),

@@ -1,0 +1,32 @@
+import { OpCode, type SessionId, type Txn } from '@quorate/protocol'
+import type { Observation } from '../../history/observation.ts'
+import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
+import { committingTypes } from '../checker.ts'
+
+/** Tracks when the expiries of sessions commit. In a partitioned ensemble, only the proposal distinguishes an expiry from a close. */
+export class CommittedExpiries {
+  static readonly reads: readonly Observation['type'][] = [...committingTypes, 'proposed']
+  readonly atUsBySession: Map<SessionId, number> = new Map()
+  readonly #cursor: CommittedCursor
+  readonly #proposed = new Set<SessionId>()
+
+  constructor(history: TxnHistory) {
+    this.#cursor = new CommittedCursor(history)
+  }
+
+  /** @returns whether any expiry has been committed since the last call */
+  observe(observation: Observation, atUs: number): boolean {
+    if (observation.type === 'proposed' && isExpiry(observation.txn))
+      this.#proposed.add(observation.txn.header.clientId)
+    const { size } = this.atUsBySession
+    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
+      const { clientId } = next.txn.header
+      if (isExpiry(next.txn) && this.#proposed.has(clientId)) this.atUsBySession.set(clientId, atUs)
+    }
+    return this.atUsBySession.size > size
+  }
+}
+
+function isExpiry({ header, body }: Txn): boolean {
+  return body.type === OpCode.closeSession && header.cxid === 0
+}

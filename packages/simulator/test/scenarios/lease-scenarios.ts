@@ -1,0 +1,239 @@
+/** Schedules in which a session could expire while its client relies on it. */
+import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
+import { ApplicationProcess } from '../../src/client/application-process.ts'
+import { calmDisk } from '../../src/disk/simulated-disk.ts'
+import { split } from '../../src/faults/link-faults.ts'
+import type { Host } from '../../src/host.ts'
+import type { Endpoint } from '../../src/network/endpoint.ts'
+import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
+import { usPerMs } from '../../src/world.ts'
+import {
+  block,
+  elapsed,
+  join,
+  othersOf,
+  playAsync,
+  type Played,
+  type PlayOptions,
+  type Script,
+} from './scenario.ts'
+import { clientOfFollower, clientOfLeader, sync } from './scripted-client.ts'
+
+type Steps<Result = void> = Generator<() => boolean, Result>
+
+const timeoutMs = 2_400
+/** A leader has proposed a session's expiry after this much silence. */
+const expiryMs = timeoutMs + 450
+/** In the scenarios with unequal bounds, this server grants a shorter timeout than the others. */
+const short = { serverId: 1, timeoutMs: 400 }
+
+export const leaseScenarios = {
+  /** A follower answers the holder of a lock for as long as it may without reaching its leader. The holder reaches no other server. */
+  *'stranded-holder'(targets, leader) {
+    const [server, other] = othersOf(targets, leader)
+    const client = yield* applicationAt(targets, server)
+    client.keepsWorking = true
+    yield () => client.isWorking
+    block(targets, server, leader)
+    yield elapsed(targets, 250)
+    const heal = partition(targets, [server, client], [leader, other])
+    yield elapsed(targets, expiryMs)
+    client.keepsWorking = false
+    heal()
+  },
+
+  /** A leader pauses, and its successor expires a session. The first then receives a handshake for that session. */
+  *'handshake-at-deposed-leader'(targets, leader) {
+    const { client, server } = yield* clientOfLeader(targets, leader)
+    const heal = yield* depose(targets, [server], client)
+    yield elapsed(targets, expiryMs)
+    yield* nextHandshake(targets, client, server)
+    server.host.resume()
+    yield () => !server.isLeading
+    heal()
+  },
+
+  /** A deposed leader accepts a handshake. Its follower resumes that connection under the successor, which is closing the session. */
+  *'closing-session-resumed'(targets, leader) {
+    const { client, server } = yield* clientOfFollower(targets, leader)
+    const majority = othersOf(targets, leader).filter((it) => it !== server)
+    const heal = yield* depose(targets, [leader, server], client)
+    yield elapsed(targets, timeoutMs - 100)
+    setSyncMs(majority, 3_000)
+    yield elapsed(targets, 500)
+    setSyncMs(majority)
+    yield* nextHandshake(targets, client, server)
+    for (const { host } of [leader, server]) host.resume()
+    yield elapsed(targets, 20)
+    for (const it of majority) join(targets, server, it)
+    leader.end(false)
+    yield () => server.epoch === majority[0].epoch
+    yield elapsed(targets, 500)
+    heal()
+  },
+
+  /** A paused client returns between the proposal and the commit of its expiry. */
+  'late-ping-at-follower': (targets, leader) => pingLate(targets, othersOf(targets, leader)[0]),
+  'late-ping-at-leader': pingLate,
+
+  /** A handshake reaches a server with a short timeout after its client has got a long one from another server. */
+  *'abandoned-handshake'(targets, leader) {
+    const { client, brief, long } = yield* clientWithLongTimeout(targets, leader)
+    targets.network.link(client.host.name, brief.host.name).nextHandshakeDelayUs = 1_600 * usPerMs
+    client.reconnect()
+    yield* nextHandshake(targets, client, long)
+    const heal = partition(targets, [client], [long])
+    // The client must not come back to either server.
+    targets.network.link(client.host.name, brief.host.name).refuseChance = 1
+    yield elapsed(targets, expiryMs)
+    heal()
+  },
+} satisfies Record<string, Script>
+
+export type LeaseScenario = keyof typeof leaseScenarios
+
+const optionsByScenario: Partial<Record<LeaseScenario, Partial<PlayOptions>>> = {
+  'stranded-holder': { recipeClientCount: 1 },
+  'closing-session-resumed': { topology: { voterCount: 5, observerCount: 0, spareCount: 0 } },
+  'late-ping-at-follower': { realClientCount: 1 },
+  'late-ping-at-leader': { realClientCount: 1 },
+}
+const withUnequalBounds: readonly LeaseScenario[] = ['abandoned-handshake']
+
+export function isLeaseScenario(name: string): name is LeaseScenario {
+  return name in leaseScenarios
+}
+
+export function playLeaseScenario(name: LeaseScenario, options: PlayOptions): Promise<Played> {
+  const createMember: typeof createEnsembleMember = (driver, member) => {
+    const isShort = withUnequalBounds.includes(name) && member.replica.serverId === short.serverId
+    const grantedMs = isShort ? short.timeoutMs : timeoutMs
+    const bounds = { minSessionTimeoutMs: grantedMs, maxSessionTimeoutMs: grantedMs }
+    return createEnsembleMember(driver, {
+      ...member,
+      isReadOnlyModeEnabled: false,
+      zab: {
+        ...member.zab,
+        leaderDiskLagMs: 0,
+        syncLimit: 50,
+        commitLogCount: 500,
+        forceSnapshotSync: false,
+      },
+      replica: {
+        ...member.replica,
+        ...bounds,
+        holdsConnections: true,
+        localSessionsEnabled: false,
+      },
+    })
+  }
+  const clients = { clientCount: 1, realClientCount: 0, streamClientCount: 0, loadPerSecond: 10 }
+  const light = { ...clients, durationMs: 9_000, livenessBoundMs: 5_000, createMember }
+  return playAsync({ ...light, ...optionsByScenario[name], ...options }, leaseScenarios[name])
+}
+
+interface Party {
+  readonly host: Host
+}
+
+function partition(
+  targets: FaultTargets,
+  here: readonly Party[],
+  there: readonly Party[],
+): () => void {
+  const [one, other] = [here, there].map((side) => side.map(({ host }) => host.name))
+  return split(targets, one, other, 'network.partition')
+}
+
+function connectionOf(
+  { network }: FaultTargets,
+  client: Party,
+  server: Party,
+): Endpoint | undefined {
+  return network.connections.find(
+    ({ host, peer }) => host === client.host && peer!.host === server.host,
+  )
+}
+
+/** Waits until the client has opened another connection to the server, and has had time for a handshake. */
+function* nextHandshake(targets: FaultTargets, client: Party, server: Party): Steps {
+  const last = connectionOf(targets, client, server)
+  yield () => (connectionOf(targets, client, server) ?? last) !== last
+  yield elapsed(targets, 30)
+}
+
+/** Makes all other servers refuse the client's connections until the returned function is called. */
+function confine(targets: FaultTargets, client: Party, server: EnsembleServer): () => void {
+  const { network } = targets
+  const links = othersOf(targets, server).flatMap(({ host }) => [
+    network.link(client.host.name, host.name),
+    network.link(host.name, client.host.name),
+  ])
+  return network.cut(links, 'refuse')
+}
+
+/** Moves the run's real client to this server. */
+function* applicationAt(targets: FaultTargets, server: EnsembleServer): Steps<ApplicationProcess> {
+  const client = targets.clients.find((it) => it instanceof ApplicationProcess)!
+  client['movesAround'] = false
+  const free = confine(targets, client, server)
+  yield () => connectionOf(targets, client, server) !== undefined
+  yield elapsed(targets, 100)
+  free()
+  return client
+}
+
+/** Pauses a leader, and perhaps a follower, until the others have replaced it. The client reaches only the last of them. */
+function* depose(
+  targets: FaultTargets,
+  minority: readonly EnsembleServer[],
+  client: Party,
+): Steps<() => void> {
+  const majority = targets.ensemble!.servers.filter((it) => !minority.includes(it))
+  const ends = [partition(targets, minority, majority), confine(targets, client, minority.at(-1)!)]
+  for (const { host } of minority) host.pause()
+  yield () => majority.some(({ role }) => role === 'leading')
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+function setSyncMs(servers: FaultTargets['servers'], durationMs?: number): void {
+  const us = durationMs && durationMs * usPerMs
+  for (const { disk } of servers)
+    Object.assign(
+      disk.conditions,
+      us === undefined ? calmDisk : { syncLeastUs: us, syncMostUs: us },
+    )
+}
+
+function* pingLate(targets: FaultTargets, server: EnsembleServer): Steps {
+  const client = yield* applicationAt(targets, server)
+  client.isResting = true
+  yield () => client.isIdle
+  const near = connectionOf(targets, client, server)!
+  const { receivedBytes } = near
+  yield () => near.receivedBytes > receivedBytes
+  yield elapsed(targets, 10)
+  client.host.pause()
+  setSyncMs(targets.servers, 800)
+  yield elapsed(targets, expiryMs)
+  setSyncMs(targets.servers)
+  client.host.resume()
+  yield () => near.isOver
+  client.isResting = false
+}
+
+/** Connects a client to the follower that grants the long timeout. The other follower grants the short one. */
+function* clientWithLongTimeout(targets: FaultTargets, leader: EnsembleServer) {
+  const brief = targets.ensemble!.servers[short.serverId - 1]
+  if (leader === brief) {
+    yield () => leader.transferLeadership()
+    yield () => brief.role === 'following'
+  }
+  const { client, server, other } = yield* clientOfFollower(targets, targets.ensemble!.leader!)
+  if (server === brief) client.reconnect()
+  yield () => client.ask(sync) !== undefined
+  yield () => client.isIdle
+  return { client, brief, long: server === brief ? other : server }
+}
