@@ -8,6 +8,7 @@ import { electionFaults } from './faults/elections.ts'
 import { engineFaults } from './faults/engines.ts'
 import { epochFaults } from './faults/epochs.ts'
 import { holdFaults } from './faults/hold.ts'
+import { leaseFaults } from './faults/leases.ts'
 import { memberFaults } from './faults/members.ts'
 import { outcomeFaults } from './faults/outcomes.ts'
 import { partitionFaults } from './faults/partitions.ts'
@@ -31,6 +32,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...electionFaults,
   ...recoveryFaults,
   ...sessionFaults,
+  ...leaseFaults,
   ...holdFaults,
   ...admissionFaults,
   ...accessFaults,

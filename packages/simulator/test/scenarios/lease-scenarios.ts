@@ -17,7 +17,7 @@ import {
   type PlayOptions,
   type Script,
 } from './scenario.ts'
-import { clientOfFollower, clientOfLeader, sync } from './scripted-client.ts'
+import { clientOfFollower, clientOfLeader } from './scripted-client.ts'
 
 type Steps<Result = void> = Generator<() => boolean, Result>
 
@@ -31,12 +31,33 @@ export const leaseScenarios = {
   /** A follower answers the holder of a lock for as long as it may without reaching its leader. The holder reaches no other server. */
   *'stranded-holder'(targets, leader) {
     const [server, other] = othersOf(targets, leader)
-    const client = yield* applicationAt(targets, server)
-    client.keepsWorking = true
-    yield () => client.isWorking
+    const client = yield* holderAt(targets, server)
     block(targets, server, leader)
     yield elapsed(targets, 250)
     const heal = partition(targets, [server, client], [leader, other])
+    yield elapsed(targets, expiryMs)
+    client.keepsWorking = false
+    heal()
+  },
+
+  /** The holder of a lock is paused until its session has expired. */
+  *'paused-holder'(targets, leader) {
+    const client = yield* holderAt(targets, leader)
+    client.host.pause()
+    yield elapsed(targets, expiryMs + 100)
+    client.keepsWorking = false
+    client.host.resume()
+  },
+
+  /** The holder of a lock is paused for most of its lease. It then reads an old reply, and reaches no server. */
+  *'reply-read-late'(targets, leader) {
+    const client = yield* holderAt(targets, leader)
+    const near = connectionOf(targets, client, leader)!
+    yield () => near.peer!.queuedBytes > 0
+    client.host.pause()
+    yield elapsed(targets, timeoutMs * 0.55)
+    const heal = partition(targets, [client], targets.servers)
+    client.host.resume()
     yield elapsed(targets, expiryMs)
     client.keepsWorking = false
     heal()
@@ -79,12 +100,21 @@ export const leaseScenarios = {
   /** A handshake reaches a server with a short timeout after its client has got a long one from another server. */
   *'abandoned-handshake'(targets, leader) {
     const { client, brief, long } = yield* clientWithLongTimeout(targets, leader)
-    targets.network.link(client.host.name, brief.host.name).nextHandshakeDelayUs = 1_600 * usPerMs
+    targets.network.link(client.host.name, brief.host.name).nextHandshakeDelayUs =
+      timeoutMs * usPerMs
     client.reconnect()
+    const abandoned = yield* nextHandshake(targets, client, brief)
     yield* nextHandshake(targets, client, long)
-    const heal = partition(targets, [client], [long])
-    // The client must not come back to either server.
-    targets.network.link(client.host.name, brief.host.name).refuseChance = 1
+    yield elapsed(targets, 100)
+    abandoned.peer!.stall(0)
+    yield elapsed(targets, 2 * timeoutMs)
+  },
+
+  /** A session gets a longer timeout than it was created with. Its client then falls silent, and the leader changes. */
+  *'failover-after-longer-timeout'(targets, leader) {
+    const { client, long } = yield* clientWithLongTimeout(targets, leader)
+    const heal = partition(targets, [client], targets.servers)
+    yield () => targets.ensemble!.leader!.transferLeadership(long)
     yield elapsed(targets, expiryMs)
     heal()
   },
@@ -94,11 +124,16 @@ export type LeaseScenario = keyof typeof leaseScenarios
 
 const optionsByScenario: Partial<Record<LeaseScenario, Partial<PlayOptions>>> = {
   'stranded-holder': { recipeClientCount: 1 },
+  'paused-holder': { recipeClientCount: 1 },
+  'reply-read-late': { recipeClientCount: 1 },
   'closing-session-resumed': { topology: { voterCount: 5, observerCount: 0, spareCount: 0 } },
   'late-ping-at-follower': { realClientCount: 1 },
   'late-ping-at-leader': { realClientCount: 1 },
 }
-const withUnequalBounds: readonly LeaseScenario[] = ['abandoned-handshake']
+const withUnequalBounds: readonly LeaseScenario[] = [
+  'abandoned-handshake',
+  'failover-after-longer-timeout',
+]
 
 export function isLeaseScenario(name: string): name is LeaseScenario {
   return name in leaseScenarios
@@ -156,10 +191,12 @@ function connectionOf(
 }
 
 /** Waits until the client has opened another connection to the server, and has had time for a handshake. */
-function* nextHandshake(targets: FaultTargets, client: Party, server: Party): Steps {
+function* nextHandshake(targets: FaultTargets, client: Party, server: Party): Steps<Endpoint> {
   const last = connectionOf(targets, client, server)
   yield () => (connectionOf(targets, client, server) ?? last) !== last
+  const near = connectionOf(targets, client, server)!
   yield elapsed(targets, 30)
+  return near
 }
 
 /** Makes all other servers refuse the client's connections until the returned function is called. */
@@ -180,6 +217,15 @@ function* applicationAt(targets: FaultTargets, server: EnsembleServer): Steps<Ap
   yield () => connectionOf(targets, client, server) !== undefined
   yield elapsed(targets, 100)
   free()
+  return client
+}
+
+/** Also waits until it holds a lock, which it keeps. */
+function* holderAt(targets: FaultTargets, server: EnsembleServer): Steps<ApplicationProcess> {
+  const client = yield* applicationAt(targets, server)
+  client.keepsWorking = true
+  yield () => client.isWorking
+  yield elapsed(targets, 500)
   return client
 }
 
@@ -224,16 +270,20 @@ function* pingLate(targets: FaultTargets, server: EnsembleServer): Steps {
   client.isResting = false
 }
 
-/** Connects a client to the follower that grants the long timeout. The other follower grants the short one. */
+/** Creates a session at the follower that grants the short timeout, and moves it to the other follower. */
 function* clientWithLongTimeout(targets: FaultTargets, leader: EnsembleServer) {
   const brief = targets.ensemble!.servers[short.serverId - 1]
   if (leader === brief) {
     yield () => leader.transferLeadership()
     yield () => brief.role === 'following'
   }
-  const { client, server, other } = yield* clientOfFollower(targets, targets.ensemble!.leader!)
-  if (server === brief) client.reconnect()
-  yield () => client.ask(sync) !== undefined
-  yield () => client.isIdle
-  return { client, brief, long: server === brief ? other : server }
+  const current = targets.ensemble!.leader!
+  const long = othersOf(targets, current).find((it) => it !== brief)!
+  const link = targets.network.link('mover', long.host.name)
+  link.refuseChance = 1
+  const { client } = yield* clientOfFollower(targets, current, { name: link.from })
+  link.refuseChance = 0
+  client.reconnect()
+  yield* nextHandshake(targets, client, long)
+  return { client, brief, long }
 }

@@ -80,8 +80,8 @@ export class HeldConnections implements Checker {
   ]
   readonly #cursor: CommittedCursor
   readonly #servers = new Map<string, Server>()
-  /** The sessions whose creation is committed. */
-  readonly #created = new Set<SessionId>()
+  /** The timeout that was last committed for each session. */
+  readonly #timeoutMsBySession = new Map<SessionId, number>()
   /** The sessions that a client or a server has begun to close. */
   readonly #ending = new Set<SessionId>()
 
@@ -216,7 +216,7 @@ export class HeldConnections implements Checker {
         server.releasedForHistory = connection.connection
         return undefined
       case 'session':
-        return this.#isCreated(session) && !this.#ending.has(session)
+        return this.#isLogged(connection) && !this.#ending.has(session)
           ? `session ${session} is alive`
           : undefined
       case 'leader':
@@ -235,10 +235,14 @@ export class HeldConnections implements Checker {
     }
   }
 
-  #isCreated(session: SessionId): boolean {
-    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next())
-      if (next.txn.header.type === OpCode.createSession) this.#created.add(next.txn.header.clientId)
-    return this.#created.has(session)
+  /** Whether the log has the session with the timeout of this connection. */
+  #isLogged({ session, timeoutMs }: Connection): boolean {
+    for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
+      const { header, body } = next.txn
+      if (body.type === OpCode.createSession)
+        this.#timeoutMsBySession.set(header.clientId, body.timeOut)
+    }
+    return this.#timeoutMsBySession.get(session) === timeoutMs
   }
 
   #server(name: string): Server {

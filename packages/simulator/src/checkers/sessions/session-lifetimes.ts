@@ -1,18 +1,19 @@
 import { OpCode, type SessionId } from '@quorate/protocol'
-import type { Observation, Proposed } from '../../history/observation.ts'
+import type { Connected, Observation, Proposed } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
 import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 interface SessionLife {
-  readonly timeoutMs: number
+  /** The first timeout that was granted or committed, and each longer one since. */
+  readonly timeouts: { readonly atUs: number; readonly timeoutMs: number }[]
   /** Whether a transaction created the session. A local session has no such transaction. */
   isGlobal: boolean
   /** When any server last received a message from the session. */
   heardAtUs: number
-  /** When each server last received a message from the session. */
-  heardAtUsByServer: Map<string, number>
+  /** The message that keeps the session alive for longest, of those that each server has received. */
+  readonly heardByServer: Map<string, Heard>
   /** A sample of the session's message arrivals, oldest first. */
   readonly heard: Heard[]
 }
@@ -20,6 +21,8 @@ interface SessionLife {
 interface Heard {
   readonly atUs: number
   readonly server: string
+  /** The timeout of the message's connection. */
+  readonly timeoutMs: number
 }
 
 /** How long after the timeout a leader may expire a session: time for the commit, and ticks for activity reports and rounding. */
@@ -43,6 +46,9 @@ const heardMax = 200
  * 3. After the faults have ended, a leader does not expire a session that another server has heard from within the timeout, if that server
  *    was in sync for the whole time.
  * 4. At the end, no session remains that has been silent for its timeout plus a margin while a leader was serving.
+ *
+ * Servers may grant different timeouts (ADR 66). In 1 and 3, each message counts for the timeout of its connection. In 2 and 4, the longest
+ * timeout counts, because a new leader takes it from the log, and an abandoned handshake can restore it at any time.
  */
 export class SessionLifetimes implements Checker {
   readonly name = 'session-lifetimes'
@@ -60,10 +66,7 @@ export class SessionLifetimes implements Checker {
   readonly #cursor: CommittedCursor
   readonly #latenessMs: number
   readonly #sessions = new Map<SessionId, SessionLife>()
-  readonly #connections = new Map<
-    number,
-    { readonly session: SessionId; readonly server: string }
-  >()
+  readonly #connections = new Map<number, Connected>()
   readonly #leadingSinceUs = new Map<string, number>()
   /** When each server started to serve in its current role and epoch. */
   readonly #termSinceUs = new Map<string, number>()
@@ -82,7 +85,7 @@ export class SessionLifetimes implements Checker {
       case 'connected':
         if (observation.isReadOnly === true) return undefined
         this.#connections.set(observation.connection, observation)
-        this.#life(observation.session, observation.timeoutMs)
+        this.#life(observation.session, observation.timeoutMs, atUs)
         return undefined
       case 'disconnected':
         this.#connections.delete(observation.connection)
@@ -127,7 +130,7 @@ export class SessionLifetimes implements Checker {
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
       const { header, body } = next.txn
       if (body.type === OpCode.createSession) {
-        const life = this.#life(header.clientId, body.timeOut)
+        const life = this.#life(header.clientId, body.timeOut, atUs)
         life.heardAtUs = atUs
         life.isGlobal = true
       }
@@ -135,16 +138,15 @@ export class SessionLifetimes implements Checker {
     }
   }
 
-  #life(session: SessionId, timeoutMs: number): SessionLife {
-    const known = this.#sessions.get(session)
-    if (known !== undefined) return known
-    const life: SessionLife = {
-      timeoutMs,
+  #life(session: SessionId, timeoutMs: number, atUs: number): SessionLife {
+    const life: SessionLife = this.#sessions.get(session) ?? {
+      timeouts: [{ atUs: -Infinity, timeoutMs }],
       isGlobal: false,
       heardAtUs: 0,
-      heardAtUsByServer: new Map(),
+      heardByServer: new Map(),
       heard: [],
     }
+    if (timeoutMs > life.timeouts.at(-1)!.timeoutMs) life.timeouts.push({ atUs, timeoutMs })
     this.#sessions.set(session, life)
     return life
   }
@@ -154,10 +156,12 @@ export class SessionLifetimes implements Checker {
     const life = known === undefined ? undefined : this.#sessions.get(known.session)
     if (known === undefined || life === undefined) return
     life.heardAtUs = atUs
-    life.heardAtUsByServer.set(known.server, atUs)
+    const message = { atUs, server: known.server, timeoutMs: known.timeoutMs }
+    if (dueUs(message) >= dueUs(life.heardByServer.get(known.server) ?? message))
+      life.heardByServer.set(known.server, message)
     const { heard } = life
     if (atUs - (heard.at(-1)?.atUs ?? -Infinity) < heardApartMs * usPerMs) return
-    heard.push({ atUs, server: known.server })
+    heard.push(message)
     if (heard.length > heardMax) heard.shift()
   }
 
@@ -166,48 +170,54 @@ export class SessionLifetimes implements Checker {
     // An expiry is a closeSession that the server initiates, without a client request.
     if (body.type !== OpCode.closeSession || header.cxid !== 0) return undefined
     const life = this.#sessions.get(header.clientId)
-    const heardAtUs = life?.heardAtUsByServer.get(server) ?? -Infinity
     const sinceUs = this.#leadingSinceUs.get(server)
     // Learners only log the expiries that their leader, or a former leader, decided.
     if (life === undefined || (sinceUs === undefined && this.#isEnsemble)) return undefined
-    const silentMs = Math.ceil((atUs - heardAtUs) / usPerMs)
-    if (silentMs < life.timeoutMs * shortestTimeout)
-      return `${server} expires session ${header.clientId} after ${silentMs} ms of silence; its timeout is ${life.timeoutMs} ms`
+    const own = life.heardByServer.get(server)
+    if (own !== undefined && atUs <= dueUs(own) - usPerMs)
+      return `${server} expires session ${header.clientId} after ${Math.ceil((atUs - own.atUs) / usPerMs)} ms of silence; its timeout is ${own.timeoutMs} ms`
+    const { timeoutMs } = life.timeouts.findLast((it) => it.atUs <= (sinceUs ?? 0))!
     const ledMs = sinceUs === undefined ? Infinity : Math.ceil((atUs - sinceUs) / usPerMs)
-    if (ledMs < life.timeoutMs * shortestTimeout)
-      return `${server} expires session ${header.clientId} after it has led for ${ledMs} ms; the timeout is ${life.timeoutMs} ms`
+    if (ledMs < timeoutMs * shortestTimeout)
+      return `${server} expires session ${header.clientId} after it has led for ${ledMs} ms; the timeout is ${timeoutMs} ms`
     const heard = this.#heardByOthers(life, atUs, sinceUs)
     return heard === undefined
       ? undefined
-      : `${server} expires session ${header.clientId}, which ${heard.server} had heard from ${Math.floor((atUs - heard.atUs) / usPerMs)} ms before; its timeout is ${life.timeoutMs} ms`
+      : `${server} expires session ${header.clientId}, which ${heard.server} had heard from ${Math.floor((atUs - heard.atUs) / usPerMs)} ms before; its timeout is ${heard.timeoutMs} ms`
   }
 
   /** Finds activity of the session, during a period without faults, that a server had enough time to report to the leader. */
   #heardByOthers(
-    { heard, timeoutMs }: SessionLife,
+    { heard }: SessionLife,
     atUs: number,
     sinceUs: number | undefined,
   ): Heard | undefined {
-    const fromUs = atUs - timeoutMs * shortestTimeout * usPerMs
-    const isCalm =
-      this.#faultsEndedAtUs > 0 && this.#faultsEndedAtUs + calmAfterMs * usPerMs < fromUs
-    if (!isCalm || sinceUs === undefined || sinceUs > fromUs) return undefined
-    return heard.find(
-      (it) =>
+    if (this.#faultsEndedAtUs === 0 || sinceUs === undefined) return undefined
+    const calmSinceUs = Math.max(sinceUs, this.#faultsEndedAtUs + calmAfterMs * usPerMs)
+    return heard.find((it) => {
+      const fromUs = atUs - it.timeoutMs * shortestTimeout * usPerMs
+      return (
         it.atUs > fromUs &&
         it.atUs < atUs - touchDelayMs * usPerMs &&
-        (this.#termSinceUs.get(it.server) ?? Infinity) <= fromUs,
-    )
+        Math.max(calmSinceUs, this.#termSinceUs.get(it.server) ?? Infinity) <= fromUs
+      )
+    })
   }
 
   #silentProblem(atUs: number): string | undefined {
     const leadingSinceUs = Math.max(this.#faultsEndedAtUs, ...this.#leadingSinceUs.values())
-    for (const [session, { heardAtUs, timeoutMs, isGlobal }] of this.#sessions) {
+    for (const [session, { heardAtUs, timeouts, isGlobal }] of this.#sessions) {
       if (!isGlobal) continue
+      const { timeoutMs } = timeouts.at(-1)!
       const silentMs = (atUs - Math.max(heardAtUs, leadingSinceUs)) / usPerMs
       if (silentMs > timeoutMs + this.#latenessMs)
         return `session ${session} still exists after ${Math.floor(silentMs)} ms of silence; its timeout is ${timeoutMs} ms`
     }
     return undefined
   }
+}
+
+/** The earliest time at which the session may expire after this message. */
+function dueUs({ atUs, timeoutMs }: Heard): number {
+  return atUs + timeoutMs * shortestTimeout * usPerMs
 }

@@ -1,0 +1,151 @@
+/**
+ * The rules that end a lock before its session expires (ADRs 54 and 66). A comment names the symbol that removes the same rule from
+ * models/leases.pml. WITHOUT_TIMEOUT_RESTART is `sessions-expire-at-failover`.
+ */
+import type { PlantedFault } from '../planted-fault.ts'
+
+const serverLeases = 'replica/src/front/session-leases.ts'
+const clientLeases = 'client/src/session/session-lease.ts'
+const leaderSessions = 'replica/src/roles/leader-sessions.ts'
+
+/** Default seeds must find these, as well as their scenarios. */
+const frequent: readonly PlantedFault[] = [
+  // WITHOUT_TWO_THIRDS
+  {
+    name: 'lock-lasts-whole-timeout',
+    explanation: 'A client keeps its locks for a whole timeout after its last answered request.',
+    scenario: 'stranded-holder',
+    edits: [
+      { file: clientLeases, original: '(this.#timeoutMs * 2) / 3', planted: 'this.#timeoutMs' },
+    ],
+  },
+  // WITHOUT_QUORUM
+  {
+    name: 'sessions-confirmed-without-quorum',
+    explanation: 'A leader confirms sessions without asking a quorum whether it still leads.',
+    scenario: 'handshake-at-deposed-leader',
+    edits: [
+      { file: leaderSessions, original: 'term.confirmQuorum(answer)', planted: 'answer()' },
+      {
+        file: 'replica/src/roles/leader-authority.ts',
+        original: 'this.#term.confirmQuorum!(() => confirmed(this.#sessions.graceMs))',
+        planted: 'confirmed(this.#sessions.graceMs)',
+      },
+    ],
+  },
+  // WITHOUT_KEPT_DEADLINE
+  {
+    name: 'handshake-shortens-deadline',
+    explanation: 'An abandoned handshake with a shorter timeout makes a session expire earlier.',
+    scenario: 'abandoned-handshake',
+    edits: [
+      {
+        file: 'replica/src/sessions/session-tracker.ts',
+        original: 'expiresAtMs > session.expiresAtMs',
+        planted: 'expiresAtMs !== session.expiresAtMs',
+      },
+    ],
+  },
+  // WITHOUT_LAPSE_CHECK
+  {
+    name: 'closing-session-confirmed',
+    explanation: 'A receipt confirms a session whose expiry the leader has already proposed.',
+    scenario: 'late-ping-at-follower',
+    edits: [
+      { file: serverLeases, original: 'if (this.#hasLapsed(connection))', planted: 'if (false)' },
+    ],
+  },
+]
+
+export const leaseFaults: readonly PlantedFault[] = [
+  ...frequent.flatMap((fault) => [
+    { ...fault, scenario: undefined },
+    { ...fault, name: `${fault.name}-scripted` },
+  ]),
+  // WITHOUT_CONNECTION_TIMEOUT
+  {
+    name: 'touch-counts-latest-timeout',
+    explanation: 'Activity extends a session only by the timeout of an abandoned handshake.',
+    scenario: 'abandoned-handshake',
+    edits: [
+      {
+        file: leaderSessions,
+        original: 'Math.max(timeoutMs, session.latestTimeoutMs)',
+        planted: 'session.latestTimeoutMs',
+      },
+    ],
+  },
+  // WITHOUT_LOGGED_TIMEOUT
+  {
+    name: 'longer-timeout-not-logged',
+    explanation: 'The next leader does not learn that a session has been granted a longer timeout.',
+    scenario: 'failover-after-longer-timeout',
+    edits: [
+      {
+        file: leaderSessions,
+        original: 'tree.timeoutMsBySession.get(session.id) ?? 0',
+        planted: 'Infinity',
+      },
+    ],
+  },
+  // WITHOUT_HANDSHAKE_DOUBT
+  {
+    name: 'handshake-trusted',
+    explanation: 'A server answers a handshake that only a deposed leader has accepted.',
+    scenario: 'handshake-at-deposed-leader',
+    edits: [{ file: serverLeases, original: 'Math.min(atMs, this.#leaderMs)', planted: 'atMs' }],
+  },
+  // WITHOUT_OUTPUT_LIMIT
+  {
+    name: 'output-outlasts-lease',
+    explanation: 'A server sends output although the lease of the connection has ended.',
+    scenario: 'handshake-at-deposed-leader',
+    edits: [{ file: serverLeases, original: 'nowMs <= lease.untilMs ||', planted: 'true ||' }],
+  },
+  // WITHOUT_HANDSHAKE_RESET
+  {
+    name: 'handshake-outlasts-term',
+    explanation: 'A receipt of one leader confirms a handshake that its predecessor accepted.',
+    scenario: 'closing-session-resumed',
+    edits: [{ file: serverLeases, original: 'this.#term++', planted: '' }],
+  },
+  // WITHOUT_ROUND_RESET
+  {
+    name: 'round-outlasts-term',
+    explanation:
+      'Activity that only a deposed leader has heard of counts as confirmed in the next term.',
+    scenario: 'closing-session-resumed',
+    edits: [
+      {
+        file: serverLeases,
+        original: 'connection.lease.askedMs = connection.lease.confirmedMs',
+        planted: 'this.#extend(connection, connection.lease.askedMs)',
+      },
+    ],
+  },
+  // WITHOUT_SEND_TIME
+  {
+    name: 'lease-counted-from-reply',
+    explanation: 'A client counts its lease from the time at which it reads a reply.',
+    scenario: 'reply-read-late',
+    edits: [
+      {
+        file: clientLeases,
+        original: 'sentAtMs + this.#promisedMs',
+        planted: 'this.#clock.nowMs() + this.#promisedMs',
+      },
+    ],
+  },
+  {
+    name: 'held-without-clock',
+    explanation: 'After a pause, a lock counts as held until its timer has run.',
+    scenario: 'paused-holder',
+    edits: [
+      {
+        file: 'recipes/src/foundation/own-node.ts',
+        original: 'this.#lease?.leftMs === 0',
+        planted: 'false',
+      },
+    ],
+  },
+]
