@@ -113,6 +113,11 @@ export class SimulatedClient implements ClientProcess {
     return (this.#link?.unanswered.length ?? 0) === 0
   }
 
+  /** The negotiated session timeout, or else the requested one. */
+  get timeoutMs(): number {
+    return this.#timeoutMs
+  }
+
   start(): void {
     this.host.powerOn()
     this.#forgetSession()
@@ -140,6 +145,14 @@ export class SimulatedClient implements ClientProcess {
     if (link?.session === undefined) return
     link.endpoint.close()
     this.#disconnected(link, 'it moves to another server')
+  }
+
+  /** When its pause ends, the client pings its server instead of leaving it, as if its clock had stopped during a suspend. */
+  overlookPause(): void {
+    this.host.firstOnResume('overlooks its pause', () => {
+      this.#heardAtUs = this.host.nowUs
+      if (this.#link !== undefined) this.#watchOver(this.#link)
+    })
   }
 
   kill(losesPower: boolean): void {

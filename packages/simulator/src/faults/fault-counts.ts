@@ -21,6 +21,7 @@ export const faultKinds = [
   'network.election-storm',
   'network.rejoin',
   'network.strand',
+  'network.strand-leader',
   'disk.slow-sync',
   'disk.sync-error',
   'disk.write-error',

@@ -1,5 +1,7 @@
 /** Faults that bring a session to its expiry while its client is alive. */
 import { ApplicationProcess } from '../client/application-process.ts'
+import { SimulatedClient } from '../client/simulated-client.ts'
+import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
@@ -8,12 +10,12 @@ import { split } from './link-faults.ts'
 import { slowDown } from './withhold.ts'
 
 /**
- * Partitions a server and its clients from the other servers, which replace it at once if it leads. It prefers the server of a lock's
- * holder, and holders keep working meanwhile.
+ * Partitions a server and its clients from the other servers. It prefers the server of a lock's holder, and holders keep working meanwhile.
+ * The server still hears its leader for a moment, and so serves for longer.
  */
 const strand: Fault = {
   name: 'network.strand',
-  weight: 6,
+  weight: 2,
   durationLeastMs: 2_500,
   durationMostMs: 3_500,
   isHarsh: true,
@@ -23,42 +25,54 @@ const strand: Fault = {
     const { network } = targets
     const all = clientConnections(targets)
     if (all.length === 0) return undefined
-    const holders = applications(targets).filter(({ isWorking }) => isWorking)
     const preferred = holderConnections(targets)
     const { host } = random.pick(preferred.length > 0 ? preferred : all).peer!
     const clients = all.filter(({ peer }) => peer!.host === host).map((near) => near.host.name)
-    const others = targets.servers.filter((it) => it.host !== host).map((it) => it.host.name)
-    const learners = network.connections.filter(
-      ({ port, peer }) => port === 'quorum' && peer!.host.process === host,
-    )
-    const ends: (() => void)[] = []
-    const partition = (): void => {
-      ends.push(split(targets, [host.name, ...clients], others, 'network.strand'))
-    }
-    // A learner serves for longer if it still hears its leader for a moment, and a leader if it is paused.
+    const holders = applications(targets).filter((it) => clients.includes(it.host.name))
+    const others = otherServers(targets, host)
+    for (const holder of holders) holder.keepsWorking = true
     for (const other of others) network.block(host.name, other, 'network.strand')
-    for (const near of learners) near.fail('the connection was reset')
-    const steps = [
-      later(
-        targets,
-        learners.length > 0 ? 0 : random.between(150, 280),
-        'strands a server',
-        partition,
-      ),
-    ]
-    if (learners.length > 0 && random.chance(0.7)) {
-      host.pause()
-      ends.push(() => host.resume())
-      steps.push(
-        later(targets, random.between(400, 1_500), 'resumes a leader', () => host.resume()),
-      )
-    }
-    for (const holder of holders) holder.keepsWorking = clients.includes(holder.host.name)
+    let heal: (() => void) | undefined
+    const next = later(targets, random.between(150, 280), 'strands a server', () => {
+      heal = split(targets, [host.name, ...clients], others, 'network.strand')
+    })
     return () => {
-      for (const step of steps) step.cancel()
-      for (const end of ends) end()
+      next.cancel()
+      heal?.()
       for (const other of others) network.unblock(host.name, other, 'network.strand')
       for (const holder of holders) holder.keepsWorking = false
+    }
+  },
+}
+
+/** A partitioned leader pauses and is replaced. It resumes without knowing that, and some clients can reach no other server. */
+const strandLeader: Fault = {
+  name: 'network.strand-leader',
+  weight: 6,
+  durationLeastMs: 1_400,
+  durationMostMs: 2_000,
+  isHarsh: true,
+  isDelicate: true,
+  begin(targets, random) {
+    const { ensemble, network } = targets
+    const host = ensemble?.leader?.host
+    if (ensemble === undefined || host === undefined || host.isPaused) return undefined
+    const others = otherServers(targets, host)
+    const clients = targets.clients.filter(() => random.chance(0.5)).map((it) => it.host.name)
+    const links = clients.flatMap((client) =>
+      others.flatMap((other) => [network.link(client, other), network.link(other, client)]),
+    )
+    const admit = network.cut(links, 'refuse')
+    const heal = split(targets, [host.name], others, 'network.strand-leader')
+    for (const near of network.connections)
+      if (near.port === 'quorum' && near.peer!.host === host) near.fail('the connection was reset')
+    host.pause()
+    const next = later(targets, random.between(500, 950), 'resumes a leader', () => host.resume())
+    return () => {
+      next.cancel()
+      host.resume()
+      heal()
+      admit()
     }
   },
 }
@@ -85,27 +99,31 @@ const abandonHandshake: Fault = {
   },
 }
 
-/** Real clients pause for a little more than their timeouts. Slow disks delay the commits of their expiries until they are back. */
+/** Clients pause for a little more than their timeouts. Slow disks delay the commits of their expiries until they are back. */
 const returnLate: Fault = {
   name: 'client.return-late',
-  weight: 4,
+  weight: 6,
   durationLeastMs: 2_000,
   durationMostMs: 2_500,
   begin(targets, random) {
-    const clients = applications(targets).filter((it) => !it.host.isPaused && it.timeoutMs < 2_000)
+    const clients = targets.clients
+      .filter((it) => it instanceof ApplicationProcess || it instanceof SimulatedClient)
+      .filter((it) => !it.host.isPaused && it.timeoutMs < 2_000 && random.chance(0.7))
     if (clients.length === 0) return undefined
     const dueMs = Math.max(...clients.map(({ timeoutMs }) => timeoutMs))
     let hasten: (() => void) | undefined
-    const steps = clients.flatMap(({ host, timeoutMs }) => [
-      later(targets, dueMs - timeoutMs, 'pauses a client', () => host.pause()),
-      later(targets, dueMs + random.between(100, 500), 'resumes a client', () => {
-        if (host.isPaused) targets.world.faults.hit('client.return-late')
-        host.resume()
+    const steps = clients.flatMap((client) => [
+      later(targets, dueMs - client.timeoutMs, 'pauses a client', () => client.host.pause()),
+      later(targets, dueMs + random.between(50, 350), 'resumes a client', () => {
+        if (!client.host.isPaused) return
+        targets.world.faults.hit('client.return-late')
+        if (client instanceof SimulatedClient) client.overlookPause()
+        client.host.resume()
       }),
     ])
     steps.push(
-      later(targets, dueMs, 'slows all disks', () => (hasten = slowDown(targets.servers))),
-      later(targets, dueMs + 500, 'restores all disks', () => hasten?.()),
+      later(targets, dueMs - 200, 'slows all disks', () => (hasten = slowDown(targets.servers))),
+      later(targets, dueMs + 350, 'restores all disks', () => hasten?.()),
     )
     return () => {
       for (const step of steps) step.cancel()
@@ -115,7 +133,11 @@ const returnLate: Fault = {
   },
 }
 
-export const sessionFaults: readonly Fault[] = [strand, abandonHandshake, returnLate]
+export const sessionFaults: readonly Fault[] = [strand, strandLeader, abandonHandshake, returnLate]
+
+function otherServers({ servers }: FaultTargets, one: Host): readonly string[] {
+  return servers.filter(({ host }) => host !== one).map(({ host }) => host.name)
+}
 
 function applications({ clients }: FaultTargets): readonly ApplicationProcess[] {
   return clients.filter((client) => client instanceof ApplicationProcess)

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { OpCode, type SessionId, type TxnBody } from '@quorate/protocol'
+import { OneHolder } from '../../../src/checkers/recipes/one-holder.ts'
+import type { Observation } from '../../../src/history/observation.ts'
+import { applied, createBody, createSessionBody, judged, txnOf } from '../wrong-history.ts'
+
+const path = '/lock'
+const begin = txnOf(1, createSessionBody, 0)
+const session = begin.header.clientId
+const creation = txnOf(2, { ...createBody(path), ephemeral: true } as TxnBody)
+const expiry = applied(txnOf(3, { type: OpCode.closeSession, paths2Delete: [path] }, 0))
+
+function holding(isBelieved: boolean): Observation {
+  return { type: 'holding', client: 'c', session, pathPrefix: path, isBelieved: () => isBelieved }
+}
+
+function deletionBy(clientId: SessionId): Observation {
+  const txn = txnOf(3, { type: OpCode.delete, path })
+  return applied({ ...txn, header: { ...txn.header, clientId } })
+}
+
+function problemOf(...observations: Observation[]): string | undefined {
+  const history = [applied(begin), applied(creation), ...observations]
+  return judged((_history, committed) => new OneHolder(committed), history)
+}
+
+test('one-holder: a holder gives up before its expiry commits', () => {
+  assert.equal(problemOf(holding(false), expiry), undefined)
+  assert.match(problemOf(holding(true), expiry)!, /its session has expired/)
+})
+
+test('one-holder: a grant that is reported after the expiry is already lost', () => {
+  assert.equal(problemOf(expiry, holding(false)), undefined)
+  assert.match(problemOf(expiry, holding(true))!, /its session has expired/)
+})
+
+test('one-holder: only a deletion by another client may surprise a holder', () => {
+  assert.equal(problemOf(holding(true), deletionBy((session + 1n) as SessionId)), undefined)
+  assert.match(problemOf(holding(true), deletionBy(session))!, /it has deleted that node/)
+})
