@@ -152,11 +152,12 @@ export class RecipeClient extends ApplicationProcess {
     this.#granted(zk, what.name, held)
     await this.work(zk, holdMsMax)
     const again = await mutex.acquire({ deadlineMs })
-    // If the first hold was lost meanwhile, this is a new grant.
+    // If the first hold was lost meanwhile, this is a new grant, and the first node has been deleted.
     if (again.path !== held.path) this.#granted(zk, what.name, again)
     await again.release()
     const client = this.host.name
-    this.parts.world.observe({ type: 'heldOn', client, lock: what.name, path: held.path })
+    if (again.path === held.path)
+      this.parts.world.observe({ type: 'heldOn', client, lock: what.name, path: held.path })
     await writeToken(held, what.name)
     await this.work(zk, holdMsMax)
   }

@@ -103,18 +103,19 @@ const abandonHandshake: Fault = {
 const returnLate: Fault = {
   name: 'client.return-late',
   weight: 6,
-  durationLeastMs: 2_000,
-  durationMostMs: 2_500,
+  durationLeastMs: 2_200,
+  durationMostMs: 2_400,
+  isDelicate: true,
   begin(targets, random) {
     const clients = targets.clients
       .filter((it) => it instanceof ApplicationProcess || it instanceof SimulatedClient)
-      .filter((it) => !it.host.isPaused && it.timeoutMs < 2_000 && random.chance(0.7))
+      .filter((it) => !it.host.isPaused && it.timeoutMs <= 2_000)
     if (clients.length === 0) return undefined
     const dueMs = Math.max(...clients.map(({ timeoutMs }) => timeoutMs))
     let hasten: (() => void) | undefined
     const steps = clients.flatMap((client) => [
       later(targets, dueMs - client.timeoutMs, 'pauses a client', () => client.host.pause()),
-      later(targets, dueMs + random.between(50, 350), 'resumes a client', () => {
+      later(targets, dueMs + random.between(50, 250), 'resumes a client', () => {
         if (!client.host.isPaused) return
         targets.world.faults.hit('client.return-late')
         if (client instanceof SimulatedClient) client.overlookPause()
@@ -123,7 +124,7 @@ const returnLate: Fault = {
     ])
     steps.push(
       later(targets, dueMs - 200, 'slows all disks', () => (hasten = slowDown(targets.servers))),
-      later(targets, dueMs + 350, 'restores all disks', () => hasten?.()),
+      later(targets, dueMs + 250, 'restores all disks', () => hasten?.()),
     )
     return () => {
       for (const step of steps) step.cancel()

@@ -31,7 +31,7 @@ const ticked: Observation = { type: 'ticked', server }
 const sent: Observation = { type: 'serverSent', ...moment }
 const resumed: Observation = { type: 'resumed', ...moment }
 const closed = { type: 'serverClosed', ...moment, isLost: false } as const
-const created = applied(txnOf(1, createSessionBody, 0))
+const created = applied(txnOf(1, { type: OpCode.createSession, timeOut: attached.timeoutMs }, 0))
 
 function follows(epoch: number): Observation {
   return { type: 'termStarted', server, role: 'following', epoch, lastZxid: 1 }
@@ -99,6 +99,8 @@ test('held-connections: the reason for a release is true', () => {
   assert.equal(after(...seconds(2), released('timeout'), closed, ended), undefined)
 
   assert.match(after(ended, released('session'))!, /is alive/)
+  const otherTimeout = applied(txnOf(2, createSessionBody, 0))
+  assert.equal(after(otherTimeout, ended, released('session')), undefined)
   const close = proposed(txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 0))
   assert.equal(after(close, ended, released('session')), undefined)
 
