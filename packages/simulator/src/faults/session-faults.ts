@@ -16,11 +16,11 @@ import { slowDown } from './withhold.ts'
 const strand: Fault = {
   name: 'network.strand',
   weight: 2,
-  durationLeastMs: 2_500,
+  durationLeastMs: 3_000,
   durationMostMs: 3_500,
   isHarsh: true,
   isDelicate: true,
-  preempts: (targets, random) => holderConnections(targets).length > 0 && random.chance(0.3),
+  preempts: (targets, random) => holderConnections(targets).length > 0 && random.chance(0.6),
   begin(targets, random) {
     const { network } = targets
     const all = clientConnections(targets)
@@ -33,7 +33,7 @@ const strand: Fault = {
     for (const holder of holders) holder.keepsWorking = true
     for (const other of others) network.block(host.name, other, 'network.strand')
     let heal: (() => void) | undefined
-    const next = later(targets, random.between(150, 280), 'strands a server', () => {
+    const next = later(targets, random.between(220, 290), 'strands a server', () => {
       heal = split(targets, [host.name, ...clients], others, 'network.strand')
     })
     return () => {
