@@ -22,6 +22,14 @@ export interface Attached extends ServerMoment {
   readonly isHoldable: boolean
 }
 
+/** The autopilot agent in a server's process has connected or disconnected. Its messages do not cross the network. */
+export interface AgentLinked {
+  readonly type: 'agentLinked'
+  readonly server: string
+  readonly session: SessionId
+  readonly isConnected: boolean
+}
+
 /** A server serves a connection again that it has held since an earlier term. */
 export interface Resumed extends ServerMoment {
   readonly type: 'resumed'
@@ -67,6 +75,7 @@ export interface Ticked {
 export type ConnectionObservation =
   | Accepted
   | Attached
+  | AgentLinked
   | Resumed
   | Released
   | ServerSent

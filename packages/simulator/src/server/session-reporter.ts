@@ -13,15 +13,18 @@ export function sessionReporter(
     requestSlow() {},
     sessionConnected({ link, sessionId: session, sessionTimeoutMs: timeoutMs }) {
       const connection = link.remotePort
-      if (link.isAgent !== true)
-        world.observe({ type: 'attached', server, connection, session, timeoutMs, isHoldable })
+      if (link.isAgent === true)
+        world.observe({ type: 'agentLinked', server, session, isConnected: true })
+      else world.observe({ type: 'attached', server, connection, session, timeoutMs, isHoldable })
     },
     sessionResumed({ link }, resentCount) {
       world.reported('HOLD resumed')
       world.reported('HOLD writes resent', resentCount)
       world.observe({ type: 'resumed', server, connection: link.remotePort })
     },
-    sessionDisconnected({ link }, how) {
+    sessionDisconnected({ link, sessionId: session }, how) {
+      if (link.isAgent === true)
+        world.observe({ type: 'agentLinked', server, session, isConnected: false })
       const moment = { server, connection: link.remotePort }
       if (how.kind === 'dropped') world.observe({ type: 'dropped', ...moment, code: how.code })
       if (how.kind !== 'term-ended') return

@@ -57,6 +57,7 @@ export class SessionLifetimes implements Checker {
     'connected',
     'disconnected',
     'arrived',
+    'agentLinked',
     'termEnded',
     'serverEnded',
     'faultsEnded',
@@ -67,6 +68,8 @@ export class SessionLifetimes implements Checker {
   readonly #latenessMs: number
   readonly #sessions = new Map<SessionId, SessionLife>()
   readonly #connections = new Map<number, Connected>()
+  /** The sessions of connected agents, which count as active. */
+  readonly #serverByAgent = new Map<SessionId, string>()
   readonly #leadingSinceUs = new Map<string, number>()
   /** When each server started to serve in its current role and epoch. */
   readonly #termSinceUs = new Map<string, number>()
@@ -94,6 +97,11 @@ export class SessionLifetimes implements Checker {
         // Messages to the client do not keep a session alive.
         if (observation.isFromDialler) this.#arrived(observation.connection, atUs)
         return undefined
+      case 'agentLinked':
+        if (observation.isConnected)
+          this.#serverByAgent.set(observation.session, observation.server)
+        else this.#agentLeft(observation.session, atUs)
+        return undefined
       case 'termStarted':
         this.#isEnsemble = true
         this.#termSinceUs.set(observation.server, atUs)
@@ -110,6 +118,9 @@ export class SessionLifetimes implements Checker {
           this.#faultsEndedAtUs > 0 &&
           this.#leadingSinceUs.has(observation.server)
         const problem = isLast ? this.#silentProblem(atUs) : undefined
+        for (const [session, server] of this.#serverByAgent)
+          if (observation.type === 'serverEnded' && server === observation.server)
+            this.#agentLeft(session, atUs)
         this.#leadingSinceUs.delete(observation.server)
         this.#termSinceUs.delete(observation.server)
         return problem
@@ -149,6 +160,12 @@ export class SessionLifetimes implements Checker {
     if (timeoutMs > life.timeouts.at(-1)!.timeoutMs) life.timeouts.push({ atUs, timeoutMs })
     this.#sessions.set(session, life)
     return life
+  }
+
+  #agentLeft(session: SessionId, atUs: number): void {
+    this.#serverByAgent.delete(session)
+    const life = this.#sessions.get(session)
+    if (life !== undefined) life.heardAtUs = atUs
   }
 
   #arrived(connection: number, atUs: number): void {
@@ -207,7 +224,7 @@ export class SessionLifetimes implements Checker {
   #silentProblem(atUs: number): string | undefined {
     const leadingSinceUs = Math.max(this.#faultsEndedAtUs, ...this.#leadingSinceUs.values())
     for (const [session, { heardAtUs, timeouts, isGlobal }] of this.#sessions) {
-      if (!isGlobal) continue
+      if (!isGlobal || this.#serverByAgent.has(session)) continue
       const { timeoutMs } = timeouts.at(-1)!
       const silentMs = (atUs - Math.max(heardAtUs, leadingSinceUs)) / usPerMs
       if (silentMs > timeoutMs + this.#latenessMs)
