@@ -145,6 +145,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #watched: { readonly zxid: Zxid; readonly sinceMs: number } | undefined
   #lastSent: Zxid = -1
   #takenBytes = 0
+  #receivedAtMs: number | undefined
   /** {@link lastHeardMs} plus this server's stalls since then. */
   #excusedToMs = -Infinity
   /** The learner has sent a keep-alive since the last {@link noteProgress}. */
@@ -173,8 +174,9 @@ export class LearnerHandler implements Learner, ChannelOwner {
     return !this.isQuorate
   }
 
+  /** When its last packet arrived. Unlike {@link lastHeardMs}, this ignores the progress of a transfer, which may be noticed late. */
   get lastContactMs(): number {
-    return this.lastHeardMs
+    return this.#receivedAtMs ?? this.connectedAtMs
   }
 
   get receivedBytes(): number {
@@ -294,6 +296,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     if (packet.type === PacketType.heartbeat && packet.zxid === busyHeartbeat)
       this.excludeStall(this.#owner.nowMs - this.lastHeardMs)
     this.lastHeardMs = this.#owner.nowMs
+    this.#receivedAtMs = this.lastHeardMs
     if (this.fetch !== undefined) return this.fetch.packetReceived(packet)
     switch (this.phase) {
       case 'connected':
