@@ -52,7 +52,7 @@ export interface Fault {
    * @returns a function that ends the fault, or undefined if there is nothing to end
    */
   begin(targets: FaultTargets, random: Prng): (() => void) | undefined
-  /** Whether to start this fault in place of the one that is due, because the rare state that it needs has come about. */
+  /** Whether to start this fault in place of the one that is due, because it needs a rare state. No other fault starts during it. */
   preempts?(targets: FaultTargets, random: Prng): boolean
   /** A mild form of the fault that matters only together with others. It is called whenever a fault of any kind is due. */
   accompany?(targets: FaultTargets, random: Prng): void

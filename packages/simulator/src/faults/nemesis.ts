@@ -92,6 +92,7 @@ export class Nemesis {
 
   #begin(fault: Fault): void {
     if (this.#running.has(fault) || (fault.isHarsh === true && !this.#mayBeHarsh())) return
+    for (const active of this.#running.keys()) if (active.preempts !== undefined) return
     if (this.#isDelicate() && !this.#random.chance(disturbanceChance)) return
     const endFault = fault.begin(this.#targets, this.#random)
     if (endFault === undefined) return

@@ -33,7 +33,7 @@ const strand: Fault = {
     for (const holder of holders) holder.keepsWorking = true
     for (const other of others) network.block(host.name, other, 'network.strand')
     let heal: (() => void) | undefined
-    const next = later(targets, random.between(220, 290), 'strands a server', () => {
+    const next = later(targets, random.between(200, 250), 'strands a server', () => {
       heal = split(targets, [host.name, ...clients], others, 'network.strand')
     })
     return () => {
