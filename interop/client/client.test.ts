@@ -241,13 +241,15 @@ for (const underTest of serversOfEitherKind)
     test('hands a session over with its ephemeral nodes', { timeout }, async () => {
       const first = new ZooKeeper(server.address)
       await first.create(`${root}/e`, '', { ephemeral: true })
-      const session = { id: first.sessionId!, password: first.sessionPassword! }
+      // A client that stayed open would take the session back when it reconnects.
+      const session = (await first.handOver())!
       await using second = new ZooKeeper(server.address, { session })
       assert.deepEqual(await second.ephemerals(), [`${root}/e`])
       assert.equal(second.sessionId, first.sessionId)
       await second.close()
       assert.equal(await zk.exists(`${root}/e`), null)
-      await assert.rejects(first.get(root), { code: 'SessionExpired' })
+      await using late = new ZooKeeper(server.address, { session })
+      await assert.rejects(late.get(root), { code: 'SessionExpired' })
     })
 
     test('keeps session, watches and reads over a lost connection', { timeout }, async () => {

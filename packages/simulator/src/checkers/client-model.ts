@@ -78,7 +78,7 @@ export class ClientModel {
   /** A read-only server created the session. Other servers do not know it, so it can be lost without any server reporting its expiry. */
   #isProvisional = false
   #isConnected = false
-  /** An `addAuth` has succeeded, so each later connection begins with a login. The checker does not see its packets. */
+  /** An `addAuth` has succeeded, so each later connection begins with a login. */
   #hasLogin = false
   /** A server has granted the session since the last completed login. */
   #awaitsLogin = false
@@ -153,6 +153,10 @@ export class ClientModel {
     this.#hasSession = true
     if (this.#hasLogin) this.#awaitsLogin = true
     else this.#established(atUs)
+  }
+
+  loggedIn(atUs: number): void {
+    if (this.#awaitsLogin && !this.#isOver) this.#established(atUs)
   }
 
   #established(atUs: number): void {
@@ -338,8 +342,6 @@ export class ClientModel {
   stateTold({ state }: StateReported, atUs: number): string | undefined {
     if (state === 'connecting') return undefined
     if (state === 'idle') return this.#madeIdle(atUs)
-    if (state === 'connected' && this.#awaitsLogin && !this.#isOver && this.#connectionCount > 0)
-      this.#established(atUs)
     const [due] = this.#due
     if (due?.type === 'state' && due.state === state) {
       this.#due.shift()

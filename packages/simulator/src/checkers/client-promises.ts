@@ -31,6 +31,7 @@ export class ClientPromises implements Checker {
     'changeTold',
     'stateTold',
     'connected',
+    'loggedIn',
     'refused',
     'disconnected',
     'invoked',
@@ -106,6 +107,7 @@ function observeWire(
   atUs: number,
 ): void {
   if (observation.type === 'connected') client.connected(observation, atUs)
+  else if (observation.type === 'loggedIn') client.loggedIn(atUs)
   else if (observation.type === 'refused') client.refused(observation, atUs)
   else if (observation.type === 'disconnected') client.disconnected(atUs)
   else if (observation.type === 'replied') client.replied(observation, atUs)

@@ -155,7 +155,11 @@ export class ConnectionTap {
       return undefined
     }
     const request = this.#unanswered.get(header.xid)?.shift()
-    if (header.xid === Xid.auth) return undefined
+    if (header.xid === Xid.auth) {
+      if (header.err === ErrorCode.Ok && this.#unanswered.get(Xid.auth)?.length === 0)
+        observe({ type: 'loggedIn', client })
+      return undefined
+    }
     host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)
     this.#parts.writes.delete(header.xid)
     const isOk = request !== undefined && header.err === ErrorCode.Ok

@@ -22,6 +22,12 @@ export interface Attached extends ServerMoment {
   readonly isHoldable: boolean
 }
 
+/** A real client has received the acceptance of every credential that it has sent on a connection. */
+export interface LoggedIn {
+  readonly type: 'loggedIn'
+  readonly client: string
+}
+
 /** The autopilot agent in a server's process has connected or disconnected. Its messages do not cross the network. */
 export interface AgentLinked {
   readonly type: 'agentLinked'
@@ -76,6 +82,7 @@ export type ConnectionObservation =
   | Accepted
   | Attached
   | AgentLinked
+  | LoggedIn
   | Resumed
   | Released
   | ServerSent
