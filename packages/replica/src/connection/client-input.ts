@@ -148,7 +148,11 @@ export class ClientInput {
       connection.outstandingCount === 0 &&
       !operationIn(bytes, start, end).isWrite
     ) {
-      this.#host.drop(connection, 'SESSION_REFUSED', 'The session has expired')
+      this.#host.drop(
+        connection,
+        'CLIENT_OVERDUE',
+        'A request arrived after its session had expired',
+      )
       return false
     }
     if (session !== undefined && !connection.admitted.isInRun) this.#touch(connection)

@@ -271,7 +271,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
     if (this.#hasLapsed(connection))
       return this.#drop(
         connection,
-        'SESSION_UNCONFIRMED',
+        lease.confirmedMs < lease.handshakeMs ? 'SESSION_UNCONFIRMED' : 'CLIENT_OVERDUE',
         `The session may have expired, because no activity was confirmed within its timeout of ${connection.sessionTimeoutMs} ms`,
       )
     this.#extend(connection, heardMs)

@@ -165,7 +165,7 @@ test('a later leader does not confirm a reconnect that a deposed one may have ac
 test('a confirmation counts only while the session cannot have expired', async () => {
   for (const [silentMs, expected] of [
     [11_999, [[1], '']],
-    [12_000, [[], 'SESSION_UNCONFIRMED']],
+    [12_000, [[], 'CLIENT_OVERDUE']],
   ] as const) {
     const { clock, sent, state, ping, confirm } = fixture()
     await clock.advance(1_000)
