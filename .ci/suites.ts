@@ -24,6 +24,7 @@ const regressions = [
   '--seed 880001031 --consensus raft',
   '--seed 563346736 --consensus raft',
   '--seed 912303102',
+  '--seed 690200004',
   '--seed 680201207 --consensus raft',
   '--seed 680300103 --consensus raft --storage mixed --duration-ms 8000 --clients 6 --load 60',
   '--seed 912301304 --consensus raft',

@@ -162,8 +162,11 @@ export class ChangeJournal extends JournalQueries {
 
   /** Reads the files. Call it before the first tree is loaded. Without a log, no term may start. */
   start(log?: LendingLog): void {
-    if (this.keeper.loans !== undefined && log !== undefined) this.keeper.loans.log = log
+    const { loans } = this.keeper
     this.keeper.load()
+    if (loans === undefined || log === undefined) return
+    loans.log = log
+    this.chunks.remove(loans.orphansAmong(this.chunks.all))
   }
 
   /** The log's files may change until the next term starts. */

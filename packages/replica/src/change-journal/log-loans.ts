@@ -105,6 +105,19 @@ export class LogLoans {
   readonly isBorrowing = ({ loan, place }: Chunk): boolean =>
     loan !== undefined && (place === undefined || !this.#parts.files.hasValues(place.segment))
 
+  /** The chunks that borrow from a log which a received snapshot has replaced. Their files outlast a restart. */
+  orphansAmong(chunks: readonly Chunk[]): readonly Chunk[] {
+    const borrowing = chunks.filter(this.isBorrowing)
+    if (borrowing.length === 0) return []
+    try {
+      const firstZxid = listLogs(this.#parts.disk, this.log.directory)[0]?.zxid ?? Infinity
+      return borrowing.filter(({ lastZxid }) => lastZxid < firstZxid)
+    } catch {
+      // The recovery reports what is wrong with the directory.
+      return borrowing
+    }
+  }
+
   /** Reads through the present view of the files. @returns undefined if the values are lost, or if the log is not open */
   valuesOf(chunk: Chunk, content: ChunkContent): Uint8Array | undefined {
     const loan = chunk.loan!

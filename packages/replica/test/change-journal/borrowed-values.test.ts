@@ -193,3 +193,12 @@ test('a conversion keeps borrowed values only if the journal shows that their lo
   assert.equal(journal.neededLogZxidBefore(journal.end.zxid), 1)
   assert.equal(journal.neededLogZxidBefore(journal.end.zxid + 1), Infinity)
 })
+
+test('a start offers no change whose values were in a log that is gone', () => {
+  const server = loadedServer()
+  purgeLog(server)
+  server.killAndStart()
+  const { zxid } = server.journal.begin
+  assert.ok(zxid > 0 && zxid < texts.length)
+  assert.deepEqual(valuesOf(server.journal), texts.slice(zxid))
+})
