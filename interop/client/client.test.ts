@@ -242,7 +242,7 @@ for (const underTest of serversOfEitherKind)
       const first = new ZooKeeper(server.address)
       await first.create(`${root}/e`, '', { ephemeral: true })
       // A client that stayed open would take the session back when it reconnects.
-      const session = (await first.handOver())!
+      const session = await first.handOver()
       await using second = new ZooKeeper(server.address, { session })
       assert.deepEqual(await second.ephemerals(), [`${root}/e`])
       assert.equal(second.sessionId, first.sessionId)

@@ -14,7 +14,7 @@ export const callerByClient: WeakMap<object, Caller> = new WeakMap()
 
 /** See `Session.abandon`. */
 export function abandonSession(client: object, blockingPath: string): void {
-  callerByClient.get(client)!.shared.session.abandon(blockingPath)
+  callerByClient.get(client)?.shared.session.abandon(blockingPath)
 }
 
 export class Caller {

@@ -13,13 +13,18 @@ export interface SystemClocks {
 
 /** Smaller differences between the clocks are rounding errors. */
 const jumpMsMin = 50
+/** Suspending and resuming takes longer than this on the monotonic clock too, so a busy client need not compare more often. */
+const compareEveryMs = 0.5
 
 export function bootClock(clocks: SystemClocks): () => number {
   let wallLeadMs = clocks.wallMs() - clocks.monotonicMs()
   let uptimeLeadMs = clocks.uptimeMs() - clocks.monotonicMs()
   let suspendedMs = 0
+  let comparedAtMs = -Infinity
   return () => {
     const nowMs = clocks.monotonicMs()
+    if (Math.abs(nowMs - comparedAtMs) < compareEveryMs) return nowMs + suspendedMs
+    comparedAtMs = nowMs
     const wallJumpMs = clocks.wallMs() - nowMs - wallLeadMs
     if (Math.abs(wallJumpMs) >= jumpMsMin) {
       const uptimeJumpMs = clocks.uptimeMs() - clocks.monotonicMs() - uptimeLeadMs

@@ -26,7 +26,9 @@ export class SessionLeases {
   #timeoutMs = 0
   #endMs = -Infinity
   #isOver = false
+  /** It outlasts the last lease, so that a series of short ones needs no new timers. */
   #alarm: Alarm | undefined
+  #alarmAtMs = Infinity
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -52,7 +54,7 @@ export class SessionLeases {
     this.#open.add(lease)
     if (isFirstToEnd) {
       this.#noticeMax = notice
-      this.#schedule()
+      if (this.#isOver || this.#dueAtMs < this.#alarmAtMs) this.#schedule()
     }
     const leftMs = (): number => {
       const sessionLeftMs = this.#check()
@@ -62,9 +64,7 @@ export class SessionLeases {
       get leftMs(): number {
         return leftMs()
       },
-      [Symbol.dispose]: () => {
-        if (this.#open.delete(lease) && this.isEmpty) this.#alarm?.cancel()
-      },
+      [Symbol.dispose]: () => void this.#open.delete(lease),
     }
   }
 
@@ -92,6 +92,10 @@ export class SessionLeases {
     return (this.#timeoutMs * 2) / 3
   }
 
+  get #dueAtMs(): number {
+    return this.#endMs - this.#timeoutMs * this.#noticeMax
+  }
+
   /** Ends the leases that are due. @returns the time left */
   #check(endsAll = false): number {
     const leftMs = Math.max(0, this.#endMs - this.#clock.nowMs())
@@ -102,15 +106,17 @@ export class SessionLeases {
       if (endsAll || leftMs <= this.#timeoutMs * lease.notice) due.push(lease)
       else this.#noticeMax = Math.max(this.#noticeMax, lease.notice)
     for (const lease of due) if (this.#open.delete(lease)) lease.ended(leftMs)
-    if (this.isEmpty) this.#alarm?.cancel()
     return leftMs
   }
 
   #schedule(): void {
     this.#alarm?.cancel()
+    this.#alarmAtMs = Infinity
     if (this.isEmpty) return
-    const dueInMs = this.#endMs - this.#timeoutMs * this.#noticeMax - this.#clock.nowMs()
+    const nowMs = this.#clock.nowMs()
+    const dueInMs = this.#dueAtMs - nowMs
     const delayMs = this.#isOver ? 0 : Math.min(checkEveryMsMax, Math.max(1, dueInMs))
+    this.#alarmAtMs = nowMs + delayMs
     this.#alarm = this.#clock.wakeAfter(delayMs, () => {
       try {
         this.#check(this.#isOver)

@@ -160,10 +160,8 @@ export class SessionLink {
 
   /** See `ZooKeeper.sessionLease`. */
   openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
-    const { leases } = this.#times
-    const wasEmpty = leases.isEmpty
-    const lease = leases.open(ended, notice)
-    if (wasEmpty) this.#schedule()
+    const lease = this.#times.leases.open(ended, notice)
+    if ((this.#times.nextAtMs(this.#phase) ?? Infinity) < this.#alarm.atMs) this.#schedule()
     return lease
   }
 

@@ -2,6 +2,8 @@
 import type { Alarm, Clock } from '../world.ts'
 
 export class SessionTimer {
+  /** When it is due, or Infinity if it is not set. */
+  atMs: number = Infinity
   readonly #clock: Clock
   readonly #onDue: () => void
   readonly #stalls = new StallMeter()
@@ -19,7 +21,8 @@ export class SessionTimer {
     this.#alarm = undefined
     const nowMs = this.#clock.nowMs()
     this.#stalls.awake(nowMs, forgetAfterMs)
-    this.#stalls.expect(atMs ?? Infinity)
+    this.atMs = atMs ?? Infinity
+    this.#stalls.expect(this.atMs)
     if (atMs === undefined) return
     this.#alarm = this.#clock.wakeAfter(Math.max(0, atMs - nowMs), () => {
       this.#stalls.awake(this.#clock.nowMs(), forgetAfterMs)
