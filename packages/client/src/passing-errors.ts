@@ -79,9 +79,9 @@ export class Setbacks {
     return delayMs
   }
 
-  /** Reports that the work has ended with this error, unless the application has closed the client. */
+  /** Reports that the work has ended with this error, unless the whole client has ended, which its `state` event reports. */
   gaveUp(error: unknown): void {
-    if (error instanceof ZooKeeperError && error.code === 'Closed') return
+    if (error instanceof ZooKeeperError && ['Closed', 'SessionExpired'].includes(error.code)) return
     if (error instanceof Error) this.#warn('has stopped', error)
   }
 
