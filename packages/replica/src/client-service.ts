@@ -524,8 +524,9 @@ export class ClientService
   }
 
   #disconnecting(connection: ClientConnection, how: Disconnection): void {
-    if (connection.session !== undefined && !connection.isClosed)
-      this.#options.observer?.sessionDisconnected(connection, how)
+    if (connection.session === undefined || connection.isClosed) return
+    if (this.#options.group?.isRoot !== false) this.#stats.access.lastLogins.remember(connection)
+    this.#options.observer?.sessionDisconnected(connection, how)
   }
 
   #forget(connection: ClientConnection): void {

@@ -1,4 +1,5 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export type { AccessState } from './access/access-state.ts'
 export { peerDriverOf } from './compat/ensemble-member.ts'
 export { disclosureOf, parentOf } from './requests/outcome-access.ts'
 export { answerOf } from './requests/outcome-handler.ts'

@@ -112,6 +112,21 @@ export class AccessPolicy {
     return identities.filter(isRevoked).map(subjectOf)
   }
 
+  /** The subjects for which a connection with these identities is closed. Earlier rules may have admitted it. */
+  endedLogins(identities: readonly Identity[], wallMs: number, usesKerberos: boolean): string[] {
+    if (isSuper(identities)) return []
+    const users = namesIn(identities, userScheme)
+    // The password of a JAAS user is not known here, so its client has to log in again.
+    const replaced = [...namesIn(identities, 'sasl')].filter(
+      (name) => users.size === 0 && !usesKerberos && this.passwordsOf(name, wallMs) !== undefined,
+    )
+    const wrong = [...namesIn(identities, 'digest')].filter(
+      (name) => !users.has(name) && this.lateLogin(name, identities, wallMs) === undefined,
+    )
+    const unchecked = [...replaced, ...wrong].map((name) => `user:${name}`)
+    return [...this.revokedAmong(identities, wallMs), ...unchecked]
+  }
+
   /** Whether a grant gives these identities the right, whatever the mode and the revocations. */
   allows(identities: readonly Identity[], right: Right, path: string): boolean {
     const bytes = utf8Encode(path)

@@ -1,6 +1,6 @@
 /** What a replica knows about access. It outlives the replica's trees, so a gateway keeps the rules while its root tree is replaced. */
-import type { SessionId } from '@quorate/protocol'
 import { type AccessPolicy, noPolicy } from './access-policy.ts'
+import { LastLogins } from './last-logins.ts'
 import { LoginThrottle } from './login-throttle.ts'
 
 export class AccessState {
@@ -8,10 +8,11 @@ export class AccessState {
   policy: AccessPolicy = noPolicy
   /** False until a tree has been served, so {@link policy} may be wrong. */
   isKnown = false
+  /** Whether `sasl` identities are Kerberos principals, which no user replaces. */
+  usesKerberos = false
   /** The `zxid` of the last policy against which all connections have been checked. */
   reviewedZxid = 0
   failedLoginCount = 0
   readonly throttle: LoginThrottle = new LoginThrottle()
-  /** The live sessions whose connections were closed by a revocation, with the revoked subjects. An administrator may end them. */
-  readonly revokedSessions: Map<SessionId, readonly string[]> = new Map()
+  readonly lastLogins: LastLogins = new LastLogins()
 }

@@ -41,6 +41,7 @@ export class Logins {
     this.#host = host
     this.#options = options
     this.state = state
+    state.usesKerberos = options.sasl?.usesKerberos === true
     this.stop = host.tree.observePaths((bytes, start, end) => {
       if (isAccessPath(bytes, start, end)) this.#isChanged = true
     })
@@ -70,11 +71,9 @@ export class Logins {
   }
 
   ticked(): void {
-    const { revokedSessions } = this.state
     if (this.#host.wallMs >= this.#reviewAtMs) this.#reviewAll()
     else if (this.#unreviewed.length > 0) this.#host.requestTurnEnd()
-    for (const id of revokedSessions.keys())
-      if (!this.#host.tree.timeoutMsBySession.has(id)) revokedSessions.delete(id)
+    this.state.lastLogins.forgetEnded(this.#host.tree)
   }
 
   turnEnded(): void {
@@ -146,27 +145,22 @@ export class Logins {
 
   /** A client that logged in before its user was added, or before a rotation, gets the identities that it would get now. */
   #review(connection: ClientConnection): void {
-    if (connection.isClosed || connection.isSuper || this.dropIfRevoked(connection)) return
+    if (connection.isClosed || connection.isSuper) return
     const { policy } = this
     const { identities } = connection
+    const { wallMs } = this.#host
+    const ended = policy.endedLogins(identities, wallMs, this.state.usesKerberos)
+    if (ended.length > 0) return this.#drop(connection, ended)
     const users = namesIn(identities, userScheme)
-    // The password of a JAAS user is not known here, so its client has to log in again.
-    if (users.size === 0 && this.#options.sasl?.usesKerberos !== true)
-      for (const { scheme, id } of identities)
-        if (scheme === 'sasl' && policy.passwordsOf(id, this.#host.wallMs) !== undefined)
-          return this.#drop(connection, [`user:${id}`])
     for (const name of namesIn(identities, 'digest')) {
       const gained = users.has(name)
         ? policy.digestsOf(name)
-        : policy.lateLogin(name, identities, this.#host.wallMs)
-      if (gained === undefined) return this.#drop(connection, [`user:${name}`])
+        : policy.lateLogin(name, identities, wallMs)!
       for (const identity of gained) connection.addIdentity(identity)
     }
   }
 
   #drop(connection: ClientConnection, subjects: readonly string[]): void {
-    if (connection.session !== undefined)
-      this.state.revokedSessions.set(connection.sessionId, subjects)
     const reason = `The identity ${JSON.stringify(subjects[0])} has been revoked, or its password is no longer valid`
     this.#host.drop(connection, 'ACCESS_REVOKED', reason)
   }

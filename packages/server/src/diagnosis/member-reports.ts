@@ -249,9 +249,9 @@ export class MemberReports {
 
   #accessReview(subjectHash: unknown): MemberAnswers['access-review'] {
     const { driver, areSessionPasswordsSecret } = this.#parts
-    const { reviewedZxid, revokedSessions } = driver.replica.inspection.access
-    const sessionIds = sessionsOfSubject(revokedSessions, subjectHash)
-    return { reviewedZxid, areSessionPasswordsSecret, sessionIds }
+    const { access } = driver.replica.inspection
+    const sessionIds = sessionsOfSubject(access, subjectHash)
+    return { reviewedZxid: access.reviewedZxid, areSessionPasswordsSecret, sessionIds }
   }
 
   #end(id: SessionId): MemberAnswers['end-session'] {
