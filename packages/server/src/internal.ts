@@ -2,6 +2,7 @@
 export { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/internal'
 export { describeStrayCharacters } from '@quorate/config/internal'
 export { Administrator, generatePassword } from './secrets/administrator.ts'
+export { passwordWarnings } from './secrets/password-warnings.ts'
 export { type AdminListing, parseAdminListing } from './four-letter-words/admin-word.ts'
 export { ShadowReplica, type ShadowReplicaOptions } from './shadow-replica.ts'
 export { readTextFile } from '@quorate/config/internal-files'
