@@ -96,6 +96,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/corrections', 50, 'heavy', cases('corrections', 23_700)],
     ['cases/damage', 90, 'heavy', cases('damage', 23_900)],
     ['cases/locks', 90, 'heavy', cases('locks', 24_100)],
+    ['cases/access', 60, 'heavy', cases('access', 24_300)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

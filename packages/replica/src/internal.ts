@@ -1,5 +1,4 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
-export type { AccessState } from './access/access-state.ts'
 export { peerDriverOf } from './compat/ensemble-member.ts'
 export { disclosureOf, parentOf } from './requests/outcome-access.ts'
 export { answerOf } from './requests/outcome-handler.ts'
@@ -79,7 +78,14 @@ export { usersOf as auditUsersOf } from './audit/auditor.ts'
 export { thresholdDefaults, type Thresholds } from './front/thresholds.ts'
 export * from './access/access-rules.ts'
 export { type AccessPolicy, Principal } from './access/access-policy.ts'
+export type { AccessState } from './access/access-state.ts'
+export * from './access/change-effect.ts'
 export { Right } from './access/grant-tree.ts'
-export { noRefusals, type Refusal, type RefusalReport } from './access/refusals.ts'
+export {
+  noRefusals,
+  type Refusal,
+  type RefusalReport,
+  subjectsByPreference,
+} from './access/refusals.ts'
 export { readAccessPolicy } from './access/stored-access.ts'
 export { LargeNodes } from './monitoring/large-nodes.ts'

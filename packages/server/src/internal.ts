@@ -19,6 +19,7 @@ export { restoredFileName, restoredFileText, restoredZxidOf } from './storage/re
 export { defaultBudgetBytes } from './storage/rocksdb/memory-shares.ts'
 export { checkRecoveryFinished, recoveryGuardPath } from './storage/partition-check.ts'
 export { isGroupFailure, writeMergedSnapshot } from './partitions/merged-snapshot.ts'
+export type { SurveyedSession } from './diagnosis/access-survey.ts'
 export { boundedRefusals, subjectHashOf } from './diagnosis/access-reports.ts'
 export { loadIntervalMs } from './diagnosis/load-history.ts'
 export type { ConnectedSession, MemberQuestion } from './diagnosis/member-reports.ts'

@@ -167,6 +167,7 @@ export class Server implements RunningServer {
         membershipChanged: options.membershipChanged,
         answer: async (question) =>
           this.operations.members.answer(question) ??
+          (await this.operations.members.survey(question)) ??
           (await this.operations.maintenance.answer(question)) ??
           options.reloader?.answer(question) ??
           this.#backups.schedule?.answer(question),

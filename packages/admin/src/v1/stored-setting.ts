@@ -32,6 +32,22 @@ export async function readSetting<Value>(
   }
 }
 
+/** Throws what {@link changeSetting} would, but writes nothing. @returns the present value */
+export async function previewSetting<Value>(
+  zk: UserClient,
+  setting: StoredSetting<Value>,
+  change: (value: Value) => Value,
+): Promise<Value> {
+  await zk.sync('/zookeeper')
+  const value = await readSetting(zk, setting)
+  try {
+    setting.format(change(value))
+    return value
+  } catch (error) {
+    throw translated(error)
+  }
+}
+
 /**
  * Applies `change`, again after each concurrent write.
  * @throws HttpError 400 if the result is invalid, or 409 if the node is unreadable; what `change` throws; ZooKeeperError

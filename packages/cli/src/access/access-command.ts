@@ -1,19 +1,26 @@
 /** What the subcommands of `quorate users` and `quorate grants` share. */
+import { createInterface } from 'node:readline'
 import type { AccessChange } from '@quorate/admin/contract'
 import { counted } from '@quorate/data-tools/reporting'
 import { printableJson, printableText } from '@quorate/log'
-import { type CommandEntry, defineCommand } from '../arguments/command.ts'
+import { type CommandEntry, defineCommand, type Failure } from '../arguments/command.ts'
 import type { OptionSpecs, Syntax, Values } from '../arguments/syntax.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import type { Messages } from '../terminal/messages.ts'
-import { printLines, type TextOutput } from '../terminal/text-output.ts'
+import { printLines, type TextOutput, unlessClosed } from '../terminal/text-output.ts'
 import { callApi } from '../traffic/api-call.ts'
+import { changeLines } from './impact-lines.ts'
 
 export interface Call {
   /** For `/v1/access`. */
   readonly request: AdminRequest
   readonly isJson: boolean
+  readonly isDryRun: boolean
+  /** Whether a person can, and wants to, confirm a change. */
+  readonly mayAsk: boolean
   readonly messages: Messages
   readonly output: TextOutput
 }
@@ -26,6 +33,7 @@ interface Subcommand<O extends OptionSpecs> extends Pick<
   /** Such as `NAME` or `[ROLE...]`. */
   readonly operands?: readonly string[]
   readonly options?: O
+  readonly isReadOnly?: true
   readonly example: string
   /** @throws Error that says which argument is wrong */
   check?(operands: readonly string[], values: Values<O>): void
@@ -33,6 +41,10 @@ interface Subcommand<O extends OptionSpecs> extends Pick<
 }
 
 const commonOptions = { json: { help: 'print one JSON object' }, ...adminOptions }
+const changeOptions = {
+  'dry-run': { help: 'list the clients that this would affect, and change nothing' },
+  yes: { help: 'on a terminal, do not ask before cutting clients off' },
+}
 
 export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): CommandEntry {
   const { operands: names = [] } = spec
@@ -41,11 +53,15 @@ export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): Co
       ...spec,
       usage: [[...names, '[options]'].join(' ')],
       operandsMax: names.at(-1)?.endsWith('...]') ? Infinity : names.length,
-      options: { ...spec.options, ...commonOptions },
+      options: {
+        ...spec.options,
+        ...(!spec.isReadOnly && changeOptions),
+        ...commonOptions,
+      } as OptionSpecs,
       examples: [`${spec.example} --digest-user admin`],
       exitCodes: { 0: 'success', 1: 'it failed' },
       parse(parsed, operands, { given }) {
-        const values = parsed as Values<O> & Values<typeof commonOptions>
+        const values = parsed as Values<O> & Values<typeof commonOptions & typeof changeOptions>
         const missing = names[operands.length]
         if (missing?.startsWith('[') === false) throw new Error(`${missing} is missing`)
         spec.check?.(operands, values)
@@ -54,7 +70,9 @@ export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): Co
     },
     async ({ target, operands, values }, messages, output) => {
       const request = await requestTo(target, messages)
-      return spec.run({ request, isJson: values.json, messages, output }, operands, values)
+      const { json: isJson, 'dry-run': isDryRun, yes } = values
+      const mayAsk = !yes && !isJson && process.stderr.isTTY && process.stdin.isTTY
+      return spec.run({ request, isJson, isDryRun, mayAsk, messages, output }, operands, values)
     },
   )
   return { summary: spec.summary, load: async () => ({ run }) }
@@ -64,26 +82,91 @@ export function requestFor({ request }: Call, resource: string): AdminRequest {
   return { ...request, url: new URL(`/v1/access/${resource}`, request.url) }
 }
 
+export interface Change {
+  readonly method: NonNullable<AdminRequest['method']>
+  readonly resource: string
+  readonly input: object
+}
+
 export function sendChange(
   call: Call,
-  method: NonNullable<AdminRequest['method']>,
-  resource: string,
-  input: object,
+  { method, resource, input }: Change,
+  flags?: { readonly dryRun: true },
 ): Promise<AccessChange> {
   const request = { ...requestFor(call, resource), method }
   return method === 'DELETE'
-    ? callApi<AccessChange>(request, 'warnings', input)
-    : callApi<AccessChange>({ ...request, body: input }, 'warnings')
+    ? callApi<AccessChange>(request, 'warnings', { ...input, ...flags })
+    : callApi<AccessChange>({ ...request, body: { ...input, ...flags } }, 'warnings')
 }
 
 /** Makes a change, and prints its result. */
-export async function change(...args: Parameters<typeof sendChange>): Promise<void> {
-  const [call] = args
-  const answer = await sendChange(...args)
+export async function change(
+  call: Call,
+  method: Change['method'],
+  resource: string,
+  input: object,
+): Promise<number> {
+  const wanted = { method, resource, input }
+  const exitCode = await review(call, wanted)
+  if (exitCode === undefined) printResult(call, await sendChange(call, wanted))
+  return exitCode ?? 0
+}
+
+/** Prints a dry run, or asks before clients are cut off. @returns the exit code, or undefined if the change is to be made */
+export async function review(call: Call, wanted: Change): Promise<number | undefined> {
+  if (!call.isDryRun && !call.mayAsk) return undefined
+  let answer: AccessChange
+  try {
+    answer = await sendChange(call, wanted, { dryRun: true })
+  } catch (error) {
+    const { code, message } = error as Failure
+    if (code !== 'INVALID_REQUEST' || !message.includes('dryRun')) throw error
+    if (!call.isDryRun) return undefined
+    throw new DataToolError(
+      'ADMIN_REQUEST_UNSUPPORTED',
+      'This server runs an earlier release, which has no dry runs. Upgrade it.',
+    )
+  }
+  const clients = answer.impact?.clients ?? []
+  if (call.isDryRun) {
+    const lead = printableText(
+      `Dry run, so nothing has changed. The result would be: ${answer.message}`,
+    )
+    print(call, answer, [
+      lead,
+      ...(clients.length > 0 ? [] : ['No known client is affected.']),
+      ...changeLines(answer),
+    ])
+    for (const warning of answer.warnings) call.messages.warn(warning)
+    return 0
+  }
+  if (clients.every(({ effect }) => effect === 'expiring')) return undefined
+  printEffect(call, answer)
+  process.stderr.write('Make this change? [y/N] ')
+  const lines = createInterface({ input: process.stdin })
+  const { value = '' } = await lines[Symbol.asyncIterator]().next()
+  lines.close()
+  if (/^\s*y(?:es)?\s*$/i.test(value)) return undefined
+  call.messages.warn('Nothing has changed.')
+  return 1
+}
+
+export function printResult(call: Call, answer: AccessChange): void {
   const { message, endedSessionCount: count } = answer
   const ended = count === undefined ? '' : ` Ended ${counted(count, 'session')}.`
   print(call, answer, [printableText(message + ended)])
-  for (const warning of answer.warnings) call.messages.warn(warning)
+  printEffect(call, answer)
+}
+
+/** Writes to the standard error, because scripts read the standard output. */
+export function printEffect(
+  { isJson, output, messages, request }: Call,
+  answer: AccessChange,
+): void {
+  for (const warning of answer.warnings) messages.warn(warning)
+  if (isJson) return
+  for (const line of changeLines(answer)) unlessClosed(() => output.notice(line))
+  if (answer.undo !== undefined) warnOfIgnoredChroot(request.connectString, messages)
 }
 
 /** @param lines already escaped */

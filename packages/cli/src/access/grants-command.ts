@@ -2,12 +2,13 @@
 import type { Access, AccessReport, GrantKey, GrantProposal } from '@quorate/admin/contract'
 import { counted } from '@quorate/data-tools/reporting'
 import { printableText } from '@quorate/log'
+import { shellWord } from '@quorate/log/internal'
 import { type Command, defineListingGroup } from '../arguments/command.ts'
-import { shellWord } from '../arguments/values.ts'
 import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines } from '../status/columns.ts'
 import { callApi, silentMembers } from '../traffic/api-call.ts'
 import { type Call, change, print, requestFor, subcommand } from './access-command.ts'
+import { clientLines } from './impact-lines.ts'
 
 const meaningByMode = {
   off: 'The mode is off: grants have no effect, and refusals are not recorded.',
@@ -17,6 +18,7 @@ const meaningByMode = {
 
 const list = subcommand({
   name: 'grants list',
+  isReadOnly: true,
   summary: 'show the grants and the mode',
   description: 'Lists the grants, and shows whether they are enforced.',
   example: '--server zk1:2181',
@@ -82,26 +84,37 @@ in report, and fails with NoAuth in enforce. Passwords and revocations always ap
 
 const report = subcommand({
   name: 'grants report',
-  summary: 'show the requests that lack a grant, and propose grants',
-  description: `Lists the requests without a grant that the members have seen since they started, and
-proposes commands that would allow them. Review these: any client can add to the report.
+  isReadOnly: true,
+  summary: 'show what lacks a grant, and propose grants',
+  description: `Lists what lacks a grant: recorded requests, and sessions' watches and ephemeral nodes.
+Proposes commands that would allow them. Review these: any client can add to the report.
 A doubtful command is printed as a comment. The need probe checks whether a node exists,
 and parent creates it empty.`,
   example: '--server zk1:2181',
   async run(call) {
     const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')
-    const { mode, refusals, proposals, omittedCount } = answer
-    const rows = refusals.map((it) => [it.subject, it.path, it.need, it.count, it.lastAt])
+    const { mode, refusals, proposals, omittedCount, impact } = answer
+    const rows = refusals.map((it) => [
+      it.subject,
+      it.path,
+      it.need,
+      it.count,
+      it.holds ? `now (${it.holds})` : it.lastAt,
+    ])
     const table = alignedLines([['SUBJECT', 'PATH', 'NEED', 'COUNT', 'LAST'], ...rows])
     const lines =
       rows.length > 0
         ? [...table, '', '# Proposed commands', ...commandLines(proposals)]
         : ['There are no refusals.']
-    print(call, answer, [meaningByMode[mode], '', ...lines])
+    const clients = impact?.clientCount
+      ? ['', ...clientLines('Grants are missing for', impact)]
+      : []
+    print(call, answer, [meaningByMode[mode], ...coverageLines(answer), ...clients, '', ...lines])
     const { warn } = call.messages
     const silent = silentMembers(answer.unaskedServerIds)
     if (silent) warn(`${silent}, so the report may be incomplete.`)
-    if (omittedCount > 0) warn(`${counted(omittedCount, 'request')} did not fit into the report.`)
+    for (const gap of impact?.gaps ?? []) warn(gap)
+    if (omittedCount > 0) warn(`${counted(omittedCount, 'refusal')} did not fit into the report.`)
     warnOfIgnoredChroot(call.request.connectString, call.messages)
   },
 })
@@ -118,17 +131,25 @@ function keyOf({ request }: Call, [subject, path]: readonly string[]): GrantKey 
   return { subject: subject!, path: new ChrootPaths(request).toServer(path!) }
 }
 
+function coverageLines({ coverage = [] }: AccessReport): string[] {
+  return coverage.map(({ serverId, since }) =>
+    printableText(
+      `Server ${serverId}: ${since ? `requests since ${since}, and` : 'only'} what its sessions hold now.`,
+    ),
+  )
+}
+
 function commandLines(proposals: readonly GrantProposal[]): string[] {
   const users = new Set(proposals.flatMap(({ missingUser }) => missingUser ?? []))
   const additions = [...users].flatMap((name) => [
     `# Add this user first, with the password that its clients already use.`,
     `quorate users add ${shellWord(name)} --password-file ${shellWord(`${name}.password`)}`,
   ])
-  const grants = proposals.flatMap(({ subject, path, allow, warning }) => {
+  const grants = proposals.flatMap(({ subject, path, allow, warning, note }) => {
     const command = `quorate grants add ${[subject, path, '--allow', allow].map(shellWord).join(' ')}`
     // The fish shell interprets a backslash before a quote, even within single quotes.
     const isExact = printableText(command) === command && !/\\'/.test(`${subject}'${path}'`)
-    if (warning === undefined && isExact) return [command]
+    if (warning === undefined && isExact) return note ? [`# ${note}`, command] : [command]
     return [
       `# ${warning ?? 'This has special characters. See --json for the exact text.'}`,
       `# ${command}`,

@@ -1,20 +1,36 @@
 /** `quorate users` and its subcommands. */
-import type { Access, NewUser, UserChange } from '@quorate/admin/contract'
+import { fstatSync, rmSync } from 'node:fs'
+import type { Access, AccessChange, NewUser, UserChange } from '@quorate/admin/contract'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { printableJson, printableText } from '@quorate/log'
 import { generatePassword } from '@quorate/server/internal'
 import { type Command, defineListingGroup, type Failure } from '../arguments/command.ts'
 import { duration } from '../arguments/duration.ts'
+import type { Values } from '../arguments/syntax.ts'
+import { PrivateFile } from '../backup/private-file.ts'
 import { unusableFile } from '../connection/connection-error.ts'
 import { readPassword } from '../connection/security-sources.ts'
 import { alignedLines } from '../status/columns.ts'
 import { callApi, mayHaveApplied } from '../traffic/api-call.ts'
-import { type Call, change, print, sendChange, subcommand } from './access-command.ts'
+import {
+  type Call,
+  change,
+  print,
+  printEffect,
+  printResult,
+  review,
+  sendChange,
+  subcommand,
+} from './access-command.ts'
 
 const passwordOption = {
   'password-file': {
     value: 'FILE',
     help: 'its first line is the password; without it, one is generated and printed once',
+  },
+  'save-password': {
+    value: 'FILE',
+    help: 'write the generated password to this new, private file instead',
   },
 } as const
 const endOption = {
@@ -23,6 +39,7 @@ const endOption = {
 
 const list = subcommand({
   name: 'users list',
+  isReadOnly: true,
   summary: 'show the users and the revoked identities',
   description: 'Lists the users with their roles, and the revoked identities.',
   example: '--server zk1:2181',
@@ -48,8 +65,9 @@ or SASL DIGEST-MD5. Those that use the name with another password are disconnect
     role: { value: 'ROLE', multiple: true, help: 'a role of the user' },
   },
   example: 'orders --password-file orders.txt',
-  run: (call, [name], { role, 'password-file': file }) =>
-    setPassword(call, 'POST', file, (password) => ({ name: name!, password, roles: [...role] })),
+  check: (_, files) => checkPasswordFiles(files),
+  run: (call, [name], { role, ...files }) =>
+    setPassword(call, 'POST', files, (password) => ({ name: name!, password, roles: [...role] })),
 })
 
 const rotate = subcommand({
@@ -68,8 +86,9 @@ name earlier passwords keep matching. Giving the current password only ends the 
     },
   },
   example: 'orders --keep-old 1h',
-  run: (call, [name], { 'keep-old': keepOldMs, 'password-file': file }) =>
-    setPassword(call, 'PATCH', file, (password) => ({
+  check: (_, files) => checkPasswordFiles(files),
+  run: (call, [name], { 'keep-old': keepOldMs, ...files }) =>
+    setPassword(call, 'PATCH', files, (password) => ({
       name: name!,
       rotation: { password, keepOldMs },
     })),
@@ -99,10 +118,11 @@ const revoke = subcommand({
   name: 'users revoke',
   summary: 'disconnect an identity, and refuse its logins',
   description: `Disconnects an identity and refuses its logins, in every mode. Its grants are kept.
-SUBJECT is the name of a user, x509:SUBJECT or sasl:PRINCIPAL.`,
+SUBJECT is the name of a user, x509:SUBJECT or sasl:PRINCIPAL. Give the whole name, as
+"quorate top" shows it.`,
   operands: ['SUBJECT'],
   options: endOption,
-  example: 'x509:CN=orders',
+  example: 'x509:CN=orders,O=Example',
   run: (call, [subject], { 'end-sessions': endSessions }) =>
     change(call, 'PUT', 'revocations', { subject, endSessions }),
 })
@@ -112,7 +132,7 @@ const restore = subcommand({
   summary: 'lift a revocation',
   description: 'Lets a revoked identity log in again. It does not bring back a removed user.',
   operands: ['SUBJECT'],
-  example: 'x509:CN=orders',
+  example: 'x509:CN=orders,O=Example',
   run: (call, [subject]) => change(call, 'DELETE', 'revocations', { subject }),
 })
 
@@ -124,11 +144,16 @@ export const run: Command = defineListingGroup({
   commands: { list, add, rotate, roles, remove, revoke, restore },
 })
 
+function checkPasswordFiles(files: Values<typeof passwordOption>): void {
+  if (files['password-file'] !== undefined && files['save-password'] !== undefined)
+    throw new Error('Give --password-file or --save-password, but not both')
+}
+
 /** A password is generated here and not by the server, so that a lost reply does not lose it. */
 async function setPassword(
   call: Call,
   method: 'POST' | 'PATCH',
-  file: string | undefined,
+  { 'password-file': file, 'save-password': savedFile }: Values<typeof passwordOption>,
   bodyOf: (password: string) => NewUser | UserChange,
 ): Promise<number | void> {
   const { warn } = call.messages
@@ -137,15 +162,39 @@ async function setPassword(
   if (password === '')
     throw unusableFile(`The first line of ${file} (--password-file) is empty.`, undefined)
   if (file !== undefined) return change(call, method, 'users', bodyOf(password))
+  const wanted = { method, resource: 'users', input: bodyOf(password) }
+  const exitCode = await review(call, wanted)
+  if (exitCode !== undefined) return exitCode
+  if (savedFile !== undefined) savePassword(savedFile, password)
+  let answer: AccessChange
   try {
-    const answer = await sendChange(call, method, 'users', bodyOf(password))
-    const isPrinted = printPassword(call, { ...answer, password })
-    for (const text of [answer.message, ...answer.warnings]) warn(text)
-    return isPrinted ? 0 : 1
+    answer = await sendChange(call, wanted)
   } catch (error) {
-    if (mayHaveApplied(error as Failure) && printPassword(call, { password }))
+    if (!mayHaveApplied(error as Failure)) {
+      if (savedFile !== undefined) rmSync(savedFile, { force: true })
+    } else if (savedFile !== undefined)
+      warn(
+        `The password in ${savedFile} may have been set. Repeat the command with --password-file.`,
+      )
+    else if (printPassword(call, { password }))
       warn('This password may have been set. Save it, and repeat the command with --password-file.')
     throw error
+  }
+  if (savedFile !== undefined) return printResult(call, answer)
+  const isPrinted = printPassword(call, { ...answer, password })
+  warn(answer.message)
+  printEffect(call, answer)
+  return isPrinted ? 0 : 1
+}
+
+/** Never replaces a file, which may hold the only copy of the password that clients use. */
+function savePassword(path: string, password: string): void {
+  const file = PrivateFile.beside(path)
+  try {
+    file.write(`${password}\n`)
+    file.publish(path)
+  } finally {
+    file.close()
   }
 }
 
@@ -157,6 +206,9 @@ function printPassword(
   try {
     output.line(isJson ? printableJson(answer) : answer.password)
     output.flush()
+    const target = fstatSync(1)
+    if (target.isFile() && (target.mode & 0o004) !== 0)
+      messages.warn('Every user can read the file that this password went to. Use --save-password.')
     return true
   } catch (error) {
     messages.warn(

@@ -21,8 +21,3 @@ export function wholeNumber(
 export function whole(range: Range = {}): (text: string, flag: string) => number {
   return (text, flag) => wholeNumber(flag, text, range)
 }
-
-/** Quotes a word for a command line that the user is to paste into a shell. */
-export function shellWord(word: string): string {
-  return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
-}

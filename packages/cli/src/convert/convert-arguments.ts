@@ -1,9 +1,9 @@
 /** The arguments of `quorate convert`. */
 import { resolve } from 'node:path'
 import { absoluteName, type ConversionRequest, type StorageRequest } from '@quorate/data-tools'
+import { shellWord } from '@quorate/log/internal'
 import { consensusOption } from '../arguments/consensus-option.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
-import { shellWord } from '../arguments/values.ts'
 
 export type ConvertArguments = { readonly paths: readonly string[] } & (
   | { readonly action: 'abort' }

@@ -3,9 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Drain } from '@quorate/admin/contract'
 import { counted } from '@quorate/data-tools/reporting'
 import { formatHostPort } from '@quorate/protocol'
+import { shellWord } from '@quorate/log/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
-import { shellWord, whole } from '../arguments/values.ts'
+import { whole } from '../arguments/values.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import {
   adminOptions,

@@ -29,6 +29,7 @@ export class AccessPolicy {
   readonly hasUsers: boolean
   readonly grants: GrantTree = new GrantTree()
   readonly #usersByName: ReadonlyMap<string, User>
+  readonly #keeperApi: boolean | undefined
   readonly #revoked: ReadonlySet<string>
   readonly #networksBySubject = new Map<string, IpNetwork>()
 
@@ -40,6 +41,7 @@ export class AccessPolicy {
     this.rules = rules
     this.mode = rules.mode
     this.zxid = zxid
+    this.#keeperApi = keeperApi
     this.hasUsers = rules.users.length > 0 || rules.revocations.some((it) => it.startsWith('user:'))
     this.#usersByName = new Map(rules.users.map((it) => [it.name, it]))
     this.#revoked = new Set(rules.revocations)
@@ -51,6 +53,11 @@ export class AccessPolicy {
       if (subject.startsWith('ip:'))
         this.#networksBySubject.set(subject, parseIpNetwork(subject.slice(3))!)
     }
+  }
+
+  /** For rules that are only proposed. */
+  withRules(rules: AccessRules): AccessPolicy {
+    return new AccessPolicy(rules, this.zxid, { keeperApi: this.#keeperApi })
   }
 
   /** The passwords with which this name can log in. Undefined if it is not a user's, so that its password is not checked here. */

@@ -10,6 +10,8 @@ export class AccessState {
   isKnown = false
   /** Whether `sasl` identities are Kerberos principals, which no user replaces. */
   usesKerberos = false
+  /** Since when this server has recorded requests without a grant. Undefined in the mode `off`. */
+  recordingSinceMs: number | undefined
   /** The `zxid` of the last policy against which all connections have been checked. */
   reviewedZxid = 0
   failedLoginCount = 0

@@ -15,18 +15,20 @@ export interface SessionLogin {
 export class LastLogins {
   readonly bySession: Map<SessionId, SessionLogin> = new Map()
 
-  /** A connection that ends before its login does not replace an earlier one. */
-  remember({ sessionId, remoteAddress, remotePort, identities }: SessionLogin): void {
-    if (hasLogin(identities) || !this.bySession.has(sessionId))
-      this.bySession.set(sessionId, { sessionId, remoteAddress, remotePort, identities })
+  remember(connection: SessionLogin): void {
+    this.bySession.set(connection.sessionId, this.completed(connection))
+  }
+
+  /** Adds the session's earlier identities of the schemes with which this connection has not logged in yet. */
+  completed({ sessionId, remoteAddress, remotePort, identities }: SessionLogin): SessionLogin {
+    const earlier = (this.bySession.get(sessionId)?.identities ?? []).filter(
+      ({ scheme }) => !identities.some((it) => it.scheme === scheme),
+    )
+    return { sessionId, remoteAddress, remotePort, identities: [...identities, ...earlier] }
   }
 
   forgetEnded({ timeoutMsBySession }: Tree): void {
     for (const id of this.bySession.keys())
       if (!timeoutMsBySession.has(id)) this.bySession.delete(id)
   }
-}
-
-export function hasLogin(identities: readonly Identity[]): boolean {
-  return identities.some(({ scheme }) => scheme !== 'ip')
 }

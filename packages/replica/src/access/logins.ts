@@ -60,6 +60,8 @@ export class Logins {
     const isNew = policy.zxid !== this.policy.zxid
     this.state.policy = policy
     this.state.isKnown = true
+    if (mode === 'off') this.state.recordingSinceMs = undefined
+    else this.state.recordingSinceMs ??= this.#host.wallMs
     if (error !== undefined)
       this.#host.report({ level: 'error', code: 'ACCESS_UNREADABLE', message: error.message })
     else if (isNew) {

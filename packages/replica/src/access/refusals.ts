@@ -70,6 +70,10 @@ export class Refusals {
     this.#entryCount = this.#omittedCount = 0
   }
 
+  *entries(): Iterable<Omit<Refusal, 'subject'>> {
+    for (const { entries } of this.#subjects.values()) yield* entries.values()
+  }
+
   /** Also forgets the refusals that the policy would no longer make. */
   report(policy: AccessPolicy, wallMs: number): RefusalReport {
     const refusals: Refusal[] = []
@@ -130,6 +134,14 @@ function cutAt({ bytes, start, end }: Frame, depth: number): number {
 }
 
 const schemesByPreference = [...checkedSchemes, 'digest', 'ip']
+
+/** The first is the subject of the client's refusals. */
+export function subjectsByPreference(identities: readonly Identity[]): string[] {
+  const sorted = schemesByPreference.flatMap((scheme) =>
+    identities.filter((it) => it.scheme === scheme),
+  )
+  return [...new Set([mainSubjectOf(identities), ...sorted.map(subjectOf)])]
+}
 
 function mainSubjectOf(identities: readonly Identity[]): string {
   for (const scheme of schemesByPreference) {

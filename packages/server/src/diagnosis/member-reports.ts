@@ -7,15 +7,16 @@ import {
   noRefusals,
   noTraffic,
   type RefusalReport,
+  type RulesPatch,
   type TrafficReport,
 } from '@quorate/replica/internal'
 import type { NoAnswer, PeerQuestions } from '../ensemble/peer-questions.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { srvrAnswer } from '../four-letter-words/answer.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
-import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { boundedRefusals, sessionsOfSubject } from './access-reports.ts'
+import { type SurveyedPartitions, type SurveyPage, surveySessions } from './access-survey.ts'
 import type { LoadHistory, LoadSample } from './load-history.ts'
 import type { RolePeriod } from './role-history.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
@@ -37,6 +38,7 @@ export type MemberQuestion =
   | { readonly type: 'traffic' }
   | { readonly type: 'sessions'; readonly after: string; readonly limit: number }
   | { readonly type: 'refusals' }
+  | { readonly type: 'access-survey'; readonly patch: RulesPatch; readonly after: string }
   | { readonly type: 'access-review'; readonly subjectHash: string | undefined }
   // An earlier release ignores `moreIds`.
   | { readonly type: 'end-session'; readonly id: string; readonly moreIds?: readonly string[] }
@@ -82,7 +84,7 @@ export interface MemberReportsParts {
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
   readonly areSessionPasswordsSecret: boolean
-  readonly partitions: Pick<PartitionHost, 'node'> | undefined
+  readonly partitions: SurveyedPartitions | undefined
 }
 
 interface Asking {
@@ -95,6 +97,8 @@ interface Asking {
 
 const answerMsMax = 2_000
 const endAnswerMsMax = 4_000
+/** Longer than a member waits for the ephemeral nodes of an unavailable partition group. */
+const surveyAnswerMsMax = 8_000
 /** Longer than a member waits for its files. */
 const reloadAnswerMsMax = 30_000
 /** For each member. A further question counts as unanswered. */
@@ -122,7 +126,10 @@ export class MemberReports {
   /** Asks a member, which may be this server. The caller must check the answer. Never rejects. */
   async ask(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
     const { diagnosis, questions } = this.#parts
-    if (serverId === diagnosis.serverId) return this.answer(question) ?? 'unsupported'
+    if (serverId === diagnosis.serverId)
+      return this.answer(question) ?? (await this.survey(question)) ?? 'unsupported'
+    if (question.type === 'access-survey')
+      return await questions!.ask(serverId, question, surveyAnswerMsMax)
     // The limits are for polling, which any user can cause. They must not hold back an administrator.
     if (
       question.type === 'end-session' ||
@@ -172,6 +179,14 @@ export class MemberReports {
     if (type !== 'end-session' || !isId(id)) return undefined
     for (const it of [rest['moreIds']].flat().filter(isId)) this.#end(BigInt(it) as SessionId)
     return this.#end(BigInt(id) as SessionId)
+  }
+
+  /** Like {@link answer}, for the one question that takes several event-loop iterations. */
+  async survey(question: unknown): Promise<SurveyPage | undefined> {
+    const { type, patch, after } = (question ?? {}) as Record<string, unknown>
+    if (type !== 'access-survey' || !isId(after) || !patch) return undefined
+    const { driver, partitions } = this.#parts
+    return await surveySessions(driver, partitions, patch as RulesPatch, BigInt(after))
   }
 
   async #poll(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {

@@ -134,10 +134,9 @@ export function lastConnectionOf(
   connection: ClientConnection,
   closed: LastConnection['closed'],
 ): LastConnection {
-  const { remoteAddress: host, remotePort } = connection
   const user = connection.identities.find(({ scheme }) => scheme === userScheme)
   return {
-    address: `${host.includes(':') ? `[${host}]` : host}:${remotePort}`,
+    address: addressOf(connection),
     user: user && `${userScheme}:${identityName(user)}`,
     timeoutMs: connection.sessionTimeoutMs,
     isLocal: connection.session?.isLocal ?? false,
@@ -145,4 +144,9 @@ export function lastConnectionOf(
     isBacklogged: connection.flow.isBacklogged,
     closed,
   }
+}
+
+export function addressOf(peer: Pick<ClientConnection, 'remoteAddress' | 'remotePort'>): string {
+  const host = peer.remoteAddress
+  return `${host.includes(':') ? `[${host}]` : host}:${peer.remotePort}`
 }

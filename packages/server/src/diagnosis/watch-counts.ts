@@ -28,16 +28,23 @@ const sessionWatchesMax = 200_000
 const pathsMax = 2_048
 const pathsLengthMax = 131_072
 
-export function countWatches(
+/** The watches of a session that is connected to this server. They may change while the caller pauses. */
+export function sessionWatches(
   { replica: { tree, inspection } }: ReplicaDriver,
+  partitions: Pick<PartitionHost, 'node'> | undefined,
+  id: SessionId,
+): Iterable<readonly [path: Uint8Array | string, kind: string]> {
+  if (partitions) return partitions.node.gateway.watchesOf(id)?.entries() ?? []
+  const connection = inspection.connectionOf(id)
+  return connection ? tree.watches.watchesOf(connection) : []
+}
+
+export function countWatches(
+  driver: ReplicaDriver,
   partitions: Pick<PartitionHost, 'node'> | undefined,
   { path: top, depth, after, skip }: WatchCountsQuestion,
 ): WatchCounts {
-  const watchesOf = (id: SessionId): Iterable<readonly [Uint8Array | string, unknown]> => {
-    if (partitions) return partitions.node.gateway.watchesOf(id)?.entries() ?? []
-    const connection = inspection.connectionOf(id)
-    return connection ? tree.watches.watchesOf(connection) : []
-  }
+  const { inspection } = driver.replica
   const cursor = BigInt(after)
   const ids = BigUint64Array.from(inspection.connections(), (it) => it.sessionId)
   const prefix = top === '/' ? top : `${top}/`
@@ -58,7 +65,7 @@ export function countWatches(
   let next: WatchCounts['next'] = null
   for (const id of new Set(ids.filter((it) => it > cursor).toSorted())) {
     let index = 0
-    for (const [path] of watchesOf(id as SessionId)) {
+    for (const [path] of sessionWatches(driver, partitions, id as SessionId)) {
       if (index === sessionWatchesMax) isPartial = true
       else if (examinedCount === sliceCount) next = { after: String(id - 1n), skip: index }
       if (index === sessionWatchesMax || next !== null) break

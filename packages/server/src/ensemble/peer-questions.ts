@@ -41,7 +41,8 @@ type Admit = () => PeerLinkListener
 const greeting = '?quorate/1 '
 const changesLine = `${greeting}{"link":"changes"}\n`
 const newline = 0x0a
-const questionBytesMax = 1_024
+/** Enough for a change of the longest grant. Questions that 0.6.0 knows must stay within its 1,024. */
+const questionBytesMax = 32_768
 const answerBytesMax = 1_048_576
 /** A connection that is silent for so long goes to the engine, which has its own limits. An incomplete question is dropped. */
 const openingMsMax = 1_000

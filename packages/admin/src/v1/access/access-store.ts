@@ -1,4 +1,8 @@
-/** Stores an administrator's change, records it, and waits until it has taken effect. Nothing fails once the change is stored. */
+/**
+ * Finds the clients that an administrator's change affects, stores and records the change, and waits until it has taken effect. Nothing
+ * fails once the change is stored.
+ */
+import { shellWord } from '@quorate/log/internal'
 import {
   accessAcl,
   accessPath,
@@ -7,6 +11,8 @@ import {
   formatAccess,
   noRules,
   parseAccess,
+  patchOf,
+  type Refusal,
 } from '@quorate/replica/internal'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
@@ -14,22 +20,38 @@ import type { AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import type { AccessChange } from '../contract/access.ts'
 import { endSessions } from '../sessions/end-session.ts'
-import { changeSetting, readSetting, type StoredSetting } from '../stored-setting.ts'
+import {
+  changeSetting,
+  previewSetting,
+  readSetting,
+  type StoredSetting,
+} from '../stored-setting.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 import { awaitReview } from './member-review.ts'
+import { mismatchOf, sessionsToEnd } from './revocation-match.ts'
 import { type Edit, invalid } from './rule-edits.ts'
 import { createParent } from './shared-parents.ts'
+import { impactOf, noSurvey, surveyMembers } from './survey.ts'
 
 interface ChangeOptions {
   /** A password that the server has generated, for the reply. */
   readonly generated?: string | undefined
-  /** The subject whose sessions end. */
-  readonly ending?: string | undefined
+  readonly dryRun: boolean
+  /** The subject that the change revokes. */
+  readonly revoked?: string
+  readonly endSessions?: boolean
+  /** The recorded requests that the change makes fail. */
+  readonly refusals?: readonly Refusal[]
+  readonly warnings?: readonly string[]
 }
 
 /** For the path and the headers of a request, its transaction and a reply. */
 const overheadBytes = 512
+/** A member that hangs must not hold up a revocation for longer. */
+const surveyMsMax = 2_000
+
+const commandOf = (words: readonly string[]): string => `quorate ${words.map(shellWord).join(' ')}`
 
 export class AccessStore {
   readonly #context: AdminContext
@@ -63,16 +85,39 @@ export class AccessStore {
   async change(
     request: FastifyRequest,
     editOf: (rules: AccessRules) => Edit,
-    { generated, ending }: ChangeOptions = {},
+    options: ChangeOptions,
   ): Promise<AccessChange> {
+    const { generated, dryRun, revoked } = options
     const operations = this.#context.requireOperations()
+    const rules = await this.#users.useAsSuperuser(request, (zk) =>
+      previewSetting(zk, this.#setting, (before) => ({ ...before, ...editOf(before) })),
+    )
+    const planned = editOf(rules)
+    const patch = patchOf(rules, planned)
+    const survey = patch
+      ? await surveyMembers(operations, patch, dryRun ? undefined : surveyMsMax)
+      : noSurvey
+    const impact = impactOf(survey, options.refusals)
+    const mismatch = revoked && mismatchOf(revoked, rules.grants, survey)
+    const resultOf = (edit: Edit, more: Edit['warnings'] = []): AccessChange => ({
+      message: mismatch
+        ? `Added ${revoked} to the revocations, but no known client has that name.`
+        : edit.message,
+      warnings: [...(edit.warnings ?? []), mismatch, ...(options.warnings ?? []), ...more].filter(
+        (it) => typeof it === 'string',
+      ),
+      impact: dryRun || impact.clientCount + impact.gaps.length > 0 ? impact : undefined,
+      undo: impact.clientCount > 0 ? edit.undo?.map(commandOf) : undefined,
+    })
+    if (dryRun) return resultOf(planned)
+
     const edit = await this.#store(request, editOf, generated !== undefined)
     const { message, warning } = await this.#createParents(request, edit)
+    const ending = options.endSessions === true ? revoked : undefined
     const review = await awaitReview(operations, ending)
-    const { sessionIds } = review
-    const leftCount = await endSessions(operations, sessionIds, this.#context.config.tickTimeMs)
-    const warnings = [
-      ...(edit.warnings ?? []),
+    const ids = ending === undefined ? [] : sessionsToEnd(ending, survey, review.sessionIds)
+    const leftCount = await endSessions(operations, ids, this.#context.config.tickTimeMs)
+    const result = resultOf({ ...edit, message }, [
       warning,
       ...review.warnings,
       edit.mode === 'enforce' &&
@@ -80,9 +125,12 @@ export class AccessStore {
         "Any client can compute session passwords, and so end another application's sessions. See docs/security/sessions.md.",
       leftCount > 0 &&
         `${leftCount} of the sessions have not ended. Run "quorate status", and then "quorate users revoke" with --end-sessions.`,
-    ].filter((it) => typeof it === 'string')
-    const endedSessionCount = ending === undefined ? undefined : sessionIds.length - leftCount
-    return { message, warnings, password: generated, endedSessionCount }
+      ending !== undefined &&
+        survey.unknownCount > 0 &&
+        'Sessions that no member could identify were not ended. Repeat this after one session timeout.',
+    ])
+    const endedSessionCount = ending === undefined ? undefined : ids.length - leftCount
+    return { ...result, password: generated, endedSessionCount }
   }
 
   async #createParents(

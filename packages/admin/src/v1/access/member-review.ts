@@ -5,6 +5,7 @@ import type { ServerOperations } from '@quorate/server'
 import { subjectHashOf } from '@quorate/server/internal'
 import { askMember } from '../ensemble/ask-member.ts'
 import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
+import { unreachableWaitMsMax } from './survey.ts'
 
 export interface Review {
   readonly warnings: readonly string[]
@@ -15,8 +16,6 @@ export interface Review {
 }
 
 const waitMsMax = 2_000
-/** A member that counts as unreachable may have just returned. */
-const unreachableWaitMsMax = 500
 const warningByState = {
   silent: 'has not confirmed the change. Its clients keep their access until it catches up.',
   unreachable:

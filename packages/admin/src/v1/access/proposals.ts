@@ -1,21 +1,51 @@
 /**
- * Proposes a few tight grants from refusals.
+ * Proposes a few grants from refusals: tight ones for requests and watches, and the application's subtree for ephemeral nodes.
  *
  * 1. The proposals allow every refusal.
- * 2. Paths are merged only within a subtree that no other subject uses or is granted, and never into the root.
+ * 2. Paths are merged only within a subtree that no other application uses or is granted, and never into the root.
  * 3. A proposal for the root replaces no other, so an administrator can leave it out.
  */
-import { type AccessRules, type Grant, isUserName, type Refusal } from '@quorate/replica/internal'
+import {
+  type AccessRules,
+  type Grant,
+  type HeldKind,
+  isUserName,
+  lastingPathOf,
+  type Refusal,
+} from '@quorate/replica/internal'
 import type { GrantProposal } from '../contract/access.ts'
+import { applicationSubtrees } from './application-subtrees.ts'
+import { ancestorsOf, isWithin, prefixesOf } from './paths.ts'
 
-type Need = Pick<Refusal, 'subject' | 'path' | 'need'>
+export interface Need extends Pick<Refusal, 'subject' | 'path' | 'need'> {
+  readonly holds?: HeldKind | undefined
+  /** The watch may be that of a standby, which creates the node once it is gone. */
+  readonly isStandby?: boolean
+}
+
+const notes = {
+  ephemeral:
+    "It holds an ephemeral node. A new leader may write anywhere in its application's subtree, so check that this is that subtree.",
+  standby:
+    "It watches an ephemeral node, as a standby does. Check that this is its application's subtree. If it only observes, allow read.",
+  watch:
+    'It waits on a watch. If it writes when it wakes, as the consumer of a queue does, allow write.',
+}
 
 const system: Grant = { subject: 'the ensemble', path: '/zookeeper', allow: 'write' }
 
 export function proposeGrants(refusals: readonly Need[], rules: AccessRules): GrantProposal[] {
-  const bySubject = Map.groupBy(refusals, ({ subject }) => subject.replace(/^digest:/, 'user:'))
-  const needed = Array.from(bySubject, ([subject, needs]) => neededGrants(subject, needs))
+  const needs = refusals.map((it) => ({ ...it, subject: it.subject.replace(/^digest:/, 'user:') }))
+  const bySubject = Map.groupBy(needs, ({ subject }) => subject)
+  const observed = Array.from(bySubject, ([subject, own]) => neededGrants(subject, own))
   const granted = [system, ...rules.grants]
+  const contested = needs.filter(
+    ({ holds, isStandby }) => holds === 'ephemeral' || isStandby === true,
+  )
+  const subtrees = applicationSubtrees(contested, granted, observed.flat())
+  const subtreesBySubject = Map.groupBy(subtrees, ({ subject }) => subject)
+  const exclusive = new Set(subtrees.filter((it) => it.isExclusive).map(keyOf))
+  const needed = observed.map((own) => [...own, ...(subtreesBySubject.get(own[0]!.subject) ?? [])])
   const otherWithin = otherSubjects([...granted, ...needed.flat()], prefixesOf)
   const otherGranted = otherSubjects(granted, (path) => [path])
   const ownSubtreeOf = ({ subject, path }: Grant): string => {
@@ -34,19 +64,36 @@ export function proposeGrants(refusals: readonly Need[], rules: AccessRules): Gr
     (path) => [path],
   )
   const names = new Set(rules.users.map(({ name }) => name))
-  return proposals.map((grant) => {
+  return proposals.map(({ subject, path, allow }) => {
+    const grant = { subject, path, allow }
     const name = grant.subject.startsWith('user:') ? grant.subject.slice(5) : undefined
     if (name !== undefined && !isUserName(name))
       return { ...grant, warning: 'No user can have this name. Give the client another login.' }
     const missingUser = name === undefined || names.has(name) ? undefined : name
     const other =
-      otherBelow(grant.subject, grant.path) ??
+      (exclusive.has(keyOf(grant)) ? undefined : otherBelow(subject, path)) ??
       prefixesOf(grant.path)
         .slice(1)
         .map((it) => otherOwner(grant.subject, it))
         .findLast(Boolean)
-    return { ...grant, missingUser, warning: warningOf(grant, other) }
+    return {
+      ...grant,
+      missingUser,
+      warning: warningOf(grant, other),
+      note: noteOf(grant, bySubject.get(subject)!),
+    }
   })
+}
+
+function keyOf({ subject, path }: Grant): string {
+  return `${path}\0${subject}`
+}
+
+function noteOf({ path, allow }: Grant, needs: readonly Need[]): string | undefined {
+  const held = needs.filter((it) => it.holds !== undefined && isWithin(it.path, path))
+  if (allow === 'read') return held.some(({ holds }) => holds === 'watch') ? notes.watch : undefined
+  if (held.some(({ holds }) => holds === 'ephemeral')) return notes.ephemeral
+  return held.some(({ isStandby }) => isStandby) ? notes.standby : undefined
 }
 
 /** Any grant lets its subject probe the nodes above it, and a write grant lets it create them. */
@@ -56,7 +103,7 @@ function neededGrants(subject: string, needs: readonly Need[]): Grant[] {
   for (const { path, need } of needs.toSorted((a, b) => b.path.length - a.path.length)) {
     const below = need === 'probe' || need === 'parent' ? belowByPath.get(path) : undefined
     const allow = need === 'probe' || need === 'read' ? 'read' : 'write'
-    const grant = { subject, path: below?.path ?? path, allow } as const
+    const grant = { subject, path: below?.path ?? lastingPathOf(path), allow } as const
     grants.push(grant)
     for (const it of ancestorsOf(grant.path))
       if (allow === 'write' || !belowByPath.has(it)) belowByPath.set(it, grant)
@@ -108,17 +155,4 @@ function otherSubjects(
     const [first, second] = subjectsByPath.get(path) ?? []
     return first === subject ? second : first
   }
-}
-
-/** From the root down. */
-export function ancestorsOf(path: string): string[] {
-  return Array.from(path.matchAll(/\/(?!$)/g), ({ index }) => path.slice(0, index || 1))
-}
-
-function prefixesOf(path: string): string[] {
-  return [...ancestorsOf(path), path]
-}
-
-export function isWithin(path: string, top: string): boolean {
-  return top === '/' || path === top || path.startsWith(`${top}/`)
 }

@@ -3,18 +3,23 @@ import { randomBytes } from 'node:crypto'
 import { digestId } from '@quorate/protocol'
 import type { AccessRules, Password } from '@quorate/replica/internal'
 import { replicaOptionsOf } from '@quorate/server'
-import { generatePassword, saslKeyOf } from '@quorate/server/internal'
+import { generatePassword, passwordWarnings, saslKeyOf } from '@quorate/server/internal'
+import { z } from 'zod'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import * as contract from '../contract/access.ts'
+import { queryBoolean } from '../contract/scalars.ts'
 import { isSuperuser } from '../traffic/subject-check.ts'
 import type { Users } from '../users/users.ts'
 import { AccessStore } from './access-store.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
 import { requireEnforcingMembers } from './member-check.ts'
-import { proposeGrants } from './proposals.ts'
+import { accessReport, compare, sorted, timeOf } from './report.ts'
 import * as edits from './rule-edits.ts'
 
 const config = { access: 'administrator' } as const
+const dryRunMeaning = 'Only report the effect'
+const inBody = { dryRun: z.boolean().default(false).describe(dryRunMeaning) }
+const inQuery = { dryRun: queryBoolean.default(false).describe(dryRunMeaning) }
 
 function reading<Result>(summary: string, result: Result) {
   return { config, schema: { summary, response: { 200: result } } }
@@ -30,60 +35,64 @@ const options = {
     'What grants refuse, and grants that would allow it',
     contract.accessReportSchema,
   ),
-  mode: changing('Ignore, report or enforce grants', { body: contract.modeSettingSchema }),
-  addGrant: changing('Add or replace a grant', { body: contract.accessGrantSchema }),
-  removeGrant: changing('Remove a grant', { querystring: contract.grantKeySchema }),
-  addUser: changing('Add a user', { body: contract.newUserSchema }),
-  changeUser: changing("Change a user's password or roles", { body: contract.userChangeSchema }),
-  removeUser: changing('Remove and revoke a user', { querystring: contract.userRemovalSchema }),
-  revoke: changing('Revoke an identity', { body: contract.revocationSchema }),
-  restore: changing('Lift a revocation', { querystring: contract.revocationKeySchema }),
+  mode: changing('Ignore, report or enforce grants', {
+    body: contract.modeSettingSchema.extend(inBody),
+  }),
+  addGrant: changing('Add or replace a grant', { body: contract.accessGrantSchema.extend(inBody) }),
+  removeGrant: changing('Remove a grant', { querystring: contract.grantKeySchema.extend(inQuery) }),
+  addUser: changing('Add a user', { body: contract.newUserSchema.extend(inBody) }),
+  changeUser: changing("Change a user's password or roles", {
+    body: contract.userChangeSchema.extend(inBody),
+  }),
+  removeUser: changing('Remove and revoke a user', {
+    querystring: contract.userRemovalSchema.extend(inQuery),
+  }),
+  revoke: changing('Revoke an identity', { body: contract.revocationSchema.extend(inBody) }),
+  restore: changing('Lift a revocation', {
+    querystring: contract.revocationKeySchema.extend(inQuery),
+  }),
 }
 
 export function registerAccess(app: AdminApp, context: AdminContext, users: Users): void {
   const store = new AccessStore(context, users)
   app.get('/v1/access', options.list, async (request) => viewOf(await store.read(request)))
+  app.get('/v1/access/report', options.report, async (request) => {
+    const rules = await store.read(request)
+    return users.useAsSuperuser(request, (zk) =>
+      accessReport(context.requireOperations(), rules, zk),
+    )
+  })
   registerGrants(app, context, store)
   registerUsers(app, context, store)
 }
 
 function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore): void {
-  app.get('/v1/access/report', options.report, async (request) => {
-    const rules = await store.read(request)
-    const report = await ensembleRefusals(context.requireOperations())
-    const refusals = sorted(report.refusals).map((it) => ({ ...it, lastAt: timeOf(it.lastAtMs) }))
-    return {
-      ...report,
-      mode: rules.mode,
-      refusals,
-      proposals: sorted(proposeGrants(refusals, rules)),
-    }
-  })
-
   app.put('/v1/access/mode', options.mode, async (request) => {
-    const { mode } = request.body
+    const { mode, dryRun } = request.body
     const message = `Set the mode of grants to ${mode}.`
-    if (mode !== 'enforce') return store.change(request, () => ({ mode, message }))
+    if (mode !== 'enforce') return store.change(request, () => ({ mode, message }), { dryRun })
     await requireEnforcingMembers(context)
     const { refusals } = await ensembleRefusals(context.requireOperations())
-    return store.change(request, ({ grants }) => {
+    const enforce = ({ grants }: AccessRules): edits.Edit => {
       const warnings = [
         grants.length === 0 && 'There are no grants, so only administrators can use the tree.',
         refusals.length > 0 &&
           'Clients have sent requests that now fail. Run "quorate grants report".',
       ]
-      return { mode, message, warnings }
-    })
+      return { mode, message, warnings, undo: [['grants', 'mode', 'report']] }
+    }
+    return store.change(request, enforce, { dryRun, refusals })
   })
 
   app.put('/v1/access/grants', options.addGrant, (request) => {
-    const grant = { ...request.body, subject: edits.fullSubject(request.body.subject) }
-    return store.change(request, (rules) => edits.addGrant(rules, grant))
+    const { subject, path, allow, dryRun } = request.body
+    const grant = { subject: edits.fullSubject(subject), path, allow }
+    return store.change(request, (rules) => edits.addGrant(rules, grant), { dryRun })
   })
 
   app.delete('/v1/access/grants', options.removeGrant, (request) => {
     const key = { ...request.query, subject: edits.fullSubject(request.query.subject) }
-    return store.change(request, (rules) => edits.removeGrant(rules, key))
+    return store.change(request, (rules) => edits.removeGrant(rules, key), request.query)
   })
 }
 
@@ -96,32 +105,37 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
       digest: digestId(`${name}:${text}`, platform),
       saslKey: saslKeyOf(name, text),
     }
-    return { password, generated: given === undefined ? text : undefined }
+    const warnings = passwordWarnings(text.replaceAll(/\s/g, ' '), 'this change')
+    return { password, generated: given === undefined ? text : undefined, warnings }
   }
 
   app.post('/v1/access/users', options.addUser, (request) => {
     const { body } = request
     if (isSuperuser(`user:${body.name}`, context))
       throw edits.invalid(`${body.name} is the name of a superuser. Choose another.`)
-    const { password, generated } = newPassword(body.name, body.password)
-    return store.change(request, (rules) => edits.addUser(rules, body, password), { generated })
+    const { password, ...rest } = newPassword(body.name, body.password)
+    return store.change(request, (rules) => edits.addUser(rules, body, password), {
+      ...rest,
+      dryRun: body.dryRun,
+    })
   })
 
   app.patch('/v1/access/users', options.changeUser, (request) => {
-    const { name, roles, rotation: asked } = request.body
+    const { name, roles, rotation: asked, dryRun } = request.body
     if ((roles ?? asked) === undefined) throw edits.invalid('Give roles, a rotation or both.')
     const rotation = asked && { ...asked, ...newPassword(name, asked.password), wallMs: Date.now() }
-    return store.change(
-      request,
-      (rules) => edits.changeUser(rules, name, roles, rotation),
-      rotation,
-    )
+    return store.change(request, (rules) => edits.changeUser(rules, name, roles, rotation), {
+      ...rotation,
+      dryRun,
+    })
   })
 
   app.delete('/v1/access/users', options.removeUser, (request) => {
-    const { name, endSessions } = request.query
-    const ending = endSessions ? `user:${name}` : undefined
-    return store.change(request, (rules) => edits.removeUser(rules, name), { ending })
+    const { name, ...flags } = request.query
+    return store.change(request, (rules) => edits.removeUser(rules, name), {
+      ...flags,
+      revoked: `user:${name}`,
+    })
   })
 
   app.put('/v1/access/revocations', options.revoke, (request) => {
@@ -130,13 +144,15 @@ function registerUsers(app: AdminApp, context: AdminContext, store: AccessStore)
       throw edits.invalid(
         `${subject} is a superuser, who cannot be revoked. Change the servers' configuration instead.`,
       )
-    const ending = request.body.endSessions ? subject : undefined
-    return store.change(request, (rules) => edits.revoke(rules, subject), { ending })
+    return store.change(request, (rules) => edits.revoke(rules, subject), {
+      ...request.body,
+      revoked: subject,
+    })
   })
 
   app.delete('/v1/access/revocations', options.restore, (request) => {
     const subject = edits.fullSubject(request.query.subject)
-    return store.change(request, (rules) => edits.restore(rules, subject))
+    return store.change(request, (rules) => edits.restore(rules, subject), request.query)
   })
 }
 
@@ -153,16 +169,4 @@ function viewOf(rules: AccessRules): contract.Access {
     grants: sorted(rules.grants),
     revocations: rules.revocations.toSorted(),
   }
-}
-
-function sorted<Row extends contract.GrantKey>(rows: readonly Row[]): Row[] {
-  return rows.toSorted((a, b) => compare(a.subject, b.subject) || compare(a.path, b.path))
-}
-
-function compare(a: string, b: string): number {
-  return Number(a > b) - Number(a < b)
-}
-
-function timeOf(wallMs: number): string {
-  return new Date(wallMs).toISOString()
 }

@@ -9,7 +9,7 @@ import {
 import { HttpError } from '../../http-error.ts'
 import type { GrantKey } from '../contract/access.ts'
 import { spellingWarning } from '../traffic/subject-check.ts'
-import { isWithin } from './proposals.ts'
+import { isWithin } from './paths.ts'
 import { sharedParentsOf } from './shared-parents.ts'
 
 export interface Edit extends Partial<AccessRules> {
@@ -18,6 +18,8 @@ export interface Edit extends Partial<AccessRules> {
   readonly warnings?: readonly (string | false | undefined)[]
   /** Created after the change, if they are missing. */
   readonly parents?: readonly string[]
+  /** The arguments of the commands that give the affected clients their access back. */
+  readonly undo?: string[][]
 }
 
 export interface Rotation {
@@ -25,6 +27,8 @@ export interface Rotation {
   readonly keepOldMs: number
   readonly wallMs: number
 }
+
+const oldPassword = ['--password-file', 'OLD_PASSWORD_FILE']
 
 export function invalid(message: string): HttpError {
   return new HttpError(400, 'ACCESS_INVALID', message)
@@ -58,6 +62,7 @@ export function addUser(
     users: known ? rules.users : [...rules.users, user],
     revocations: rules.revocations.filter((it) => it !== `user:${name}`),
     message: `Added the user ${name}${roles.length > 0 ? `, with ${rolesText(user)}` : ''}.`,
+    undo: [['users', 'rotate', name, ...oldPassword]],
   }
 }
 
@@ -76,6 +81,11 @@ export function changeUser(
       .join(' ')
       .trim(),
     warnings: [...(rotated?.warnings ?? []), revokedWarning(rules, `user:${name}`)],
+    undo: [
+      // Some clients may have the new password by then.
+      rotation && ['users', 'rotate', name, ...oldPassword, '--keep-old', '1h'],
+      roles && ['users', 'roles', name, ...known.roles],
+    ].filter((it) => it !== undefined),
   }
 }
 
@@ -116,11 +126,16 @@ function rotate(
 export function removeUser(rules: AccessRules, name: string): Edit {
   // A removal can be repeated, as after a lost reply.
   if (!rules.revocations.includes(`user:${name}`)) requireUser(rules, name)
+  const roles = rules.users.find((it) => it.name === name)?.roles ?? []
   return {
     ...revoke(rules, `user:${name}`),
     users: rules.users.filter((it) => it.name !== name),
     grants: rules.grants.filter(({ subject }) => subject !== `user:${name}`),
     message: `Removed the user ${name} and its grants, and revoked the name.`,
+    undo: [
+      ['users', 'add', name, ...oldPassword, ...roles.flatMap((it) => ['--role', it])],
+      ...additionsOf(rules, { subject: `user:${name}` }),
+    ],
   }
 }
 
@@ -129,6 +144,7 @@ export function revoke(rules: AccessRules, subject: string): Edit {
   return {
     revocations: isNew ? [...rules.revocations, subject] : rules.revocations,
     message: `Revoked ${subject}.`,
+    undo: [['users', 'restore', subject]],
     warnings: [
       spellingWarning(subject),
       isNew && isMissingUser(rules, subject) && `There is no ${subject}. Check the name.`,
@@ -162,6 +178,7 @@ export function addGrant(rules: AccessRules, grant: Grant): Edit {
   return {
     grants: [...otherGrants(rules, grant), grant],
     message: `Granted ${allow} on ${path} to ${subject}.`,
+    undo: additionsOf(rules, grant),
     parents: sharedParentsOf(grant, rules.grants),
     warnings: [
       spellingWarning(subject),
@@ -179,12 +196,20 @@ export function addGrant(rules: AccessRules, grant: Grant): Edit {
 export function removeGrant(rules: AccessRules, key: GrantKey): Edit {
   const grants = otherGrants(rules, key)
   const name = `grant of ${key.subject} on ${key.path}`
-  if (grants.length < rules.grants.length) return { grants, message: `Removed the ${name}.` }
+  if (grants.length < rules.grants.length)
+    return { grants, message: `Removed the ${name}.`, undo: additionsOf(rules, key) }
   throw new HttpError(
     404,
     'NO_GRANT',
     `There is no ${name}. Name it exactly as the list of grants does.`,
   )
+}
+
+/** The commands that add the subject's present grant on the path, or all its grants. */
+function additionsOf({ grants }: AccessRules, key: Partial<GrantKey>): string[][] {
+  return grants
+    .filter(({ subject, path }) => subject === key.subject && path === (key.path ?? path))
+    .map(({ subject, path, allow }) => ['grants', 'add', subject, path, '--allow', allow])
 }
 
 function otherGrants({ grants }: AccessRules, { subject, path }: GrantKey): Grant[] {

@@ -3,7 +3,7 @@ import { openAcl } from '@quorate/client'
 import type { Grant } from '@quorate/replica/internal'
 import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
-import { ancestorsOf, isWithin } from './proposals.ts'
+import { ancestorsOf, isWithin } from './paths.ts'
 
 /** The nodes above both this write grant and one of another subject, from the top down. An application creates its own subtree itself. */
 export function sharedParentsOf(

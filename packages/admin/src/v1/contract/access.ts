@@ -5,9 +5,11 @@
  * - `/v1/access/users`: POST NewUser, PATCH UserChange, DELETE UserRemoval
  * - `/v1/access/grants`: PUT AccessGrant, DELETE GrantKey
  * - `/v1/access/revocations`: PUT Revocation, DELETE RevocationKey
+ *
+ * Each input also takes `dryRun`. An earlier release refuses that field, and so changes nothing.
  */
 import { z } from 'zod'
-import { queryBoolean } from './scalars.ts'
+import { queryBoolean, sessionIdSchema } from './scalars.ts'
 
 const mode = z.enum(['off', 'report', 'enforce'])
 export type AccessMode = z.infer<typeof mode>
@@ -71,11 +73,39 @@ export const accessSchema = z.object({
 })
 export type Access = z.infer<typeof accessSchema>
 
+export const affectedClientSchema = z.object({
+  sessionId: sessionIdSchema,
+  address: z.string(),
+  subject: z.string().describe('Its most specific identity'),
+  serverId: z.int().nullable().describe('Null if the session is between connections'),
+  effect: z
+    .enum(['disconnected', 'expiring', 'relogin', 'denied'])
+    .describe(
+      'Its login ends now, ends with the old password, or must be repeated; or it lacks a grant',
+    ),
+  ephemeralCount: z.int().describe('The ephemeral nodes that it can no longer use'),
+  watchCount: z.int().describe('The watches that it can no longer use'),
+  paths: z.array(z.string()).describe('Some of the nodes that it can no longer use'),
+})
+export type AffectedClient = z.infer<typeof affectedClientSchema>
+
+const accessImpactSchema = z.object({
+  clients: z.array(affectedClientSchema).describe('At most 1,000, owners of ephemeral nodes first'),
+  clientCount: z.int(),
+  gaps: z.array(z.string()).describe('Why the list may be incomplete'),
+})
+export type AccessImpact = z.infer<typeof accessImpactSchema>
+
 export const accessChangeSchema = z.object({
   message: z.string().describe('What has changed'),
   warnings: z.array(z.string()),
   password: z.string().optional().describe('A generated password. It is never shown again.'),
   endedSessionCount: z.int().optional(),
+  impact: accessImpactSchema.optional().describe('Left out if a real change affects no client'),
+  undo: z
+    .array(z.string())
+    .optional()
+    .describe('If clients are affected: the commands that undo the change'),
 })
 export type AccessChange = z.infer<typeof accessChangeSchema>
 
@@ -87,12 +117,17 @@ export const accessRefusalSchema = z.object({
     .describe('probe checks whether the node exists, and parent creates it empty'),
   count: z.int(),
   lastAt: z.iso.datetime(),
+  holds: z
+    .enum(['ephemeral', 'watch'])
+    .optional()
+    .describe('What sessions hold now. Left out for recorded requests.'),
 })
 export type AccessRefusal = z.infer<typeof accessRefusalSchema>
 
 const grantProposalSchema = accessGrantSchema.extend({
   missingUser: z.string().optional().describe('Add this user first, with its present password'),
   warning: z.string().optional().describe('Why the grant may allow too much, or cannot be added'),
+  note: z.string().optional().describe('What the proposal assumes'),
 })
 export type GrantProposal = z.infer<typeof grantProposalSchema>
 
@@ -102,5 +137,10 @@ export const accessReportSchema = z.object({
   proposals: z.array(grantProposalSchema),
   omittedCount: z.int().describe('Refused requests that did not fit into the list'),
   unaskedServerIds: z.array(z.int()).describe('Members whose refusals are missing'),
+  coverage: z
+    .array(z.object({ serverId: z.int(), since: z.iso.datetime().nullable() }))
+    .optional()
+    .describe('Since when each member has recorded requests'),
+  impact: accessImpactSchema.optional().describe('The live clients that lack a grant'),
 })
 export type AccessReport = z.infer<typeof accessReportSchema>

@@ -2,7 +2,7 @@
 import type { ServerOperations } from '@quorate/server'
 import type { MemberQuestion, NoAnswer } from '@quorate/server/internal'
 import { z } from 'zod'
-import { accessRefusalSchema } from '../contract/access.ts'
+import { accessRefusalSchema, affectedClientSchema } from '../contract/access.ts'
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
 import { limitSubjectSchema } from '../contract/traffic.ts'
@@ -62,7 +62,30 @@ const trafficSchema = z.object({
   ),
 })
 
+const effectSchema = z.object({
+  kind: affectedClientSchema.shape.effect,
+  lostPaths: listOf(z.string()),
+  needs: listOf(
+    accessRefusalSchema.pick({ path: true, need: true, count: true, holds: true }).required(),
+  ),
+  omittedCount: z.int(),
+})
+
+const surveySchema = z.object({
+  sessions: listOf(
+    sessionSchema.pick({ id: true, address: true }).extend({
+      subjects: listOf(z.string()).min(1),
+      isConnected: z.boolean(),
+      effect: effectSchema.optional(),
+    }),
+  ),
+  isLast: z.boolean(),
+  recordingSinceMs: z.number().optional(),
+  omissions: listOf(z.string()),
+})
+
 const schemas = {
+  'access-survey': surveySchema,
   'can-enforce': z.object({}),
   srvr: z.object({ text: z.string() }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),

@@ -15,6 +15,7 @@ import { Notice } from '../../components/states.tsx'
 import type { Column } from '../../components/table.tsx'
 import { PathLink, UserText } from '../../components/user-text.tsx'
 import { formatCount, formatDateTime, formatPlural, formatServers } from '../../format/format.ts'
+import { Clients, Warnings } from './affected-clients.tsx'
 import type { Change, Propose } from './change-dialog.tsx'
 import * as changes from './changes.tsx'
 import { ListCard } from './list-card.tsx'
@@ -44,7 +45,7 @@ const refusalColumns: readonly Column<AccessRefusal>[] = [
   ...keyColumns,
   { title: 'Request', cell: ({ need }) => needs[need] },
   { title: 'Count', isNumeric: true, cell: ({ count }) => formatCount(count) },
-  { title: 'Last', isNumeric: true, cell: ({ lastAt }) => timeOf(lastAt) },
+  { title: 'Last', isNumeric: true, cell: ({ lastAt, holds }) => (holds ? `Now (${holds})` : timeOf(lastAt)) },
 ]
 
 function stateOf({ isRevoked, oldPasswordUntil: until }: AccessUser) {
@@ -96,10 +97,10 @@ export function Rules({ propose, ...access }: Access & { readonly propose: Propo
 }
 
 export function Report({ propose, ...report }: AccessReport & { readonly propose: Propose }) {
-  const { mode, refusals, proposals, omittedCount, unaskedServerIds } = report
+  const { mode, refusals, proposals, omittedCount, unaskedServerIds, coverage, impact } = report
   const gaps = [
     unaskedServerIds.length > 0 && `${formatServers(unaskedServerIds)} did not answer. `,
-    omittedCount > 0 && `${formatPlural(omittedCount, 'request')} did not fit.`,
+    omittedCount > 0 && `${formatPlural(omittedCount, 'refusal')} did not fit.`,
   ]
   const accept = (it: GrantProposal) => {
     const change = it.missingUser ? changes.addUser(it.missingUser) : changes.addGrant(it)
@@ -108,6 +109,12 @@ export function Report({ propose, ...report }: AccessReport & { readonly propose
   return (
     <>
       {gaps.some(Boolean) && <Notice tone="warning">The report is incomplete. {gaps}</Notice>}
+      <Warnings texts={impact?.gaps ?? []} />
+      <p class="muted">
+        The report covers what sessions hold now, and the requests to{' '}
+        {coverage?.flatMap(({ serverId, since }) => since ? `server ${serverId} since ${timeOf(since)}` : []).join('; ')}.
+      </p>
+      <Clients title="Clients without a grant" rows={impact?.clients ?? []} />
       <ListCard
         title="Proposed grants"
         columns={proposals.some(({ warning }) => warning) ? proposalColumns : grantColumns}

@@ -33,7 +33,7 @@ export function AccessPage() {
   const onChanged = (answer: AccessChange): void => {
     onClose()
     const message = messageOf(answer)
-    if (answer.password === undefined && answer.warnings.length === 0) toast(message)
+    if ((answer.password ?? answer.impact) === undefined && answer.warnings.length === 0) toast(message)
     else setResult({ ...answer, message })
   }
   const switchTo = (next: AccessMode, rules: Access) =>

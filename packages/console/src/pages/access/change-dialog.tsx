@@ -1,13 +1,14 @@
 /** The form of one change to the access rules, and the server's answer to it. */
 import type { AccessChange } from '@quorate/admin/contract'
 import type { ComponentChildren } from 'preact'
+import { useRef, useState } from 'preact/hooks'
 import { request, type RequestOptions } from '../../api/request.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Field } from '../../components/field.tsx'
-import { Notice } from '../../components/states.tsx'
 import { useWrite, WriteError } from '../../components/use-write.tsx'
 import { UserText } from '../../components/user-text.tsx'
+import { Effect } from './affected-clients.tsx'
 
 export interface Change {
   readonly title: string
@@ -30,24 +31,39 @@ export interface ChangeDialogProps {
   readonly onClose: () => void
 }
 
+/** If the change would cut clients off, the first submission only lists them. */
 export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialogProps) {
   const write = useWrite(reload)
+  const form = useRef<HTMLFormElement>(null)
+  const [preview, setPreview] = useState<{ readonly input: string; readonly answer: AccessChange }>()
+  const send = async (options: RequestOptions): Promise<void> => {
+    const [route, input] = [`v1/access/${change.route}`, JSON.stringify(options)]
+    if (input !== preview?.input) {
+      const part = options.method === 'DELETE' ? 'query' : 'body'
+      const answer = await request<AccessChange>(route, { ...options, [part]: { ...(options[part] as object), dryRun: true } })
+      if (answer.impact!.clients.some(({ effect }) => effect !== 'expiring')) return setPreview({ input, answer })
+      // The form may have been cancelled during the dry run.
+      if (form.current === null) return
+    }
+    onChanged(await request<AccessChange>(route, options))
+  }
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const options = change.request((name) => (fields.get(name) as string | null) ?? '')
-    write.run(() => request<AccessChange>(`v1/access/${change.route}`, options).then(onChanged))
+    write.run(() => send(options))
   }
-  const variant = change.isDangerous === true ? 'danger' : 'primary'
+  const variant = change.isDangerous === true || preview ? 'danger' : 'primary'
   return (
     <Dialog title={change.title} onClose={onClose}>
-      <form class="stack" autocomplete="off" autocapitalize="off" onSubmit={submit}>
+      <form ref={form} class="stack" autocomplete="off" autocapitalize="off" onSubmit={submit}>
         {change.content}
+        {preview && <Effect {...preview.answer} />}
         <WriteError title="The change was not made" error={write.error} />
         <div class="dialog-actions">
           <Button onClick={onClose}>Cancel</Button>
           <Button type="submit" variant={variant} aria-busy={write.isBusy}>
-            {change.action}
+            {preview ? `${change.action} anyway` : change.action}
           </Button>
         </div>
       </form>
@@ -56,7 +72,7 @@ export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialo
 }
 
 export function ResultDialog(props: AccessChange & { readonly onClose: () => void }) {
-  const { message, password, warnings, onClose } = props
+  const { message, password, onClose } = props
   return (
     <Dialog title="The change was made" onClose={onClose}>
       <div class="stack">
@@ -71,11 +87,7 @@ export function ResultDialog(props: AccessChange & { readonly onClose: () => voi
             />
           </Field>
         )}
-        {warnings.map((warning) => (
-          <Notice key={warning} tone="warning">
-            <UserText text={warning} />
-          </Notice>
-        ))}
+        <Effect {...props} />
         <div class="dialog-actions">
           <Button onClick={onClose}>Done</Button>
         </div>

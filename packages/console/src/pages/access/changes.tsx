@@ -4,6 +4,7 @@ import { Field } from '../../components/field.tsx'
 import { Notice } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
 import { visibleText } from '../../format/visible-text.ts'
+import { Warnings } from './affected-clients.tsx'
 import type { Change } from './change-dialog.tsx'
 
 export const modeEffects: Readonly<Record<AccessMode, string>> = {
@@ -52,11 +53,7 @@ export const setMode = (mode: AccessMode, warnings: readonly string[]): Change =
   isDangerous: warnings.length > 0,
   content: [
     <p>{modeEffects[mode]}</p>,
-    warnings.map((it) => (
-      <Notice key={it} tone="warning">
-        {it}
-      </Notice>
-    )),
+    <Warnings texts={warnings} />,
   ],
   route: 'mode',
   request: () => ({ method: 'PUT', body: { mode } }),
@@ -119,6 +116,7 @@ export const addGrant = ({
   path,
   allow,
   warning,
+  note,
 }: Partial<GrantProposal> = {}): Change => ({
   title: 'Add a grant',
   action: 'Add the grant',
@@ -127,6 +125,7 @@ export const addGrant = ({
     textField('Path', 'The root of a subtree, such as /orders', path),
     choiceField('Allow', allow === 'write' ? ['write', 'read'] : ['read', 'write']),
     <p class="muted">Write includes read. A request also has to pass the node’s ACL.</p>,
+    note && <p>{note}</p>,
     warning && <Notice tone="warning">{visibleText(warning)}</Notice>,
   ],
   route: 'grants',

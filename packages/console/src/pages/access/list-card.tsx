@@ -34,7 +34,8 @@ export function ListCard<Row>({ title, columns, rows, textOf, add, actions }: Li
     setView({ filter: (target as HTMLInputElement).value, pages: [] })
   const controls = [
     (rows.length > pageSize || filter !== '') && (
-      <input type="search" aria-label={label} placeholder="Filter" onInput={onInput} />
+      // It belongs to no form, so that Enter does not confirm a dialog around the list.
+      <input form="" type="search" aria-label={label} placeholder="Filter" onInput={onInput} />
     ),
     mayAdminister.value && add,
   ]

@@ -1,0 +1,14 @@
+/** Relations between absolute paths. */
+
+/** From the root down. */
+export function ancestorsOf(path: string): string[] {
+  return Array.from(path.matchAll(/\/(?!$)/g), ({ index }) => path.slice(0, index || 1))
+}
+
+export function prefixesOf(path: string): string[] {
+  return [...ancestorsOf(path), path]
+}
+
+export function isWithin(path: string, top: string): boolean {
+  return top === '/' || path === top || path.startsWith(`${top}/`)
+}
