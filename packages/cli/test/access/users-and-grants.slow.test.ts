@@ -1,15 +1,18 @@
 /** `quorate users` and `quorate grants` against one ensemble. The applications use other members than the commands. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { after, it } from 'node:test'
 import { Perms, ZooKeeper } from '@quorate/client'
+import { shellWord } from '@quorate/log/internal'
 import { digestId } from '@quorate/protocol'
 import { startEnsemble } from '@quorate/testkit'
+import { ChildProgram } from '../../../../harness/child-program.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
 import { quorate } from '../../src/commands.ts'
 import { runCommand } from '../command-run.ts'
@@ -83,7 +86,7 @@ it("merges the members' refusals into commands that are safe to paste", async ()
     await Promise.all([zk.exists(`/it's $x/${member.id}`), zk.children('/')])
   }
   await (await login('\u001B[2J\nb:x')).exists('/b')
-  const report = await outcome('grants report')
+  const { output: report } = await runTool(quorate, ['grants', 'report', ...administrator])
   assert.match(report, /^digest:shop +\/ +read +2 /m)
   assert.match(report, /^# quorate grants add user:shop \/ --allow read$/m)
   assert.deepEqual(report.slice(report.indexOf('# Proposed')).match(/^[^#\n].*/gm), [
@@ -146,6 +149,50 @@ it('runs no shell command after a rejected login', async () => {
   ])
   assert.deepEqual([code, stdout], [1, ''])
   assert.match(stderr, /"app": the password is wrong/)
+})
+
+it('names the clients that a new user cuts off, and asks first on a terminal', async () => {
+  const zk = await login('mail:present')
+  await zk.create('/mail', '', { ephemeral: true })
+  const named = /127\.0\.0\.1:\d+ +2 +digest:mail +cannot log in +1 +0 +\/mail.*users rotate mail/s
+  assert.match(await outcome('users add mail --dry-run'), named)
+  const present = fileWith('mail', 'present')
+  assert.match(
+    await outcome('users add mail --dry-run --password-file', present),
+    /No known client.*fewer than 12/s,
+  )
+  const { command, args } = quorateFromSource.commandLine([
+    'users',
+    'add',
+    'mail',
+    ...administrator,
+  ])
+  const answering = async (text: string) => {
+    const line = [command, ...args].map(shellWord).join(' ')
+    const terminal = await ChildProgram.start({
+      command: 'script',
+      args: ['-qfec', line, '/dev/null'],
+    })
+    await terminal.awaitOutput(/\[y\/N]/)
+    assert.match(terminal.output, named)
+    terminal.write(text)
+    return (await terminal.exited).code
+  }
+  assert.equal(await answering('\n'), 1)
+  assert.doesNotMatch(await outcome('users'), /mail/)
+  assert.equal(await answering('y\n'), 0)
+  await assert.rejects(login('mail:present'), { code: 'AuthFailed' })
+})
+
+it('saves a generated password privately, and never replaces or leaves a wrong file', async () => {
+  const [file, other] = [join(directory, 'saved'), join(directory, 'unused')]
+  assert.match(await outcome('users add web --save-password', file), /^0 Added the user web/)
+  assert.equal(statSync(file).mode & 0o777, 0o600)
+  assert.match(await outcome('users rotate web --save-password', file), /OUTPUT_EXISTS/)
+  assert.match(await outcome('users add web --save-password', other), /USER_EXISTS/)
+  assert.match(await outcome('users rotate web --dry-run --save-password', other), /^0 Dry run/)
+  assert.ok(!existsSync(other))
+  await login(`web:${readFileSync(file, 'utf8').trim()}`)
 })
 
 it('prints a generated password although the reply is lost', async () => {

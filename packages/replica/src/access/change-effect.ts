@@ -93,6 +93,7 @@ export class ChangeEffect {
   readonly #before: AccessPolicy
   readonly #after: AccessPolicy
   readonly #isEnforcement: boolean
+  readonly #isRevocation: boolean
   /** The grants that some client may lose. */
   readonly #endangered: readonly Grant[]
   readonly #grantedSubjects: ReadonlySet<string>
@@ -122,6 +123,7 @@ export class ChangeEffect {
           revocations: [...revocations, ...added.revocations],
         })
     this.#isEnforcement = patch.isEnforcement
+    this.#isRevocation = added.revocations.length > 0
     this.#endangered =
       added.mode === 'enforce' ? grants.filter((it) => isRemoved(it) || roles.has(it.subject)) : []
     this.#grantedSubjects = new Set(grants.map(({ subject }) => subject))
@@ -136,12 +138,10 @@ export class ChangeEffect {
       policy.endedLogins(identities, atMs, isSaslKept).length > 0
     const before = new Principal(this.#before, identities, wallMs)
     if (before.isSuper || ends(this.#before)) return undefined
-    if (ends(this.#after))
-      return new EffectTally(
-        before,
-        () => true,
-        ends(this.#after, wallMs, true) ? 'disconnected' : 'relogin',
-      )
+    if (ends(this.#after)) {
+      const isReplaced = !ends(this.#after, wallMs, true) && !this.#isRevocation
+      return new EffectTally(before, () => true, isReplaced ? 'relogin' : 'disconnected')
+    }
     const after = new Principal(this.#after, identities, wallMs)
     const isLost: IsLost = (right, path) =>
       !after.has(right, path, 0, path.length) &&

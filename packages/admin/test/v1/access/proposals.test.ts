@@ -8,7 +8,14 @@ import { proposeGrants } from '../../../src/v1/access/proposals.ts'
 /** Both are lists of `subject need path`. A proposal with a warning ends in `!`. */
 function proposed(refusals: string, grants: readonly Grant[] = []): string {
   const needs = refusals.split(', ').map((text) => {
-    const [subject, need, path] = text.split(' ') as [string, Refusal['need'], string]
+    const [subject, need, path] = text.split(' ') as [
+      string,
+      Refusal['need'] | 'owns' | 'watches' | 'awaits',
+      string,
+    ]
+    if (need === 'owns') return { subject, path, need: 'write', holds: 'ephemeral' } as const
+    if (need === 'watches' || need === 'awaits')
+      return { subject, path, need: 'read', holds: 'watch', isStandby: need === 'awaits' } as const
     return { subject, need, path }
   })
   return proposeGrants(needs, { ...noRules, grants })
@@ -27,6 +34,14 @@ const cases = [
   ['flags a grant above another subject', 'a read /x, b write /x/y', 'a read /x!, b write /x/y'],
   ['flags a write to a quota', 'a write /zookeeper/quota/x', 'a write /zookeeper/quota/x!'],
   ['flags a name that no user can have', 'digest:admin read /x', 'user:admin read /x!'],
+  ['gives the owner of a lock node its whole application', 'a owns /x/l/c-0000000001, a watches /x/l/d-0000000000', 'a write /x'],
+  ['stops below a parent that applications share', 'a owns /x/a/l/1, b owns /x/b/l/1, c watches /x/c', 'a write /x/a, b write /x/b, c read /x/c'],
+  ['treats hosts that contend as one application', 'ip:1 owns /x/l/0000000001, ip:1 write /x/s, ip:2 owns /x/l/0000000002', 'ip:1 write /x, ip:2 write /x'],
+  ['keeps the hosts of two applications apart', 'ip:1 owns /x/a/l, ip:2 awaits /x/a/l, ip:3 owns /x/b/l', 'ip:1 write /x/a, ip:2 write /x/a, ip:3 write /x/b'],
+  ['gives users only the lock that they share', 'a owns /x/l/0000000001, b owns /x/l/0000000002', 'a write /x/l, b write /x/l'],
+  ['lets an observer read, without narrowing the application', 'a owns /x/m/1, b watches /x/m', 'a write /x, b read /x/m'],
+  ['never proposes a numbered node', 'a watches /x/l/c-0000000001', 'a read /x/l'],
+  ['does not widen a lock to the root', 'a owns /lock', 'a write /lock'],
 ] as const
 for (const [name, refusals, expected] of cases)
   it(name, () => assert.equal(proposed(refusals), expected))
@@ -45,13 +60,19 @@ it("flags a grant on or within another subject's write grant", () => {
     )
 })
 
+it("proposes the grant of an application's first host for its second", () => {
+  const first = { subject: 'ip:1', path: '/x/a', allow: 'write' } as const
+  assert.equal(proposed('ip:2 owns /x/a/l/1', [first]), 'ip:2 write /x/a!')
+})
+
 it('allows every refusal, with distinct grants, and proposes the root only if it was used', () => {
   const subject = fc.constantFrom('a', 'b', 'c')
   const path = fc
     .array(fc.constantFrom('x', 'xy', 'zookeeper'), { maxLength: 4 })
     .map((names) => `/${names.join('/')}`)
   const need = fc.constantFrom('probe', 'parent', 'read', 'write')
-  const refusalLists = fc.array(fc.record({ subject, path, need }))
+  const holds = fc.constantFrom(undefined, undefined, 'watch', 'ephemeral')
+  const refusalLists = fc.array(fc.record({ subject, path, need, holds }))
   const grantLists = fc.array(fc.record({ subject, path, allow: fc.constant('read') }), {
     maxLength: 2,
   })
