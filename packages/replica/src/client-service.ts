@@ -500,7 +500,7 @@ export class ClientService
     if (journal === undefined) return undefined
     const options = this.#options
     const limits = { ...changeLimitDefaults, ...options.changeLimits }
-    const source = { tree: this.tree, journal, options, limits }
+    const source = { tree: this.tree, journal, options, limits, access: this.#stats.access }
     return new ChangeService({
       source,
       ports: this.#ports,

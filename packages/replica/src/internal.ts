@@ -87,5 +87,5 @@ export {
   type RefusalReport,
   subjectsByPreference,
 } from './access/refusals.ts'
-export { readAccessPolicy } from './access/stored-access.ts'
+export { accessPolicyOf, readAccessPolicy } from './access/stored-access.ts'
 export { LargeNodes } from './monitoring/large-nodes.ts'

@@ -3,6 +3,8 @@ export { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/intern
 export { describeStrayCharacters } from '@quorate/config/internal'
 export { Administrator, generatePassword } from './secrets/administrator.ts'
 export { passwordWarnings } from './secrets/password-warnings.ts'
+export { type LatestAccess, restoredAccessWarnings } from './backup/restored-access.ts'
+export { isLoopback, listRisks, type OpenRisk } from './diagnosis/open-risks.ts'
 export { type AdminListing, parseAdminListing } from './four-letter-words/admin-word.ts'
 export { ShadowReplica, type ShadowReplicaOptions } from './shadow-replica.ts'
 export { readTextFile } from '@quorate/config/internal-files'

@@ -15,6 +15,7 @@ import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
 import { Ensemble } from './ensemble/ensemble.ts'
 import { InspectedMember } from './ensemble/inspected-member.ts'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
+import { ownRisks } from './diagnosis/open-risks.ts'
 import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
@@ -195,7 +196,7 @@ export class Server implements RunningServer {
     this.#health = this.#newHealth(isDiskless)
     this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
     this.#backups = this.#newBackups()
-    this.#inspection = this.#newInspection(isDiskless)
+    this.#inspection = this.#newInspection(isDiskless, options)
     this.operations = this.#newOperations(newAgent)
     this.#keeperWords = new KeeperWords({ ...this.operations, config, log, driver: this.#driver })
   }
@@ -243,8 +244,9 @@ export class Server implements RunningServer {
     })
   }
 
-  #newInspection(isDiskless: boolean): ServerInspection {
+  #newInspection(isDiskless: boolean, { peerProof }: ServerOptions): ServerInspection {
     const ensemble = this.#ensemble
+    const areSessionPasswordsSecret = this.#security.sessionKeys?.passwords()?.areSecret === true
     return new ServerInspection({
       config: this.#config,
       meters: this.#meters,
@@ -261,6 +263,14 @@ export class Server implements RunningServer {
       digests: this.#digests,
       port: this.#clientPort,
       clientPortNumber: () => this.port,
+      openRisks: () =>
+        ownRisks({
+          config: this.#config,
+          ensemble: ensemble?.config,
+          address: this.address,
+          areSessionPasswordsSecret,
+          isPeerSecretRequired: peerProof?.isSecretRequired === true,
+        }),
     })
   }
 

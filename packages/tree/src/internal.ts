@@ -7,6 +7,7 @@ export {
   parsePeerAddress,
 } from './acl/ip-match.ts'
 export { ancestorRequestOf, mayNameAncestor } from './acl/ancestor-acl.ts'
+export { withoutDuplicates } from './acl/acl-check.ts'
 export { identityName, isAuthenticated, shownIdentities, userScheme } from './acl/identity.ts'
 export { isKeeperWrite, nextOperation } from './prepare/write-request.ts'
 export { keeperPath } from './prepare/reserved-paths.ts'

@@ -185,13 +185,19 @@ function restoreCommand(context: AdminContext): Command {
         'RESTORE_OFFLINE_ONLY',
         'This server cannot be restored while it runs. Stop all members, and use "quorate restore".',
       )
-    const zxid = await cooldown.run(() => restoreUpload(context, request.raw, stalledMsMax))
+    const { zxid, warnings } = await cooldown.run(() =>
+      restoreUpload(context, request.raw, stalledMsMax),
+    )
     context.log.write({
       level: 'warn',
       code: 'SNAPSHOT_RESTORED',
       message: `An administrator at ${address} has restored a snapshot. The server continues at zxid 0x${formatZxid(zxid)}.`,
+      ...(warnings.length > 0 && { fields: { access: warnings.slice(0, 50).join('; ') } }),
     })
-    return sendCommand(reply, 'restore', { last_zxid: zxid })
+    return sendCommand(reply, 'restore', {
+      last_zxid: zxid,
+      ...(warnings.length > 0 && { warnings }),
+    })
   }
 }
 

@@ -26,7 +26,7 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
-import { callInBackground } from '@quorate/server/internal'
+import { callInBackground, restoredAccessWarnings } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -35,12 +35,18 @@ import { refusal } from './snapshot-refusal.ts'
 const uploadName = 'snapshot.upload.tmp'
 const stagedName = 'snapshot.restored.tmp'
 
-/** @returns the zxid of the restored state @throws HttpError */
+interface Restored {
+  readonly zxid: Zxid
+  /** How the users and grants change. */
+  readonly warnings: readonly string[]
+}
+
+/** @throws HttpError */
 export async function restoreUpload(
   context: AdminContext,
   body: IncomingMessage,
   stalledMsMax: number,
-): Promise<Zxid> {
+): Promise<Restored> {
   const directory = versionDirectory(context.config.dataDir)
   const [upload, staged] = [`${directory}/${uploadName}`, `${directory}/${stagedName}`]
   const { disk } = context.requireOperations().snapshots
@@ -50,12 +56,12 @@ export async function restoreUpload(
     await receive(body, disk, upload, await uploadBytesMax(directory))
     body.socket.setTimeout(0)
     scratch = scratchStoreFor(context)
-    const zxid = await stage(context, disk, directory, scratch?.tree)
+    const { zxid, warnings } = await stage(context, disk, directory, scratch?.tree)
     // Recovery makes the new name durable before the server serves again.
     await context.server()!.restart!(() =>
       disk.rename(staged, `${directory}/${snapshotName(zxid)}`),
     )
-    return zxid
+    return { zxid, warnings }
   } catch (cause) {
     if (cause instanceof HttpError) throw cause
     const { message } = cause as Error
@@ -118,7 +124,7 @@ async function stage(
   disk: Disk,
   directory: string,
   scratch: ScratchTree | undefined,
-): Promise<Zxid> {
+): Promise<Restored> {
   const platform = nativePlatform
   const load = BackupState.load(
     {
@@ -142,5 +148,7 @@ async function stage(
     fileName: stagedName,
   })
   rethrow(await new Promise<Error | undefined>((resolve) => void new SnapshotJob(writer, resolve)))
-  return state.tree.lastZxid
+  const { rules, zxid } = context.requireOperations().diagnosis.replica.inspection.access.policy
+  const latest = zxid === 0 ? undefined : { rules, origin: 'the replaced state' }
+  return { zxid: state.tree.lastZxid, warnings: restoredAccessWarnings(state.tree, latest) }
 }

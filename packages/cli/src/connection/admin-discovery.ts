@@ -7,7 +7,7 @@ import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
 import { askWord } from '@quorate/server'
-import { type AdminListing, parseAdminListing } from '@quorate/server/internal'
+import { type AdminListing, isLoopback, parseAdminListing } from '@quorate/server/internal'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { ask } from './admin-request.ts'
 import type { LoadedTls } from './security-options.ts'
@@ -148,10 +148,6 @@ export async function adminAddressOf(
   const target = { host: isSameHost ? host : admin.address, port: admin.port }
   const url = urlOf(isSecure, target, admin.commandUrl)
   return isSameHost || isIP(host) !== 0 ? { url } : { url, servername: host }
-}
-
-function isLoopback(host: string): boolean {
-  return /^(?:127\.[\d.]+|::1|localhost)$/.test(host)
 }
 
 function urlOf(isSecure: boolean, address: HostPort, path: string): URL {

@@ -1,7 +1,7 @@
 /** The places that connection settings come from: options, environment variables and the properties of Apache's Java client. */
 import { readFileSync, statSync } from 'node:fs'
 import { decodeConfigText, parseJvmFlags, parseZooCfg } from '@quorate/server'
-import { describeStrayCharacters } from '@quorate/server/internal'
+import { describeStrayCharacters, passwordWarnings } from '@quorate/server/internal'
 import { invalidOptions, unusableFile } from './connection-error.ts'
 import type { ConnectionFlags } from './connection-flags.ts'
 import type { PasswordFile } from './security-options.ts'
@@ -92,7 +92,9 @@ function isRegularFile(path: string): boolean {
 
 /** The first line of the file. */
 export function readPassword(flag: string, file: string, warn: (text: string) => void): string {
-  const [password] = readText(flag, file).split(/[\r\n]/)
+  const text = readText(flag, file)
+  for (const warning of passwordWarnings(text, `${file} (--${flag})`, false)) warn(warning)
+  const [password] = text.split(/[\r\n]/)
   return checked(password!, `the first line of ${file} (--${flag})`, warn)
 }
 

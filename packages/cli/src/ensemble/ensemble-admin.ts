@@ -7,6 +7,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestId } from '@quorate/protocol'
 import { decodeConfigText } from '@quorate/server'
+import { passwordWarnings } from '@quorate/server/internal'
 import { EnsembleError } from './ensemble-error.ts'
 import type { EnsembleFolder } from './ensemble-folder.ts'
 import type { EnsemblePlan, MemberPlan } from './ensemble-plan.ts'
@@ -28,7 +29,11 @@ export class EnsembleAdmin {
   readonly superDigest: string
 
   /** @throws EnsembleError */
-  static async prepare(folder: EnsembleFolder, plan: EnsemblePlan): Promise<EnsembleAdmin> {
+  static async prepare(
+    folder: EnsembleFolder,
+    plan: EnsemblePlan,
+    warn: (text: string) => void,
+  ): Promise<EnsembleAdmin> {
     const ports = new PortChoice()
     const portById = new Map<number, number>()
     try {
@@ -42,18 +47,19 @@ export class EnsembleAdmin {
     } finally {
       await ports.release()
     }
-    return new EnsembleAdmin(folder, plan, portById)
+    return new EnsembleAdmin(folder, plan, portById, warn)
   }
 
   private constructor(
     folder: EnsembleFolder,
     plan: EnsemblePlan,
     portById: ReadonlyMap<number, number>,
+    warn: (text: string) => void,
   ) {
     this.#folder = folder
     this.#plan = plan
     this.#portById = portById
-    this.superDigest = digestId(`${administratorName}:${keepPassword(this.#passwordFile)}`)
+    this.superDigest = digestId(`${administratorName}:${keepPassword(this.#passwordFile, warn)}`)
   }
 
   get ports(): Iterable<number> {
@@ -119,9 +125,10 @@ function preferredPort({ id, clientPort }: MemberPlan): number {
 }
 
 /** Reads the password, or generates it if the file is missing or empty. */
-export function keepPassword(file: string): string {
+export function keepPassword(file: string, warn?: (text: string) => void): string {
   try {
     const kept = existsSync(file) ? decodeConfigText(readFileSync(file)).trim() : ''
+    for (const warning of passwordWarnings(kept, file, false)) warn?.(warning)
     // The commands that take a password file read only its first line.
     if (kept !== '') return kept.split(/[\r\n]/)[0]!.trim()
     const password = randomBytes(16).toString('hex')

@@ -44,7 +44,7 @@ async function runEnsemble(options: EnsembleOptions, asked: Promise<void>): Prom
       if (!plan.members.includes(member))
         say(`server ${member.id} was removed from the ensemble and will not be started`)
     folder.readmit(plan)
-    const admin = await EnsembleAdmin.prepare(folder, plan)
+    const admin = await EnsembleAdmin.prepare(folder, plan, say)
     const slots =
       options.autoscale &&
       (await ObserverSlots.prepare({ folder, plan, admin, range: options.autoscale }))

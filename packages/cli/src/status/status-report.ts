@@ -2,6 +2,7 @@
 import type { Autopilot } from '@quorate/admin/contract'
 import { printableJson, printableText } from '@quorate/log'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
+import { listRisks, type OpenRisk } from '@quorate/server/internal'
 import type { AssessedMember, Assessment } from './assessment.ts'
 import { autopilotLines } from './autopilot-lines.ts'
 import { backupLines, backupsOf } from './backup-lines.ts'
@@ -27,6 +28,7 @@ export function statusJson({
     notes,
     autopilot: autopilot ?? null,
     backups: backupsOf(members) ?? null,
+    openRisks: risksOf(members) ?? null,
   })
 }
 
@@ -36,10 +38,21 @@ export function statusLines(status: Status): readonly string[] {
     '',
     ...(status.autopilot === undefined ? [] : autopilotLines(status.autopilot)),
     ...backupLines(backupsOf(status.members)),
+    ...(risksOf(status.members) ?? []).map((it) => `Open risk: ${printableText(it.message)}`),
     ...toleranceLines(status),
     verdictOf(status),
     ...status.notes.map((note) => printableText(note)),
   ]
+}
+
+/** Undefined unless a member reports that it enforces grants. */
+function risksOf(members: readonly AssessedMember[]): readonly OpenRisk[] | undefined {
+  const reports = members.map(({ id, address, serving }) => ({
+    id,
+    address: address && formatHostPort(address),
+    risks: serving?.openRisks,
+  }))
+  return reports.some(({ risks }) => risks !== undefined) ? listRisks(reports) : undefined
 }
 
 /** Every field is present, and null if it is not known. */

@@ -28,7 +28,7 @@ export interface ProofPolicyOptions {
 }
 
 /** For links that check only the ensemble's identity. */
-const publicKey = 'none'
+export const publicKey = 'none'
 /** Beyond this, the oldest key is dropped. */
 const keysMax = 4
 

@@ -11,7 +11,7 @@ import { otherAddresses } from '../join/addresses.ts'
 import type { Answer } from '../join/caller.ts'
 import type { MemberServiceOptions, MemberServicePorts } from '../join/member-service.ts'
 import { ProofGate, type ProofGatePorts } from './proof-gate.ts'
-import type { ProofPolicy, StoredProof } from './proof-policy.ts'
+import { type ProofPolicy, publicKey, type StoredProof } from './proof-policy.ts'
 
 /** Neither method rejects. */
 export interface ProofStore {
@@ -56,6 +56,11 @@ export class ProofWatch {
 
   get isRequired(): boolean {
     return this.#policy.state.isRequired
+  }
+
+  /** False also if a peer only has to name the ensemble. */
+  get isSecretRequired(): boolean {
+    return this.isRequired && !this.#policy.state.keys.includes(publicKey)
   }
 
   /** Creates the gate of the server that runs now. A full disk replaces the server within one process. */

@@ -2,7 +2,7 @@
 import { BackupError, type BackupState, runSettling } from '@quorate/log'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { removeScratchStores, ScratchStore } from '@quorate/server'
-import { defaultBudgetBytes } from '@quorate/server/internal'
+import { defaultBudgetBytes, restoredAccessWarnings } from '@quorate/server/internal'
 import { replacedFolderName } from '../commit/replica-files.ts'
 import { toolDisk, withDiskProgress } from '../files/tool-disk.ts'
 import { CodedError, counted, type Messages, reasonOf, type Reporter } from '../reporting.ts'
@@ -13,6 +13,7 @@ import {
   type ServerSearch,
   withStoppedServers,
 } from '../servers/stopped-servers.ts'
+import { latestAccess } from './latest-access.ts'
 import { loadSource } from './load-source.ts'
 import {
   checkReplaceable,
@@ -120,6 +121,11 @@ async function begin(
       `${name}: ${dataDir}${hasData ? `; its old files go to version-2/${replacedFolderName(epoch)}` : ''}`,
     )
   }
+  const replaced = servers.filter(({ hasData }) => hasData).map(({ target }) => target)
+  const latest = await withDiskProgress(startProgress('Comparing the users and grants'), () =>
+    latestAccess(replaced, options),
+  )
+  for (const line of restoredAccessWarnings(tree, latest)) ports.warn(line)
   if (options.isDryRun)
     return say(
       `Dry run: nothing was changed. The restored state would have zxid 0x${formatZxid(tree.lastZxid)}.`,

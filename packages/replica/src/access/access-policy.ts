@@ -1,5 +1,5 @@
 /** One version of the access rules, indexed for logins and requests. It never changes. */
-import { secretTextsEqual, slash, spanEquals, utf8Encode } from '@quorate/protocol'
+import { type Acl, secretTextsEqual, slash, spanEquals, utf8Encode } from '@quorate/protocol'
 import { type Identity, isSuper } from '@quorate/tree'
 import {
   identityName,
@@ -8,6 +8,7 @@ import {
   parseIpNetwork,
   parsePeerAddress,
   userScheme,
+  withoutDuplicates,
 } from '@quorate/tree/internal'
 import {
   type AccessMode,
@@ -75,13 +76,32 @@ export class AccessPolicy {
     const passwords = this.passwordsOf(name, wallMs)
     if (passwords === undefined) return [presented]
     const password = passwords.find(({ digest }) => secretTextsEqual(id, digest))
-    return (
-      password && [
-        presented,
-        ...this.digestsOf(name).filter((it) => it.id !== id),
-        userIdentity(name, password),
-      ]
-    )
+    if (password === undefined) return undefined
+    const digests = this.digestsOf(name)
+    const at = digests.findIndex((it) => it.id === id)
+    // The order keeps a later password out of `auth` ACLs: see `creatorIdentities`.
+    return [...digests.slice(at), userIdentity(name, password), ...digests.slice(0, at)]
+  }
+
+  /**
+   * Compatibility: a client that has logged in with a user's old password sees that password's hash in place of the new one. Both match
+   * the same clients, so the ACL can be written back.
+   * @returns `acl` itself for any other client
+   */
+  shownAcl(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
+    if (!this.hasUsers || isSuper(identities)) return acl
+    let shown = acl
+    for (const name of namesIn(identities, userScheme)) {
+      const { passwords = [], digests = [] } = this.#usersByName.get(name) ?? {}
+      const [current, old] = [passwords[0], passwords[1]?.digest ?? digests.at(-1)]
+      if (current === undefined || old === undefined) continue
+      const login = userIdentity(name, current).id
+      if (identities.some(({ scheme, id }) => scheme === userScheme && id === login)) continue
+      const isNew = ({ id }: Acl): boolean => id.scheme === 'digest' && id.id === current.digest
+      const id = { scheme: 'digest', id: old }
+      shown = withoutDuplicates(shown.map((it) => (isNew(it) ? { ...it, id } : it)))
+    }
+    return shown
   }
 
   /** What a client gets now for the `digest` identities with this name that it presented before the name was a user's. */
@@ -96,7 +116,7 @@ export class AccessPolicy {
       .find((it) => it !== undefined)
   }
 
-  /** All `digest` identities that a user has had. */
+  /** All `digest` identities that a user has had, starting with the current one. */
   digestsOf(name: string): readonly Identity[] {
     const { passwords, digests } = this.#usersByName.get(name)!
     return [...passwords.map(({ digest }) => digest), ...digests].map((id) => ({

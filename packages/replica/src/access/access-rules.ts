@@ -103,6 +103,19 @@ export function parseAccess(text: string): AccessRules {
   }
 }
 
+/** Drops the SASL keys of the passwords that have ended. Their `digest` identities stay, because ACLs may name them. */
+export function withoutEndedKeys(rules: AccessRules, wallMs: number): AccessRules {
+  const users = rules.users.map((user): User => {
+    const [current, old] = user.passwords
+    if (current === undefined || old?.untilMs === undefined || old.untilMs > wallMs) return user
+    const digests = [...new Set([...user.digests, old.digest])]
+    if (digests.length <= accessCountsMax.digests) return { ...user, passwords: [current], digests }
+    // Only a rotation may forget a digest, because it warns. The format needs a key, and a member with a slow clock would accept a constant.
+    return { ...user, passwords: [current, { ...old, saslKey: current.saslKey }] }
+  })
+  return { ...rules, users }
+}
+
 const namePattern = /^\w[\w.@-]{0,63}$/
 const expectedName = 'at most 64 letters, digits, and the characters _ . @ -'
 /** Apache ZooKeeper lets the SASL user `super` match every `sasl` ACL. */

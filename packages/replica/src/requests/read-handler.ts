@@ -19,6 +19,7 @@ import {
 } from '@quorate/protocol'
 import { absent, isAgent, isAllowed, maskDigests, type Tree } from '@quorate/tree'
 import { isBelowSystemRoot, nodeTypeOf, shownIdentities } from '@quorate/tree/internal'
+import type { Logins } from '../access/logins.ts'
 import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
@@ -45,18 +46,20 @@ export class ReadHandler {
   readonly #stat = new Uint8Array(statLength)
   readonly #tree: Tree
   readonly #options: ReplicaOptions
+  readonly #logins: Logins
   readonly #budget: WatchBudget
   readonly #front: FrontEnd<ClientConnection>
 
   constructor(
     tree: Tree,
     options: ReplicaOptions,
-    host: WatchBudgetHost & KeeperApiParts['host'],
+    host: WatchBudgetHost & KeeperApiParts['host'] & { readonly logins: Logins },
     front: FrontEnd<ClientConnection>,
   ) {
     const budget = new WatchBudget(tree.watches, options, host)
     this.keeper = new KeeperApi({ options, tree, budget, host })
     this.#front = front
+    this.#logins = host.logins
     this.estimates = new ReadEstimates(tree)
     this.#budget = budget
     this.#tree = tree
@@ -259,8 +262,12 @@ export class ReadHandler {
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read | Perms.admin)
     if (err !== ErrorCode.Ok) return err
-    if (this.#isAllowed(connection, node, Perms.admin)) this.#tree.writeAcl(node, out)
-    else aclList.encode(out, maskDigests(this.#tree.acl(node)))
+    const acl = this.#tree.acl(node)
+    const shown = this.#isAllowed(connection, node, Perms.admin)
+      ? this.#logins.policy.shownAcl(acl, connection.identities)
+      : maskDigests(acl)
+    if (shown === acl) this.#tree.writeAcl(node, out)
+    else aclList.encode(out, shown)
     this.#writeStat(node, out)
     return ErrorCode.Ok
   }

@@ -55,7 +55,7 @@ export interface ConnectedSession {
 
 /** `nowMs` is the member's time on the clock that the rest of the answer uses. */
 interface MemberAnswers {
-  readonly srvr: { readonly text: string }
+  readonly srvr: { readonly text: string; readonly risks: readonly string[] | undefined }
   readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
@@ -158,7 +158,7 @@ export class MemberReports {
     const { type, since, after, limit, id, ...rest } = (question ?? {}) as Record<string, unknown>
     if ((rest['prefers'] ?? type) === 'refusals') return this.#refusals()
     if (type === 'access-review') return this.#accessReview(rest['subjectHash'])
-    if (type === 'srvr') return { text: srvrAnswer(inspection) }
+    if (type === 'srvr') return { text: srvrAnswer(inspection), risks: inspection.openRisks }
     if (type === 'can-enforce') return {}
     if (type === 'lagging') {
       this.#parts.lagReported()

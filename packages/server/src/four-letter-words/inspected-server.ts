@@ -136,6 +136,8 @@ export interface InspectedServer {
   readonly admitsClients: boolean
   /** Default: false. */
   readonly enforcesGrants?: boolean
+  /** The codes of the ways around the grants that this server leaves open. */
+  readonly openRisks?: readonly string[] | undefined
   readonly configuration: ConfigurationView
   /** Undefined for a server that runs standalone. */
   readonly ensemble: EnsembleView | undefined

@@ -38,6 +38,8 @@ export interface ServingMember {
   readonly memory?: 'low' | 'full' | undefined
   /** Only from a server with scheduled backups. It describes the whole ensemble. */
   readonly backups?: ProbedBackups
+  /** The codes of the ways around the grants that the member leaves open. Present only while it enforces grants. */
+  readonly openRisks?: readonly string[]
   /** The values of `mntr` by name, without `zk_`. Present if requested and if the whitelist allows the word. */
   readonly metrics?: ReadonlyMap<string, string>
 }
@@ -125,6 +127,7 @@ export function parseSrvr(text: string): MemberProbe {
   const degraded = field(/^Degraded groups: (\d{1,15})$/m)
   const tolerance = field(/^Failure tolerance: (-?\d{1,15})$/m)
   const memory = field(/^Memory: (low|full)$/m) as ServingMember['memory']
+  const risks = field(/^Open risks: ([\w,]{1,1000})$/m)
   const lagging = field(/^Lagging servers: (\d{1,16}(?:,\d{1,16}){0,1023})$/m)
   return {
     state: 'serving',
@@ -140,6 +143,7 @@ export function parseSrvr(text: string): MemberProbe {
     ...(tolerance !== undefined && { failureTolerance: Number(tolerance) }),
     ...(memory !== undefined && { memory }),
     ...(lagging !== undefined && { laggingIds: lagging.split(',').map(Number) }),
+    ...(risks !== undefined && { openRisks: risks === 'none' ? [] : risks.split(',') }),
     ...readiness,
     ...backupsIn(text),
   }

@@ -38,8 +38,14 @@ function statistics(server: InspectedServer): string {
     consensusLine(server) +
     healthLines(server) +
     damageLines(server) +
-    backupLine(server)
+    backupLine(server) +
+    riskLine(server)
   )
+}
+
+/** Compatibility: while grants are enforced, a line names the ways around them. */
+function riskLine({ enforcesGrants, openRisks }: InspectedServer): string {
+  return enforcesGrants === true && openRisks ? `Open risks: ${openRisks.join() || 'none'}\n` : ''
 }
 
 /** Compatibility: Raft and Paxos members add a last line to `srvr` and `stat`, because `srvr` is the only word that is always enabled. */

@@ -49,6 +49,7 @@ export interface InspectionSources {
   readonly config: ServerConfig
   readonly serverId: number
   readonly clientPortNumber: () => number
+  readonly openRisks?: () => readonly string[]
   readonly driver: ReplicaDriver
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -134,6 +135,10 @@ export class ServerInspection implements InspectedServer {
 
   get slowSyncCount(): number {
     return this.figures().slowSyncCount
+  }
+
+  get openRisks(): readonly string[] | undefined {
+    return this.#sources.openRisks?.()
   }
 
   get enforcesGrants(): boolean {

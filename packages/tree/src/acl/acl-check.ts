@@ -6,7 +6,7 @@
 import { type Acl, type Id, utf8Length } from '@quorate/protocol'
 import { AclIndex } from './acl-index.ts'
 import { isDistinguishedName } from './distinguished-name.ts'
-import { type Identity, isAuthenticated } from './identity.ts'
+import { creatorIdentities, type Identity } from './identity.ts'
 import { IdentityIndex } from './identity-index.ts'
 import { parseIpNetwork } from './ip-match.ts'
 
@@ -63,7 +63,7 @@ export function fixAcl(
   identities: readonly Identity[],
   schemes: ReadonlySet<string> = aclSchemes,
 ): readonly Acl[] | null {
-  const authenticated = identities.filter(isAuthenticated)
+  const authenticated = creatorIdentities(identities)
   const fixed: Acl[] = []
   for (const entry of withoutDuplicates(requested ?? [])) {
     if (isWorld(entry.id) || isValidId(entry.id, schemes)) fixed.push(entry)
@@ -80,7 +80,7 @@ export function expandedBytes(
 ): number {
   const entries = requested?.filter(({ id }) => id.scheme === 'auth') ?? []
   if (entries.length === 0) return 0
-  return entries.length * encodedBytes(identities.filter(isAuthenticated))
+  return entries.length * encodedBytes(creatorIdentities(identities))
 }
 
 /** The encoded bytes of one entry for each of `ids`. */
@@ -113,7 +113,7 @@ function isWorld(id: Id): boolean {
 }
 
 /** Keeps the first of equal entries. A request can hold as many entries as fit in a frame, so they are not compared pairwise. */
-function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {
+export function withoutDuplicates(acl: readonly Acl[]): readonly Acl[] {
   if (acl.length < 2) return acl
   const seen = new Set<string>()
   return acl.filter(({ perms, id }) => {

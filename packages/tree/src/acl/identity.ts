@@ -35,7 +35,7 @@ const plainIpv4 = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
 
 const authenticatedSchemes: ReadonlySet<string> = new Set(['digest', 'sasl', 'x509'])
 
-/** Whether the client proved this identity with a secret. The `auth` scheme in an ACL expands to these identities. */
+/** Whether the client proved this identity with a secret. */
 export function isAuthenticated(identity: Identity): boolean {
   return authenticatedSchemes.has(identity.scheme)
 }
@@ -63,4 +63,25 @@ export function ipIdentity(remoteAddress: string): Identity {
   if (plainIpv4.test(remoteAddress)) return { scheme: 'ip', id: remoteAddress }
   const address = parsePeerAddress(remoteAddress)
   return { scheme: 'ip', id: address === undefined ? remoteAddress : formatIpAddress(address) }
+}
+
+/**
+ * What `auth` in an ACL stands for. A user's `digest` identities that a connection gained after the `user` identity are those of later
+ * passwords. They match ACLs, but are not written into any, where the holder of the old password could read them.
+ * @param identities the newest first
+ */
+export function creatorIdentities(identities: readonly Identity[]): Identity[] {
+  if (!identities.some(({ scheme }) => scheme === userScheme))
+    return identities.filter(isAuthenticated)
+  const [users, presented] = [new Set<string>(), new Set<string>()]
+  const isOwn = (identity: Identity): boolean => {
+    const name = identityName(identity)
+    if (identity.scheme === userScheme) users.add(name)
+    if (identity.scheme !== 'digest') return isAuthenticated(identity)
+    // After a SASL login, the presented digest follows the `user` identity too.
+    if (users.has(name) && presented.has(name)) return false
+    presented.add(name)
+    return true
+  }
+  return identities.toReversed().filter(isOwn).toReversed()
 }

@@ -36,5 +36,11 @@ export function* answerSubtreeHistory(
   if (result === unsupported) return emptyReply(ErrorCode.Unimplemented)
   if (typeof result === 'number') return replyFrame(subtreePage, emptySubtreePage(result))
   const groups = [...result.groups, ...Array.from(owners, (id) => ({ id, leftAtMs: 0 }))]
-  return replyFrame(subtreePage, { ...decode(subtreePage, result.payload), groups })
+  const page = decode(subtreePage, result.payload)
+  const policy = shared.accessPolicy?.()
+  const records = page.records.map((it) => ({
+    ...it,
+    acl: policy?.shownAcl(it.acl, session.identities) ?? it.acl,
+  }))
+  return replyFrame(subtreePage, { ...page, records, groups })
 }

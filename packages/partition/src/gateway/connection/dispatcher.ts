@@ -10,6 +10,7 @@ import {
   assertInvariant,
   changesRequest,
   ErrorCode,
+  getAclResponse,
   OpCode,
   readInt32,
   writeLong,
@@ -28,6 +29,8 @@ import {
   eventTypeOf,
   isLaneError,
   isLastReply,
+  replyBody,
+  replyFrame,
   zxidAt,
 } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
@@ -153,7 +156,9 @@ export class Dispatcher {
     if (err === ErrorCode.Ok && (request.kind === 'write' || request.kind === 'sync'))
       lane.synced(request.sentAt)
     if (request.watch !== undefined) lane.watches.recordReply(request.operation, request.watch, err)
-    this.#reply(request, bytes, start, end)
+    if (request.operation === OpCode.getACL && err === ErrorCode.Ok)
+      this.#replyWithAcl(request, bytes, start, end)
+    else this.#reply(request, bytes, start, end)
     if (request.type === OpCode.closeSession) this.#session.close('asked')
     // The lane's end may be reported later, and no request must reach another group before that.
     else if (err !== ErrorCode.Ok && isLastReply(err, bytes, start)) this.#session.close()
@@ -264,6 +269,17 @@ export class Dispatcher {
       this.#requests.inFlightCount === 0,
       'the gateway answers a request itself only while none is in flight',
     )
+    this.#reply(request, reply, 0, reply.length)
+  }
+
+  /** A data group does not have the users, so it cannot hide the hash of a later password. */
+  #replyWithAcl(request: Request, bytes: Uint8Array, start: number, end: number): void {
+    const policy = this.#session.shared.accessPolicy?.()
+    if (policy?.hasUsers !== true) return this.#reply(request, bytes, start, end)
+    const body = replyBody(getAclResponse, bytes.subarray(start, end))
+    const acl = body.acl && policy.shownAcl(body.acl, this.#session.identities)
+    if (acl === body.acl) return this.#reply(request, bytes, start, end)
+    const reply = replyFrame(getAclResponse, { ...body, acl })
     this.#reply(request, reply, 0, reply.length)
   }
 

@@ -1,6 +1,7 @@
 /** What pages of changes are built from, and for whom. */
 import type { Platform, Zxid } from '@quorate/protocol'
 import type { Identity, Tree } from '@quorate/tree'
+import type { AccessPolicy } from '../../access/access-policy.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 
 /** Only tests change these. Each works down to 1. */
@@ -33,6 +34,7 @@ export interface ChangeSource {
   readonly tree: Tree
   readonly journal: ChangeJournal
   readonly limits: ChangeLimits
+  readonly access?: { readonly policy: AccessPolicy }
   readonly options: {
     readonly platform: Platform
     readonly skipAcl: boolean

@@ -60,6 +60,10 @@ export class ReaderAccess {
     return latest === undefined || this.allows(latest, perms)
   }
 
+  shown(acl: readonly Acl[]): readonly Acl[] {
+    return this.#source.access?.policy.shownAcl(acl, this.#identities) ?? acl
+  }
+
   mayRead(node: number): boolean {
     const { tree } = this.#source
     return this.allows(tree.acl(node), Perms.read) && !isAccessNode(tree, node)

@@ -127,7 +127,13 @@ export class SubtreeHistory {
     }
     const value = this.#valueOf(change)
     const flags = value === undefined ? ChangeFlag.valueMissing : 0
-    this.#records.push({ ...head, flags, value: value ?? null, stat: after, acl })
+    this.#records.push({
+      ...head,
+      flags,
+      value: value ?? null,
+      stat: after,
+      acl: access.shown(acl),
+    })
     this.costBytes += acl.reduce((sum, { id }) => sum + 20 + id.id.length, value?.length ?? 0)
   }
 

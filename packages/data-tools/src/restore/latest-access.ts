@@ -1,0 +1,122 @@
+/**
+ * Finds the latest users and grants: in the data that a restore replaces, or in the part of its source that it leaves out. No tree is
+ * built. Damaged files are skipped, because they are a common reason to restore.
+ */
+import { basename, resolve } from 'node:path'
+import {
+  listLogs,
+  listSnapshots,
+  loadAtOnce,
+  type SnapshotFile,
+  versionDirectory,
+} from '@quorate/log'
+import { findBackups, historyPattern } from '@quorate/log/internal'
+import { decode, formatZxid, OpCode, txn, type TxnBody, type Zxid } from '@quorate/protocol'
+import { accessPath, accessPolicyOf } from '@quorate/replica/internal'
+import type { Directories, LatestAccess } from '@quorate/server/internal'
+import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
+import { dataDirectoryOf } from '../files/data-directory.ts'
+import { toolDisk } from '../files/tool-disk.ts'
+import { logAfter } from '../history/history-survey.ts'
+import { MembershipTrace } from '../history/membership-trace.ts'
+import type { RestoreRequest } from './restoration.ts'
+
+/** Undefined if none of the files has readable rules. */
+export function latestAccess(
+  replaced: readonly Directories[],
+  { backup, logs, toZxid, toTimeMs }: RestoreRequest,
+): LatestAccess | undefined {
+  const traces = replaced.map(traceOfServer)
+  const stopsEarly = (toZxid ?? toTimeMs) !== undefined
+  // The folder or snapshot of one scheduled backup has the later ones beside it.
+  const history = [resolve(backup, '..'), resolve(backup, '../..')].find((it) =>
+    historyPattern.test(basename(it)),
+  )
+  const [newest] = (
+    ifReadable(() => findBackups(toolDisk, history ?? resolve(backup)).backups) ?? []
+  ).toSorted((a, b) => b.manifest.ends[0]! - a.manifest.ends[0]!)
+  if (newest !== undefined && (stopsEarly || history !== undefined)) {
+    const { path, manifest } = newest
+    traces.push(new AccessTrace(path).load(path).replay(versionDirectory(path), manifest.starts[0]))
+  } else if (stopsEarly && logs.length === 0)
+    ifReadable(() => traces.push(traceOfServer(dataDirectoryOf(backup, 'read'))))
+  for (const path of stopsEarly ? logs : [])
+    traces.push(new AccessTrace(path).replay(versionDirectory(path)).replay(path))
+  for (const { value, zxid, place } of traces.toSorted((a, b) => b.zxid - a.zxid)) {
+    const { policy, error } = accessPolicyOf(value ?? null, zxid)
+    if (value !== undefined && error === undefined)
+      return { rules: policy.rules, origin: `${place} at zxid 0x${formatZxid(zxid)}` }
+  }
+  return undefined
+}
+
+function traceOfServer({ dataDir, dataLogDir }: Directories): AccessTrace {
+  return new AccessTrace(dataDir)
+    .load(versionDirectory(dataDir))
+    .replay(versionDirectory(dataLogDir))
+}
+
+class AccessTrace extends MembershipTrace {
+  readonly place: string
+  /** Undefined if the node has not been seen, and null if it has been deleted. */
+  value: Uint8Array | null | undefined
+  /** How far the history has been read. */
+  zxid: Zxid = 0
+
+  constructor(place: string) {
+    super()
+    this.place = place
+  }
+
+  /** Reads the newest intact snapshot. */
+  load(directory: string): this {
+    const read = (snapshot: SnapshotFile): unknown =>
+      ifReadable(() =>
+        loadAtOnce(readSnapshotOrCheckpoint({ ...backupPorts, snapshot, loader: this })),
+      )
+    this.zxid = ifReadable(() => listSnapshots(toolDisk, directory))?.find(read)?.zxid ?? 0
+    return this
+  }
+
+  /** After damage or a gap, it continues with the next file. */
+  replay(directory: string, after: Zxid = this.zxid): this {
+    this.zxid = after
+    ifReadable(() => this.#replayAfter(directory, after))
+    for (const { zxid } of ifReadable(() => listLogs(toolDisk, directory)) ?? [])
+      if (zxid > this.zxid) ifReadable(() => this.#replayAfter(directory, zxid - 1))
+    return this
+  }
+
+  protected override addSystemNode(name: string, text: string): void {
+    if (`/zookeeper/${name}` === accessPath) this.value = Buffer.from(text)
+  }
+
+  #replayAfter(directory: string, after: Zxid): void {
+    const log = logAfter(toolDisk, directory, after)
+    try {
+      while (log.next()) {
+        const { buffer, byteOffset } = log.bytes
+        const bytes = Buffer.from(buffer, byteOffset + log.start, log.end - log.start)
+        if (bytes.includes(accessPath)) this.#apply(decode(txn, new Uint8Array(bytes)).body)
+        this.zxid = log.zxid
+      }
+    } finally {
+      log.close()
+    }
+  }
+
+  /** The admin server never writes the rules in a multi. */
+  #apply(body: TxnBody): void {
+    if (!('path' in body) || body.path !== accessPath) return
+    if ('data' in body) this.value = body.data
+    else if (body.type === OpCode.delete) this.value = null
+  }
+}
+
+function ifReadable<Result>(read: () => Result): Result | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,98 @@
+/** What a restore does to the users and grants, and the commands that undo it. No line contains a verifier. */
+import {
+  type AccessRules,
+  type Grant,
+  readAccessPolicy,
+  type User,
+} from '@quorate/replica/internal'
+import type { Tree } from '@quorate/tree'
+
+export interface LatestAccess {
+  readonly rules: AccessRules
+  /** Where the rules were found. */
+  readonly origin: string
+}
+
+/** The effect, and the arguments of the command that undoes it. */
+type Difference = readonly [effect: string, ...command: string[]]
+
+/** @param latest undefined if no other rules are known */
+export function restoredAccessWarnings(tree: Tree, latest: LatestAccess | undefined): string[] {
+  const { policy, error } = readAccessPolicy(tree)
+  if (error !== undefined) return [`The restored rules admit only superusers. ${error.message}`]
+  if (latest === undefined) return policy.zxid === 0 ? [] : [summaryOf(policy.rules)]
+  const lines = Array.from(differences(latest.rules, policy.rules), ([effect, ...words]) =>
+    printable(`The restore ${effect}: quorate ${words.map(quoted).join(' ')}`),
+  )
+  const heading = `The restored users and grants differ from those of ${latest.origin}. To undo that, run these commands in order, before clients can reach the restored servers.`
+  return lines.length === 0 ? [] : [heading, ...lines]
+}
+
+function summaryOf({ mode, users, grants, revocations }: AccessRules): string {
+  const names = users.map(({ name }) => name).join(', ') || 'none'
+  return `The restore sets the mode of grants to ${mode} (grants: ${grants.length}; revocations: ${revocations.length}; users: ${names}). No later rules are known. Check "quorate users" and "quorate grants", and repeat any later change.`
+}
+
+/** `users add` lifts a revocation and `users remove` adds one, so the users come first. The mode needs the grants, and comes last. */
+function* differences(latest: AccessRules, restored: AccessRules): Generator<Difference> {
+  const revoked = new Set(restored.revocations)
+  const removed = new Set<string>()
+  for (const { name } of without(restored.users, latest.users, (it) => it.name)) {
+    yield [`brings back the removed user ${name}`, 'users', 'remove', name]
+    for (const subjects of [revoked, removed]) subjects.add(`user:${name}`)
+  }
+  const restoredByName = new Map(restored.users.map((it) => [it.name, it]))
+  for (const user of latest.users) {
+    yield* userDifferences(user, restoredByName.get(user.name))
+    if (!restoredByName.has(user.name)) revoked.delete(`user:${user.name}`)
+  }
+  for (const it of without(latest.revocations, [...revoked], String))
+    yield [`lifts the revocation of ${it}`, 'users', 'revoke', it]
+  for (const it of without([...revoked], [...latest.revocations, ...removed], String))
+    yield [`revokes ${it} again`, 'users', 'restore', it]
+  for (const { subject, path } of without(restored.grants, latest.grants, keyOf))
+    if (!removed.has(subject))
+      yield ['brings back a removed grant', 'grants', 'remove', subject, path]
+  const allowByKey = new Map(restored.grants.map((it) => [keyOf(it), it.allow]))
+  for (const it of latest.grants) {
+    const allow = allowByKey.get(keyOf(it))
+    const effect = allow === undefined ? 'drops a grant' : `changes a grant to ${allow}`
+    if (allow !== it.allow)
+      yield [effect, 'grants', 'add', it.subject, it.path, '--allow', it.allow]
+  }
+  if (restored.mode !== latest.mode)
+    yield [effectByMode[restored.mode], 'grants', 'mode', latest.mode]
+}
+
+const effectByMode = {
+  off: 'turns grants off',
+  report: 'sets grants to report, which refuses nothing',
+  enforce: 'enforces grants',
+} as const
+
+function* userDifferences(latest: User, restored: User | undefined): Generator<Difference> {
+  const { name, roles } = latest
+  const login = [name, '--password-file', `${name}.password`]
+  if (restored === undefined) yield [`drops the user ${name}`, 'users', 'add', ...login]
+  else if (without(validDigests(restored), validDigests(latest), String).length > 0)
+    yield [`brings back an ended password of ${name}`, 'users', 'rotate', ...login]
+  else if (restored.passwords[0]?.digest !== latest.passwords[0]?.digest)
+    yield [`undoes a rotation of ${name}`, 'users', 'rotate', ...login, '--keep-old', '1h']
+  if (roles.toSorted().join() !== (restored?.roles ?? []).toSorted().join())
+    yield [`changes the roles of ${name}`, 'users', 'roles', name, ...roles]
+}
+
+function validDigests({ passwords }: User): string[] {
+  return passwords.filter(({ untilMs = Infinity }) => untilMs > Date.now()).map((it) => it.digest)
+}
+
+function without<T>(all: readonly T[], others: readonly T[], key: (entry: T) => string): T[] {
+  const keys = new Set(others.map((it) => key(it)))
+  return all.filter((it) => !keys.has(key(it)))
+}
+
+const keyOf = ({ subject, path }: Grant): string => `${path}\0${subject}`
+const quoted = (word: string): string =>
+  /[^\w,./:=@-]/.test(word) ? `'${word.replaceAll("'", `'"'"'`)}'` : word
+/** Backslashes stay, because a distinguished name must survive being pasted. */
+const printable = (line: string): string => line.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?')
