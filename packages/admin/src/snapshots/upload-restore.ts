@@ -149,6 +149,6 @@ async function stage(
   })
   rethrow(await new Promise<Error | undefined>((resolve) => void new SnapshotJob(writer, resolve)))
   const { rules, zxid } = context.requireOperations().diagnosis.replica.inspection.access.policy
-  const latest = zxid === 0 ? undefined : { rules, origin: 'the replaced state' }
+  const latest = zxid === 0 ? undefined : { rules, zxid, origin: 'the replaced state' }
   return { zxid: state.tree.lastZxid, warnings: restoredAccessWarnings(state.tree, latest) }
 }

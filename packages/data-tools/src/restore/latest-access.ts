@@ -11,7 +11,7 @@ import {
   versionDirectory,
 } from '@quorate/log'
 import { findBackups, historyPattern } from '@quorate/log/internal'
-import { decode, formatZxid, OpCode, txn, type TxnBody, type Zxid } from '@quorate/protocol'
+import { decode, OpCode, txn, type TxnBody, type Zxid } from '@quorate/protocol'
 import { accessPath, accessPolicyOf } from '@quorate/replica/internal'
 import type { Directories, LatestAccess } from '@quorate/server/internal'
 import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
@@ -45,7 +45,7 @@ export function latestAccess(
   for (const { value, zxid, place } of traces.toSorted((a, b) => b.zxid - a.zxid)) {
     const { policy, error } = accessPolicyOf(value ?? null, zxid)
     if (value !== undefined && error === undefined)
-      return { rules: policy.rules, origin: `${place} at zxid 0x${formatZxid(zxid)}` }
+      return { rules: policy.rules, origin: place, zxid }
   }
   return undefined
 }

@@ -1,4 +1,5 @@
 /** What a restore does to the users and grants, and the commands that undo it. No line contains a verifier. */
+import { formatZxid } from '@quorate/protocol'
 import {
   type AccessRules,
   type Grant,
@@ -11,6 +12,8 @@ export interface LatestAccess {
   readonly rules: AccessRules
   /** Where the rules were found. */
   readonly origin: string
+  /** A transaction after which they applied. */
+  readonly zxid: number
 }
 
 /** The effect, and the arguments of the command that undoes it. */
@@ -24,7 +27,8 @@ export function restoredAccessWarnings(tree: Tree, latest: LatestAccess | undefi
   const lines = Array.from(differences(latest.rules, policy.rules), ([effect, ...words]) =>
     printable(`The restore ${effect}: quorate ${words.map(quoted).join(' ')}`),
   )
-  const heading = `The restored users and grants differ from those of ${latest.origin}. To undo that, run these commands in order, before clients can reach the restored servers.`
+  const doubt = latest.zxid < policy.zxid ? ', which are older or of another ensemble' : ''
+  const heading = `The restored users and grants differ from those of ${latest.origin} at zxid 0x${formatZxid(latest.zxid)}${doubt}. To keep those, run these commands in order, before clients can reach the restored servers.`
   return lines.length === 0 ? [] : [heading, ...lines]
 }
 

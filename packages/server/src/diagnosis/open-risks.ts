@@ -51,7 +51,7 @@ export function ownRisks({ ensemble, ...state }: RunningState): string[] {
   const admitsClientCertificates =
     peerTls?.tls.verifiesClientHostname === false &&
     clientTls?.tls.trustStore !== undefined &&
-    clientTls.tls.trustStore.path === peerTls.tls.trustStore?.path
+    clientTls.tls.trustStore.location === peerTls.tls.trustStore?.location
   const arePeersChecked =
     (peerTls?.acceptsPlaintext === false && peerTls.tls.clientAuth === 'need') ||
     sasl?.isRequiredOfPeers === true ||
