@@ -218,8 +218,8 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       'changes the roles of new: quorate users roles new r',
       'lifts the revocation of x509:CN=a: quorate users revoke x509:CN=a',
       'revokes sasl:back again: quorate users restore sasl:back',
-      'brings back a removed grant: quorate grants remove kept /old',
-      'drops a grant: quorate grants add new /n --allow write',
+      'brings back a removed grant: quorate grants remove user:kept /old',
+      'drops a grant: quorate grants add user:new /n --allow write',
       'turns grants off: quorate grants mode enforce',
     ]
     const effects = (notices: readonly string[]) =>
