@@ -103,14 +103,6 @@ it('the admin server has the list in any mode, and a standalone server has no pe
   )
 })
 
-it('warns about a password file with several lines', async (t) => {
-  const { command } = await start(t, '')
-  const { notices } = await command(
-    `users add a --password-file ${fileWith('# Ansible managed\nhush\n')}`,
-  )
-  assert.equal(notices.filter((it) => it.includes('several lines')).length, 1)
-})
-
 const entry = (scheme: string, id: string) => ({ perms: Perms.all, id: { scheme, id } })
 const [first, second] = ['a:first', 'a:second'].map((it) => entry('digest', digestId(it)))
 

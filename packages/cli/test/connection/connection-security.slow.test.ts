@@ -201,6 +201,7 @@ it('warns about stray characters in a password, and uses it as it is written', a
   assert.deepEqual(
     warnings.map((text) => text.replace(path, 'FILE').split(',')[0]),
     [
+      'FILE (--sasl-password-file) has several lines',
       'The password in the first line of FILE (--sasl-password-file) ends with a space',
       'The password in QUORATE_SASL_PASSWORD ends with an extra line break',
       'The password in the first line of FILE (--digest-password-file) contains a no-break space',
