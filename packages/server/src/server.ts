@@ -15,7 +15,6 @@ import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
 import { Ensemble } from './ensemble/ensemble.ts'
 import { InspectedMember } from './ensemble/inspected-member.ts'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
-import { ownRisks } from './diagnosis/open-risks.ts'
 import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
@@ -245,8 +244,7 @@ export class Server implements RunningServer {
   }
 
   #newInspection(isDiskless: boolean, { peerProof }: ServerOptions): ServerInspection {
-    const ensemble = this.#ensemble
-    const areSessionPasswordsSecret = this.#security.sessionKeys?.passwords()?.areSecret === true
+    const [ensemble, passwords] = [this.#ensemble, this.#security.sessionKeys?.passwords()]
     return new ServerInspection({
       config: this.#config,
       meters: this.#meters,
@@ -263,14 +261,7 @@ export class Server implements RunningServer {
       digests: this.#digests,
       port: this.#clientPort,
       clientPortNumber: () => this.port,
-      openRisks: () =>
-        ownRisks({
-          config: this.#config,
-          ensemble: ensemble?.config,
-          address: this.address,
-          areSessionPasswordsSecret,
-          isPeerSecretRequired: peerProof?.isSecretRequired === true,
-        }),
+      exposure: { server: this, ensemble: ensemble?.config, passwords, peerProof },
     })
   }
 
@@ -303,7 +294,6 @@ export class Server implements RunningServer {
       members: new MemberReports({
         ...records,
         questions: ensemble?.questions,
-        areSessionPasswordsSecret: this.#security.sessionKeys?.passwords()?.areSecret === true,
         lagReported: () => this.#progress.lagReported(),
         driver,
       }),

@@ -83,7 +83,6 @@ export interface MemberReportsParts {
   readonly loadHistory: LoadHistory
   /** Another member has called {@link MemberReports.reportLag} for this one. */
   readonly lagReported: () => void
-  readonly areSessionPasswordsSecret: boolean
   readonly partitions: SurveyedPartitions | undefined
 }
 
@@ -263,7 +262,9 @@ export class MemberReports {
   }
 
   #accessReview(subjectHash: unknown): MemberAnswers['access-review'] {
-    const { driver, areSessionPasswordsSecret } = this.#parts
+    const { driver, inspection } = this.#parts
+    const areSessionPasswordsSecret =
+      inspection.openRisks?.includes('SESSION_PASSWORDS_GUESSABLE') === false
     const { access } = driver.replica.inspection
     const sessionIds = sessionsOfSubject(access, subjectHash)
     return { reviewedZxid: access.reviewedZxid, areSessionPasswordsSecret, sessionIds }

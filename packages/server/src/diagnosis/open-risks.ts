@@ -11,13 +11,12 @@ export interface OpenRisk {
   readonly serverIds: number[]
 }
 
-interface RunningState {
-  readonly config: Pick<ServerConfig, 'clientTls' | 'admin'>
+export interface Exposure {
   readonly ensemble: ServerConfig['ensemble']
   /** The address that the first client port is bound to. */
-  readonly address: string
-  readonly areSessionPasswordsSecret: boolean
-  readonly isPeerSecretRequired: boolean
+  readonly server: { readonly address: string }
+  readonly passwords: { readonly areSecret: boolean } | undefined
+  readonly peerProof?: { readonly isSecretRequired: boolean } | undefined
 }
 
 interface MemberRisks {
@@ -45,8 +44,8 @@ const textByCode = {
     'the risks are not known. Check that each member is running and reachable, and has the same release of Quorate.',
 } as const
 
-export function ownRisks({ ensemble, ...state }: RunningState): string[] {
-  const { clientTls, admin } = state.config
+export function ownRisks({ clientTls, admin }: ServerConfig, exposure: Exposure): string[] {
+  const { ensemble, server, passwords, peerProof } = exposure
   const { peerTls, sasl } = ensemble ?? {}
   const admitsClientCertificates =
     peerTls?.tls.verifiesClientHostname === false &&
@@ -55,15 +54,15 @@ export function ownRisks({ ensemble, ...state }: RunningState): string[] {
   const arePeersChecked =
     (peerTls?.acceptsPlaintext === false && peerTls.tls.clientAuth === 'need') ||
     sasl?.isRequiredOfPeers === true ||
-    state.isPeerSecretRequired
+    peerProof?.isSecretRequired === true
   // Beside a TLS port, a plaintext one on loopback serves local probes.
   const isOnlyTlsExposed =
     clientTls?.clientPortMode === 'tls' ||
-    (clientTls?.securePort !== undefined && isLoopback(state.address))
+    (clientTls?.securePort !== undefined && isLoopback(server.address))
   const isOpenByCode: Partial<Record<keyof typeof textByCode, boolean>> = {
     PEERS_UNAUTHENTICATED: ensemble !== undefined && !arePeersChecked,
     CLIENTS_TRUSTED_AS_PEERS: admitsClientCertificates && sasl?.isRequiredOfPeers !== true,
-    SESSION_PASSWORDS_GUESSABLE: !state.areSessionPasswordsSecret,
+    SESSION_PASSWORDS_GUESSABLE: passwords?.areSecret !== true,
     LOGINS_PLAINTEXT: !isOnlyTlsExposed,
     ADMIN_LOGINS_PLAINTEXT:
       admin?.boundPort !== undefined &&

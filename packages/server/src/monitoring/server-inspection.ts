@@ -11,6 +11,7 @@ import type {
   SessionsView,
   WatchesView,
 } from '@quorate/replica'
+import { type Exposure, ownRisks } from '../diagnosis/open-risks.ts'
 import type { BackupStatus } from '../backup/backup-status.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
@@ -49,7 +50,7 @@ export interface InspectionSources {
   readonly config: ServerConfig
   readonly serverId: number
   readonly clientPortNumber: () => number
-  readonly openRisks?: () => readonly string[]
+  readonly exposure?: Exposure
   readonly driver: ReplicaDriver
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -138,7 +139,8 @@ export class ServerInspection implements InspectedServer {
   }
 
   get openRisks(): readonly string[] | undefined {
-    return this.#sources.openRisks?.()
+    const { config, exposure } = this.#sources
+    return exposure && ownRisks(config, exposure)
   }
 
   get enforcesGrants(): boolean {

@@ -26,13 +26,14 @@ for (const [settings, expected] of [
       file: { path: '/zoo.cfg', text: `${secured} ${settings}`.replaceAll(' ', '\n') },
       readFile: (path) => (path.endsWith('myid') ? '1' : undefined),
     })
-    const risks = ownRisks({
-      config: { ...config, admin: { ...config.admin!, boundPort: 8080 } },
-      ensemble: config.ensemble,
-      address: config.clientAddress ?? '::',
-      areSessionPasswordsSecret: true,
-      isPeerSecretRequired: false,
-    })
+    const risks = ownRisks(
+      { ...config, admin: { ...config.admin!, boundPort: 8080 } },
+      {
+        ensemble: config.ensemble,
+        server: { address: config.clientAddress ?? '::' },
+        passwords: { areSecret: true },
+      },
+    )
     assert.equal(risks.join(), expected)
   })
 
