@@ -101,6 +101,7 @@ async function grants({ ui }: Shared): Promise<void> {
   await button(row(page, 'Proposed grants', '/<b>orders'), 'Add the user').click()
   await submit(page, { Password: 'the first password' })
   await button(page, 'Add the grant').waitFor()
+  await page.getByText(/Open risk.*compute session passwords/).waitFor()
   await screenshot(page, 'access')
   await assertAccessible(page)
   await assertFitsNarrowWindow(page, 'access')

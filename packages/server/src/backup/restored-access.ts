@@ -1,4 +1,5 @@
 /** What a restore does to the users and grants, and the commands that undo it. No line contains a verifier. */
+import { shellWord } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
 import {
   type AccessRules,
@@ -24,8 +25,9 @@ export function restoredAccessWarnings(tree: Tree, latest: LatestAccess | undefi
   const { policy, error } = readAccessPolicy(tree)
   if (error !== undefined) return [`The restored rules admit only superusers. ${error.message}`]
   if (latest === undefined) return policy.zxid === 0 ? [] : [summaryOf(policy.rules)]
-  const lines = Array.from(differences(latest.rules, policy.rules), ([effect, ...words]) =>
-    printable(`The restore ${effect}: quorate ${words.map(quoted).join(' ')}`),
+  const lines = Array.from(
+    differences(latest.rules, policy.rules),
+    ([effect, ...words]) => `The restore ${effect}: quorate ${words.map(shellWord).join(' ')}`,
   )
   const doubt = latest.zxid < policy.zxid ? ', which are older or of another ensemble' : ''
   const heading = `The restored users and grants differ from those of ${latest.origin} at zxid 0x${formatZxid(latest.zxid)}${doubt}. To keep those, run these commands in order, before clients can reach the restored servers.`
@@ -96,7 +98,3 @@ function without<T>(all: readonly T[], others: readonly T[], key: (entry: T) => 
 }
 
 const keyOf = ({ subject, path }: Grant): string => `${path}\0${subject}`
-const quoted = (word: string): string =>
-  /[^\w,./:=@-]/.test(word) ? `'${word.replaceAll("'", `'"'"'`)}'` : word
-/** Backslashes stay, because a distinguished name must survive being pasted. */
-const printable = (line: string): string => line.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?')

@@ -63,6 +63,7 @@ interface MemberAnswers {
   readonly refusals: RefusalReport
   readonly 'access-review': {
     readonly reviewedZxid: number
+    /** An admin server of 0.6.0 requires it. */
     readonly areSessionPasswordsSecret: boolean
     /** Those that a revocation of the subject has disconnected. */
     readonly sessionIds: readonly string[]

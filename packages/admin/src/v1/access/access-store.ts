@@ -13,6 +13,7 @@ import {
   parseAccess,
   patchOf,
   type Refusal,
+  withoutEndedKeys,
 } from '@quorate/replica/internal'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
@@ -120,9 +121,6 @@ export class AccessStore {
     const result = resultOf({ ...edit, message }, [
       warning,
       ...review.warnings,
-      edit.mode === 'enforce' &&
-        review.areSessionPasswordsComputable &&
-        "Any client can compute session passwords, and so end another application's sessions. See docs/security/sessions.md.",
       leftCount > 0 &&
         `${leftCount} of the sessions have not ended. Run "quorate status", and then "quorate users revoke" with --end-sessions.`,
       ending !== undefined &&
@@ -159,7 +157,9 @@ export class AccessStore {
     let edit: Edit | undefined
     try {
       await this.#users.useAsSuperuser(request, (zk) =>
-        changeSetting(zk, this.#setting, (rules) => ({ ...rules, ...(edit = editOf(rules)) })),
+        changeSetting(zk, this.#setting, (rules) =>
+          withoutEndedKeys({ ...rules, ...(edit = editOf(rules)) }, Date.now()),
+        ),
       )
     } catch (error) {
       if (!(error instanceof HttpError && error.code === 'OUTCOME_UNKNOWN')) throw error

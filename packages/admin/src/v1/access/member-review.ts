@@ -4,18 +4,14 @@ import type { SessionId } from '@quorate/protocol'
 import type { ServerOperations } from '@quorate/server'
 import { subjectHashOf } from '@quorate/server/internal'
 import { askMember } from '../ensemble/ask-member.ts'
-import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
-import { unreachableWaitMsMax } from './survey.ts'
+import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 
 export interface Review {
   readonly warnings: readonly string[]
-  /** On any member. */
-  readonly areSessionPasswordsComputable: boolean
   /** The sessions whose connections were closed because of the subject. */
   readonly sessionIds: readonly SessionId[]
 }
 
-const waitMsMax = 2_000
 const warningByState = {
   silent: 'has not confirmed the change. Its clients keep their access until it catches up.',
   unreachable:
@@ -32,8 +28,7 @@ export async function awaitReview(operations: ServerOperations, subject?: string
     subjectHash: subject && subjectHashOf(subject),
   } as const
   const follow = async (serverId: number) => {
-    const waitMs = isUnreachable(operations, serverId) ? unreachableWaitMsMax : waitMsMax
-    const late = delay(waitMs, 'silent' as const, { ref: false })
+    const late = silenceOf(operations, serverId)
     for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 200)) {
       const answer = await Promise.race([late, askMember(operations, serverId, question)])
       if (typeof answer === 'string') return `Server ${serverId} ${warningByState[answer]}`
@@ -46,7 +41,6 @@ export async function awaitReview(operations: ServerOperations, subject?: string
   const ids = new Set(answers.flatMap((it) => it.sessionIds))
   return {
     warnings: results.filter((it) => typeof it === 'string'),
-    areSessionPasswordsComputable: answers.some((it) => !it.areSessionPasswordsSecret),
     sessionIds: Array.from(ids, (id) => BigInt(id) as SessionId),
   }
 }

@@ -12,6 +12,7 @@ import type { ServerOperations } from '@quorate/server'
 import type { AccessReport, GrantKey } from '../contract/access.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
+import { openRisks } from './open-risks.ts'
 import { type Need, proposeGrants } from './proposals.ts'
 import { impactOf, type Survey, surveyMembers } from './survey.ts'
 
@@ -25,7 +26,8 @@ export async function accessReport(
   rules: AccessRules,
   zk: UserClient,
 ): Promise<AccessReport> {
-  const [recorded, survey] = await Promise.all([
+  const [risks, recorded, survey] = await Promise.all([
+    openRisks(operations),
     ensembleRefusals(operations),
     surveyMembers(operations, patchOf(rules, { mode: 'enforce' })!),
   ])
@@ -42,6 +44,7 @@ export async function accessReport(
     omittedCount: recorded.omittedCount + omittedCount,
     unaskedServerIds: recorded.unaskedServerIds,
     coverage: coverage.toSorted((a, b) => a.serverId - b.serverId),
+    openRisks: risks,
     impact: impactOf(survey, recorded.refusals),
   }
 }

@@ -13,6 +13,7 @@ import type { Users } from '../users/users.ts'
 import { AccessStore } from './access-store.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
 import { requireEnforcingMembers } from './member-check.ts'
+import { openRisks } from './open-risks.ts'
 import { accessReport, compare, sorted, timeOf } from './report.ts'
 import * as edits from './rule-edits.ts'
 
@@ -72,12 +73,17 @@ function registerGrants(app: AdminApp, context: AdminContext, store: AccessStore
     const message = `Set the mode of grants to ${mode}.`
     if (mode !== 'enforce') return store.change(request, () => ({ mode, message }), { dryRun })
     await requireEnforcingMembers(context)
-    const { refusals } = await ensembleRefusals(context.requireOperations())
+    const operations = context.requireOperations()
+    const [{ refusals }, risks] = await Promise.all([
+      ensembleRefusals(operations),
+      openRisks(operations),
+    ])
     const enforce = ({ grants }: AccessRules): edits.Edit => {
       const warnings = [
         grants.length === 0 && 'There are no grants, so only administrators can use the tree.',
         refusals.length > 0 &&
           'Clients have sent requests that now fail. Run "quorate grants report".',
+        ...risks.map((it) => `Open risk: ${it.message}`),
       ]
       return { mode, message, warnings, undo: [['grants', 'mode', 'report']] }
     }

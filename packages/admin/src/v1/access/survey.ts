@@ -1,12 +1,11 @@
 /** Asks every member which of its sessions a change would affect. The report, dry runs and real changes all use this. */
-import { setTimeout as delay } from 'node:timers/promises'
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import type { HeldKind, Refusal, RulesPatch } from '@quorate/replica/internal'
 import type { ServerOperations } from '@quorate/server'
 import type { SurveyedSession } from '@quorate/server/internal'
 import type { AccessImpact, AffectedClient } from '../contract/access.ts'
 import { askMember } from '../ensemble/ask-member.ts'
-import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
+import { memberIdsOf, silenceOf } from '../ensemble/member-poll.ts'
 
 export interface Survey {
   /** Each once, as the member that knows it best sees it. */
@@ -26,8 +25,6 @@ export const noSurvey: Survey = {
   gaps: [],
 }
 
-/** A member that counts as unreachable may have just returned. */
-export const unreachableWaitMsMax = 500
 const clientsMax = 1_000
 const pathsMax = 3
 
@@ -43,8 +40,7 @@ export async function surveyMembers(
   const recordingSinceMsById = new Map<number, number | undefined>()
   const gaps = new Set<string>()
   const read = async (serverId: number): Promise<unknown> => {
-    const limitMs = isUnreachable(operations, serverId) ? unreachableWaitMsMax : waitMs
-    const late = delay(limitMs, 'silent' as const, { ref: false })
+    const late = silenceOf(operations, serverId, waitMs)
     for (let after = '0'; ;) {
       const question = { type: 'access-survey', patch, after } as const
       const page = await Promise.race([late, askMember(operations, serverId, question)])

@@ -142,5 +142,9 @@ export const accessReportSchema = z.object({
     .optional()
     .describe('Since when each member has recorded requests'),
   impact: accessImpactSchema.optional().describe('The live clients that lack a grant'),
+  openRisks: z
+    .array(z.object({ code: z.string(), message: z.string(), serverIds: z.array(z.int()) }))
+    .optional()
+    .describe('What defeats the grants'),
 })
 export type AccessReport = z.infer<typeof accessReportSchema>

@@ -99,7 +99,6 @@ const schemas = {
   }),
   'access-review': z.object({
     reviewedZxid: z.number(),
-    areSessionPasswordsSecret: z.boolean(),
     sessionIds: z.array(sessionSchema.shape.id),
   }),
   'watch-counts': z.object({

@@ -91,3 +91,14 @@ export function memberIdsOf({ diagnosis: { serverId, membership } }: ServerOpera
     (a, b) => a - b,
   )
 }
+
+/** Resolves after `waitMs`, or soon for a member that counts as unreachable, which may have just returned. */
+export function silenceOf(
+  operations: ServerOperations,
+  serverId: number,
+  waitMs = 2_000,
+): Promise<'silent'> {
+  return delay(isUnreachable(operations, serverId) ? 500 : waitMs, 'silent' as const, {
+    ref: false,
+  })
+}

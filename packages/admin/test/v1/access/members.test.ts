@@ -40,7 +40,7 @@ it('waits for a member that lags, and names those that do not confirm', async ()
       : { reviewedZxid, areSessionPasswordsSecret: true, sessionIds: [`${id}${reviewedZxid}`] }
   })
   const { warnings, ...rest } = await awaitReview(operations, 'user:a')
-  assert.deepEqual(rest, { areSessionPasswordsComputable: false, sessionIds: [15n, 25n] })
+  assert.deepEqual(rest, { sessionIds: [15n, 25n] })
   assert.match(
     warnings.join('\n'),
     /^Server 3 checks no passwords.*\nServer 4 has not confirmed.*$/,

@@ -12,6 +12,7 @@ import { Loaded } from '../../components/states.tsx'
 import { toast } from '../../components/toast.tsx'
 import { formatPlural } from '../../format/format.ts'
 import { Report, Rules } from './access-lists.tsx'
+import { Warnings } from './affected-clients.tsx'
 import { type Change, ChangeDialog, ResultDialog } from './change-dialog.tsx'
 import { modeEffects, setMode } from './changes.tsx'
 
@@ -52,7 +53,10 @@ export function AccessPage() {
               title={['Mode ', <Badge tone={tones[mode]}>{mode}</Badge>]}
               actions={mayAdminister.value && modes.map((it) => switchTo(it, rules))}
             >
-              {modeEffects[mode]}
+              <div class="stack">
+                {modeEffects[mode]}
+                <Warnings texts={report.data?.openRisks?.map((it) => `Open risk: ${it.message}`) ?? []} />
+              </div>
             </Card>
             <Rules {...rules} propose={propose} />
           </>
