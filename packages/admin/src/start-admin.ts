@@ -69,7 +69,8 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
     server: () => server,
     operations: () => server?.operations,
     requireOperations: () => server?.operations ?? throwStarting(),
-    superDigest: () => server?.operations?.superDigest ?? superDigest,
+    superDigest: () =>
+      (options.reloader?.secrets?.administrator ?? server?.operations)?.superDigest ?? superDigest,
   }
   const listeners: LazyListener[] = []
   const stop = async (): Promise<void> => {

@@ -191,6 +191,7 @@ export class Server implements RunningServer {
       { ...clientPortOptionsOf(config), tls: security.clientTls, acceptJoin: options.acceptJoin },
       this.#partitions ?? this.#driver,
     )
+    options.reloader?.secrets?.attach(this.#driver, this.#clientPort)
     this.#progress = this.#newProgress()
     this.#health = this.#newHealth(isDiskless)
     this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
@@ -392,8 +393,7 @@ export class Server implements RunningServer {
   }
 
   #newDriver(isDiskless: boolean, compose: ReplicaDriverOptions['compose']): ReplicaDriver {
-    const config = this.#config
-    const ensemble = this.#ensemble
+    const [config, ensemble] = [this.#config, this.#ensemble]
     return new ReplicaDriver({
       ...this.#files.driverOptions({ write: (line) => this.#report(line) }),
       compose,

@@ -13,6 +13,7 @@ import { HttpError, type HttpErrorCode, internalError } from '../http-error.ts'
 import { registerSnapshots } from '../snapshots/routes.ts'
 import { registerV1 } from '../v1/routes.ts'
 import { registerConsole } from './console-files.ts'
+import { closeEndedLogins } from './ended-logins.ts'
 import { UnreadReplies } from './unread-replies.ts'
 
 export interface LoadedApp {
@@ -58,6 +59,7 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
   app.setSerializerCompiler(serializerCompiler)
   // A form on another site can send text/plain without a preflight request.
   app.removeContentTypeParser('text/plain')
+  closeEndedLogins(app, context)
   app.decorate('authenticator', new Authenticator(context))
   app.addHook('onRequest', async (request) => checkRouteAccess(request))
   const unread = new UnreadReplies(

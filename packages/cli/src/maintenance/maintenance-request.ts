@@ -27,6 +27,9 @@ const adviceByStatus: Readonly<Record<number, string>> = {
   404: 'Apache ZooKeeper and earlier Quorate releases do not have this command.',
 }
 
+const rotationAdvice =
+  'If you have changed the password file, the servers expect the previous password until they reload. Pass that one, or run "quorate reload --pid PID" on one member, and then repeat this command with only that member in --server.'
+
 /**
  * @param field a number that every valid answer has, and that another HTTP service is unlikely to send
  * @throws DataToolError
@@ -42,10 +45,14 @@ export async function askForMaintenance<Result>(
   const reason = errorIn(answer)
   const code = maintenanceCodes.find((each) => each === json['code'])
   if (code !== undefined && reason !== undefined) throw new DataToolError(code, reason)
+  const isWrongLogin = ['ADMINISTRATOR_REQUIRED', 'AUTHENTICATION_FAILED'].includes(
+    json['code'] as string,
+  )
   const parts = [
     `${request.url.href} did not accept the request (HTTP ${status}).`,
     reason,
     adviceByStatus[status],
+    isWrongLogin && request.url.pathname === '/v1/reload' && rotationAdvice,
   ]
   throw new DataToolError('MAINTENANCE_DENIED', parts.filter(Boolean).join(' '))
 }

@@ -7,7 +7,14 @@ export interface ReaderSources extends Pick<ConfigSources, 'environment' | 'flag
   readonly configFile: string | undefined
 }
 
-export type ReaderAnswer = ConfigState | Pick<ConfigError, 'code' | 'message'>
+/** Never log it. */
+export interface SecretContents {
+  /** Undefined for a file that does not exist. */
+  readonly bytesByPath: ReadonlyMap<string, Uint8Array | undefined>
+  readonly jaasProperties: Readonly<Record<string, string>> | undefined
+}
+
+export type ReaderAnswer = (ConfigState & SecretContents) | Pick<ConfigError, 'code' | 'message'>
 
 const workerFiles = ['./config-worker.ts', './config-worker.js'] as const
 
@@ -23,14 +30,14 @@ export class ConfigReader {
   }
 
   /** Calls must not overlap. @throws ConfigError; Error if the thread fails */
-  async read(): Promise<ConfigState> {
+  async read(secretPaths: readonly string[] = []): Promise<ConfigState & SecretContents> {
     const stalled = new ConfigError(
       'CONFIG_UNREADABLE',
       `The configuration could not be read within ${this.#timeoutMs / 1_000} s. Check the disks of zoo.cfg and the data directories.`,
     )
     if (this.#isStuck) throw stalled
     const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
-    const worker = new Worker(file, { workerData: this.#sources })
+    const worker = new Worker(file, { workerData: [this.#sources, secretPaths] })
     const answer = await new Promise<ReaderAnswer>((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#isStuck = true

@@ -40,11 +40,17 @@ export function readConfigFile(path: string): ConfigFile {
 
 /** @throws ConfigError CONFIG_UNREADABLE if the file exists but cannot be read */
 export function readTextFile(path: string): string | undefined {
+  const bytes = readFileBytes(path)
+  return bytes && decodeConfigText(bytes)
+}
+
+/** Like {@link readTextFile}. */
+export function readFileBytes(path: string): Uint8Array | undefined {
   try {
     const stats = statSync(path)
     // An environment file may include a device or a pipe, which would block the start.
     if (!stats.isFile() && !stats.isDirectory()) throw new Error('it is not a regular file')
-    return decodeConfigText(readFileSync(path))
+    return readFileSync(path)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw unreadable(path, error)

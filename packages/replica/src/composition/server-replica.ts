@@ -83,6 +83,11 @@ export class ServerReplica {
     return this.terms.service !== undefined && !this.#isStopped && !this.terms.isWithheld
   }
 
+  /** Changes the options in place, for later logins. It is unsupported, and may change in any release. */
+  replaceSuperDigest(superDigest: string | undefined): void {
+    Object.assign(this.terms.options, { superDigest })
+  }
+
   /** The last transaction that clients can see. */
   get lastZxid(): Zxid {
     return this.tree.lastZxid

@@ -6,12 +6,14 @@ import { principalMapping } from './principal-mapping.ts'
 
 /**
  * @param warn receives a sentence if principals will not get the identities that the configuration asks for
+ * @param identityByName receives the names that have logged in
  * @throws ConfigError if a rule is invalid
  */
 export function withMappedNames(
   newExchange: () => SaslServer,
   config: KerberosConfig,
   warn: (message: string) => void,
+  identityByName?: Map<string, string>,
 ): () => SaslServer {
   const found = defaultRealmOf(config)
   const identityOf = principalMapping(config, found.realm)
@@ -22,9 +24,10 @@ export function withMappedNames(
     return {
       evaluate(token, keysOf) {
         const step = exchange.evaluate(token, keysOf)
-        return step.isComplete
-          ? { ...step, authorizationId: identityOf(step.authorizationId) }
-          : step
+        if (!step.isComplete) return step
+        const authorizationId = identityOf(step.authorizationId)
+        identityByName?.set(step.authorizationId, authorizationId)
+        return { ...step, authorizationId }
       },
       dispose: () => exchange.dispose?.(),
     }

@@ -5,6 +5,7 @@ import type { KerberosConfig, PeerSaslConfig } from '@quorate/config/internal'
 import type { PeerAuthenticator } from './peer-authentication.ts'
 import { digestMd5Client, type SaslService } from '../sasl/digest-md5.ts'
 import { type JaasSection, jaasSection, kerberosModuleOf, readJaasFile } from '../sasl/jaas.ts'
+import type { LiveJaas } from '../sasl/live-jaas.ts'
 import { openSaslServer } from '../sasl/server-login.ts'
 import {
   type PeerLogins,
@@ -22,6 +23,7 @@ export const quorumService: SaslService = {
 export async function openPeerSasl(
   config: PeerSaslConfig,
   { jaas, kerberos }: ServerConfig,
+  live?: LiveJaas,
 ): Promise<PeerAuthenticator> {
   if (jaas === undefined) {
     throw new ConfigError(
@@ -29,15 +31,21 @@ export async function openPeerSasl(
       `quorum.auth.enableSasl=true needs a JAAS file with the sections "${config.serverLoginContext}" and "${config.learnerLoginContext}". Set java.security.auth.login.config to its path.`,
     )
   }
-  const file = readJaasFile(jaas.location, jaas.properties)
+  const file = live?.file ?? readJaasFile(jaas.location, jaas.properties)
   const serverSection = jaasSection(file, config.serverLoginContext)
   // Open the learner section even if it is unused, so that the first restart of a rolling SASL rollout reveals mistakes in it.
   const learnerSection = jaasSection(file, config.learnerLoginContext)
   const hostOf = await principalHosts(kerberos)
-  const newClient = await openLearner(learnerSection, config.servicePrincipal, kerberos, hostOf)
+  const newClient = await openLearner(
+    learnerSection,
+    config.servicePrincipal,
+    kerberos,
+    hostOf,
+    live,
+  )
   const logins: PeerLogins = {
     isRequiredOfPeers: config.isRequiredOfPeers,
-    newServer: await openSaslServer(serverSection, { ...quorumService, kerberos }),
+    newServer: await openSaslServer(serverSection, { ...quorumService, kerberos, live }),
     principalHostOf: kerberosModuleOf(serverSection) && hostOf,
     newClient: config.authenticatesToPeers ? newClient : undefined,
   }
@@ -49,8 +57,17 @@ async function openLearner(
   servicePrincipal: string,
   kerberos: KerberosConfig | undefined,
   hostOf: PrincipalHostOf,
+  live: LiveJaas | undefined,
 ): Promise<PeerLogins['newClient']> {
-  if (kerberosModuleOf(section) === undefined) return digestMd5Client(section, quorumService)
+  if (kerberosModuleOf(section) === undefined) {
+    let current = digestMd5Client(section, quorumService)
+    live?.follow(section.name, (changed) => {
+      const next = digestMd5Client(changed, quorumService)
+      return () => void (current = next)
+    })
+    return () => current()
+  }
+  live?.follow(section.name)
   const { openKerberosClient } = await import('../kerberos/kerberos-login.ts')
   const newClient = await openKerberosClient(section, kerberos)
   return async (host) => newClient(servicePrincipalAt(servicePrincipal, await hostOf(host)))

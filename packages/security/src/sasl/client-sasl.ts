@@ -5,8 +5,14 @@ import type { LogSink } from '@quorate/consensus/internal'
 import type { SaslOptions } from '@quorate/replica'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasFile, jaasSection, kerberosModuleOf, readJaasFile } from './jaas.ts'
+import { LiveJaas } from './live-jaas.ts'
 import { openSaslServer } from './server-login.ts'
 import { clientService, userSasl } from './user-sasl.ts'
+
+/** @throws ConfigError */
+export function openJaas({ location, properties }: NonNullable<ServerConfig['jaas']>): LiveJaas {
+  return new LiveJaas(readJaasFile(location, properties))
+}
 
 /**
  * @returns undefined if clients cannot log in with SASL, and no setting depends on that
@@ -15,6 +21,7 @@ import { clientService, userSasl } from './user-sasl.ts'
 export async function openClientSasl(
   config: ServerConfig,
   log: LogSink,
+  live?: LiveJaas,
 ): Promise<SaslOptions | undefined> {
   const { jaas, kerberos, clientSasl: sasl, enforceAuthSchemes: enforced } = config
   if (sasl === undefined) return undefined
@@ -26,19 +33,23 @@ export async function openClientSasl(
     if (isDemanded) throw missingFile(isRequired)
     return undefined
   }
-  const file = readJaasFile(jaas.location, jaas.properties)
+  const { file } = live ?? openJaas(jaas)
   for (const warning of file.warnings ?? []) warn(warning)
   const name = sasl.sectionName ?? 'Server'
   if (!file.sections.has(name) && !isDemanded && hasOtherPurpose(file, sasl)) {
     if (sasl.hasProvider || !sasl.isFileUsedByPeers)
       warn(`The JAAS file ${file.path} has no section "${name}", so clients cannot use SASL.`)
+    live?.follow(name)
     return undefined
   }
   const section = jaasSection(file, name)
+  const identityByUser = new Map<string, string>()
   const newLogin = await openSaslServer(section, {
     ...clientService,
     superPassword: sasl.superPassword,
     kerberos,
+    live,
+    identityOf: (user) => identityByUser.get(user) ?? user,
   })
   const isDigest = kerberosModuleOf(section) === undefined
   // Apache ZooKeeper maps DIGEST-MD5 user names that have a realm too. By default, that leaves them unchanged.
@@ -51,6 +62,7 @@ export async function openClientSasl(
           newLogin,
           kerberos ?? {},
           (message) => hasPrincipals && warn(message),
+          isDigest ? identityByUser : undefined,
         )
       : newLogin
   const hasSuper = isDigest && section.modules.some(({ options }) => options.has('user_super'))

@@ -42,7 +42,7 @@ export interface JaasFile {
 /** The Java system properties that `${name}` in a value refers to. */
 export type JaasProperties = Readonly<Record<string, string>>
 
-const fileBytesMax = 4 * 1_048_576
+export const fileBytesMax: number = 4 * 1_048_576
 const warningsMax = 20
 const flags = ['required', 'requisite', 'sufficient', 'optional'] as const
 
@@ -60,8 +60,7 @@ export function readJaasFile(location: string, properties: JaasProperties = {}):
     const stats = statSync(path)
     if (!stats.isFile()) throw new Error('it is not a regular file')
     if (stats.size > fileBytesMax) throw new Error('it is larger than 4 MiB')
-    const bytes = readFileSync(path)
-    text = isUtf16(bytes) ? decodeConfigText(bytes) : bytes.toString()
+    text = decodeJaas(readFileSync(path))
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     throw new ConfigError(
@@ -71,6 +70,10 @@ export function readJaasFile(location: string, properties: JaasProperties = {}):
     )
   }
   return parseJaas(text, path, properties)
+}
+
+export function decodeJaas(bytes: Uint8Array): string {
+  return isUtf16(bytes) ? decodeConfigText(bytes) : Buffer.from(bytes).toString()
 }
 
 /**

@@ -205,6 +205,7 @@ export class ServerJoin {
     const { serverId, identity, consensus: engine = 'zab', membershipFiles } = ensemble
     const { caller, addressChoice } = this.#endpoint
     const operations = () => this.server?.operations
+    const { administrator } = this.#security
     return new MemberService(
       {
         ...identity,
@@ -213,7 +214,9 @@ export class ServerJoin {
         engine,
         seeds: enrolment?.seeds ?? [],
         sessionSecret: this.#security.sessionKeys?.current(),
-        adminPasswordHex: this.#security.administrator?.passwordHex,
+        get adminPasswordHex() {
+          return administrator?.passwordHex
+        },
       },
       {
         caller,

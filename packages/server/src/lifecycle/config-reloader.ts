@@ -17,6 +17,7 @@ import type { LogCode, Membership } from '@quorate/consensus'
 import type { AuditLog } from '../audit/audit-log.ts'
 import { loadBackupSchedule } from '../backup/backup-switch.ts'
 import type { LogSink } from '../logging/server-log.ts'
+import type { LiveSecrets } from '../secrets/live-secrets.ts'
 
 /** Why a server has not reloaded, besides a `ConfigError`. */
 export type ReloadErrorCode =
@@ -24,7 +25,7 @@ export type ReloadErrorCode =
   | 'RELOAD_UNANSWERED'
   /** The server is Apache ZooKeeper, an earlier Quorate, or embedded in a program. Restart it instead. */
   | 'RELOAD_UNSUPPORTED'
-  /** The server could not begin the reload. The message has the cause. */
+  /** The server could not begin the reload, or cannot use a password or secret file. The message has the cause. */
   | 'RELOAD_FAILED'
 
 export interface ReloadOutcome extends ConfigChanges {
@@ -52,6 +53,8 @@ export class ConfigReloader {
   server: { readonly membership: Membership | undefined } | undefined
   /** Set while the audit log is open. */
   audit: AuditLog['record'] | undefined
+  /** Set once the server has read its secrets. */
+  secrets: LiveSecrets | undefined
   readonly #reader: Pick<ConfigReader, 'read'>
   readonly #log: LogSink<LogCode>
   readonly #followers = new Set<Follower>()
@@ -97,16 +100,19 @@ export class ConfigReloader {
   }
 
   async #reload(): Promise<ReloadOutcome> {
-    const read = await this.#reader.read()
-    const { state, ...changes } = planReload(
+    const { secrets } = this
+    const read = await this.#reader.read(secrets?.paths)
+    const { state, ...settings } = planReload(
       { running: this.#state, read },
       this.server?.membership,
     )
+    const { apply, ...changes } = secrets?.plan(read, settings) ?? { ...settings, apply: undefined }
     if (state.live.backup !== undefined) await loadBackupSchedule()
     // The event must appear if either the old or the new log level shows it.
     const isHiddenAfter = !['trace', 'debug', 'info'].includes(state.live.logLevel)
     if (isHiddenAfter) this.#report(changes)
     this.#state = state
+    apply?.()
     const work = Array.from(this.#followers, async (follower) => await follower(state.live))
     if (!isHiddenAfter) this.#report(changes)
     await Promise.race([Promise.all(work), delay(followMsMax, undefined, { ref: false })])

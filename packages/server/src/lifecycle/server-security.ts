@@ -5,7 +5,7 @@
 import type { ServerConfig } from '@quorate/config'
 import type { TlsConfig } from '@quorate/config/internal'
 import type { SaslOptions } from '@quorate/replica'
-import type { PeerAuthenticator } from '@quorate/security/internal'
+import type { LiveJaas, PeerAuthenticator } from '@quorate/security/internal'
 import type { HttpsAcceptor } from '@quorate/security/tls'
 import { ExitCode, ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -31,6 +31,9 @@ export interface ServerSecurity {
 
   /** SASL between servers. */
   readonly peerSasl?: PeerAuthenticator | undefined
+
+  /** The source of both kinds of SASL. */
+  readonly jaas?: LiveJaas | undefined
 
   readonly audit?: AuditLog | undefined
 
@@ -119,7 +122,8 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
     opened.push(clientTls)
   }
 
-  const peers = await openPeerSecurity(config, log)
+  const jaas = config.jaas && (await import('@quorate/security/client-sasl')).openJaas(config.jaas)
+  const peers = await openPeerSecurity(config, log, jaas)
   opened.push(peers)
   const { peerTls, peerSasl } = peers
 
@@ -128,12 +132,12 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
     (config.jaas ?? config.clientSasl?.sectionName) !== undefined ||
     config.enforceAuthSchemes.includes('sasl')
   const clientSasl = mentionsSasl
-    ? await (await import('@quorate/security/client-sasl')).openClientSasl(config, log)
+    ? await (await import('@quorate/security/client-sasl')).openClientSasl(config, log, jaas)
     : undefined
 
   const sessionKeys = await SessionKeys.open(config)
   const administrator = new Administrator(config)
-  return { clientTls, peerTls, clientSasl, peerSasl, sessionKeys, administrator }
+  return { clientTls, peerTls, clientSasl, peerSasl, jaas, sessionKeys, administrator }
 }
 
 /**
@@ -143,6 +147,7 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
 export async function openPeerSecurity(
   config: ServerConfig,
   log: LogSink,
+  jaas?: LiveJaas,
 ): Promise<ServerSecurity> {
   const { peerTls: tls, sasl } = config.ensemble ?? {}
   let peerTls: PeerTlsSource | undefined
@@ -150,7 +155,7 @@ export async function openPeerSecurity(
     peerTls =
       tls && (await (await import('../network/peer-ports/peer-tls.ts')).openPeerTls(tls, log))
     const peerSasl =
-      sasl && (await (await import('@quorate/security/peer-sasl')).openPeerSasl(sasl, config))
+      sasl && (await (await import('@quorate/security/peer-sasl')).openPeerSasl(sasl, config, jaas))
     return { peerTls, peerSasl, close: () => peerTls?.close() }
   } catch (cause) {
     peerTls?.close()

@@ -6,6 +6,7 @@ import type { RunningServer } from './running-server.ts'
 import { checkBeforeChange } from './start-checks.ts'
 import { thisMachine } from '../machine.ts'
 import { openSecurity } from './server-security.ts'
+import { LiveSecrets } from '../secrets/live-secrets.ts'
 import { Server } from '../server.ts'
 import type { ServerOptions } from './server-inputs.ts'
 
@@ -58,6 +59,8 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
     security.close()
   }
   try {
+    if (reloader !== undefined)
+      reloader.secrets = new LiveSecrets(options.config, security, options.log)
     if (options.config.join !== undefined) {
       const module = await import('../join/server-join.ts')
       join = await module.ServerJoin.open(options.config, security, options.log)

@@ -53,6 +53,6 @@ export interface ServerOperations {
   readonly shedding: ConnectionShedding
   /** Transfers the leadership, and drains this server. */
   readonly maintenance: Maintenance
-  /** The digest identity of the superuser, who may come from a password file instead of the configuration. Never log it. */
+  /** The digest identity of the superuser at the start, who may come from a password file instead of the configuration. Never log it. */
   readonly superDigest?: string | undefined
 }

@@ -10,14 +10,15 @@
 import { randomBytes } from 'node:crypto'
 import { resolve } from 'node:path'
 import type { AdminPasswordStore } from '@quorate/cluster'
-import type { ServerConfig } from '@quorate/config'
-import { readTextFile } from '@quorate/config/internal'
+import { decodeConfigText, type ServerConfig } from '@quorate/config'
+import { describeStrayCharacters, readTextFile } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import { digestId } from '@quorate/protocol'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { accessNotice } from './administrator-access.ts'
+import { passwordWarnings } from './password-warnings.ts'
 import { replaceSecretFile } from './secret-file.ts'
 
 const userName = 'admin'
@@ -26,10 +27,12 @@ const passwordLengthMax = 256
 export class Administrator implements AdminPasswordStore {
   readonly #config: ServerConfig
   /** Undefined if the configuration leaves no place for this administrator. */
-  readonly #path: string | undefined
+  readonly path: string | undefined
   /** The file in `dataDir`, unless the server does not join or has a configured superuser. */
   readonly #storedPath: string | undefined
   #password: string | undefined
+  #digest: string | undefined
+  #warnings: readonly string[] = []
 
   /** @throws ServerError SECURITY_UNUSABLE */
   constructor(config: ServerConfig) {
@@ -37,17 +40,16 @@ export class Administrator implements AdminPasswordStore {
     const isStored = config.join !== undefined && (superDigest ?? x509SuperUser) === undefined
     this.#storedPath = isStored ? resolve(config.dataDir, 'admin-password') : undefined
     this.#config = config
-    this.#path = config.isDigestAuthEnabled ? (adminPasswordFile ?? this.#storedPath) : undefined
-    if (this.#path === undefined) return
-    this.#password = readPassword(this.#path)
-    if (this.#password === undefined && adminPasswordFile !== undefined)
-      throw unusable(`${this.#path} does not exist.`)
+    this.path = config.isDigestAuthEnabled ? (adminPasswordFile ?? this.#storedPath) : undefined
+    if (this.path === undefined) return
+    const text = readText(this.path)
+    if (text !== undefined) this.#use(parse(text, this.path))
+    else if (adminPasswordFile !== undefined) throw unusable(`${this.path} does not exist.`)
   }
 
   /** The digest identity of the superuser: the configured one, or that of this password. */
   get superDigest(): string | undefined {
-    if (this.#password === undefined) return this.#config.superDigest
-    return digestId(`${userName}:${this.#password}`, replicaOptionsOf(this.#config).platform)
+    return this.#digest ?? this.#config.superDigest
   }
 
   /** The password in the form in which the join protocol carries it. */
@@ -63,10 +65,25 @@ export class Administrator implements AdminPasswordStore {
     this.#write(Buffer.from(passwordHex, 'hex').toString())
   }
 
-  /** Logs why no administrator can use the admin server, if none can. */
+  /** Checks the file's content for a reload. There is no `apply` if the password is the same. @throws ServerError SECURITY_UNUSABLE */
+  plan(bytes: Uint8Array): { readonly warnings: readonly string[]; readonly apply?: () => void } {
+    const [text, path] = [decodeConfigText(bytes), this.path!]
+    const { password, warnings } = parse(text, path)
+    if (password === this.#password) return { warnings }
+    // The start of a password, or the zeros that a crash leaves, would be easy to guess.
+    if (password.includes('\0') || (text === password && passwordWarnings(text, path).length > 0))
+      throw unusable(
+        `${path} seems half-written: it has NUL characters, or a short password without a line break.`,
+      )
+    return { warnings, apply: () => this.#use({ password, warnings }) }
+  }
+
+  /** Logs why no administrator can use the admin server, if none can, and the doubts about the password. */
   checkAccess(log: LogSink<LogCode>): void {
     const notice = accessNotice(this.#config, this.#storedPath)
     if (notice !== undefined) log.write(notice)
+    for (const message of this.#warnings)
+      log.write({ level: 'warn', code: 'ADMINISTRATOR_PASSWORD_WEAK', message })
   }
 
   /** Logs where the password is, or why it cannot be used. */
@@ -76,30 +93,39 @@ export class Administrator implements AdminPasswordStore {
     log.write({
       level: 'info',
       code: 'ADMINISTRATOR_READY',
-      message: `The administrator is the user ${userName}, with the password in ${this.#path}.`,
-      fields: { user: userName, file: this.#path! },
+      message: `The administrator is the user ${userName}, with the password in ${this.path}.`,
+      fields: { user: userName, file: this.path! },
     })
   }
 
   #write(password: string): void {
-    if (this.#path === undefined || this.#config.adminPasswordFile !== undefined) return
-    replaceSecretFile(this.#path, `${password}\n`)
+    if (this.path === undefined || this.#config.adminPasswordFile !== undefined) return
+    replaceSecretFile(this.path, `${password}\n`)
+    this.#use({ password, warnings: passwordWarnings(password, this.path) })
+  }
+
+  #use({ password, warnings }: ReturnType<typeof parse>): void {
     this.#password = password
+    this.#warnings = warnings
+    this.#digest = digestId(`${userName}:${password}`, replicaOptionsOf(this.#config).platform)
   }
 }
 
 /** @returns undefined if the file does not exist */
-function readPassword(path: string): string | undefined {
-  let text: string | undefined
+function readText(path: string): string | undefined {
   try {
-    text = readTextFile(path)
+    return readTextFile(path)
   } catch (error) {
     throw unusable((error as Error).message)
   }
+}
+
+function parse(text: string, path: string): { password: string; warnings: readonly string[] } {
   // The commands read a password file in the same way.
-  const password = text?.split(/[\r\n]/, 1)[0]
-  if (password === undefined || (password.trim() !== '' && password.length <= passwordLengthMax))
-    return password
+  const password = text.split(/[\r\n]/, 1)[0]!
+  const stray = describeStrayCharacters(`The password in ${path}`, password)
+  if (password.trim() !== '' && password.length <= passwordLengthMax)
+    return { password, warnings: passwordWarnings(text, path).concat(stray ?? []) }
   throw unusable(`The first line of ${path} must have 1 to ${passwordLengthMax} characters.`)
 }
 

@@ -11,9 +11,10 @@ const fileBytesMax = 4_096
 /**
  * A byte order mark and white space around the secret are not part of it. In a secret of several lines, CRLF counts as LF.
  * @param name what messages call the secret
+ * @param bytes the file's content, if the caller has read it
  * @throws ServerError SECURITY_UNUSABLE
  */
-export function readSecretFile(path: string, name: string): Uint8Array {
+export function readSecretFile(path: string, name: string, bytes?: Uint8Array): Uint8Array {
   const unusable = (reason: string): ServerError =>
     new ServerError(
       'SECURITY_UNUSABLE',
@@ -22,8 +23,9 @@ export function readSecretFile(path: string, name: string): Uint8Array {
     )
   let text: string | undefined
   try {
-    const stats = statSync(path)
-    if (stats.isFile() && stats.size <= fileBytesMax) text = readFileSync(path, 'latin1')
+    const stats = bytes === undefined ? statSync(path) : { size: bytes.length, isFile: () => true }
+    if (stats.isFile() && stats.size <= fileBytesMax)
+      text = Buffer.from(bytes ?? readFileSync(path)).toString('latin1')
   } catch (error) {
     throw unusable((error as Error).message.replace(/, \w+ '[^]*'$/, ''))
   }

@@ -1,4 +1,5 @@
 /** `/v1/reload`. Any member passes the request on to the others, through their quorum ports. It needs no quorum. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { auditUsersOf } from '@quorate/replica/internal'
 import {
   failedReload,
@@ -26,6 +27,8 @@ const outcomeByNoAnswer: Readonly<Record<NoAnswer, ReloadOutcome>> = {
   ),
 }
 
+const othersFirstMsMax = 5_000
+
 const schema = {
   summary: 'Make every member read its configuration again',
   response: { 200: reloadSchema },
@@ -42,10 +45,18 @@ export function registerReload(app: AdminApp, context: AdminContext): void {
     // The wait for a silent member is longer than a connection may be idle.
     request.raw.socket.setTimeout(0)
     const ids = [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])]
+    const answerById = new Map(
+      ids.filter((id) => id !== serverId).map((id) => [id, members.reload(id)]),
+    )
+    // This server reloads last, because it may need its previous SASL password to reach the others.
+    await Promise.race([
+      Promise.all(answerById.values()),
+      delay(othersFirstMsMax, undefined, { ref: false }),
+    ])
     const servers = ids
       .toSorted((a, b) => a - b)
       .map(async (id) => {
-        const answer = await (id === serverId ? context.reloader?.reload() : members.reload(id))
+        const answer = await (answerById.get(id) ?? context.reloader?.reload())
         const outcome =
           reloadOutcomeSchema.safeParse(answer).data ??
           outcomeByNoAnswer[typeof answer === 'string' ? answer : 'unsupported']

@@ -37,7 +37,10 @@ interface PooledSession {
   idleTimer?: NodeJS.Timeout
 }
 
-export class SessionPool<User extends PresentedCredentials = PresentedCredentials> {
+/** A reload can make a password the administrator's after a session has logged in with it. */
+type PoolUser = PresentedCredentials & { readonly isAdministrator?: boolean }
+
+export class SessionPool<User extends PoolUser = PresentedCredentials> {
   readonly #newClient: (user: User) => UserClient
   readonly #isRevoked: ((user: User) => boolean) | undefined
   readonly #limits: SessionLimits
@@ -81,7 +84,9 @@ export class SessionPool<User extends PresentedCredentials = PresentedCredential
   #acquire(user: User, kind: UseKind): PooledSession {
     if (this.#isClosed) throw treeError('UNAVAILABLE', 'The server is stopping.')
     const key = createHmac('sha256', this.#secret)
-      .update(JSON.stringify([user.address, user.certificateName, user.digest]))
+      .update(
+        JSON.stringify([user.address, user.certificateName, user.digest, user.isAdministrator]),
+      )
       .digest('base64')
     const session = this.#sessionsByKey.get(key) ?? this.#open(key, user)
     const { usesMax } = this.#limits

@@ -7,6 +7,11 @@ import { translateError, treeError } from '../tree/tree-error.ts'
 import { SessionPool, type UseKind } from './session-pool.ts'
 import { type UserClient, userClient } from './user-client.ts'
 
+function isFormerAdministrator(context: AdminContext, user: Credentials): boolean {
+  const superusers = [context.superDigest(), context.config.x509SuperUser]
+  return user.isAdministrator && !user.identities.some(({ id }) => superusers.includes(id))
+}
+
 export class Users {
   readonly #context: AdminContext
   readonly #pool: SessionPool<Credentials>
@@ -14,7 +19,8 @@ export class Users {
 
   constructor(context: AdminContext) {
     this.#context = context
-    const isRevoked = (user: Credentials): boolean => checkLogin(context, user) instanceof Error
+    const isRevoked = (user: Credentials): boolean =>
+      checkLogin(context, user) instanceof Error || isFormerAdministrator(context, user)
     this.#pool = new SessionPool((user) => userClient(user, context), undefined, isRevoked)
     this.#agentPool = new SessionPool((user) => userClient(user, context, { isAgent: true }))
   }

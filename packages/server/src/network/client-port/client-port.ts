@@ -16,6 +16,7 @@ import type { MoveNotice } from '@quorate/protocol'
 import { type ConnectionView, type SessionAttempt, TransientMap } from '@quorate/replica'
 import { hasDescriptorLeft } from '../descriptor-reserve.ts'
 import { admitConnection } from '../descriptor-shares.ts'
+import type { Identity } from '@quorate/tree'
 import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import type { Accepted } from '../sockets/acceptance.ts'
 import { clientSocketOf } from '../sockets/bare-socket.ts'
@@ -62,6 +63,7 @@ export interface ClientPortOptions {
 
 /** A connection as its replica or, on a partitioned server, the gateway knows it. */
 export interface ServedConnection extends ConnectionView {
+  readonly identities?: readonly Identity[]
   readonly session?: { readonly isLocal: boolean } | undefined
   /** Whether everything that has arrived is answered, so that closing the connection fails no request. */
   readonly isIdle: boolean
