@@ -11,6 +11,8 @@ export type SaslStep =
       readonly authorizationId: string
       /** Which of the keys from `keysOf` has matched. */
       readonly keyIndex?: number
+      /** For a login that is delayed: whether its password has been replaced since this step. Default: never. */
+      readonly isOutdated?: () => boolean
     }
 
 /** The server's side of one exchange. It is not used again after it has completed or thrown. */

@@ -105,8 +105,14 @@ export class DigestMd5Server implements SaslServer {
     // An unknown name is not logged, because it may be a password that was typed in the wrong place.
     if (keyIndex < 0 || (known === undefined && !hasKeys))
       throw new Error('the user name or the password is wrong')
+    const isOutdated = (): boolean => this.#passwords.get(username) !== known
     const token = Buffer.from(`rspauth=${proofs[keyIndex]!.rspauth}`)
-    return { isComplete: true, token, authorizationId: username, ...(hasKeys && { keyIndex }) }
+    return {
+      isComplete: true,
+      token,
+      authorizationId: username,
+      ...(hasKeys ? { keyIndex } : { isOutdated }),
+    }
   }
 }
 

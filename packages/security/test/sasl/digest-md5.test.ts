@@ -51,11 +51,17 @@ function newClient() {
 
 describe('the DIGEST-MD5 server', () => {
   it('reproduces the example of the RFC', () => {
-    assert.deepEqual(respond(textOf(example)), {
-      isComplete: true,
-      token: Buffer.from('rspauth=ea40f60335c427b5527b84dbabcdfffd'),
-      authorizationId: 'chris',
-    })
+    const step = respond(textOf(example))
+    assert.ok(step.isComplete)
+    assert.deepEqual(
+      { ...step, isOutdated: step.isOutdated!() },
+      {
+        isOutdated: false,
+        isComplete: true,
+        token: Buffer.from('rspauth=ea40f60335c427b5527b84dbabcdfffd'),
+        authorizationId: 'chris',
+      },
+    )
   })
 
   it("accepts only the user's own name as the authorization id", () => {

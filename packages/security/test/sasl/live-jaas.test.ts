@@ -28,6 +28,18 @@ it('refuses the previous password in an exchange that began before the reload', 
   assert.throws(() => server.evaluate(response!), /password is wrong/)
 })
 
+it('marks a completed exchange as outdated only when its own password changes', async () => {
+  const { live, newServer } = await open()
+  const server = newServer()
+  const client = digestMd5Client(jaasSection(live.file, 'Client'), clientService)()
+  const step = server.evaluate((await client.evaluate(server.evaluate(new Uint8Array()).token!))!)
+  assert.ok(step.isComplete)
+  for (const password of ['hazel', 'walnut']) {
+    live.plan(Buffer.from(text.replaceAll(password, 'pecan'))).changes[0].apply!()
+    assert.equal(step.isOutdated!(), password === 'walnut')
+  }
+})
+
 it('refuses a file that is truncated at any point, without quoting a password', async () => {
   const { live } = await open()
   for (let length = 0; length < text.length; length++)
