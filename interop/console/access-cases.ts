@@ -98,6 +98,7 @@ async function grants({ ui }: Shared): Promise<void> {
   await using zk = new ZooKeeper(server.connectString)
   await zk.addAuth('digest', 'orders:the first password')
   await zk.create('/<b>orders', 'value')
+  await button(page, 'Refresh').click()
   await button(row(page, 'Proposed grants', '/<b>orders'), 'Add the user').click()
   await submit(page, { Password: 'the first password' })
   await button(page, 'Add the grant').waitFor()

@@ -112,7 +112,7 @@ export async function change(
   return exitCode ?? 0
 }
 
-/** Prints a dry run, or asks before clients are cut off. @returns the exit code, or undefined if the change is to be made */
+/** Prints a dry run, or asks if clients may be cut off. @returns the exit code, or undefined if the change is to be made */
 export async function review(call: Call, wanted: Change): Promise<number | undefined> {
   if (!call.isDryRun && !call.mayAsk) return undefined
   let answer: AccessChange
@@ -127,7 +127,7 @@ export async function review(call: Call, wanted: Change): Promise<number | undef
       'This server runs an earlier release, which has no dry runs. Upgrade it.',
     )
   }
-  const clients = answer.impact?.clients ?? []
+  const { clients, gaps } = answer.impact!
   if (call.isDryRun) {
     const lead = printableText(
       `Dry run, so nothing has changed. The result would be: ${answer.message}`,
@@ -140,7 +140,7 @@ export async function review(call: Call, wanted: Change): Promise<number | undef
     for (const warning of answer.warnings) call.messages.warn(warning)
     return 0
   }
-  if (clients.every(({ effect }) => effect === 'expiring')) return undefined
+  if (gaps.length === 0 && clients.every(({ effect }) => effect === 'expiring')) return undefined
   printEffect(call, answer)
   process.stderr.write('Make this change? [y/N] ')
   const lines = createInterface({ input: process.stdin })

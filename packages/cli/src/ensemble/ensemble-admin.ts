@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { digestId } from '@quorate/protocol'
 import { decodeConfigText } from '@quorate/server'
 import { passwordWarnings } from '@quorate/server/internal'
@@ -26,7 +26,8 @@ export class EnsembleAdmin {
   readonly #folder: EnsembleFolder
   readonly #plan: EnsemblePlan
   readonly #portById: ReadonlyMap<number, number>
-  readonly superDigest: string
+  /** The key and the value that give a server the administrator. */
+  readonly login: readonly [string, string]
 
   /** @throws EnsembleError */
   static async prepare(
@@ -59,7 +60,13 @@ export class EnsembleAdmin {
     this.#folder = folder
     this.#plan = plan
     this.#portById = portById
-    this.superDigest = digestId(`${administratorName}:${keepPassword(this.#passwordFile, warn)}`)
+    const file = resolve(this.#passwordFile)
+    const password = keepPassword(file, warn)
+    // A server follows the file at a reload, but would keep white space around the password.
+    this.login =
+      decodeConfigText(readFileSync(file)).split(/[\r\n]/)[0] === password
+        ? ['quorate.adminPasswordFile', file]
+        : ['DigestAuthenticationProvider.superDigest', digestId(`${administratorName}:${password}`)]
   }
 
   get ports(): Iterable<number> {
@@ -88,9 +95,7 @@ export class EnsembleAdmin {
         // Browsers do not trust the development CA, so plain HTTP stays available.
         ...(tls && { 'admin.portUnification': true }),
       }),
-      ...(this.#hasAdministrator(member) && {
-        'DigestAuthenticationProvider.superDigest': this.superDigest,
-      }),
+      ...(this.#hasAdministrator(member) && Object.fromEntries([this.login])),
     })
     return settings.flatMap(([key, value]) =>
       isSetByUser(key, directory) ? [] : ['--set', `${key}=${value}`],

@@ -171,6 +171,9 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       await old.setAcl('/t/u/new', acl.slice(0, 1))
     }
     await renewed.set('/t/u/new', 'still allowed')
+    await renewed.setAcl('/t/u/new', [second, entry('world', 'anyone')])
+    await using anonymous = new ZooKeeper(address)
+    assert.deepEqual((await anonymous.getAcl('/t/u/new')).acl[0], first)
   })
 
   it(`${mode}: every restore names what it undoes, and its commands repair that`, async (t) => {

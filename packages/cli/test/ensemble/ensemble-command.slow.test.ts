@@ -98,6 +98,10 @@ describe('quorate ensemble', () => {
       await zk.addAuth('digest', `admin:${readFileSync(file, 'utf8').trim()}`)
       assert.equal(await zk.get('/private'), 'secret')
     })
+    const headers = { authorization: `digest admin:${readFileSync(file, 'utf8').trim()}` }
+    writeFileSync(file, 'another long password\n')
+    assert.equal((await fetch(`${url}/v1/reload`, { method: 'POST', headers })).status, 200)
+    assert.equal((await fetch(`${url}/v1/access`, { headers })).status, 403)
   })
 
   it('answers the read-only four-letter words, also after SIGUSR1', async () => {

@@ -29,9 +29,12 @@ export function restoredAccessWarnings(tree: Tree, latest: LatestAccess | undefi
     differences(latest.rules, policy.rules),
     ([effect, ...words]) => `The restore ${effect}: quorate ${words.map(shellWord).join(' ')}`,
   )
+  const place = `${latest.origin} at zxid 0x${formatZxid(latest.zxid)}`
   const doubt = latest.zxid < policy.zxid ? ', which are older or of another ensemble' : ''
-  const heading = `The restored users and grants differ from those of ${latest.origin} at zxid 0x${formatZxid(latest.zxid)}${doubt}. To keep those, run these commands in order, before clients can reach the restored servers.`
-  return lines.length === 0 ? [] : [heading, ...lines]
+  const heading = `The restored users and grants differ from those of ${place}${doubt}. To keep those, run these commands in order, before clients can reach the restored servers.`
+  // A later change may be in a log that is damaged or lost.
+  const same = `The restored users and grants equal the latest readable ones, of ${place}.`
+  return lines.length === 0 ? [same] : [heading, ...lines]
 }
 
 function summaryOf({ mode, users, grants, revocations }: AccessRules): string {

@@ -13,25 +13,16 @@ import {
   lastingPathOf,
   type Refusal,
 } from '@quorate/replica/internal'
-import type { GrantProposal } from '../contract/access.ts'
-import { applicationSubtrees } from './application-subtrees.ts'
+import type { GrantKey, GrantProposal } from '../contract/access.ts'
+import { applicationSubtrees, type Contender } from './application-subtrees.ts'
 import { ancestorsOf, isWithin, prefixesOf } from './paths.ts'
 
-export interface Need extends Pick<Refusal, 'subject' | 'path' | 'need'> {
+export interface Need extends Contender, Pick<Refusal, 'need'> {
   readonly holds?: HeldKind | undefined
-  /** The watch may be that of a standby, which creates the node once it is gone. */
-  readonly isStandby?: boolean
 }
 
-const notes = {
-  ephemeral:
-    "It holds an ephemeral node. A new leader may write anywhere in its application's subtree, so check that this is that subtree.",
-  standby:
-    "It watches an ephemeral node, as a standby does. Check that this is its application's subtree. If it only observes, allow read.",
-  watch:
-    'It waits on a watch. If it writes when it wakes, as the consumer of a queue does, allow write.',
-}
-
+const watchNote =
+  'The client waits on a watch. If it writes when it wakes, as the consumer of a queue does, allow write.'
 const system: Grant = { subject: 'the ensemble', path: '/zookeeper', allow: 'write' }
 
 export function proposeGrants(refusals: readonly Need[], rules: AccessRules): GrantProposal[] {
@@ -39,12 +30,19 @@ export function proposeGrants(refusals: readonly Need[], rules: AccessRules): Gr
   const bySubject = Map.groupBy(needs, ({ subject }) => subject)
   const observed = Array.from(bySubject, ([subject, own]) => neededGrants(subject, own))
   const granted = [system, ...rules.grants]
-  const contested = needs.filter(
-    ({ holds, isStandby }) => holds === 'ephemeral' || isStandby === true,
-  )
+  const contested = [
+    ...needs.filter((it) => it.isStandby),
+    ...needs.filter((it) => it.holds === 'ephemeral'),
+  ]
   const subtrees = applicationSubtrees(contested, granted, observed.flat())
   const subtreesBySubject = Map.groupBy(subtrees, ({ subject }) => subject)
-  const exclusive = new Set(subtrees.filter((it) => it.isExclusive).map(keyOf))
+  // The note of an owner replaces that of a standby.
+  const subtreeByKey = new Map(subtrees.map((it) => [keyOf(it), it]))
+  const watched = new Set(
+    needs.flatMap(({ subject, path, holds }) =>
+      holds === 'watch' ? prefixesOf(path).map((it) => keyOf({ subject, path: it })) : [],
+    ),
+  )
   const needed = observed.map((own) => [...own, ...(subtreesBySubject.get(own[0]!.subject) ?? [])])
   const otherWithin = otherSubjects([...granted, ...needed.flat()], prefixesOf)
   const otherGranted = otherSubjects(granted, (path) => [path])
@@ -70,8 +68,9 @@ export function proposeGrants(refusals: readonly Need[], rules: AccessRules): Gr
     if (name !== undefined && !isUserName(name))
       return { ...grant, warning: 'No user can have this name. Give the client another login.' }
     const missingUser = name === undefined || names.has(name) ? undefined : name
+    const subtree = subtreeByKey.get(keyOf(grant))
     const other =
-      (exclusive.has(keyOf(grant)) ? undefined : otherBelow(subject, path)) ??
+      (subtree?.isExclusive ? undefined : otherBelow(subject, path)) ??
       prefixesOf(grant.path)
         .slice(1)
         .map((it) => otherOwner(grant.subject, it))
@@ -80,20 +79,14 @@ export function proposeGrants(refusals: readonly Need[], rules: AccessRules): Gr
       ...grant,
       missingUser,
       warning: warningOf(grant, other),
-      note: noteOf(grant, bySubject.get(subject)!),
+      note:
+        subtree?.note ?? (allow === 'read' && watched.has(keyOf(grant)) ? watchNote : undefined),
     }
   })
 }
 
-function keyOf({ subject, path }: Grant): string {
+function keyOf({ subject, path }: GrantKey): string {
   return `${path}\0${subject}`
-}
-
-function noteOf({ path, allow }: Grant, needs: readonly Need[]): string | undefined {
-  const held = needs.filter((it) => it.holds !== undefined && isWithin(it.path, path))
-  if (allow === 'read') return held.some(({ holds }) => holds === 'watch') ? notes.watch : undefined
-  if (held.some(({ holds }) => holds === 'ephemeral')) return notes.ephemeral
-  return held.some(({ isStandby }) => isStandby) ? notes.standby : undefined
 }
 
 /** Any grant lets its subject probe the nodes above it, and a write grant lets it create them. */

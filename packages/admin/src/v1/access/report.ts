@@ -18,7 +18,8 @@ import { impactOf, type Survey, surveyMembers } from './survey.ts'
 
 type Held = Refusal & Need
 
-const heldMax = 2_048
+/** Of each kind. Proposals are calculated without a pause. */
+const heldMax = 512
 const lookupMs = 3_000
 
 export async function accessReport(

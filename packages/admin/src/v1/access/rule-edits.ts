@@ -126,12 +126,20 @@ function rotate(
 export function removeUser(rules: AccessRules, name: string): Edit {
   // A removal can be repeated, as after a lost reply.
   if (!rules.revocations.includes(`user:${name}`)) requireUser(rules, name)
-  const roles = rules.users.find((it) => it.name === name)?.roles ?? []
+  const {
+    roles = [],
+    passwords = [],
+    digests = [],
+  } = rules.users.find((it) => it.name === name) ?? {}
   return {
     ...revoke(rules, `user:${name}`),
     users: rules.users.filter((it) => it.name !== name),
     grants: rules.grants.filter(({ subject }) => subject !== `user:${name}`),
     message: `Removed the user ${name} and its grants, and revoked the name.`,
+    warnings: [
+      passwords.length + digests.length > 1 &&
+        `If you add ${name} again, digest ACLs that name its earlier passwords match only once you have rotated through them. "quorate users revoke" keeps them.`,
+    ],
     undo: [
       ['users', 'add', name, ...oldPassword, ...roles.flatMap((it) => ['--role', it])],
       ...additionsOf(rules, { subject: `user:${name}` }),

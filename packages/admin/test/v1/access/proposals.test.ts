@@ -38,6 +38,8 @@ const cases = [
   ['stops below a parent that applications share', 'a owns /x/a/l/1, b owns /x/b/l/1, c watches /x/c', 'a write /x/a, b write /x/b, c read /x/c'],
   ['treats hosts that contend as one application', 'ip:1 owns /x/l/0000000001, ip:1 write /x/s, ip:2 owns /x/l/0000000002', 'ip:1 write /x, ip:2 write /x'],
   ['keeps the hosts of two applications apart', 'ip:1 owns /x/a/l, ip:2 awaits /x/a/l, ip:3 owns /x/b/l', 'ip:1 write /x/a, ip:2 write /x/a, ip:3 write /x/b'],
+  ['separates hosts that write subtrees of their own', 'ip:1 owns /x/l/a, ip:1 write /x/a, ip:2 owns /x/l/b, ip:2 write /x/b', 'ip:1 write /x/a, ip:1 write /x/l, ip:2 write /x/b, ip:2 write /x/l'],
+  ['takes only a host of the same service for a standby', 'sasl:nn/1 owns /x/l, sasl:nn/2 awaits /x/l, sasl:al awaits /x/l', 'sasl:al read /x/l, sasl:nn/1 write /x, sasl:nn/2 write /x'],
   ['gives users only the lock that they share', 'a owns /x/l/0000000001, b owns /x/l/0000000002', 'a write /x/l, b write /x/l'],
   ['lets an observer read, without narrowing the application', 'a owns /x/m/1, b watches /x/m', 'a write /x, b read /x/m'],
   ['never proposes a numbered node', 'a watches /x/l/c-0000000001', 'a read /x/l'],

@@ -103,7 +103,7 @@ export class ObserverSlots {
       'quorate.rejoin=true',
       'peerType=observer',
       'admin.enableServer=false',
-      `DigestAuthenticationProvider.superDigest=${admin.superDigest}`,
+      admin.login.join('='),
       ...this.#sharedSettings,
       ...(plan.consensus === undefined ? [] : [`quorate.consensus=${plan.consensus}`]),
     ].map((line) => line.replaceAll('\\', '\\\\'))

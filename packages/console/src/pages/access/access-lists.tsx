@@ -45,7 +45,11 @@ const refusalColumns: readonly Column<AccessRefusal>[] = [
   ...keyColumns,
   { title: 'Request', cell: ({ need }) => needs[need] },
   { title: 'Count', isNumeric: true, cell: ({ count }) => formatCount(count) },
-  { title: 'Last', isNumeric: true, cell: ({ lastAt, holds }) => (holds ? `Now (${holds})` : timeOf(lastAt)) },
+  {
+    title: 'Last',
+    isNumeric: true,
+    cell: ({ lastAt, holds }) => (holds ? `Now (${holds})` : timeOf(lastAt)),
+  },
 ]
 
 function stateOf({ isRevoked, oldPasswordUntil: until }: AccessUser) {
@@ -96,7 +100,11 @@ export function Rules({ propose, ...access }: Access & { readonly propose: Propo
   )
 }
 
-export function Report({ propose, ...report }: AccessReport & { readonly propose: Propose }) {
+export function Report({
+  propose,
+  reload,
+  ...report
+}: AccessReport & { readonly propose: Propose; readonly reload: () => void }) {
   const { mode, refusals, proposals, omittedCount, unaskedServerIds, coverage, impact } = report
   const gaps = [
     unaskedServerIds.length > 0 && `${formatServers(unaskedServerIds)} did not answer. `,
@@ -112,7 +120,12 @@ export function Report({ propose, ...report }: AccessReport & { readonly propose
       <Warnings texts={impact?.gaps ?? []} />
       <p class="muted">
         The report covers what sessions hold now, and the requests to{' '}
-        {coverage?.flatMap(({ serverId, since }) => since ? `server ${serverId} since ${timeOf(since)}` : []).join('; ')}.
+        {coverage
+          ?.flatMap(({ serverId, since }) =>
+            since ? `server ${serverId} since ${timeOf(since)}` : [],
+          )
+          .join('; ')}
+        . <Button onClick={reload}>Refresh</Button>
       </p>
       <Clients title="Clients without a grant" rows={impact?.clients ?? []} />
       <ListCard

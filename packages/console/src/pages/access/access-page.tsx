@@ -17,6 +17,8 @@ import { type Change, ChangeDialog, ResultDialog } from './change-dialog.tsx'
 import { modeEffects, setMode } from './changes.tsx'
 
 const refreshMs = 5_000
+/** Each report reads every watch on every member. */
+const reportRefreshMs = 60_000
 const modes = ['off', 'report', 'enforce'] as const
 const tones = { off: 'neutral', report: 'info', enforce: 'good' } as const
 
@@ -27,14 +29,15 @@ export function AccessPage() {
   const access = useResource<Access>('v1/access', { refreshMs })
   const mode = access.data?.mode ?? 'off'
   const report = useResource<AccessReport>(mode === 'off' ? undefined : 'v1/access/report', {
-    refreshMs,
+    refreshMs: reportRefreshMs,
   })
   const reload = (): void => [access, report].forEach((it) => it.reload())
   const onClose = (): void => propose(undefined)
   const onChanged = (answer: AccessChange): void => {
     onClose()
     const message = messageOf(answer)
-    if ((answer.password ?? answer.impact) === undefined && answer.warnings.length === 0) toast(message)
+    if ((answer.password ?? answer.impact) === undefined && answer.warnings.length === 0)
+      toast(message)
     else setResult({ ...answer, message })
   }
   const switchTo = (next: AccessMode, rules: Access) =>
@@ -55,7 +58,9 @@ export function AccessPage() {
             >
               <div class="stack">
                 {modeEffects[mode]}
-                <Warnings texts={report.data?.openRisks?.map((it) => `Open risk: ${it.message}`) ?? []} />
+                <Warnings
+                  texts={report.data?.openRisks?.map((it) => `Open risk: ${it.message}`) ?? []}
+                />
               </div>
             </Card>
             <Rules {...rules} propose={propose} />
@@ -63,7 +68,7 @@ export function AccessPage() {
         )}
       </Loaded>
       {mode !== 'off' && (
-        <Loaded resource={report}>{(data) => <Report {...data} propose={propose} />}</Loaded>
+        <Loaded resource={report}>{(data) => <Report {...data} {...{ propose, reload }} />}</Loaded>
       )}
       {change && <ChangeDialog {...{ change, reload, onChanged, onClose }} />}
       {result && <ResultDialog {...result} onClose={() => setResult(undefined)} />}

@@ -20,9 +20,13 @@ const columns: readonly Column<AffectedClient>[] = [
   { title: 'Watches', isNumeric: true, cell: (it) => formatCount(it.watchCount) },
   { title: 'Paths', cell: ({ paths }) => paths.length > 0 && <UserText text={paths.join(', ')} /> },
 ]
-const textOf = (it: AffectedClient): string => [it.sessionId, it.subject, it.address, ...it.paths].join(' ')
+const textOf = (it: AffectedClient): string =>
+  [it.sessionId, it.subject, it.address, ...it.paths].join(' ')
 
-export function Clients(props: { readonly title: string; readonly rows: readonly AffectedClient[] }) {
+export function Clients(props: {
+  readonly title: string
+  readonly rows: readonly AffectedClient[]
+}) {
   return <ListCard {...props} columns={columns} textOf={textOf} />
 }
 
@@ -39,7 +43,9 @@ export function Effect({ warnings, impact, undo = [] }: AccessChange) {
   return (
     <>
       <Warnings texts={[...warnings, ...gaps]} />
-      {clientCount > 0 && <Clients title={formatPlural(clientCount, 'affected client')} rows={clients} />}
+      {clientCount > 0 && (
+        <Clients title={formatPlural(clientCount, 'affected client')} rows={clients} />
+      )}
       {undo.length > 0 && <p>To undo the change:</p>}
       {undo.map((it) => (
         <code key={it}>

@@ -31,17 +31,25 @@ export interface ChangeDialogProps {
   readonly onClose: () => void
 }
 
-/** If the change would cut clients off, the first submission only lists them. */
+/** If the change may cut clients off, the first submission only lists them. */
 export function ChangeDialog({ change, reload, onChanged, onClose }: ChangeDialogProps) {
   const write = useWrite(reload)
   const form = useRef<HTMLFormElement>(null)
-  const [preview, setPreview] = useState<{ readonly input: string; readonly answer: AccessChange }>()
+  const [preview, setPreview] = useState<{
+    readonly input: string
+    readonly answer: AccessChange
+  }>()
   const send = async (options: RequestOptions): Promise<void> => {
     const [route, input] = [`v1/access/${change.route}`, JSON.stringify(options)]
     if (input !== preview?.input) {
       const part = options.method === 'DELETE' ? 'query' : 'body'
-      const answer = await request<AccessChange>(route, { ...options, [part]: { ...(options[part] as object), dryRun: true } })
-      if (answer.impact!.clients.some(({ effect }) => effect !== 'expiring')) return setPreview({ input, answer })
+      const answer = await request<AccessChange>(route, {
+        ...options,
+        [part]: { ...(options[part] as object), dryRun: true },
+      })
+      const { clients, gaps } = answer.impact!
+      if (gaps.length > 0 || clients.some(({ effect }) => effect !== 'expiring'))
+        return setPreview({ input, answer })
       // The form may have been cancelled during the dry run.
       if (form.current === null) return
     }

@@ -51,10 +51,7 @@ export const setMode = (mode: AccessMode, warnings: readonly string[]): Change =
   title: `Switch the mode to “${mode}”?`,
   action: 'Switch the mode',
   isDangerous: warnings.length > 0,
-  content: [
-    <p>{modeEffects[mode]}</p>,
-    <Warnings texts={warnings} />,
-  ],
+  content: [<p>{modeEffects[mode]}</p>, <Warnings texts={warnings} />],
   route: 'mode',
   request: () => ({ method: 'PUT', body: { mode } }),
 })
