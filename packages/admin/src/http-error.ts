@@ -24,7 +24,7 @@ export type HttpErrorCode =
   | 'UNSUPPORTED_MEDIA_TYPE'
   /** 429: the address has exceeded `quorate.admin.requestsPerSecond`. */
   | 'TOO_MANY_REQUESTS'
-  /** 429: the address has tried too many different passwords. */
+  /** 429: an earlier login on the same connection is still waiting. */
   | 'TOO_MANY_LOGINS'
   /** 500: an unexpected failure. The server's log has the cause. */
   | 'INTERNAL_ERROR'

@@ -9,6 +9,7 @@ import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
+import { LoginDelays } from './access/login-delays.ts'
 import { Logins } from './access/logins.ts'
 import { dropReport } from './front/front-connection.ts'
 import { FrontEnd } from './front/front-end.ts'
@@ -84,6 +85,7 @@ export class ClientService
   readonly front: FrontEnd<ClientConnection>
   readonly input: ClientInput
   readonly logins: Logins
+  readonly loginDelays: LoginDelays
   readonly router: RequestRouter
   readonly order: ReplyOrder
   /** Undefined in a data group. */
@@ -133,6 +135,7 @@ export class ClientService
     const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
     this.logins = new Logins(this, options, this.#stats.access)
+    this.loginDelays = new LoginDelays(this, this.#stats.access.throttle, after)
     this.front = new FrontEnd(backendOf(this, options, after), options, this.#stats.front)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold
@@ -201,6 +204,7 @@ export class ClientService
   applied(proposal: Proposal): void {
     this.front.admission.applied(proposal.bytes)
     this.logins.applied()
+    this.loginDelays.applied(proposal.bytes)
     if (this.hold.isEmpty) return
     const connection =
       this.#options.group === undefined
@@ -281,6 +285,7 @@ export class ClientService
   ticked(): void {
     this.front.ticked()
     this.logins.ticked()
+    this.loginDelays.ticked()
     this.authority.ticked()
     this.#unanswered?.trim()
     this.changes?.ticked()
@@ -535,6 +540,7 @@ export class ClientService
     this.tree.watches.removeAllOf(connection)
     this.router.forget(connection)
     this.#changeRequests?.forget(connection)
+    this.loginDelays.forget(connection)
     this.order.forget(connection)
     this.hold.forget(connection)
     const { session } = connection

@@ -13,6 +13,8 @@ export interface ClientLink {
    * `reconfigEnabled`, and is exempt from enforced authentication and the session throttle. Default false.
    */
   readonly isAgent?: boolean | undefined
+  /** Whether the client is inside the process, like the admin server, which has throttled its passwords already. Default false. */
+  readonly isInProcess?: boolean | undefined
   /** Set only in a partitioned ensemble, for a client connection that a gateway relays to this group. */
   readonly lane?: LanePort | undefined
   /**

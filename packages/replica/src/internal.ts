@@ -77,9 +77,11 @@ export type { MemoryPressure } from './memory/memory-pressure.ts'
 export { usersOf as auditUsersOf } from './audit/auditor.ts'
 export { thresholdDefaults, type Thresholds } from './front/thresholds.ts'
 export * from './access/access-rules.ts'
-export { type AccessPolicy, Principal } from './access/access-policy.ts'
 export type { AccessState } from './access/access-state.ts'
 export * from './access/change-effect.ts'
+export { type AccessPolicy, noPolicy, Principal } from './access/access-policy.ts'
+export { LoginThrottle } from './access/login-throttle.ts'
+export { digestAttempt } from './access/logins.ts'
 export { Right } from './access/grant-tree.ts'
 export {
   noRefusals,

@@ -23,8 +23,9 @@ declare module 'fastify' {
 }
 
 /** Applies the `config` of the request's route. It runs before the body is read. */
-export function checkRouteAccess(request: FastifyRequest): void {
+export async function checkRouteAccess(request: FastifyRequest): Promise<void> {
   if (request.is404) return
+  await request.server.authenticator.admit(request.raw)
   const { access = 'user', changesNothing = false } = request.routeOptions.config
   if (access === 'user') requireUser(request)
   if (access === 'administrator') requireAdministrator(request)

@@ -1,27 +1,48 @@
 /** Turns a request into credentials, after the checks that apply to all of them. */
 import type { IncomingMessage } from 'node:http'
-import type { Platform } from '@quorate/protocol'
+import { digestId, type Platform } from '@quorate/protocol'
 import { replicaOptionsOf } from '@quorate/server'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { certificateNameOf } from '../listener/https.ts'
 import { hostPatternsOf, isAllowedHost, isCrossSite } from './browser-guards.ts'
 import { clientAddressOf } from './client-address.ts'
-import { type Credentials, credentialsOf, parseAuthorization } from './credentials.ts'
+import {
+  type Credentials,
+  credentialsOf,
+  parseAuthorization,
+  type PresentedCredentials,
+} from './credentials.ts'
 import { checkLogin } from './grants.ts'
-import { loginIntervalSeconds, LoginLimiter } from './rate-limiter.ts'
+import { HttpLogins } from './http-logins.ts'
 
 export class Authenticator {
   readonly context: AdminContext
+  readonly logins: HttpLogins
   readonly #platform: Platform
   readonly #hostPatterns: readonly string[]
-  readonly #logins = new LoginLimiter()
   readonly #credentialsByRequest = new WeakMap<IncomingMessage, Credentials>()
 
   constructor(context: AdminContext) {
     this.context = context
+    this.logins = new HttpLogins(context)
     this.#platform = replicaOptionsOf(context.config).platform
     this.#hostPatterns = hostPatternsOf(context.config, context.admin)
+  }
+
+  /** Waits until the request's password may be checked. Call it before anything else. @throws HttpError */
+  async admit(request: IncomingMessage): Promise<void> {
+    if (request.headers.authorization === undefined) return
+    let presented
+    try {
+      presented = this.#presented(request)
+    } catch {
+      // A route that needs credentials gets the same error from `authenticate`.
+      return
+    }
+    const { address, digest } = presented
+    if (digest !== undefined)
+      await this.logins.admit(request, address, digestId(digest, this.#platform))
   }
 
   /** @throws HttpError */
@@ -36,7 +57,7 @@ export class Authenticator {
     return this.#checkLogin(this.authenticate(request))
   }
 
-  #check(request: IncomingMessage): Credentials {
+  #presented(request: IncomingMessage): PresentedCredentials {
     const { config, admin } = this.context
     const { headers, socket } = request
     if (isCrossSite(headers)) {
@@ -55,12 +76,15 @@ export class Authenticator {
       headers.authorization === undefined
         ? undefined
         : parseAuthorization(headers.authorization, available)
-    if (digest !== undefined) this.#countLogin(address, digest)
+    return { address, digest, certificateName }
+  }
+
+  #check(request: IncomingMessage): Credentials {
     const superusers = {
       superDigest: this.context.superDigest(),
-      x509SuperUser: config.x509SuperUser,
+      x509SuperUser: this.context.config.x509SuperUser,
     }
-    const presented = { address, digest, certificateName }
+    const presented = this.#presented(request)
     return this.#checkLogin(credentialsOf(presented, superusers, this.#platform))
   }
 
@@ -68,14 +92,5 @@ export class Authenticator {
     const checked = checkLogin(this.context, credentials)
     if (checked instanceof HttpError) throw checked
     return checked
-  }
-
-  #countLogin(address: string, digest: string): void {
-    if (this.#logins.admits(address, digest)) return
-    const message = `${address} has tried too many different passwords. Try again in ${loginIntervalSeconds} seconds.`
-    this.context.log.write({ level: 'warn', code: 'ADMIN_LOGINS_LIMITED', message })
-    throw new HttpError(429, 'TOO_MANY_LOGINS', message, {
-      retryAfterSeconds: loginIntervalSeconds,
-    })
   }
 }

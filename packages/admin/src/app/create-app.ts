@@ -61,7 +61,7 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
   app.removeContentTypeParser('text/plain')
   closeEndedLogins(app, context)
   app.decorate('authenticator', new Authenticator(context))
-  app.addHook('onRequest', async (request) => checkRouteAccess(request))
+  app.addHook('onRequest', checkRouteAccess)
   const unread = new UnreadReplies(
     () =>
       (context.operations()?.memory?.pressure.budget ?? memoryBudgetOf(context.config)).httpBytes,
@@ -72,7 +72,10 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
     // The socket keeps both the text and its encoded copy.
     if (typeof payload === 'string')
       reply.raw.once('close', unread.hold(request.raw.socket, 2 * payload.length))
-    done()
+    // A client that keeps retrying an old password would use up the request rate of its address.
+    const isRefused = reply.statusCode === 401 || reply.statusCode === 403
+    if (isRefused && app.authenticator.logins.repeats.has(request.raw)) setTimeout(done, 1_000)
+    else done()
   })
   app.setErrorHandler((error, _request, reply) => sendError(error, reply))
   app.setNotFoundHandler(({ method }, reply) => {

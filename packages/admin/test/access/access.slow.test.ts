@@ -4,7 +4,7 @@ import { digestId } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { isAllowedHost, isCrossSite } from '../../src/access/browser-guards.ts'
 import { parseAuthorization } from '../../src/access/credentials.ts'
-import { loginBurst, LoginLimiter, RateLimiter } from '../../src/access/rate-limiter.ts'
+import { RateLimiter } from '../../src/access/rate-limiter.ts'
 import { HttpError } from '../../src/http-error.ts'
 import { administrator, administratorLogin } from '../admin-fixture.ts'
 import { guardedServer } from './guarded-server.ts'
@@ -142,22 +142,5 @@ describe('rate limits', () => {
     assert.equal(limiter.take('b', 0), true)
     assert.deepEqual(takeThree(100), [true, false, false])
     assert.deepEqual(takeThree(60_000), [true, true, false])
-  })
-
-  it('count different passwords, and keep admitting one that was used before', () => {
-    const limiter = new LoginLimiter()
-    for (let i = 0; i < loginBurst; i++) assert.equal(limiter.admits('a', `u:${i}`, 0), true)
-    assert.equal(limiter.admits('a', 'u:next', 0), false)
-    assert.equal(limiter.admits('a', 'u:0', 0), true)
-    assert.equal(limiter.admits('b', 'u:next', 0), true)
-    assert.equal(limiter.admits('a', 'u:next', 5_000), true)
-  })
-
-  it('refuse further guesses over HTTP', async () => {
-    const ask = guardedServer()
-    const guesses = Array.from({ length: 3 * loginBurst }, (_, i) =>
-      ask('GET /administrator', { authorization: `digest super:${i}` }),
-    )
-    assert.equal((await Promise.all(guesses)).at(-1), '429 TOO_MANY_LOGINS')
   })
 })

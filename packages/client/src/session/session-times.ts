@@ -62,7 +62,7 @@ export class SessionTimes {
 
   /**
    * The longest pause after `failureCount` failed logins in a row. A server admits a burst of ten failures for one user and address, and
-   * then one per second. One client stays within that, and a session that can still be saved gets several attempts.
+   * then a few per second. One client stays within that, and a session that can still be saved gets several attempts.
    */
   loginPauseMs(failureCount: number, hasSession: boolean): number {
     const doubledMs = Math.min(loginPauseMsFirst, this.timeoutMs / 8) * 2 ** (failureCount - 1)

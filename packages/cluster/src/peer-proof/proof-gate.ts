@@ -82,7 +82,12 @@ export class ProofGate {
       if (reason === 'absent') policy.hasMetUnproven = true
       else lines.send({ refused: reason, isOptional })
       if (!isOptional)
-        this.#report(`a peer at ${link.remoteAddress ?? 'an unknown address'}`, port, reason)
+        this.#report(
+          `a peer at ${link.remoteAddress ?? 'an unknown address'}`,
+          port,
+          reason,
+          link.remoteAddress,
+        )
       this.#release(lines).close()
     }
     const pass = (): void => this.#release(lines).handOver(this.#admitted(link, exchange, admit))
@@ -270,12 +275,12 @@ export class ProofGate {
     return lines
   }
 
-  #report(peer: string, port: string, reason: keyof typeof reasons): void {
+  #report(peer: string, port: string, reason: keyof typeof reasons, address?: string): void {
     this.#ports.log.write({
       level: 'warn',
       code: 'PEER_PROOF_FAILED',
       message: `Closed the ${port} link with ${peer}: ${reasons[reason]}. If it is a member, check its address and quorate.joinSecretFile.`,
-      fields: { port, reason },
+      fields: { port, reason, ...(address !== undefined && { address }) },
     })
   }
 }

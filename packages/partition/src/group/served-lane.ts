@@ -58,6 +58,7 @@ export class ServedLane implements ClientLink, LanePort {
   readonly remotePort: number
   readonly certificateName: string | undefined
   readonly isAgent: boolean | undefined
+  readonly isInProcess: boolean | undefined
   /** Undefined if the replica has refused the lane. */
   connection: ClientConnection | undefined
   claim: LaneClaim
@@ -84,6 +85,7 @@ export class ServedLane implements ClientLink, LanePort {
     this.remotePort = client.remotePort
     this.certificateName = client.certificateName
     this.isAgent = client.isAgent
+    this.isInProcess = client.isInProcess
     this.#host = host
     this.#outlet = outlet
     this.claim = { generation: client.session?.generation ?? 0, token: host.newToken() }

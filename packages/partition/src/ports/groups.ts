@@ -38,6 +38,7 @@ export interface LaneClient {
   readonly remotePort: number
   readonly certificateName?: string | undefined
   readonly isAgent?: boolean | undefined
+  readonly isInProcess?: boolean | undefined
   /** Undefined on the first lane to the root group: its first frame is the client's ConnectRequest. Other lanes have no handshake. */
   readonly session?: LaneSession | undefined
 }

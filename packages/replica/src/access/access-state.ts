@@ -1,7 +1,16 @@
 /** What a replica knows about access. It outlives the replica's trees, so a gateway keeps the rules while its root tree is replaced. */
+import type { AuditSink } from '../audit/audit-event.ts'
 import { type AccessPolicy, noPolicy } from './access-policy.ts'
 import { LastLogins } from './last-logins.ts'
 import { LoginThrottle } from './login-throttle.ts'
+
+interface FailedLogin {
+  readonly scheme: string
+  readonly ip: string
+  readonly session?: string
+  /** Only a name that the server knows. Any other may be a password that was typed in the wrong place. */
+  readonly name?: string | undefined
+}
 
 export class AccessState {
   /** The rules of the tree that was served last. */
@@ -17,4 +26,11 @@ export class AccessState {
   failedLoginCount = 0
   readonly throttle: LoginThrottle = new LoginThrottle()
   readonly lastLogins: LastLogins = new LastLogins()
+
+  /** Counts and audits a failed login on any port. */
+  loginFailed({ scheme, ip, session = '0x0', name }: FailedLogin, audit?: AuditSink): void {
+    this.failedLoginCount++
+    const users = [...(name === undefined ? [] : [{ scheme, name }]), { scheme: 'ip', name: ip }]
+    audit?.([{ session, users, ip, operation: 'login', scheme, result: 'failure' }])
+  }
 }

@@ -5,8 +5,8 @@
  * 1. The policy changes between two transactions, so an event is judged by the rules that precede its change.
  * 2. A check costs the one hash that the client's scheme needs anyway.
  */
-import { ErrorCode } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { ErrorCode, formatSessionId, secretTextsEqual } from '@quorate/protocol'
+import { type Identity, superIdentity, type Tree } from '@quorate/tree'
 import { identityName, userScheme } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -14,6 +14,8 @@ import type { AuthorityHost } from '../roles/authority.ts'
 import { type AccessPolicy, namesIn, noPolicy } from './access-policy.ts'
 import type { Password } from './access-rules.ts'
 import type { AccessState } from './access-state.ts'
+import type { LoginDelays } from './login-delays.ts'
+import type { LoginAttempt } from './login-throttle.ts'
 import { isAccessPath, readAccessPolicy } from './stored-access.ts'
 
 interface LoginHost extends Pick<
@@ -21,11 +23,27 @@ interface LoginHost extends Pick<
   'nowMs' | 'wallMs' | 'drop' | 'report' | 'requestTurnEnd'
 > {
   readonly tree: Tree
+  readonly loginDelays: LoginDelays
   connections(): Iterable<ClientConnection>
 }
 
 /** The connections that are checked in one event-loop iteration. */
 const reviewCountMax = 256
+
+/** Judges a `digest` identity. Undefined unless its name is the administrator's or a user's, because no other has a wrong password. */
+export function digestAttempt(
+  id: string,
+  policy: AccessPolicy,
+  superDigest: string | undefined,
+  wallMs: number,
+): (Omit<LoginAttempt, 'address'> & { readonly isSuper: boolean }) | undefined {
+  const name = identityName({ scheme: 'digest', id })
+  const isUser = policy.passwordsOf(name, wallMs) !== undefined
+  if (!isUser && superDigest?.startsWith(`${name}:`) !== true) return undefined
+  const isSuper = superDigest !== undefined && secretTextsEqual(id, superDigest)
+  const isWrong = !isSuper && (!isUser || policy.digestLogin(id, wallMs) === undefined)
+  return { name, guess: id, isSuper, isWrong }
+}
 
 export class Logins {
   readonly state: AccessState
@@ -96,37 +114,42 @@ export class Logins {
     this.#host.requestTurnEnd()
   }
 
-  /** @returns Ok, AuthFailed, or ThrottledOp if the password has not been looked at */
+  /**
+   * Compatibility: another password for the administrator's name gives an ordinary identity, as in Apache ZooKeeper, but is throttled.
+   * @returns Ok, AuthFailed, or ThrottledOp if the login has to be parked
+   */
   digestLogin(connection: ClientConnection, id: string): number {
-    const name = identityName({ scheme: 'digest', id })
-    if (this.passwordsFor(connection, name) === 'throttled') return ErrorCode.ThrottledOp
-    const identities = this.policy.digestLogin(id, this.#host.wallMs)
-    if (identities === undefined) this.failed(connection, name, id)
+    const { wallMs, loginDelays } = this.#host
+    const attempt = digestAttempt(id, this.policy, this.#options.superDigest, wallMs)
+    const identities = attempt?.isSuper
+      ? [superIdentity, { scheme: 'digest', id }]
+      : this.policy.digestLogin(id, wallMs)
+    if (attempt !== undefined && connection.link.isInProcess !== true) {
+      if (!loginDelays.admits(connection, attempt)) return ErrorCode.ThrottledOp
+      if (attempt.isWrong) this.failed(connection, 'digest', attempt.name)
+      if (attempt.isWrong && identities !== undefined) {
+        const message = `A client used the administrator's name with another password. It continues without the administrator's rights.`
+        const fields = connection.logFields
+        this.#host.report({ level: 'warn', code: 'AUTH_FAILED', message, fields })
+      }
+    }
     return identities?.every((it) => connection.addIdentity(it)) === true
       ? ErrorCode.Ok
       : ErrorCode.AuthFailed
   }
 
-  /** The passwords against which this attempt is checked. Undefined if the name is not a user's. */
-  passwordsFor(
-    { remoteAddress }: ClientConnection,
-    name: string,
-  ): readonly Password[] | 'throttled' | undefined {
-    const { nowMs, wallMs } = this.#host
-    const passwords = this.policy.passwordsOf(name, wallMs)
-    return (
-      passwords &&
-      (this.state.throttle.admits(remoteAddress, name, nowMs) ? passwords : 'throttled')
-    )
+  /** Undefined if the name is not a user's. */
+  passwordsOf(name: string): readonly Password[] | undefined {
+    return this.policy.passwordsOf(name, this.#host.wallMs)
   }
 
-  failed({ remoteAddress }: ClientConnection, name: string, guess?: string): void {
-    this.state.failedLoginCount++
-    this.state.throttle.failed(remoteAddress, name, this.#host.nowMs, guess)
+  failed(connection: ClientConnection, scheme: string, name: string | undefined): void {
+    const [ip, session] = [connection.remoteAddress, formatSessionId(connection.sessionId)]
+    this.state.loginFailed({ scheme, ip, session, name }, this.#options.audit)
   }
 
-  isRevoked(scheme: string, id: string): boolean {
-    return this.policy.revokedAmong([{ scheme, id }], this.#host.wallMs).length > 0
+  isRevoked(identities: readonly Identity[]): boolean {
+    return this.policy.revokedAmong(identities, this.#host.wallMs).length > 0
   }
 
   /** Closes the connection if it has a revoked identity. @returns whether it has done so */

@@ -8,6 +8,8 @@ export type AuditOperation =
   | 'multiOperation'
   | 'reconfig'
   | 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
+  /** Only Quorate has it, and only for failures. */
+  | 'login'
 
 /** Clients choose most of this text, and it is not escaped. It contains no password and no digest. */
 export interface AuditEvent {
@@ -19,6 +21,8 @@ export interface AuditEvent {
   readonly znode?: string | undefined
   readonly znodeType?: string | undefined
   readonly acl?: string | undefined
+  /** For `login`: `digest`, `sasl`, `http`, `peer` or `join`. */
+  readonly scheme?: string | undefined
   /** `invoked`: the server stopped serving before it learned the outcome. */
   readonly result: 'success' | 'failure' | 'invoked'
 }

@@ -1,13 +1,13 @@
 /** Adds identities to a connection: from an auth packet, or from the client's certificate. */
-import { digestId, ErrorCode, type JuteReader, secretTextsEqual } from '@quorate/protocol'
+import { digestId, ErrorCode, type JuteReader } from '@quorate/protocol'
 import { ipIdentity, isAgent, superIdentity } from '@quorate/tree'
 import type { Logins } from '../access/logins.ts'
 import type { ClientConnection } from './client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 /**
- * @returns Ok; AuthFailed: the connection is to be closed after the reply; or BadArguments (the client named another ensemble) or
- *   ThrottledOp (too many wrong passwords): the connection is to be closed without a reply, so that the client tries its next server
+ * @returns Ok; AuthFailed: the connection is to be closed after the reply; ThrottledOp: the packet is to be parked; or BadArguments (the
+ *   client named another ensemble): the connection is to be closed without a reply, so that the client tries its next server
  * @throws JuteError when the packet cannot be decoded
  */
 export function authenticate(
@@ -67,12 +67,9 @@ function authenticateDigest(
   logins: Logins,
 ): number {
   if (secret === null) return ErrorCode.AuthFailed
-  const { platform, superDigest } = options
+  const { platform } = options
   const id = digestId(platform.utf8Decode(secret, 0, secret.length), platform)
-  if (superDigest === undefined || !secretTextsEqual(id, superDigest))
-    return logins.digestLogin(connection, id)
-  connection.addIdentity(superIdentity)
-  return connection.addIdentity({ scheme: 'digest', id }) ? ErrorCode.Ok : ErrorCode.AuthFailed
+  return logins.digestLogin(connection, id)
 }
 
 /** Whether the connection may send requests, given the schemes that enforce.auth.schemes requires. */

@@ -52,6 +52,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   takeoverCxid: number | undefined
   /** Whether the session may have moved to another connection, which a new leader would not know. */
   isSuperseded = false
+  /** If so, its events are withheld for longer. */
+  wasLoginDelayed = false
   readonly #host: ConnectionHost
   #session: Session | undefined
   #identities: readonly Identity[]
@@ -178,7 +180,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   }
 
   #withheldEvents(): WithheldEvents | undefined {
-    if (this.#withheld !== undefined && this.#host.nowMs > this.#withheld.untilMs)
+    const extraMs = this.wasLoginDelayed ? this.sessionTimeoutMs : 0
+    if (this.#withheld !== undefined && this.#host.nowMs > this.#withheld.untilMs + extraMs)
       this.#withheld = undefined
     return this.#withheld
   }

@@ -5,6 +5,7 @@
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  * 3. A heavy read is neither admitted nor unparked while its lane is congested.
  */
+import type { LoginDelays } from '../access/login-delays.ts'
 import { shortFrame } from '../front/frame-splitter.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { operationIn } from '../front/request-view.ts'
@@ -18,6 +19,7 @@ import type { Handshakes } from './handshakes.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
+  readonly loginDelays: LoginDelays
   requestTurnEndIfNeeded(): void
 }
 
@@ -52,9 +54,9 @@ export class ClientInput {
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.isBuffering) connection.splitter.keep(bytes, start, end)
     else this.#takeInput(connection, bytes, start, end)
-    const { phase, isHeld, isThrottled } = connection.flow
-    if (phase === 'connecting' || isHeld || isThrottled) this.#boundEarlyInput(connection)
-    if (connection.flow.isBuffering) this.#front.boundMemory(connection)
+    if (!connection.flow.isBuffering) return
+    this.#boundEarlyInput(connection)
+    this.#front.boundMemory(connection)
   }
 
   /** The wait for admission is over. */
@@ -196,7 +198,8 @@ export class ClientInput {
 
   #isParked(connection: ClientConnection): boolean {
     if (connection.flow.phase !== 'parked') return false
-    connection.link.pause()
+    // A client that gives up its login must free its place in the queue, and its connection.
+    if (!this.#host.loginDelays.isWaiting(connection)) connection.link.pause()
     this.considerParked(connection)
     return true
   }
@@ -227,6 +230,7 @@ export class ClientInput {
   #isUnparkable(connection: ClientConnection): boolean {
     const { parkedRequest, isBacklogged, isHeld } = connection.flow
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
+    if (this.#host.loginDelays.isWaiting(connection)) return false
     if (this.#cold?.isHeld(connection) === true || this.#router.isPreparing(connection))
       return false
     if (this.#lacksRoom(connection, parkedRequest, 0, parkedRequest.length)) {

@@ -17,15 +17,12 @@ export interface AuthReplyHost {
   report(report: ReplicaReport<LogCode>): void
 }
 
-const throttled = 'This address has tried too many wrong passwords for the user'
-
 export function answerAuth(
   host: AuthReplyHost,
   connection: ClientConnection,
   xid: number,
   err: number,
 ): void {
-  if (err === ErrorCode.ThrottledOp) return host.drop(connection, 'LOGINS_LIMITED', throttled)
   if (err === ErrorCode.BadArguments) {
     const reason = 'The client expects an ensemble name that ensembleAuthName does not list'
     host.drop(connection, 'AUTH_FAILED', reason)
@@ -49,7 +46,6 @@ export function answerSasl(
   xid: number,
   { err, token, failure }: SaslReply,
 ): void {
-  if (err === ErrorCode.ThrottledOp) return host.drop(connection, 'LOGINS_LIMITED', throttled)
   connection.beginReply(xid, 0, err).writeBuffer(token)
   connection.endReply()
   if (failure !== undefined) {

@@ -3,6 +3,7 @@
  * same connection is deferred until that write is answered.
  */
 import { ErrorCode, JuteError, JuteReader, OpCode, readInt32, Xid } from '@quorate/protocol'
+import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import { asksHistory, type ChangeRequests } from '../change-streams/serving/change-requests.ts'
@@ -26,6 +27,7 @@ import type { OrderedRequest } from './write.ts'
 export interface RouterHost extends AuthReplyHost {
   readonly authority: Authority
   readonly logins: Logins
+  readonly loginDelays: LoginDelays
   readonly nowMs: number
   readonly wallMs: number
   readonly lastZxid: number
@@ -72,7 +74,7 @@ export class RequestRouter {
     this.#host = parts.host
     this.#reads = parts.reads
     this.#outcomes = parts.outcomes
-    this.#sasl = new SaslHandler(parts.options, parts.host.logins)
+    this.#sasl = new SaslHandler(parts.options, parts.host.logins, parts.host.loginDelays)
     this.#order = parts.order
     this.#options = parts.options
     this.#throttledOpWaitMs = parts.options.throttledOpWaitMs
@@ -452,6 +454,7 @@ export class RequestRouter {
     const xid = reader.readInt()
     reader.readInt()
     const authErr = this.#authError(connection, reader)
+    if (authErr === ErrorCode.ThrottledOp) return connection.flow.park(bytes.slice(start, end))
     if (authErr !== ErrorCode.Ok) connection.flow.refuse()
     if (!connection.requests.hasInFlight) answerAuth(this.#host, connection, xid, authErr)
     else this.#defer(connection, bytes.slice(start, start + 8), { authErr })
@@ -469,6 +472,7 @@ export class RequestRouter {
   /** Like an auth packet, a SASL token takes effect on arrival and is answered in order. */
   #evaluateSasl(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const saslReply = this.#sasl.evaluate(connection, this.#reader.reset(bytes, start + 8, end))
+    if (saslReply === undefined) return connection.flow.park(bytes.slice(start, end))
     const xid = readInt32(bytes, start)
     const isRefused = saslReply.err !== ErrorCode.Ok
     const delayMs = isRefused

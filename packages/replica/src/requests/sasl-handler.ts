@@ -2,11 +2,12 @@
  * The SASL exchanges of the client connections. The driver supplies the mechanism.
  *
  * 1. A connection has one exchange. A token that arrives after it has succeeded or failed is a failure.
- * 2. A connection gains its `sasl` identity only when the mechanism reports completion.
+ * 2. A connection gains its `sasl` identity only when the mechanism reports completion, and the throttle has admitted the login.
  * 3. A stored user replaces the JAAS user of the same name, unless that is a superuser. It never becomes a superuser.
  */
 import { ErrorCode, type JuteReader, type SaslServer } from '@quorate/protocol'
-import { superIdentity } from '@quorate/tree'
+import { type Identity, superIdentity } from '@quorate/tree'
+import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import { userIdentity } from '../access/access-policy.ts'
 import type { Password } from '../access/access-rules.ts'
@@ -14,21 +15,32 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { SaslReply } from '../connection/outstanding-requests.ts'
 import type { ReplicaOptions, SaslOptions } from '../replica-options.ts'
 
-/** The stored user that a token has named. */
+/** The outcome of one token. */
 interface Attempt {
-  user?: { readonly name: string; readonly passwords: readonly Password[] }
-  isThrottled?: boolean
+  /** The name for which it has tried a password, and the passwords if that is a stored user. */
+  name?: string
+  passwords?: readonly Password[] | undefined
+  token?: Uint8Array | null
+  identities?: readonly Identity[]
+  failure?: string
 }
 
 export class SaslHandler {
   readonly #sasl: SaslOptions | undefined
   readonly #userSasl: ReplicaOptions['userSasl']
   readonly #logins: Logins
+  readonly #delays: LoginDelays
+  readonly #parkedAttempts = new WeakMap<ClientConnection, Attempt>()
   readonly #failureErr: number
   /** Null after the exchange has ended. */
   readonly #exchanges = new WeakMap<ClientConnection, SaslServer | null>()
 
-  constructor({ sasl, userSasl, enforceAuthSchemes }: ReplicaOptions, logins: Logins) {
+  constructor(
+    { sasl, userSasl, enforceAuthSchemes }: ReplicaOptions,
+    logins: Logins,
+    delays: LoginDelays,
+  ) {
+    this.#delays = delays
     this.#userSasl = userSasl
     this.#logins = logins
     this.#sasl = sasl
@@ -37,26 +49,46 @@ export class SaslHandler {
     else this.#failureErr = sasl?.allowsFailedClients ? ErrorCode.Ok : ErrorCode.AuthFailed
   }
 
-  /** @param reader positioned at the body of the request */
-  evaluate(connection: ClientConnection, reader: JuteReader): SaslReply {
-    const attempt: Attempt = {}
-    try {
-      return { err: ErrorCode.Ok, token: this.#step(connection, reader, attempt) }
-    } catch (error) {
-      this.#end(connection)
-      if (attempt.isThrottled === true) return { err: ErrorCode.ThrottledOp, token: null }
-      if (attempt.user !== undefined) this.#logins.failed(connection, attempt.user.name)
-      // A client with another name goes on as it did before the server had users.
-      else if (this.#sasl === undefined && this.#logins.policy.mode !== 'enforce')
-        return { err: ErrorCode.Ok, token: null }
-      const failure = error instanceof Error ? error.message : String(error)
-      return { err: this.#failureErr, token: null, failure }
+  /**
+   * @param reader positioned at the body of the request
+   * @returns undefined if the request has to be parked
+   */
+  evaluate(connection: ClientConnection, reader: JuteReader): SaslReply | undefined {
+    const attempt = this.#parkedAttempts.get(connection) ?? this.#attempt(connection, reader)
+    const hasWaited = this.#parkedAttempts.delete(connection)
+    const { name, passwords, token = null, identities } = attempt
+    const isWrong = attempt.failure !== undefined
+    const isEnforced = this.#logins.policy.mode === 'enforce' || hasWaited
+    // A client with another name goes on as it did before the server had users.
+    if (isWrong && (passwords ?? this.#sasl) === undefined && !isEnforced)
+      return { err: ErrorCode.Ok, token: null }
+    if (name !== undefined && !this.#delays.admits(connection, { name, isWrong })) {
+      this.#parkedAttempts.set(connection, attempt)
+      return undefined
     }
+    const failure = attempt.failure ?? (identities && this.#identify(connection, identities))
+    // A stored user may have replaced the JAAS user during the wait.
+    if (hasWaited) this.#logins.adopted(connection)
+    if (failure === undefined) return { err: ErrorCode.Ok, token }
+    const isKnown = passwords !== undefined || (name !== undefined && this.#isSuperName(name))
+    this.#logins.failed(connection, 'sasl', isKnown ? name : undefined)
+    return { err: this.#failureErr, token: null, failure }
   }
 
   /** Releases the exchange of a closed connection. */
   forget(connection: ClientConnection): void {
     if (this.#exchanges.has(connection)) this.#end(connection)
+  }
+
+  #attempt(connection: ClientConnection, reader: JuteReader): Attempt {
+    const attempt: Attempt = {}
+    try {
+      attempt.token = this.#step(connection, reader, attempt)
+    } catch (error) {
+      this.#end(connection)
+      attempt.failure = error instanceof Error ? error.message : String(error)
+    }
+    return attempt
   }
 
   #step(connection: ClientConnection, reader: JuteReader, attempt: Attempt): Uint8Array | null {
@@ -69,21 +101,23 @@ export class SaslHandler {
     exchange ??= this.#newExchange(token)
     if (exchange === undefined) return null
     this.#exchanges.set(connection, exchange)
-    const step = exchange.evaluate(token, (name) => this.#keysOf(connection, name, attempt))
+    const step = exchange.evaluate(token, (name) => this.#keysOf(name, attempt))
     if (!step.isComplete) return step.token
     this.#end(connection)
     const id = step.authorizationId
-    const { user } = attempt
-    const isSuper = user === undefined && sasl?.superUsers.includes(id) === true
-    if (!isSuper && this.#logins.isRevoked('sasl', id))
-      throw new Error('the identity has been revoked')
+    const { name, passwords } = attempt
     const identities = [{ scheme: 'sasl', id }]
-    if (user !== undefined)
-      identities.push(userIdentity(user.name, user.passwords[step.keyIndex!]!))
-    if (!identities.every((it) => connection.addIdentity(it)))
-      throw new Error('the connection has too many identities')
-    if (isSuper) connection.addIdentity(superIdentity)
+    if (passwords !== undefined) identities.push(userIdentity(name!, passwords[step.keyIndex!]!))
+    else if (sasl?.superUsers.includes(id) === true) identities.push(superIdentity)
+    attempt.identities = identities
     return step.token
+  }
+
+  /** @returns why the connection cannot have the identities, if so */
+  #identify(connection: ClientConnection, identities: readonly Identity[]): string | undefined {
+    if (this.#logins.isRevoked(identities)) return 'the identity has been revoked'
+    const isAdded = identities.every((it) => connection.addIdentity(it))
+    return isAdded ? undefined : 'the connection has too many identities'
   }
 
   /** Only DIGEST-MD5 begins with an empty token. */
@@ -93,17 +127,14 @@ export class SaslHandler {
     return ((isForUsers ? this.#userSasl : undefined) ?? this.#sasl)?.newExchange()
   }
 
-  #keysOf(
-    connection: ClientConnection,
-    name: string,
-    attempt: Attempt,
-  ): readonly string[] | undefined {
-    if (name === 'super' || this.#sasl?.superUsers.includes(name) === true) return undefined
-    const passwords = this.#logins.passwordsFor(connection, name)
-    attempt.isThrottled = passwords === 'throttled'
-    if (passwords === 'throttled') return []
-    if (passwords !== undefined) attempt.user = { name, passwords }
-    return passwords?.map(({ saslKey }) => saslKey)
+  #keysOf(name: string, attempt: Attempt): readonly string[] | undefined {
+    attempt.name = name
+    attempt.passwords = this.#isSuperName(name) ? undefined : this.#logins.passwordsOf(name)
+    return attempt.passwords?.map(({ saslKey }) => saslKey)
+  }
+
+  #isSuperName(name: string): boolean {
+    return name === 'super' || this.#sasl?.superUsers.includes(name) === true
   }
 
   #end(connection: ClientConnection): void {

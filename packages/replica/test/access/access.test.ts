@@ -166,14 +166,16 @@ test('a revocation closes all connections in any mode, but not those of a superu
   assert.deepEqual([get(root, '/'), get(login('root:secret'), '/')], [Ok, Ok])
 })
 
-test('after ten different wrong passwords, one address gets one verdict per second', () => {
+test('after ten different wrong passwords, the logins of one address wait', () => {
   const { world, connect, login } = scene(orders)
   for (let i = 0; i < 30; i++) assert.equal(authenticate(connect(), 'orders:stale'), AuthFailed)
   for (let i = 0; i < 9; i++) assert.equal(authenticate(connect(), `orders:${i}`), AuthFailed)
-  assert.throws(() => login('orders:first'), TypeError)
+  const waiting = connect()
+  assert.throws(() => authenticate(waiting, 'orders:first'), TypeError)
   assert.equal(world.reports.at(-1)!.code, 'LOGINS_LIMITED')
   assert.equal(authenticate(connect('10.0.0.1'), 'orders:first'), Ok)
   world.advance(1_000)
+  assert.equal(waiting.takeReplies()[0].err, Ok)
   login('orders:first')
 })
 

@@ -14,9 +14,16 @@ export interface AuditEntry extends Omit<AuditEvent, 'operation'> {
   readonly change?: string | undefined
 }
 
+/** In each period, this many sources of failed logins get entries of their own. */
+const loginSourcesMax = 100
+const loginPeriodMs = 60_000
+
 export class AuditLog {
   readonly #file: AuditFile
   readonly #serverUser = printableText(systemUser())
+  /** The failed logins of this period that have no entry yet. */
+  readonly #repeatsBySource = new Map<string, { readonly fields: Fields; count: number }>()
+  #periodTimer: NodeJS.Timeout | undefined
   #hasStarted = false
 
   /** @throws Error if the file cannot be opened */
@@ -27,7 +34,9 @@ export class AuditLog {
   }
 
   readonly record: (events: readonly AuditEntry[]) => void = (events) => {
-    for (const event of events) this.#file.add(entry(this.#fieldsOf(event)))
+    for (const event of events)
+      if (event.operation === 'login') this.#loginFailed(this.#fieldsOf(event))
+      else this.#file.add(entry(this.#fieldsOf(event)))
     this.#file.flush()
   }
 
@@ -41,11 +50,34 @@ export class AuditLog {
 
   /** Records the stop of the server, or the failure of its start. */
   close(): void {
+    this.#endPeriod()
     const fields = this.#hasStarted
       ? { operation: 'serverStop', result: 'invoked' }
       : { operation: 'serverStart', result: 'failure' }
     this.#file.add(this.#serverEntry(fields))
     this.#file.close()
+  }
+
+  /** Anyone can fail to log in, so only a source's first failure in a period is written at once. The rest are summed up. */
+  #loginFailed(first: Fields): void {
+    this.#periodTimer ??= setTimeout(() => this.#endPeriod(), loginPeriodMs).unref()
+    const repeats = this.#repeatsBySource
+    const source = `${first['scheme']} ${first['user']}`
+    const known = repeats.get(source) ?? repeats.get('others')
+    if (known !== undefined) return void known.count++
+    this.#file.add(entry(first))
+    repeats.set(source, { fields: { ...first, session: undefined }, count: 0 })
+    if (repeats.size === loginSourcesMax)
+      repeats.set('others', { fields: { operation: 'login', result: 'failure' }, count: 0 })
+  }
+
+  #endPeriod(): void {
+    clearTimeout(this.#periodTimer)
+    this.#periodTimer = undefined
+    for (const { fields, count } of this.#repeatsBySource.values())
+      if (count > 0) this.#file.add(entry({ ...fields, count: String(count) }))
+    this.#repeatsBySource.clear()
+    this.#file.flush()
   }
 
   #serverEntry(fields: Fields): string {
@@ -59,6 +91,7 @@ export class AuditLog {
       user: users?.map(userText).join(',') ?? this.#serverUser,
       ip,
       operation,
+      scheme: event.scheme,
       znode: znode && printableText(znode),
       znode_type: znodeType,
       acl: acl && printableText(acl),

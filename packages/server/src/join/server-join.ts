@@ -22,6 +22,7 @@ import type { AcceptJoin } from '../network/client-port/socket-link.ts'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import type { Server } from '../server.ts'
 import { JoinDirectory } from './data-directory.ts'
+import { recordingPeerLogins } from '../audit/peer-logins.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
 import { proofPolicyOf, readLinkKey } from './proof-credentials.ts'
 import { ProofFile } from './proof-file.ts'
@@ -88,7 +89,7 @@ export class ServerJoin {
     this.#limitedLog = new RateLimitedLog(log, monotonicMs)
     this.acceptJoin = endpoint.acceptor(
       (request) => this.#service!.answer(request),
-      this.#limitedLog,
+      recordingPeerLogins(this.#limitedLog, () => this.server?.operations),
     )
   }
 

@@ -61,6 +61,16 @@ const grant = (scheme: string, id: string | null): Acl => ({
   id: { scheme, id: id! },
 })
 
+it('sums up failed logins from many addresses', limits, async () => {
+  const server = await startServer({ config: configOf('flood'), log: new LineLog() })
+  const { diagnosis, audit } = server.operations!
+  for (let i = 0; i < 1_000; i++)
+    diagnosis.replica.inspection.access.loginFailed({ scheme: 'sasl', ip: `fd00::${i}` }, audit)
+  await server.stop()
+  const logins = entries('flood').filter((entry) => entry.includes('operation=login'))
+  assert.deepEqual(logins.slice(100), ['operation=login | result=failure | count=900'])
+})
+
 describe('the audit log of a standalone server', limits, () => {
   let server: RunningServer
   before(async () => (server = await startServer({ config: configOf('one'), log: new LineLog() })))

@@ -1,7 +1,7 @@
 /** Ensembles with SASL between their members, over real sockets. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
@@ -38,7 +38,10 @@ async function refusalOf(log: LineLog, port: number, bytes: Uint8Array): Promise
 describe('an ensemble that requires SASL', () => {
   for (const engine of consensusNames)
     it(`replicates with ${engine}, and refuses a wrong password`, { timeout }, async (t) => {
-      const ensemble = await createEnsemble(t, `${required}\nquorate.consensus=${engine}`)
+      const ensemble = await createEnsemble(
+        t,
+        `${required}\naudit.enable=true\nquorate.consensus=${engine}`,
+      )
       await ensemble.startAll()
       await ensemble.assertReplicates('/all')
       for (const port of ['election', 'quorum'] as const) {
@@ -49,6 +52,9 @@ describe('an ensemble that requires SASL', () => {
         )
         assert.match(refusal, new RegExp(`on the ${port} port: it did not attempt SASL`))
       }
+
+      const audited = readFileSync(join(ensemble.directory(3), 'zookeeper_audit.log'), 'utf8')
+      assert.match(audited, /ip=127\.0\.0\.1\toperation=login\tscheme=peer\tresult=failure/)
 
       const foreign = peerJaas('guess').replace('"secret"', '"guess"')
       await restartWith(ensemble, 1, jaasSetting(foreign))

@@ -29,7 +29,7 @@ export const accessMetrics: MetricGroup = {
     requests('denied', 'Requests that were refused for lack of a grant.'),
     counter(
       'quorate_access_failed_logins_total',
-      'Logins of users with a wrong password or a revoked name.',
+      'Failed logins of users, administrators and peers, on all ports.',
       ({ access }) => access?.failedLoginCount,
     ),
     {

@@ -95,6 +95,7 @@ export class ClientSession {
       remotePort: link.remotePort,
       certificateName: link.certificateName,
       isAgent: link.isAgent,
+      isInProcess: link.isInProcess,
       session: this.#forLane(),
     }))
     this.identified([ipIdentity(link.remoteAddress)])

@@ -179,6 +179,7 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     // A client that waits for its handshake, or whose input the gateway does not read, cannot show that it is alive.
     const isWaiting = !this.#isEstablished() || this.isInputPaused
     if (this.#hasInputSinceTick || isWaiting) this.touch()
+    if (this.#isLoggingIn()) this.#session.shared.front.leases.heard(this)
     this.#hasInputSinceTick = false
     if (this.#isEstablished()) this.#session.closeIfEnded()
     this.#checkProgress(nowMs)
@@ -327,6 +328,13 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     return this.#output.answeredCount > 0
   }
 
+  /** The root group may delay a login for longer than the session timeout. */
+  #isLoggingIn(): boolean {
+    if (this.outstandingCount === 0 || this.#output.isBacklogged) return false
+    const [first] = this.#requests.inFlight
+    return first!.type === OpCode.auth || first!.type === OpCode.sasl
+  }
+
   #establish(frame: Uint8Array): void {
     const session = this.#session
     session.tasks.run(session.establish(frame), (handshake: Handshake | undefined) => {
@@ -403,7 +411,9 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     const { answeredCount, isBacklogged } = this.#output
     const { isIdle, passedCount } = this.#order
     const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
-    const isDelayed = this.admitted.reservation !== undefined && this.outstandingCount === 0
+    const isDelayed =
+      (this.admitted.reservation !== undefined && this.outstandingCount === 0) ||
+      this.#isLoggingIn()
     const isWaiting =
       !this.#isEstablished() || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
     const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)

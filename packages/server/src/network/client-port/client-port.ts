@@ -232,6 +232,7 @@ export class ClientPort<C> implements LinkOwner<C> {
       const ordinal = ++this.#admittedCount
       const link = new SocketLink<C>(socket, this, { ...socket.peer, ordinal })
       link.isCounted = false
+      link.isInProcess = true
       link.isAgent = peer.isAgent === true
       this.#links.set(ordinal, link)
       socket.start(link)

@@ -63,6 +63,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   releaseDescriptor: (() => void) | undefined
   /** See {@link ClientLink.isAgent}. */
   isAgent = false
+  isInProcess = false
   isReading = true
   /** Whether the link counts against the connection limits. */
   isCounted = true
