@@ -1,4 +1,4 @@
-/** kazoo clients lose their server while workers at their address keep trying an old password. */
+/** Clients log in while others at their address keep trying wrong passwords. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -13,26 +13,43 @@ import { administrator, passwordFile } from './administrator.ts'
 
 installForeignPrograms()
 
-for (const [scheme, mode] of [
-  ['sasl', 'zab'],
-  ['sasl', 'raft,partitions'],
-] as const)
-  test(
-    `ten holders keep their locks with ${scheme} on ${mode}`,
-    { timeout: 180_000 },
-    async (t) => {
-      await using servers = new ModeServers(mode)
-      const group = await servers.start([])
-      const quorate = administrator(group.connectString, {
-        QUORATE_DIGEST_USER: 'super',
-        QUORATE_DIGEST_PASSWORD_FILE: passwordFile('harness'),
-      })
-      await quorate('users add orders --password-file', passwordFile('first'))
-      await quorate('grants add orders /orders --allow write')
-      await quorate('grants mode enforce')
+/** Sends a login, and a read that needs a grant. @returns the error code of the read */
+async function readAs(session: RawSession, login: string): Promise<number> {
+  session.send(OpCode.auth, authPacket, { type: 0, scheme: 'digest', auth: Buffer.from(login) })
+  session.send(OpCode.getData, pathWatchRequest, { path: '/orders', watch: false })
+  await session.reply(60_000)
+  return (await session.reply()).err
+}
+
+for (const mode of ['zab', 'raft,partitions'])
+  test(`wrong passwords harm no other client on ${mode}`, { timeout: 240_000 }, async (t) => {
+    await using servers = new ModeServers(mode)
+    const group = await servers.start([])
+    const [user, password] = adminLogin.split(':') as [string, string]
+    const quorate = administrator(group.connectString, {
+      QUORATE_DIGEST_USER: user,
+      QUORATE_DIGEST_PASSWORD_FILE: passwordFile(password),
+    })
+    await quorate('users add orders --password-file', passwordFile('first'))
+    await quorate('grants add orders /orders --allow write')
+    await quorate('grants mode enforce')
+
+    await t.test('a login waits for longer than its session timeout', async () => {
+      const port = Number(group.members[0]!.address.split(':')[1])
+      const guessers = await Promise.all(Array.from({ length: 50 }, () => RawSession.open(port)))
+      const guesses = guessers.map((it, i) =>
+        readAs(it, `${user}:${i}`).finally(() => it.abandon()),
+      )
+      await using session = await RawSession.open(port, { timeOut: 4_000 })
+      assert.equal(await readAs(session, adminLogin), ErrorCode.NoNode)
+      assert.equal((await session.create('/orders')).err, ErrorCode.Ok)
+      assert.deepEqual(new Set(await Promise.all(guesses)), new Set([ErrorCode.NoAuth]))
+    })
+
+    await t.test('ten kazoo clients keep their locks when their server dies', async () => {
       await using program = await ChildProgram.start({
         command: python,
-        args: [join(import.meta.dirname, 'stale_workers.py'), group.connectString, scheme],
+        args: [join(import.meta.dirname, 'stale_workers.py'), group.connectString, 'sasl'],
         logFile: join(group.directory, 'workers.log'),
       })
       await program.awaitOutput(/ready/)
@@ -40,5 +57,5 @@ for (const [scheme, mode] of [
       const [outcome] = await program.awaitOutput(/\{.*\}\}/, 100_000)
       t.diagnostic(outcome)
       assert.partialDeepStrictEqual(JSON.parse(outcome), { lockCount: 10, isNewServed: true })
-    },
-  )
+    })
+  })

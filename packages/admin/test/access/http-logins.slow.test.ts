@@ -10,7 +10,11 @@ import { administrator, send, startAdminServer } from '../admin-fixture.ts'
 
 test('guesses on both ports share a throttle, are counted and audited, and let the administrator in', async (t) => {
   const file = join(scratchDirectory('logins'), 'audit.log')
-  await using server = await startAdminServer({ 'audit.enable': true, 'quorate.audit.file': file })
+  await using server = await startAdminServer({
+    '4lw.commands.whitelist': 'srvr',
+    'audit.enable': true,
+    'quorate.audit.file': file,
+  })
   const url = `${server.adminUrl}/commands/dump`
   const tryLogin = async (login: string) =>
     (await send(url, { headers: { authorization: `digest ${login}` } })).status
