@@ -105,8 +105,9 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
     return this.#requests.inFlightCount
   }
 
+  /** A client that waits for its login does not count as silent. */
   get isReading(): boolean {
-    return this.#output.isReading
+    return this.#output.isReading && !this.#isLoggingIn()
   }
 
   /** Whether the gateway leaves the client's input unread for its own reasons. */
