@@ -15,12 +15,16 @@ export interface SessionLogin {
 export class LastLogins {
   readonly bySession: Map<SessionId, SessionLogin> = new Map()
 
-  remember(connection: SessionLogin): void {
-    this.bySession.set(connection.sessionId, this.completed(connection))
+  remember(connection: SessionLogin, refused: readonly Identity[] = []): void {
+    this.bySession.set(connection.sessionId, this.completed(connection, refused))
   }
 
   /** Adds the session's earlier identities of the schemes with which this connection has not logged in yet. */
-  completed({ sessionId, remoteAddress, remotePort, identities }: SessionLogin): SessionLogin {
+  completed(
+    { sessionId, remoteAddress, remotePort, identities: own }: SessionLogin,
+    refused: readonly Identity[] = [],
+  ): SessionLogin {
+    const identities = [...own, ...refused]
     const earlier = (this.bySession.get(sessionId)?.identities ?? []).filter(
       ({ scheme }) => !identities.some((it) => it.scheme === scheme),
     )

@@ -143,7 +143,17 @@ export class Logins {
     return this.policy.passwordsOf(name, this.#host.wallMs)
   }
 
-  failed(connection: ClientConnection, scheme: string, name: string | undefined): void {
+  /** @param proven the identities of a login that was correct, but refused */
+  failed(
+    connection: ClientConnection,
+    scheme: string,
+    name: string | undefined,
+    proven: readonly Identity[] = [],
+  ): void {
+    // If the session's last server is down, this is the only way to learn that it is a revoked client's.
+    if (this.isRevoked(proven)) this.state.lastLogins.remember(connection, proven)
+    else if (name !== undefined && this.passwordsOf(name)?.length === 0)
+      this.state.lastLogins.remember(connection, [{ scheme: userScheme, id: `${name}:` }])
     const [ip, session] = [connection.remoteAddress, formatSessionId(connection.sessionId)]
     this.state.loginFailed({ scheme, ip, session, name }, this.#options.audit)
   }

@@ -23,6 +23,7 @@ interface Attempt {
   token?: Uint8Array | null
   identities?: readonly Identity[]
   failure?: string
+  isOutdated?: (() => boolean) | undefined
 }
 
 export class SaslHandler {
@@ -66,12 +67,13 @@ export class SaslHandler {
       this.#parkedAttempts.set(connection, attempt)
       return undefined
     }
+    if (attempt.isOutdated?.() === true) attempt.failure = 'a reload has replaced the password'
     const failure = attempt.failure ?? (identities && this.#identify(connection, identities))
     // A stored user may have replaced the JAAS user during the wait.
     if (hasWaited) this.#logins.adopted(connection)
     if (failure === undefined) return { err: ErrorCode.Ok, token }
     const isKnown = passwords !== undefined || (name !== undefined && this.#isSuperName(name))
-    this.#logins.failed(connection, 'sasl', isKnown ? name : undefined)
+    this.#logins.failed(connection, 'sasl', isKnown ? name : undefined, identities)
     return { err: this.#failureErr, token: null, failure }
   }
 
@@ -110,6 +112,7 @@ export class SaslHandler {
     if (passwords !== undefined) identities.push(userIdentity(name!, passwords[step.keyIndex!]!))
     else if (sasl?.superUsers.includes(id) === true) identities.push(superIdentity)
     attempt.identities = identities
+    attempt.isOutdated = step.isOutdated
     return step.token
   }
 
