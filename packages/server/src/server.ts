@@ -20,7 +20,8 @@ import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { KeeperWords } from './four-letter-words/keeper-words.ts'
-import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
+import { replicaFailure } from './lifecycle/replica-failure.ts'
+import type { ServerError } from './lifecycle/server-error.ts'
 import { loadModules, type OptionalModules, type ServerOptions } from './lifecycle/server-inputs.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
 import {
@@ -55,7 +56,6 @@ import { openSecurity, type ServerSecurity } from './lifecycle/server-security.t
 import { openDirectories, withAbsolutePaths } from './storage/open-directories.ts'
 import type { Releasable } from './storage/data-lock.ts'
 import { claimDirectory } from './storage/engine-check.ts'
-import { recoveryFailed } from './storage/recovered-tree.ts'
 import { ReplicaFiles } from './storage/replica-files.ts'
 import { RequestedSnapshots } from './storage/requested-snapshots.ts'
 
@@ -167,8 +167,7 @@ export class Server implements RunningServer {
         partitions: () => this.#partitions?.node,
         membershipChanged: options.membershipChanged,
         answer: async (question) =>
-          this.operations.members.answer(question) ??
-          (await this.operations.members.survey(question)) ??
+          (await this.operations.members.reply(question)) ??
           (await this.operations.maintenance.answer(question)) ??
           options.reloader?.answer(question) ??
           this.#backups.schedule?.answer(question),
@@ -192,7 +191,6 @@ export class Server implements RunningServer {
       { ...clientPortOptionsOf(config), tls: security.clientTls, acceptJoin: options.acceptJoin },
       this.#partitions ?? this.#driver,
     )
-    options.reloader?.secrets?.attach(this.#driver, this.#clientPort)
     this.#progress = this.#newProgress()
     this.#health = this.#newHealth(isDiskless)
     this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
@@ -451,6 +449,7 @@ export class Server implements RunningServer {
 
   /** A member opens its ports before it loads its data, and a standalone server afterwards, as in Apache ZooKeeper. */
   async #open(reloader: ServerOptions['reloader']): Promise<void> {
+    reloader?.secrets?.attach(this.#driver, this.#clientPort)
     // The monitor also frees the garbage of the load.
     this.#memory.start()
     await this.#ensemble?.openPorts(this.#clientPort)
@@ -517,13 +516,8 @@ export class Server implements RunningServer {
   #fail(cause: Error): void {
     // A member that is a quorum by itself leads before its start is complete.
     const isRunning = this.#isRecovered || this.#driver.replica.state === 'leading'
-    const isUnrepairable = 'code' in cause && cause.code === 'DATA_DAMAGED'
-    const error =
-      partitionFailure(cause) ??
-      (isRunning && !isUnrepairable
-        ? runningFailure(cause, this.#ensemble !== undefined)
-        : recoveryFailed(cause))
-    this.#stopFor(error, isRunning)
+    const isMember = this.#ensemble !== undefined
+    this.#stopFor(replicaFailure(cause, { isRunning, isMember }), isRunning)
   }
 
   /** @param isRunning false during startup, when the caller of `start` receives the error and logs it */

@@ -12,7 +12,7 @@ test('guesses on both ports share a throttle, are counted and audited, and let t
   const file = join(scratchDirectory('logins'), 'audit.log')
   await using server = await startAdminServer({
     '4lw.commands.whitelist': 'srvr',
-    'audit.enable': true,
+    'audit.enable': 'true',
     'quorate.audit.file': file,
   })
   const url = `${server.adminUrl}/commands/dump`

@@ -57,7 +57,7 @@ export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): Co
         ...spec.options,
         ...(!spec.isReadOnly && changeOptions),
         ...commonOptions,
-      } as OptionSpecs,
+      },
       examples: [`${spec.example} --digest-user admin`],
       exitCodes: { 0: 'success', 1: 'it failed' },
       parse(parsed, operands, { given }) {

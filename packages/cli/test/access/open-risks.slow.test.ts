@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { it, type TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Perms, ZooKeeper } from '@quorate/client'
 import { toolDisk } from '@quorate/data-tools/files'
 import { listSnapshots, versionDirectory } from '@quorate/log'
@@ -23,6 +23,8 @@ import { quorate } from '../../src/commands.ts'
 import { backupsIn, untilArchived } from '../restore/archive.ts'
 import { runTool } from '../tool-run.ts'
 
+const effects = (notices: readonly string[]) =>
+  notices.flatMap((it) => /The restore (.*)/.exec(it)?.[1] ?? [])
 const directory = scratchDirectory('risks')
 const adminLines = Object.entries(adminSettings).map((it) => it.join('='))
 const administered = {
@@ -69,7 +71,7 @@ async function start(t: TestContext, lines: string, dataDir = scratchDirectory('
   return { server, admin, dataDir, stop, command }
 }
 
-it('status lists the risks of each member while grants are enforced, and keeps its exit code', async () => {
+test('status lists the risks of each member while grants are enforced, and keeps its exit code', async () => {
   await using ensemble = await startEnsemble(3, administered)
   const [{ port }, , third] = ensemble.members
   assert.equal(await risksAt(port), undefined)
@@ -86,7 +88,7 @@ it('status lists the risks of each member while grants are enforced, and keeps i
   ])
 })
 
-it('a joined ensemble lacks only encryption', async (t) => {
+test('a joined ensemble lacks only encryption', async (t) => {
   const cluster = new JoinedCluster({ configuration: adminLines })
   t.after(() => cluster.dispose())
   await cluster.add()
@@ -95,7 +97,7 @@ it('a joined ensemble lacks only encryption', async (t) => {
   assert.deepEqual(await risksAt(port), ['LOGINS_PLAINTEXT 1', 'PEERS_PLAINTEXT 1'])
 })
 
-it('the admin server has the list in any mode, and a standalone server has no peers', async (t) => {
+test('the admin server has the list in any mode, and a standalone server has no peers', async (t) => {
   const risks = await openRisks((await start(t, '')).server.operations!)
   assert.deepEqual(
     risks.map(({ code }) => code),
@@ -107,7 +109,7 @@ const entry = (scheme: string, id: string) => ({ perms: Perms.all, id: { scheme,
 const [first, second] = ['a:first', 'a:second'].map((it) => entry('digest', digestId(it)))
 
 for (const consensus of ['zab', 'raft'] as const)
-  it(`${consensus}: an old password's auth ACL lacks the new hash on every member`, async () => {
+  test(`${consensus}: an old password's auth ACL lacks the new hash on every member`, async () => {
     await using ensemble = await startEnsemble(2, { ...administered, consensus })
     for (const [verb, text] of [
       ['add', 'first'],
@@ -127,7 +129,7 @@ for (const consensus of ['zab', 'raft'] as const)
   })
 
 for (const [mode, lines] of Object.entries(linesByMode)) {
-  it(`${mode}: the old password shares all nodes with the new one, but never sees its hash`, async (t) => {
+  test(`${mode}: the old password shares all nodes with the new one, but never sees its hash`, async (t) => {
     const { server, command } = await start(t, lines)
     const address = `127.0.0.1:${server.port}`
     const login = async (text: string) => {
@@ -176,7 +178,7 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
     assert.deepEqual((await anonymous.getAcl('/t/u/new')).acl[0], first)
   })
 
-  it(`${mode}: every restore names what it undoes, and its commands repair that`, async (t) => {
+  test(`${mode}: every restore names what it undoes, and its commands repair that`, async (t) => {
     const root = scratchDirectory('risks')
     const [backups, file] = [join(root, 'backups'), join(root, 'backup.snap')]
     const { server, dataDir, stop, command } = await start(
@@ -217,8 +219,6 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       'drops a grant: quorate grants add user:new /n --allow write',
       'turns grants off: quorate grants mode enforce',
     ]
-    const effects = (notices: readonly string[]) =>
-      notices.flatMap((it) => /The restore (.*)/.exec(it)?.[1] ?? [])
     const restore = async (line: string) => effects((await run(`restore ${line}`)).notices)
     const empty = `${join(root, 'empty')} --dry-run`
     const point = `${empty} --to-time ${new Date(timeMs).toISOString()}`

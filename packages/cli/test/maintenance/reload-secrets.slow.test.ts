@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { it, type TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { digestId } from '@quorate/protocol'
 import { Ensemble, threeServers } from '../../../../harness/ensemble.ts'
@@ -14,6 +14,7 @@ import { until } from '../../../../harness/wait.ts'
 import { run } from '../../src/maintenance/reload-command.ts'
 import { runTool } from '../tool-run.ts'
 
+const pathOf = ({ dataDirectory }: ServerProcess) => join(dataDirectory, 'admin-password')
 const [first, second] = ['first-walnut-password', 'second-walnut-password']
 const http = ['admin.enableServer=true', 'admin.serverPort=0']
 const partitioned = [
@@ -89,7 +90,7 @@ async function connect(t: TestContext, server: ServerProcess, username: string, 
 }
 
 for (const [mode, modeLines] of Object.entries({ plain: [], partitioned })) {
-  it(`replaces the administrator's password on all ports of a ${mode} server`, async (t) => {
+  test(`replaces the administrator's password on all ports of a ${mode} server`, async (t) => {
     const { password, lines } = secrets(section('Server', 'user_app=walnut'))
     await using server = await startQuorate({
       configuration: [...lines, ...modeLines, 'audit.enable=true'],
@@ -120,7 +121,7 @@ for (const [mode, modeLines] of Object.entries({ plain: [], partitioned })) {
       assert.ok(!logs.includes(secret))
   })
 
-  it(`closes only the connections of changed JAAS users on a ${mode} server`, async (t) => {
+  test(`closes only the connections of changed JAAS users on a ${mode} server`, async (t) => {
     const names = ['changed', 'removed', 'mapped@REALM', 'kept', 'stored']
     const { jaas, lines } = secrets(
       section('Server', names.map((name) => `"user_${name}"=${first}`).join(' ')),
@@ -148,7 +149,7 @@ for (const [mode, modeLines] of Object.entries({ plain: [], partitioned })) {
   })
 }
 
-it('changes nothing if any file is unusable', async (t) => {
+test('changes nothing if any file is unusable', async (t) => {
   const users = section('Server', 'user_app=walnut')
   const { password, jaas, lines } = secrets(users)
   await using server = await startQuorate({ configuration: lines })
@@ -174,7 +175,7 @@ it('changes nothing if any file is unusable', async (t) => {
   assert.deepEqual(await statuses(server), [200, 403])
 })
 
-it('lists the changes that need a restart at every reload', async () => {
+test('lists the changes that need a restart at every reload', async () => {
   const { jaas, lines } = secrets(section('Server', 'user_app=walnut'))
   const secret = fileWith(first)
   await using server = await startQuorate({
@@ -191,7 +192,7 @@ it('lists the changes that need a restart at every reload', async () => {
     )
 })
 
-it('warns about a doubtful password file at the start, in a check and at a reload', async () => {
+test('warns about a doubtful password file at the start, in a check and at a reload', async () => {
   await using server = await startQuorate({
     configuration: [`quorate.adminPasswordFile=${fileWith(`# Ansible\n${first}\n`)}`],
   })
@@ -205,7 +206,7 @@ it('warns about a doubtful password file at the start, in a check and at a reloa
   )
 })
 
-it("replaces the administrator's and the peers' passwords on all members at once", async () => {
+test("replaces the administrator's and the peers' passwords on all members at once", async () => {
   const peers = (password: string) =>
     section('QuorumServer', `user_peer=${password}`) +
     section('QuorumLearner', `username=peer password=${password}`)
@@ -232,9 +233,8 @@ it("replaces the administrator's and the peers' passwords on all members at once
   for (const member of ensemble.members.slice(1)) assert.match(await reload(member, second), /^0/)
 })
 
-it('guides an operator who has lost the previous password, and passes the new one to a joining server', async () => {
+test('guides an operator who has lost the previous password, and passes the new one to a joining server', async () => {
   await using cluster = new JoinedCluster({ configuration: http })
-  const pathOf = ({ dataDirectory }: ServerProcess) => join(dataDirectory, 'admin-password')
   for (let count = 0; count < 2; count++) await (await cluster.add()).awaitServing()
   for (const member of cluster.members) writeFileSync(pathOf(member), `${second}\n`)
   const [member] = cluster.members

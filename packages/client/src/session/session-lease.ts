@@ -15,7 +15,7 @@ export interface SessionLease extends Disposable {
   readonly leftMs: number
 }
 
-/** Timers stand still while the machine is suspended, so the clock is read at least this often. */
+/** Timers pause while the machine is suspended, so the clock is read at least this often. */
 const checkEveryMsMax = 1_000
 
 export class SessionLeases {

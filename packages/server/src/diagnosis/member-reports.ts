@@ -16,7 +16,7 @@ import { srvrAnswer } from '../four-letter-words/answer.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { boundedRefusals, sessionsOfSubject } from './access-reports.ts'
-import { type SurveyedPartitions, type SurveyPage, surveySessions } from './access-survey.ts'
+import { type SurveyedPartitions, surveySessions } from './access-survey.ts'
 import type { LoadHistory, LoadSample } from './load-history.ts'
 import type { RolePeriod } from './role-history.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
@@ -126,8 +126,7 @@ export class MemberReports {
   /** Asks a member, which may be this server. The caller must check the answer. Never rejects. */
   async ask(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
     const { diagnosis, questions } = this.#parts
-    if (serverId === diagnosis.serverId)
-      return this.answer(question) ?? (await this.survey(question)) ?? 'unsupported'
+    if (serverId === diagnosis.serverId) return (await this.reply(question)) ?? 'unsupported'
     if (question.type === 'access-survey')
       return await questions!.ask(serverId, question, surveyAnswerMsMax)
     // The limits are for polling, which any user can cause. They must not hold back an administrator.
@@ -181,10 +180,10 @@ export class MemberReports {
     return this.#end(BigInt(id) as SessionId)
   }
 
-  /** Like {@link answer}, for the one question that takes several event-loop iterations. */
-  async survey(question: unknown): Promise<SurveyPage | undefined> {
+  /** Like {@link answer}, but also for the question that takes several event-loop iterations. */
+  async reply(question: unknown): Promise<object | undefined> {
     const { type, patch, after } = (question ?? {}) as Record<string, unknown>
-    if (type !== 'access-survey' || !isId(after) || !patch) return undefined
+    if (type !== 'access-survey' || !isId(after) || !patch) return this.answer(question)
     const { driver, partitions } = this.#parts
     return await surveySessions(driver, partitions, patch as RulesPatch, BigInt(after))
   }

@@ -76,6 +76,10 @@ function rankOf({ subjects, isConnected, effect }: SurveyedSession): number {
   return 4 * Number(hasPassword) + 2 * Number(isConnected) + Number(effect !== undefined)
 }
 
+function weightOf({ effect }: SurveyedSession): number {
+  return ['watch', 'ephemeral'].indexOf(effect?.needs[0]?.holds ?? '')
+}
+
 /** @param refusals recorded requests that the change makes fail */
 export function impactOf(
   { sessions, gaps }: Survey,
@@ -85,8 +89,6 @@ export function impactOf(
   const affected = sessions.filter(
     (it) => it.effect !== undefined || refusalsBySubject.has(it.subjects[0]!),
   )
-  const weightOf = ({ effect }: SurveyedSession): number =>
-    ['watch', 'ephemeral'].indexOf(effect?.needs[0]?.holds ?? '')
   const first = affected.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, clientsMax)
   const clients = first.map(
     ({ id, address, subjects, serverId, isConnected, effect }): AffectedClient => {
