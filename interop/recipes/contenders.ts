@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import type { Command } from '../../harness/child-program.ts'
-import { classPath, javaCommand, python } from '../../harness/foreign-programs.ts'
+import { classPath, javaCommand, nettyJars, python } from '../../harness/foreign-programs.ts'
 import { installCurator } from '../../harness/install.ts'
 import { runProgram } from '../../harness/run-program.ts'
 
@@ -37,8 +37,7 @@ const curatorJars = [
   'netty-transport',
   'netty-buffer',
   'netty-common',
-  'netty-codec',
-  'netty-resolver',
+  ...nettyJars,
 ]
 
 export async function runKazoo(contention: Contention): Promise<void> {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { until } from '../../harness/wait.ts'
 import { readText } from '../../scripts/repository.ts'
+import { Application } from './application.ts'
 import { onOneMachine, withJoinSecret, withServerLines } from './other-deployments.ts'
 import { block, inline, omissions } from './pages.ts'
 import { Site, voters } from './site/site.ts'
@@ -20,6 +21,7 @@ const application = `. ~/quorate/env; QUORATE_TLS_CERT=~/quorate/client-jobs.pem
   QUORATE_DIGEST_USER=jobs QUORATE_DIGEST_PASSWORD_FILE=~/jobs.password;`
 /** The children of /jobs: one for each step so far. */
 const written: string[] = []
+const running = (['kazoo', 'curator', 'quorate'] as const).map((name) => new Application(name))
 
 const administer = (script: string) => site.run(`. ~/quorate/env\n${script}`)
 const append = (settings: string) => `echo '${settings.trim()}' >> ${config}\n`
@@ -30,9 +32,12 @@ const awaitReady = (host: string) =>
 const awaitHealthy = () =>
   administer(`${voters.map(awaitReady).join('')} until quorate status; do sleep 1; done`)
 
-/** After each step, the application has all its nodes, can write, and is still confined to its grant. */
-function step(name: string, work: () => Promise<void>): void {
-  it(name, async () => {
+/**
+ * After each step, a new client has all its nodes, can write, and is still confined to its grant. The running applications still work, and
+ * have kept their sessions unless the page says that it ends them.
+ */
+function step(name: string, work: () => Promise<void>, sessions: 'kept' | 'new' = 'kept'): void {
+  it(name, { concurrency: true }, async (t) => {
     // Later steps get their chance even if this one fails while servers are stopped.
     await work().catch(async (error: unknown) => {
       await site.onVoters('systemctl start quorate || true')
@@ -45,6 +50,16 @@ function step(name: string, work: () => Promise<void>): void {
     written.push(node)
     assert.ok(output.includes(`[${written.join(', ')}]`), output)
     assert.match(output, /Insufficient permission : \/app/)
+    const checks = running.map((each) =>
+      t.test(`the ${each.library} application still works`, () =>
+        each.check(sessions).catch(async (error: unknown) => {
+          // Only the step that harmed the application is to fail.
+          await Promise.allSettled([each.start(site)])
+          throw error
+        }),
+      ),
+    )
+    await Promise.all(checks)
   })
 }
 
@@ -88,15 +103,22 @@ async function assertChecklist(): Promise<void> {
   await site.run('! curl http://zk1:8080/readyz')
 }
 
-step('deploy.md starts a secured ensemble behind a firewall', async () => {
+it('deploy.md starts a secured ensemble behind a firewall, and the applications connect', async () => {
   await site.run(`nft 'add table ip firewall; add chain ip firewall in { type filter hook input priority 0; }
     add rule ip firewall in tcp dport { 2888, 3888 } ip saddr != 127.0.0.11-127.0.0.14 drop'`)
   await site.run(block('deploy', 'quorate certificates'))
   assert.match(await site.run(block('deploy', 'until scp')), /Failure tolerance: 1/)
-  await administer(`umask 077; quorate certificates --client jobs --out ~/quorate
-    quorate users add jobs > jobs.password
-    quorate grants add jobs /jobs --allow write; quorate grants mode enforce
+  await administer(`umask 077; quorate certificates --client jobs --client orders --out ~/quorate
+    openssl rand -hex 16 > orders.password
+    quorate users add jobs > jobs.password; quorate grants add jobs /jobs --allow write
     quorate shell <<< 'create /jobs\ncreate /app\ncreate /app/value kept'`)
+  await Promise.all(running.map((each) => each.start(site)))
+})
+
+step('access.md enforces only the grants that the report proposes', async () => {
+  await administer(
+    'quorate users add orders --password-file orders.password; quorate grants add orders /orders --allow write; quorate grants mode enforce',
+  )
 })
 
 step('rolling-restart.md applies scheduled backups and a new password', async () => {
@@ -225,16 +247,20 @@ step('backup.md copies a subtree to a standalone server, and restores that', asy
   }
 })
 
-step('backup.md restores the ensemble to a time', async () => {
-  const time = new Date()
-  await administer('quorate delete --recursive /jobs')
-  await awaitArchive('zk1')
-  await whileStopped(async () => {
-    await site.onVoters(`mkdir old; mv /var/lib/quorate/* old\n${block('backup', 'version-2')}`)
-    await site.run(atTime(block('backup', '/var/lib/quorate --to-time'), time), 'zk3')
-  })
-  await site.run(block('deploy', 'until scp'))
-})
+step(
+  'backup.md restores the ensemble to a time',
+  async () => {
+    const time = new Date()
+    await administer('quorate delete --recursive /jobs')
+    await awaitArchive('zk1')
+    await whileStopped(async () => {
+      await site.onVoters(`mkdir old; mv /var/lib/quorate/* old\n${block('backup', 'version-2')}`)
+      await site.run(atTime(block('backup', '/var/lib/quorate --to-time'), time), 'zk3')
+    })
+    await site.run(block('deploy', 'until scp'))
+  },
+  'new',
+)
 
 step('storage.md changes to RocksDB, and one server back', async () => {
   await site.onVoters(append(block('storage', 'quorate.storage=')))
@@ -264,28 +290,34 @@ step('engines.md converts the ensemble to Raft', async () => {
 
 step('partitioning.md partitions the ensemble', async () => {
   await administer('quorate create --parents /tenants/acme/value kept')
-  await whileStopped(() => site.onVoters(append(block('partitioning', 'groups=auto'))))
+  const settings = block('partitioning', 'groups=auto').replace('/tenants/*', '$&,/orders/*')
+  await whileStopped(() => site.onVoters(append(settings)))
   await awaitHealthy()
   const list = inline('partitioning', 'quorate partitions list')
-  await administer(`until ${list} | grep -E '^/tenants/acme +[1-9]'; do sleep 1; done`)
+  for (const unit of ['/tenants/acme', ...running.map(({ library }) => `/orders/${library}-0`)])
+    await administer(`until ${list} | grep -E '^${unit} +[1-9]'; do sleep 1; done`)
 })
 
-step('partitioning.md merges the groups', async () => {
-  await site.run(block('partitioning', 'partitions merge'))
-  assert.match(await administer('! quorate create /late x'), /NotReadOnly/)
-  const restore = block('partitioning', 'quorate restore')
-  await whileStopped(async () => {
-    await site.onVoters(
-      `sed -i /^quorate.partitions/d ${config}; scp root@operator:merged.snap /tmp`,
-    )
-    const proposal = await site.run(restore.replace('--epoch EPOCH', '|| true'), 'zk1')
-    await site.onVoters(
-      restore.replace('EPOCH', /--epoch (\d+)/.exec(proposal)?.[1] ?? assert.fail(proposal)),
-    )
-  })
-  await awaitHealthy()
-  assert.match(await administer('quorate get /tenants/acme/value'), /^kept/)
-})
+step(
+  'partitioning.md merges the groups',
+  async () => {
+    await site.run(block('partitioning', 'partitions merge'))
+    assert.match(await administer('! quorate create /late x'), /NotReadOnly/)
+    const restore = block('partitioning', 'quorate restore')
+    await whileStopped(async () => {
+      await site.onVoters(
+        `sed -i /^quorate.partitions/d ${config}; scp root@operator:merged.snap /tmp`,
+      )
+      const proposal = await site.run(restore.replace('--epoch EPOCH', '|| true'), 'zk1')
+      await site.onVoters(
+        restore.replace('EPOCH', /--epoch (\d+)/.exec(proposal)?.[1] ?? assert.fail(proposal)),
+      )
+    })
+    await awaitHealthy()
+    assert.match(await administer('quorate get /tenants/acme/value'), /^kept/)
+  },
+  'new',
+)
 
 step('checklist.md still holds, and the backups can be restored', async () => {
   await assertChecklist()

@@ -34,6 +34,8 @@ for host in operator zk{1,2,3,4} staging; do (
   printf '%s required pam_permit.so\n' auth account session > etc/pam.d/runuser
   printf '%s\n' fail-with-body silent show-error > root/.curlrc
 ) done
+# Debian's Java, which an application needs, has links into /etc.
+cp -a /etc/alternatives /etc/java* operator/etc
 ln -s /mnt/clone/deploy operator/root/deploy
 
 mount --rbind . /mnt

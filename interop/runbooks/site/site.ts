@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from '../../../harness/child-program.ts'
+import { installCurator } from '../../../harness/install.ts'
 import { repositoryRoot } from '../../../harness/repository.ts'
 import { scratchDirectory } from '../../../harness/scratch.ts'
 
@@ -22,6 +23,7 @@ export class Site implements AsyncDisposable {
   }
 
   static async create(): Promise<Site> {
+    installCurator()
     const directory = scratchDirectory('site')
     const boot = ['bash', join(import.meta.dirname, 'boot.sh'), repositoryRoot, process.execPath]
     const args = ['--net', '--pid', '--mount-proc', '--kill-child', ...boot]
