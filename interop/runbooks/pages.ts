@@ -1,4 +1,4 @@
-/** Hands out the commands of docs/operations, and keeps track of those that no test has taken. */
+/** Hands out the commands of the runbooks, and keeps track of those that no test has taken. */
 import assert from 'node:assert/strict'
 import { basename } from 'node:path'
 import { codeBlocksOf } from '../../scripts/code-blocks.ts'
@@ -25,7 +25,7 @@ const exemptions = [
   },
 ] as const
 
-const paths = filesBelow('docs/operations', '.md')
+const paths = [...filesBelow('docs/operations', '.md'), 'docs/security/access.md']
 const blocks = paths.flatMap(codeBlocksOf).map((it) => ({ ...it, page: basename(it.page, '.md') }))
 const untaken = new Set(blocks.filter(({ kind }) => kind !== 'ini'))
 const unvisited = new Set(paths.map((path) => basename(path, '.md')))
@@ -41,7 +41,7 @@ export function block(page: string, part: string): string {
 
 /** A command, setting or address that a page gives within a sentence. */
 export function inline(page: string, text: string): string {
-  const prose = readText(`docs/operations/${page}.md`)
+  const prose = readText(paths.find((path) => basename(path, '.md') === page)!)
   assert.ok(
     prose.includes(`\`${text}\``) || prose.includes(`<${text}>`),
     `${page}.md lacks "${text}"`,

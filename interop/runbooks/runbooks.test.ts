@@ -1,6 +1,7 @@
 /**
- * Runs the commands of docs/operations as written, one page after another, on one ensemble that follows the production checklist. The
- * scripts in this file are the steps that the pages give in prose. Needs root, for the namespaces of the site.
+ * Runs the commands of docs/operations and docs/security/access.md as written, one page after another, on one ensemble that follows the
+ * production checklist. Its applications start first and keep running. The scripts in this file are the steps that the pages give in prose.
+ * Needs root, for the namespaces of the site.
  */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
@@ -88,6 +89,14 @@ async function awaitArchive(host: string): Promise<void> {
   })
 }
 
+/** Writes a value, and returns a script that damages its record in a stopped server's log. */
+async function prepareDamage(value: string): Promise<string> {
+  const findLog = `grep -l ${value} /var/lib/quorate/version-2/log.*`
+  await administer(`quorate set /app ${value}`)
+  await site.onVoters(`until ${findLog}; do sleep 0.2; done`)
+  return `sed -i s/${value}/${value.toUpperCase()}/ $(${findLog})`
+}
+
 async function assertChecklist(): Promise<void> {
   await awaitArchive('zk1')
   const status = await administer(inline('checklist', 'quorate status'))
@@ -110,15 +119,50 @@ it('deploy.md starts a secured ensemble behind a firewall, and the applications 
   assert.match(await site.run(block('deploy', 'until scp')), /Failure tolerance: 1/)
   await administer(`umask 077; quorate certificates --client jobs --client orders --out ~/quorate
     openssl rand -hex 16 > orders.password
-    quorate users add jobs > jobs.password; quorate grants add jobs /jobs --allow write
+    quorate users add jobs --save-password jobs.password; quorate grants add jobs /jobs --allow write
     quorate shell <<< 'create /jobs\ncreate /app\ncreate /app/value kept'`)
   await Promise.all(running.map((each) => each.start(site)))
 })
 
 step('access.md enforces only the grants that the report proposes', async () => {
-  await administer(
-    'quorate users add orders --password-file orders.password; quorate grants add orders /orders --allow write; quorate grants mode enforce',
-  )
+  await administer(block('access', 'mode report'))
+  const [report, , ...enforce] = block('access', 'mode enforce').split('\n')
+  // The applications have sent no request since the mode was set.
+  const proposed = (await administer(report!)).match(/^quorate grants add .*/gm) ?? []
+  await administer([...proposed, ...enforce].join('\n'))
+})
+
+step('access.md grants a whole subtree, and adds, rotates and revokes another user', async () => {
+  const asBilling = (file: string) =>
+    `${application} QUORATE_DIGEST_USER=billing QUORATE_DIGEST_PASSWORD_FILE=${file} quorate`
+  assert.doesNotMatch(await administer(block('access', 'mode enforce')), /^user:orders /m)
+  await administer(block('access', 'users add billing'))
+  await using billing = await site.start(`${asBilling('billing.password')} shell`)
+  billing.write('create /billing\ncreate -e /billing/owner\nstat /billing/owner\n')
+  const [id] = await billing.awaitOutput(/(?<=ephemeralOwner = )0x\w+/)
+  await administer(block('access', '--keep-old'))
+  for (const file of ['billing.password', 'billing-2.password'])
+    assert.match(await site.run(`${asBilling(file)} ls /billing`), /owner/)
+  assert.match(await administer(block('access', '.password --dry-run')), new RegExp(id))
+  await administer(block('access', 'users remove'))
+  const wait = { timeoutMs: 15_000 }
+  await until(async () => !(await administer('quorate ls /billing')).includes('owner'), wait)
+})
+
+step('damage.md lets a member repair itself', async () => {
+  const damage = await prepareDamage('repairable')
+  await site.run(`systemctl stop quorate; ${damage}; systemctl start quorate`, 'zk2')
+  await until(() => site.journal('zk2').includes(inline('damage', 'DATA_REPAIRED')))
+  await awaitHealthy()
+  assert.match(await administer('quorate get /app --server zk2:2281'), /^repairable/)
+})
+
+// This precedes the first backup, because a loss starts a new history, which every later restore would have to name.
+step('damage.md accepts a loss on every member', async () => {
+  const damage = await prepareDamage('irreparable')
+  await whileStopped(() => site.onVoters(`${damage}\n${block('damage', 'accept-loss')}`))
+  await awaitHealthy()
+  assert.match(await administer('quorate get /app'), /^repairable/)
 })
 
 step('rolling-restart.md applies scheduled backups and a new password', async () => {
@@ -294,7 +338,10 @@ step('partitioning.md partitions the ensemble', async () => {
   await whileStopped(() => site.onVoters(append(settings)))
   await awaitHealthy()
   const list = inline('partitioning', 'quorate partitions list')
-  for (const unit of ['/tenants/acme', ...running.map(({ library }) => `/orders/${library}-0`)])
+  for (const unit of [
+    '/tenants/acme',
+    ...running.map(({ library }) => `/orders/${library}-[0-9]+`),
+  ])
     await administer(`until ${list} | grep -E '^${unit} +[1-9]'; do sleep 1; done`)
 })
 

@@ -44,6 +44,7 @@ public class CuratorOrders {
         }
         client = clients.get(2);
         client.create().creatingParentsIfNeeded().forPath(root + "/settings");
+        // The latches would create a container, which can vanish while they have no session.
         client.create().forPath(root + "/leader");
         settings = CuratorCache.build(client, root + "/settings");
         settings.start();
