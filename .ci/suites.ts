@@ -137,7 +137,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
 // prettier-ignore
 const rotatingInterop = (): readonly Row[] => [
   ['interop/accept-loss', 40, 'light', interop('damage/accept-loss')],
-  ['interop/access', 170, 'light', interop('access/!(effects)')],
+  ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
   ['interop/chart', 295, 'light', interop('deploy/chart{,-values}', 'kubernetes')],
   ['interop/chart-upgrade', 240, 'light', interop('deploy/chart-upgrade', 'kubernetes')],

@@ -17,6 +17,9 @@ async function sendLogin(session: RawSession, login: string): Promise<number> {
   return (await session.reply()).err
 }
 
+type Fields = AccessChange & AccessReport
+type Answer = { [Key in keyof Fields]-?: NonNullable<Fields[Key]> }
+
 const superuser = {
   QUORATE_DIGEST_USER: 'super',
   QUORATE_DIGEST_PASSWORD_FILE: passwordFile('harness'),
@@ -28,8 +31,7 @@ async function start(servers: ModeServers, programs?: readonly QuorateProgram[])
     programs,
   )
   const quorate = administrator(group.members[0]!.address, superuser)
-  const json = async (words: string): Promise<Required<AccessChange & AccessReport>> =>
-    JSON.parse(await quorate(words, '--json'))
+  const json = async (words: string): Promise<Answer> => JSON.parse(await quorate(words, '--json'))
   await quorate('users add orders --password-file', passwordFile('first'))
   return { group, json }
 }

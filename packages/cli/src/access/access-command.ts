@@ -134,7 +134,7 @@ export async function review(call: Call, wanted: Change): Promise<number | undef
     )
     print(call, answer, [
       lead,
-      ...(clients.length > 0 ? [] : ['No known client is affected.']),
+      ...(clients.length > 0 ? [] : ['No live session is affected.']),
       ...changeLines(answer),
     ])
     for (const warning of answer.warnings) call.messages.warn(warning)

@@ -159,7 +159,7 @@ it('names the clients that a new user cuts off, and asks first on a terminal', a
   const present = fileWith('mail', 'present')
   assert.match(
     await outcome('users add mail --dry-run --password-file', present),
-    /No known client.*fewer than 12/s,
+    /No live session.*fewer than 12/s,
   )
   const { command, args } = quorateFromSource.commandLine([
     'users',
