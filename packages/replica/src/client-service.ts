@@ -43,6 +43,7 @@ import { RequestRouter, type RouterHost } from './requests/request-router.ts'
 import type { Authority, AuthorityHost } from './roles/authority.ts'
 import type { AnsweredRequest, Disconnection, SessionEnding } from './sessions/service-observer.ts'
 import type { Session } from './sessions/session-tracker.ts'
+import { PastRules } from './watches/past-rules.ts'
 import type { WatchBudgetHost } from './watches/watch-budget.ts'
 import { WithheldEvents } from './watches/withheld-events.ts'
 import { isClientTxn, type OrderedRequest } from './requests/write.ts'
@@ -86,6 +87,7 @@ export class ClientService
   readonly input: ClientInput
   readonly logins: Logins
   readonly loginDelays: LoginDelays
+  readonly pastRules: PastRules
   readonly router: RequestRouter
   readonly order: ReplyOrder
   /** Undefined in a data group. */
@@ -136,6 +138,7 @@ export class ClientService
     this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
     this.logins = new Logins(this, options, this.#stats.access)
     this.loginDelays = new LoginDelays(this, this.#stats.access.throttle, after)
+    this.pastRules = new PastRules(tree)
     this.front = new FrontEnd(backendOf(this, options, after), options, this.#stats.front)
     const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
     this.coldRequests = cold
@@ -186,7 +189,7 @@ export class ClientService
     this.cold = this.#newColdReads()
     const authority = create(this, this.order)
     this.authority = authority
-    this.logins.applied()
+    this.#followRules()
     this.coldRequests?.termStarted(authority.preparesWrites === true)
     this.changes?.termStarted()
     return authority
@@ -203,7 +206,7 @@ export class ClientService
   /** A transaction has been applied, in a term or between terms. */
   applied(proposal: Proposal): void {
     this.front.admission.applied(proposal.bytes)
-    this.logins.applied()
+    this.#followRules()
     this.loginDelays.applied(proposal.bytes)
     if (this.hold.isEmpty) return
     const connection =
@@ -211,6 +214,12 @@ export class ClientService
         ? this.#connectionsBySession.ofTxn(proposal.bytes)
         : this.hold.writingLaneOf(proposal.bytes)
     if (connection !== undefined) this.hold.applied(proposal, connection)
+  }
+
+  #followRules(): void {
+    this.logins.applied()
+    if (this.#options.group === undefined && this.pastRules.follow(this.logins.policy))
+      this.front.releaseHeld()
   }
 
   renewReadBudget(): void {

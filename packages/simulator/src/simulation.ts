@@ -10,6 +10,7 @@ import { AutopilotEnsemble } from './autopilot/autopilot-ensemble.ts'
 import { AutopilotFleet } from './autopilot/autopilot-fleet.ts'
 import { changeOverlaps } from './checkers/access/change-overlaps.ts'
 import { Grants } from './checkers/access/grants.ts'
+import { OwedEvents } from './checkers/access/owed-events.ts'
 import type { Checker } from './checkers/checker.ts'
 import { Starvation } from './checkers/starvation.ts'
 import { standardCheckers } from './checkers/standard-checkers.ts'
@@ -357,7 +358,8 @@ class Simulation extends Runner {
     if (tenantClientCount === 0) return []
     const count = (what: string): void => world.reported(`GRANTS ${what}`)
     const checkers = [new Grants(count), changeOverlaps(count)]
-    this.checkers.add(checkers)
+    const isPartitioned = this.#fleet.rootCheckers !== undefined
+    this.checkers.add([...checkers, new OwedEvents({ isPartitioned })])
     this.#fleet.rootCheckers?.add(checkers)
     const changes = new AccessChanges(world.random.fork('access'))
     const tenants = new Tenants(world.random.fork('tenants'), changes)

@@ -5,12 +5,15 @@
  * 1. A request is judged whenever it is offered to admission, by the rules that this server has applied.
  * 2. A request with several operations is refused as a whole, and so is one that cannot be decoded.
  * 3. Superusers, and so the servers' agents, need no grant.
- * 4. A client that has missed an event is disconnected when its grants grow. Nothing else makes it read again what it watches.
+ * 4. An event without a grant is held. Once the client may see it, it gets the event or is disconnected before any further reply.
+ * 5. Held events, and watches that were restored without a grant, are bounded for all connections together.
  */
+import type { LogCode } from '@quorate/consensus'
 import {
   CreateMode,
   ErrorCode,
   EventType,
+  formatSessionId,
   OpCode,
   readInt32,
   slash,
@@ -18,14 +21,15 @@ import {
 } from '@quorate/protocol'
 import { isCreate } from '@quorate/tree'
 import { ancestorRequestOf, mayNameAncestor } from '@quorate/tree/internal'
-import type { AdmittedClient, EarlyEvents } from '../admission/admitted-client.ts'
+import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { WindowClock } from '../admission/write-window.ts'
+import type { ReplicaReport } from '../driver-port.ts'
 import { type Operation, operationOf } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'
 import { disclosureOf } from '../requests/outcome-access.ts'
+import { HeldWatches, permits, refusedWatch, type Release } from '../watches/held-watches.ts'
 import { withheldBytesMax, withheldMs } from '../watches/withheld-events.ts'
 import { type AccessPolicy, configPath, noPolicy, Principal } from './access-policy.ts'
-import type { Grant } from './access-rules.ts'
 import { Right } from './grant-tree.ts'
 import type { RefusalReport, Refusals } from './refusals.ts'
 
@@ -33,24 +37,32 @@ export interface GatePorts {
   readonly clock: WindowClock
   /** A group of a partitioned ensemble has none, because the gateways check its clients. */
   readonly accessPolicy: (() => AccessPolicy) | undefined
+  report(report: ReplicaReport<LogCode>): void
 }
 
 const configPathBytes = utf8Encode(configPath)
-/** The memory of an event besides its path. */
-const eventBytes = 256
+const logIntervalMs = 60_000
+/** The refused watches that are remembered for a connection, and the longest path of one. */
+const refusedCountMax = 32
+const refusedPathBytesMax = 1_024
 
 export class AccessGate {
   /** Whether any rules were stored at the last {@link refresh}. */
   isActive = false
+  /** The clients that have `held` watches, the earliest first. */
+  readonly holders: Set<AdmittedClient> = new Set()
   readonly #ports: GatePorts
   readonly #refusals: Refusals
   readonly #view = new RequestView()
-  readonly #restoring = new Set<AdmittedClient>()
-  /** The clients that have missed an event, with the latest rules that hide it. */
-  readonly #hidingPolicyByClient = new Map<AdmittedClient, AccessPolicy>()
+  readonly #watchBytesMax: () => number
   #policy = noPolicy
+  #eventBytes = 0
+  #hasNewWatches = false
+  #loggedAtMs = -Infinity
 
-  constructor(ports: GatePorts, refusals: Refusals) {
+  /** @param watchBytesMax the memory for watches without a grant; held events may take an eighth as much */
+  constructor(ports: GatePorts, refusals: Refusals, watchBytesMax: () => number) {
+    this.#watchBytesMax = watchBytesMax
     this.#ports = ports
     this.#refusals = refusals
   }
@@ -68,24 +80,55 @@ export class AccessGate {
     return this.#refusals.report(this.#policy, this.#ports.clock.wallMs)
   }
 
-  ticked(): void {
-    for (const client of this.#restoring) {
-      if (!client.isClosed && this.#ports.clock.nowMs <= client.earlyEvents!.untilMs) continue
-      client.earlyEvents = undefined
-      this.#restoring.delete(client)
-    }
+  forget(client: AdmittedClient): void {
+    if (this.holders.delete(client)) this.#eventBytes -= client.held!.eventBytes
+    client.held = undefined
   }
 
-  /** Removes and returns the clients that must reconnect; see invariant 4. */
-  takeRegranted(): readonly AdmittedClient[] {
-    const regranted: AdmittedClient[] = []
-    if (this.#hidingPolicyByClient.size > 0) this.refresh()
-    for (const client of this.#hidingPolicyByClient.keys()) {
-      if (!client.isClosed && this.#noteHidden(client)) continue
-      this.#hidingPolicyByClient.delete(client)
-      if (!client.isClosed) regranted.push(client)
+  /**
+   * Notes the watches without a grant in a setWatches, or in a refused request of a resumed session. kazoo restores its watches by reading.
+   * @returns whether {@link takeExcess} is due
+   */
+  noteWatches(client: AdmittedClient, { bytes, start, end }: Frame): boolean {
+    const principal = this.#principalOf(client)
+    const view = this.#view.openFrame(bytes, start, end)
+    const isRestoring = operationOf(view.type).paths === 'watches'
+    if (isRestoring) client.loginDueAtMs ??= this.#ports.clock.nowMs + withheldMs
+    while (view.next()) {
+      const right = view.restoresDataWatch || view.type === OpCode.exists ? Right.probe : Right.read
+      if (!(isRestoring || view.setsWatch) || permits(principal, right, view)) continue
+      const held = this.#heldOf(client)
+      this.#hasNewWatches ||= isRestoring
+      if (isRestoring) held.add(right, EventType.none, view)
+      else if (held.refusedCount < refusedCountMax && view.end - view.start <= refusedPathBytesMax)
+        held.add(right, refusedWatch, view)
     }
-    return regranted
+    return this.#hasNewWatches
+  }
+
+  /**
+   * The clients to disconnect for their watches without a grant: the earliest of those with more than an equal share. The latest of them
+   * is the most likely to log in yet, so it is spared up to twice the bound.
+   */
+  takeExcess(): readonly AdmittedClient[] {
+    if (!this.#hasNewWatches) return []
+    this.#hasNewWatches = false
+    const [holders, bytesMax] = [[...this.holders], this.#watchBytesMax()]
+    const large = holders.filter(({ held }) => held!.watchBytes > bytesMax / holders.length)
+    let bytes = holders.reduce((sum, { held }) => sum + held!.watchBytes, 0)
+    return large.filter((client) => {
+      if (bytes <= (client === large.at(-1) ? 2 : 1) * bytesMax) return false
+      bytes -= client.held!.watchBytes
+      this.forget(client)
+      return true
+    })
+  }
+
+  /** Whether the request names a path on which the client has no right at all, as a `sync` may. */
+  isForeign(client: AdmittedClient, { bytes, start, end }: Frame): boolean {
+    const view = this.#view.openFrame(bytes, start, end)
+    if (operationOf(view.type).grant !== 'none' || !view.next()) return false
+    return !permits(this.#principalOf(client), Right.probe, view)
   }
 
   /** @returns Ok, or the error with which the request `bytes[start, end)` is refused */
@@ -109,9 +152,8 @@ export class AccessGate {
         return ErrorCode.Ok
     }
     const view = this.#view.openFrame(bytes, start, end)
-    const { grant, paths } = operationOf(view.type)
+    const { grant } = operationOf(view.type)
     const { mode } = this.#policy
-    if (paths === 'watches') this.#beginWithholding(client)
     if (grant === 'none' || grant === 'results') return ErrorCode.Ok
     if (principal.isRevoked) return ErrorCode.NoAuth
     let isGranted = true
@@ -125,7 +167,7 @@ export class AccessGate {
     return isGranted ? ErrorCode.Ok : ErrorCode.NoAuth
   }
 
-  /** Whether the client may get an event for the path `bytes[start, end)`. If not, the event may be kept until it authenticates. */
+  /** Whether the client may get an event for the path `bytes[start, end)`. If not, the event is held. */
   admitsEvent(
     client: AdmittedClient,
     type: EventType,
@@ -135,24 +177,44 @@ export class AccessGate {
   ): boolean {
     this.refresh()
     if (!this.isActive || this.#admits(client, rightToSee(type), { bytes, start, end })) return true
-    this.#noteHidden(client)
-    const early = client.earlyEvents
-    if (early !== undefined && (early.bytes += eventBytes + end - start) <= withheldBytesMax)
-      early.events.push({ type, path: new Uint8Array(bytes.subarray(start, end)) })
+    if (client.isClosed) return false
+    const held = this.#heldOf(client)
+    const { eventBytes, watchBytes } = held
+    const spareBytes = this.#eventBytes < this.#watchBytesMax() / 8 ? withheldBytesMax : 0
+    if (eventBytes + end - start >= watchBytes + spareBytes) held.hasLostEvents = true
+    else held.add(rightToSee(type), type, { bytes, start, end })
+    this.#eventBytes += held.eventBytes - eventBytes
     return false
   }
 
-  /** Removes and returns the withheld events that the client may see now. */
-  takeEvents(client: AdmittedClient): EarlyEvents['events'] {
-    const early = client.earlyEvents
-    if (early === undefined) return []
-    const [taken, kept]: [EarlyEvents['events'], EarlyEvents['events']] = [[], []]
-    for (const it of early.events)
-      (this.mayRead(client, it.path, rightToSee(it.type)) ? taken : kept).push(it)
-    early.events = kept
-    if (kept.length === 0 && early.bytes <= withheldBytesMax)
-      this.#hidingPolicyByClient.delete(client)
-    return taken
+  /** Removes and returns what is due to the client, if its rules or identities have changed. */
+  release(client: AdmittedClient): Release | undefined {
+    const { held } = client
+    if (held === undefined) return undefined
+    this.refresh()
+    const principal = this.#principalOf(client)
+    if (principal === held.principal) return undefined
+    this.#eventBytes -= held.eventBytes
+    const release = held.release(principal, this.#ports.clock.wallMs)
+    this.#eventBytes += held.eventBytes
+    if (!held.isOwed && held.refusedCount === 0) this.forget(client)
+    return release
+  }
+
+  ticked(): void {
+    const { nowMs } = this.#ports.clock
+    if (nowMs - this.#loggedAtMs < logIntervalMs) return
+    const owed = [...this.holders].filter((it) => it.held!.isOwed && !this.#isLoggingIn(it))
+    if (owed.length === 0) return
+    this.#loggedAtMs = nowMs
+    const sessionIds = owed.slice(0, 10).map(({ peer }) => formatSessionId(peer.sessionId))
+    this.#ports.report({
+      level: 'warn',
+      code: 'WATCH_EVENTS_HELD',
+      message:
+        'Clients watch nodes without a grant, so their events are held back. Run "quorate grants report" to see what they need.',
+      fields: { count: owed.length, sessionIds },
+    })
   }
 
   mayRead(client: AdmittedClient, path: string | Uint8Array, right: Right = Right.read): boolean {
@@ -175,10 +237,9 @@ export class AccessGate {
     if (principal.isRevoked) return false
     if (mode === 'off') return true
     // A client that has yet to log in again must not be reported under its address.
-    const isGranted =
-      client.earlyEvents === undefined
-        ? this.#check(principal, right, bytes, start, end)
-        : principal.has(right, bytes, start, end)
+    const isGranted = !this.#isLoggingIn(client)
+      ? this.#check(principal, right, bytes, start, end)
+      : principal.has(right, bytes, start, end)
     return isGranted || mode === 'report'
   }
 
@@ -222,28 +283,13 @@ export class AccessGate {
     return (client.principal = new Principal(this.#policy, identities, this.#ports.clock.wallMs))
   }
 
-  /** Records that the current rules hide events from the client. @returns false instead if they show more than the recorded rules */
-  #noteHidden(client: AdmittedClient): boolean {
-    const policy = this.#policy
-    const hiding = this.#hidingPolicyByClient.get(client) ?? policy
-    if (hiding !== policy) {
-      const { identities } = client.peer
-      const before = new Principal(hiding, identities, this.#ports.clock.wallMs)
-      const subjects = policy.subjectsOf(identities)
-      const isNew = ({ subject, path }: Grant): boolean => {
-        if (!subjects.includes(subject)) return false
-        const bytes = utf8Encode(path)
-        return !before.has(Right.read, bytes, 0, bytes.length)
-      }
-      if (policy.mode !== 'enforce' || policy.rules.grants.some(isNew)) return false
-    }
-    this.#hidingPolicyByClient.set(client, policy)
-    return true
+  #isLoggingIn({ loginDueAtMs }: AdmittedClient): boolean {
+    return loginDueAtMs !== undefined && this.#ports.clock.nowMs <= loginDueAtMs
   }
 
-  #beginWithholding(client: AdmittedClient): void {
-    client.earlyEvents ??= { untilMs: this.#ports.clock.nowMs + withheldMs, bytes: 0, events: [] }
-    this.#restoring.add(client)
+  #heldOf(client: AdmittedClient): HeldWatches {
+    this.holders.add(client)
+    return (client.held ??= new HeldWatches(this.#principalOf(client)))
   }
 }
 

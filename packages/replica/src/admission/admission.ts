@@ -2,8 +2,8 @@
  * Decides when each client's next request is executed. The replica and the partition gateway both offer every request here, and keep it
  * in their input until it is admitted. A request passes, in this order:
  *
- * - the administrator's limits, which delay or refuse it;
  * - the grants, which refuse it;
+ * - the administrator's limits, which delay or refuse it;
  * - the memory budget, which refuses new load while it is used up;
  * - the bounds on requests in flight, the client's own and the server's;
  * - its fair share: of one log's window for a write, and of this event-loop iteration for any other request.
@@ -128,6 +128,7 @@ export class Admission implements AdmissionView {
     }
     this.#stopWaiting(client)
     this.#limits?.forget(client)
+    this.#ports.gate.forget(client)
     writeShare.window?.leave(writeShare)
     this.#releaseSoon(writeShare.window)
   }
@@ -144,6 +145,7 @@ export class Admission implements AdmissionView {
     }
     client.reservation = undefined
     client.name = request?.name
+    client.isResumed = request?.sessionId !== 0n
     this.#meter.connected(
       client,
       4 + frame.end - frame.start,
@@ -163,14 +165,19 @@ export class Admission implements AdmissionView {
     const type = readInt32(bytes, start + 4)
     const operation = operationOf(type)
     let isLogged = operation.isWrite
-    if (client.reservation === undefined && (this.#limits?.limits.length ?? 0) > 0) {
-      const reservation = this.#limits!.reserve(client, { bytes, start, end }, isLogged)
+    const { gate } = this.#ports
+    const denial = gate.isActive ? gate.judge(client, operation, bytes, start, end) : ErrorCode.Ok
+    if ((this.#limits?.limits.length ?? 0) > 0) {
+      const frame = { bytes, start, end }
+      const isForeign = denial !== ErrorCode.Ok || (gate.isActive && gate.isForeign(client, frame))
+      // The rules may have changed while the request waited.
+      if (isForeign !== client.isForeign) this.#limits!.cancel(client)
+      client.isForeign = isForeign
+      const reservation = client.reservation ?? this.#limits!.reserve(client, frame, isLogged)
       if (typeof reservation === 'number') return this.#awaitReplies(client, 'limit', reservation)
       client.reservation = reservation
     }
     if (client.reservation !== undefined && this.#sleeps(client)) return 'waits'
-    const { gate } = this.#ports
-    const denial = gate.isActive ? gate.judge(client, operation, bytes, start, end) : ErrorCode.Ok
     const lacksMemory =
       this.#ports.memory?.isFull === true &&
       !isExempt(client.peer) &&
@@ -211,6 +218,11 @@ export class Admission implements AdmissionView {
       this.#light.add(client.ordinal, cost)
     }
     this.#meter?.requested(client, bytes, start, end, cost)
+    if (
+      gate.isActive &&
+      (denial === ErrorCode.Ok ? operation.paths === 'watches' : client.isResumed)
+    )
+      if (gate.noteWatches(client, { bytes, start, end })) this.#ports.requestTurnEnd()
     if (!isRefused) return 'admitted'
     if (denial === ErrorCode.Ok && lacksMemory) this.#ports.memory.refused()
     if (denial !== ErrorCode.Ok) this.#denied(client, { bytes, start, end })

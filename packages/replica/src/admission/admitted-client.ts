@@ -1,8 +1,9 @@
 /** What admission knows about one client connection. */
-import { ErrorCode, type EventType } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import { isAuthenticated, shownIdentities, userScheme } from '@quorate/tree/internal'
 import type { Principal } from '../access/access-policy.ts'
+import type { HeldWatches } from '../watches/held-watches.ts'
 import type { AdmittedConnection, ClientDescription } from './client-description.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import type { Share } from './fair-queue.ts'
@@ -52,7 +53,13 @@ export class AdmittedClient {
   // The grants.
 
   principal: Principal | undefined
-  earlyEvents: EarlyEvents | undefined
+  held: HeldWatches | undefined
+  /** Whether its session began on an earlier connection. */
+  isResumed = false
+  /** It has restored its watches, and may send its credentials until then. */
+  loginDueAtMs: number | undefined
+  /** Whether its last request lacked a grant when the limits judged it. */
+  isForeign = false
 
   // The limits.
 
@@ -140,11 +147,4 @@ export interface Second {
   readonly countsByLimit: Map<EnforcedLimit, LimitCounts>
   /** The messages that its samples of each kind were begun for. */
   readonly messageCounts: { small: number; large: number; event: number }
-}
-
-/** The events that a client may not see yet. It has restored its watches, and may send its credentials next. */
-export interface EarlyEvents {
-  readonly untilMs: number
-  bytes: number
-  events: { readonly type: EventType; readonly path: Uint8Array }[]
 }

@@ -5,6 +5,7 @@
  *    administrator can always connect and authenticate.
  * 2. A request reserves its place in each rate once. A client has one reservation at a time, so clients take turns.
  * 3. A limit that only reports changes nothing for any request.
+ * 4. A request without a grant uses only the rates of its client's own identity and address.
  */
 import type { LogCode } from '@quorate/consensus'
 import { formatSessionId, OpCode, readInt32, spanEquals, utf8Decode } from '@quorate/protocol'
@@ -80,7 +81,8 @@ export class LimitEnforcer {
     // Delaying the end of a working session would delay the release of its locks. Other sessions are part of a flood of connections.
     if (type === OpCode.closeSession)
       return client.hasWorked ? unlimited : this.#reserve(client, own, frame, briefWaitMsMax)
-    const operations = own.length + this.#pathLimits.length === 0 ? [] : accessesOf(frame)
+    const operations =
+      client.isForeign || own.length + this.#pathLimits.length === 0 ? [] : accessesOf(frame)
     const onPaths = this.#pathLimits.filter((limit) =>
       operations.some((it) => limit.isReachedBy(it)),
     )
@@ -89,7 +91,7 @@ export class LimitEnforcer {
     if (client.peer.outstandingCount >= outstandingMax) return outstandingMax
     client.lastLimits = limits
     let isRefused = false
-    for (const limit of limits) {
+    for (const limit of client.isForeign ? noLimits : limits) {
       const measure = this.#exceededMeasure(client, limit, operations)
       if (measure !== undefined) this.#exceeded(client, limit, measure)
       isRefused ||= measure !== undefined && !limit.limit.isReportOnly

@@ -136,6 +136,27 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
     return isSuper(this.#identities)
   }
 
+  /** Whether no login is expected after its setWatches. It is for Quorate's own use. */
+  get hasLoggedInFirst(): boolean {
+    return (
+      this.canMove || this.#identities.some(({ scheme }) => ['digest', 'sasl'].includes(scheme))
+    )
+  }
+
+  /**
+   * The zxid for a reply that shows no node. It is for Quorate's own use.
+   *
+   * Compatibility: it is negated while grants may be holding events back. Clients ignore it then, and restore their watches from the
+   * last zxid before. A client that can move needs the zxid to join the events of two connections.
+   */
+  emptyReplyZxid(zxid: Zxid): Zxid {
+    return this.admitted?.held?.isOwed === true && !this.canMove ? -Math.abs(zxid) : zxid
+  }
+
+  override reply(xid: number, zxid: Zxid, err: number): void {
+    super.reply(xid, err === ErrorCode.NoAuth ? this.emptyReplyZxid(zxid) : zxid, err)
+  }
+
   /** Completes the handshake. */
   attachSession(session: Session): void {
     this.flow.serve()

@@ -51,7 +51,7 @@ export interface Backend<Connection>
   /** May count a watch twice. */
   watchCountOf(connection: Connection): number
   watchedPathsOf(connection: Connection): Iterable<Frame>
-  /** Sends an event that was withheld until the client had logged in. */
+  /** Sends an event that was held until the client had a grant for it. */
   sendEvent(connection: Connection, type: EventType, path: Uint8Array): void
   /** The connection's waiting request may be offered again. */
   resume(connection: Connection): void
@@ -100,7 +100,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.thresholds = options.thresholds ?? thresholdDefaults
     // A gateway meters the clients of lanes, and reports their slow requests.
     this.#threshold = (backend.storedLimits && options.observer) ?? { slowRequestMs: Infinity }
-    this.gate = new AccessGate(backend, stats.refusals)
+    this.gate = new AccessGate(backend, stats.refusals, () => this.#unread.bytesMax / 2)
     this.admission = new Admission({
       ...backend,
       gate: this.gate,
@@ -168,12 +168,22 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
         this.leases.heard(connection)
       }
     this.admission.ticked()
+    this.releaseHeld()
     this.gate.ticked()
-    for (const { ordinal } of this.gate.takeRegranted()) {
-      const reason = 'The client has a new grant, and missed watch events without it'
-      this.#backend.drop(this.#connections.get(ordinal)!, 'ACCESS_REGAINED', reason)
-    }
     this.replies.ticked()
+  }
+
+  /** Serves the clients that have regained access to what they watch. */
+  releaseHeld(): void {
+    for (const { ordinal } of this.gate.holders) this.release(this.#connections.get(ordinal)!)
+  }
+
+  release(connection: Connection): void {
+    const due = this.gate.release(connection.admitted)
+    if (due === undefined) return
+    for (const { type, path } of due.events) this.#backend.sendEvent(connection, type, path)
+    const reason = 'The client has regained access, and must read again what it watches'
+    if (due.mustReconnect) this.#backend.drop(connection, 'ACCESS_REGAINED', reason)
   }
 
   /** Call it every half tick, with the connections whose pings arrive here. */
@@ -223,9 +233,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (xid >= 0) connection.lastCxid = xid
     if (type === OpCode.createSession) return
     this.admission.replied(connection.admitted, type, connection.takeReplyBytes(), frame)
-    if (type === OpCode.auth || type === OpCode.sasl)
-      for (const { type: kind, path } of this.gate.takeEvents(connection.admitted))
-        this.#backend.sendEvent(connection, kind, path)
+    if (type === OpCode.auth || type === OpCode.sasl) this.release(connection)
     if (latencyMs >= this.#threshold.slowRequestMs)
       this.#options.observer!.requestSlow(connection, request, nowMs)
   }
@@ -341,6 +349,12 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   turnEnded(): void {
     this.flushDue()
     this.#flushPostponed(this.thresholds.flushCountMax)
+    for (const { ordinal } of this.gate.takeExcess()) {
+      const connection = this.#connections.get(ordinal)!
+      const reason = 'Watches without a grant take too much memory, and this client has many'
+      this.#backend.drop(connection, 'WATCH_LIMIT_REACHED', reason)
+      connection.link.destroy?.()
+    }
     this.admission.turnEnded()
   }
 

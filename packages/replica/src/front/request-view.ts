@@ -62,6 +62,11 @@ export class RequestView implements PathAccess {
     return this.read?.isWatched ?? this.type === OpCode.addWatch
   }
 
+  /** Whether the path is among the data or exist watches of a setWatches. */
+  get restoresDataWatch(): boolean {
+    return this.#paths === 'watches' && this.#listCount < oneTimeListCount
+  }
+
   get depth(): number {
     const isRecursive = this.type === OpCode.listRecursive || this.type === OpCode.removeRecursive
     return isRecursive ? Infinity : Number(this.use === 'scan')

@@ -27,6 +27,7 @@ import { isAnnounced, operationOf } from '../front/operations.ts'
 import type { SharedBody } from '../front/shared-replies.ts'
 import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
+import type { PastRules } from '../watches/past-rules.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
 import { WatchBudget, type WatchBudgetHost } from '../watches/watch-budget.ts'
 import { writeChildrenPage } from './children-page-reply.ts'
@@ -48,18 +49,22 @@ export class ReadHandler {
   readonly #options: ReplicaOptions
   readonly #logins: Logins
   readonly #budget: WatchBudget
+  readonly #pastRules: PastRules
   readonly #front: FrontEnd<ClientConnection>
 
   constructor(
     tree: Tree,
     options: ReplicaOptions,
-    host: WatchBudgetHost & KeeperApiParts['host'] & { readonly logins: Logins },
+    host: WatchBudgetHost &
+      KeeperApiParts['host'] &
+      Readonly<{ logins: Logins; pastRules: PastRules }>,
     front: FrontEnd<ClientConnection>,
   ) {
     const budget = new WatchBudget(tree.watches, options, host)
     this.keeper = new KeeperApi({ options, tree, budget, host })
     this.#front = front
     this.#logins = host.logins
+    this.#pastRules = host.pastRules
     this.estimates = new ReadEstimates(tree)
     this.#budget = budget
     this.#tree = tree
@@ -81,7 +86,7 @@ export class ReadHandler {
     if (type === OpCode.setWatches || type === OpCode.setWatches2) {
       // The missed events are sent before the reply.
       const err = this.#setWatches(connection, type, reader)
-      connection.reply(xid, this.#tree.lastZxid, err)
+      connection.reply(xid, connection.emptyReplyZxid(this.#tree.lastZxid), err)
       return true
     }
     this.#reply(connection, type === OpCode.ping ? Xid.ping : xid, type, reader)
@@ -89,7 +94,9 @@ export class ReadHandler {
   }
 
   #reply(connection: ClientConnection, xid: number, type: number, reader: JuteReader): void {
-    const out = connection.beginReply(xid, this.#tree.lastZxid, ErrorCode.Ok)
+    const { lastZxid } = this.#tree
+    const zxid = type === OpCode.ping ? connection.emptyReplyZxid(lastZxid) : lastZxid
+    const out = connection.beginReply(xid, zxid, ErrorCode.Ok)
     const err = this.#body(connection, type, reader, out)
     const { bodyBytes } = connection
     if (err !== ErrorCode.Ok) connection.failReply(err)
@@ -158,7 +165,7 @@ export class ReadHandler {
 
   #setWatches(connection: ClientConnection, type: number, reader: JuteReader): number {
     try {
-      const parts = { tree: this.#tree, budget: this.#budget }
+      const parts = { tree: this.#tree, budget: this.#budget, pastRules: this.#pastRules }
       catchUpWatches(parts, connection, reader, type === OpCode.setWatches2)
       return ErrorCode.Ok
     } catch (error) {

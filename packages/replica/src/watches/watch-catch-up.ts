@@ -5,17 +5,20 @@
  * 1. An event for a node that exists needs the READ permission, as it does for a watch that stayed connected.
  * 2. A watch on an unreadable node is always set, or checkWatches would reveal whether the node has changed.
  * 3. A missing node is reported to any client, because its ACL is gone and `exists` reveals the same.
+ * 4. Compatibility: a one-time watch that lacked a grant at that zxid fires even without a later change; see `past-rules.ts`.
  */
 import { EventType, JuteError, type JuteReader, type Zxid } from '@quorate/protocol'
 import { absent, type Tree, type WatchKind } from '@quorate/tree'
+import { Right } from '../access/grant-tree.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import type { PastRules } from './past-rules.ts'
 import type { WatchBudget } from './watch-budget.ts'
 
 type PathHandler = (bytes: Uint8Array, start: number, end: number, node: number) => void
 
 /** @throws JuteError if the request cannot be decoded; no event is then sent and no watch is set */
 export function catchUpWatches(
-  { tree, budget }: { readonly tree: Tree; readonly budget: WatchBudget },
+  { tree, budget, pastRules }: Readonly<{ tree: Tree; budget: WatchBudget; pastRules: PastRules }>,
   connection: ClientConnection,
   reader: JuteReader,
   hasPersistent: boolean,
@@ -26,18 +29,23 @@ export function catchUpWatches(
   reader.reset(reader.bytes, bodyStart, reader.end)
   const relativeZxid: Zxid = reader.readLong()
   connection.beginWithholding()
+  const wasHidden = pastRules.hiddenAt(relativeZxid, connection)
   let refusedCount = 0
   const watch = (kind: WatchKind, bytes: Uint8Array, start: number, end: number): void => {
     if (!budget.add(kind, bytes, start, end, connection)) refusedCount++
   }
   const restore = (kind: WatchKind, missed: (node: number) => EventType | undefined): void =>
     eachPath(tree, reader, (bytes, start, end, node) => {
-      const type = missed(node)
+      const change = missed(node)
+      const right = kind === 'child' ? Right.read : Right.probe
+      const isInDoubt = node !== absent && wasHidden?.(right, bytes, start, end) === true
+      const type = change ?? (isInDoubt ? possibleEvent(tree, kind, node) : undefined)
       const isSent =
         type !== undefined &&
         (node === absent || connection.admitsEvent(type, bytes, start, end, znodes.aclId(node)))
       if (isSent) connection.sendEvent({ type, zxid: -1 }, bytes, start, end)
-      else watch(kind, bytes, start, end)
+      // A moving client discards these events in favour of its old connection's, which has none without a change.
+      if (!isSent || change === undefined) watch(kind, bytes, start, end)
     })
 
   restore('data', (node) => {
@@ -54,6 +62,13 @@ export function catchUpWatches(
     eachPath(tree, reader, (bytes, start, end) => watch('recursive', bytes, start, end))
   }
   if (refusedCount > 0) budget.disconnect(connection)
+}
+
+function possibleEvent({ znodes }: Tree, kind: WatchKind, node: number): EventType | undefined {
+  if (kind === 'child') return EventType.nodeChildrenChanged
+  // A sequential name is not used twice, so the version proves that nothing was missed. Some locks expect no event but the deletion.
+  const isUnchanged = znodes.version(node) === 0 && /\d{10}$/.test(znodes.pathText(node))
+  return isUnchanged ? undefined : EventType.nodeDataChanged
 }
 
 /** Validates the whole request: neither a list nor a path may be null. */

@@ -5,7 +5,8 @@
  *    missing or duplicated, and they are in the order of the changes.
  * 2. The events for changes since the zxid that the client passed to setWatches arrive before the reply to setWatches.
  * 3. All events for changes up to that zxid arrived on the previous connection, which is still open if the client is moving.
- * 4. For a tenant, these rules apply to exactly the events that its grants permit.
+ * 4. For a tenant, these rules apply to exactly the events that its grants permit, from the moment that they do.
+ * 5. setWatches may report an unchanged node only if the rules at its zxid have been replaced, or hid the node from a tenant.
  */
 import { ErrorCode, EventType, OpCode, type Zxid } from '@quorate/protocol'
 import { accessPath } from '@quorate/replica/internal'
@@ -72,7 +73,12 @@ export class WatchOrder implements Checker {
         this.#connections.get(observation.connection)?.received.push(observation)
         return undefined
       case 'replied':
-        return this.#replied(observation)
+        // A server negates some zxids while it holds events back.
+        return this.#replied(
+          observation.zxid < -1 && isTenant(observation.client)
+            ? { ...observation, zxid: -observation.zxid }
+            : observation,
+        )
       case 'disconnected':
         this.#leave(observation)
         return undefined
@@ -99,13 +105,17 @@ export class WatchOrder implements Checker {
     }
     const fired = this.#advance(connection, zxid)
     if (operation.type === 'setWatches')
-      fired.push(...this.#catchUp(operation.watches, operation.relativeZxid, zxid))
+      fired.push(...this.#catchUp(connection, operation.watches, operation.relativeZxid, zxid))
     const { received } = connection
     if (received.length > 0) connection.received = []
-    const choices = connection.granted?.advance(fired, zxid) ?? [fired]
-    if (choices.every((it) => firstDifference(it, received) !== undefined)) {
-      const expected = choices[0]!
-      const at = firstDifference(expected, received)!
+    const isReceived = (events: readonly WatchEvent[]): boolean =>
+      firstDifference(withoutOmitted(events, received), received) === undefined
+    const expected = withoutOmitted(
+      connection.granted?.advance(fired, zxid, isReceived) ?? fired,
+      received,
+    )
+    const at = firstDifference(expected, received)
+    if (at !== undefined) {
       return `before the reply to ${reply.xid} at ${formatZxid(zxid)} on n${reply.connection} of ${reply.client}, event ${at + 1} is ${describeEvent(received[at]) ?? 'missing'}; expected ${describeEvent(expected[at]) ?? 'none'}`
     }
     this.#register(connection.tables, reply)
@@ -128,10 +138,9 @@ export class WatchOrder implements Checker {
     this.#left.delete(client)
     const fired = this.#advance(left, since)
     // The events that follow a login are not due before a later reply.
-    const [expected] = (fired.length > 0 ? left.granted?.advance(fired, since) : undefined) ?? [
-      fired,
-    ]
-    const missed = expected!.find((event) => !isSameEvent(event, left.received.shift()))
+    const due = fired.length > 0 ? left.granted?.advance(fired, since, () => true) : undefined
+    const expected = withoutOmitted(due ?? fired, left.received)
+    const missed = expected.find((event) => !isSameEvent(event, left.received.shift()))
     return missed === undefined
       ? undefined
       : `${client} sets its watches since ${formatZxid(since)} but has not received ${describeEvent(missed)}`
@@ -173,15 +182,27 @@ export class WatchOrder implements Checker {
     return low
   }
 
-  #catchUp(watches: WatchLists, since: Zxid, zxid: Zxid): readonly WatchEvent[] {
+  #catchUp(
+    { granted }: WatchedConnection,
+    watches: WatchLists,
+    since: Zxid,
+    zxid: Zxid,
+  ): readonly WatchEvent[] {
     const events: WatchEvent[] = []
     const tell = (path: string, event: EventType): void => {
       events.push({ event, path, zxid: -1 })
+    }
+    const rules = this.#ruleChanges.findLast((it) => it.zxid <= since)?.rules
+    const isReplaced = this.#ruleChanges.some((it) => it.zxid > since && it.zxid <= zxid)
+    const doubt = (path: string, event: EventType): void => {
+      if (isReplaced || granted?.hides(rules, { event, path }) === true)
+        events.push({ event, path, zxid: -1, isOptional: true })
     }
     for (const path of watches.data) {
       const node = this.#committed.nodeAt(path, zxid)
       if (node === undefined) tell(path, EventType.nodeDeleted)
       else if (node.mzxid > since) tell(path, EventType.nodeDataChanged)
+      else doubt(path, EventType.nodeDataChanged)
     }
     for (const path of watches.exist)
       if (this.#committed.nodeAt(path, zxid) !== undefined) tell(path, EventType.nodeCreated)
@@ -189,6 +210,7 @@ export class WatchOrder implements Checker {
       const node = this.#committed.nodeAt(path, zxid)
       if (node === undefined) tell(path, EventType.nodeDeleted)
       else if (node.pzxid > since) tell(path, EventType.nodeChildrenChanged)
+      else doubt(path, EventType.nodeChildrenChanged)
     }
     return events
   }
@@ -227,6 +249,18 @@ export class WatchOrder implements Checker {
 const eventNames = new Map<number, string>(
   Object.entries(EventType).map(([name, number]) => [number, name]),
 )
+
+/** Leaves out the optional events that have not arrived. */
+function withoutOmitted(
+  events: readonly WatchEvent[],
+  received: readonly WatchEvent[],
+): readonly WatchEvent[] {
+  return events.filter((event) => {
+    if (event.isOptional !== true) return true
+    const isSame = (it: WatchEvent): boolean => isSameEvent(event, it)
+    return received.filter(isSame).length >= events.filter(isSame).length
+  })
+}
 
 function firstDifference(
   expected: readonly WatchEvent[],

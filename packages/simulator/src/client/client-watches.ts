@@ -73,7 +73,7 @@ export function watchKind(operation: Operation, isFound: boolean): Kind | undefi
 }
 
 /** The kinds of one-shot watch that an event of this type triggers, and so removes. */
-function endedKinds(type: EventType): readonly Kind[] {
+export function endedKinds(type: EventType): readonly Kind[] {
   switch (type) {
     case EventType.nodeCreated:
     case EventType.nodeDataChanged:

@@ -172,7 +172,8 @@ test('watch-order: a tenant gets exactly the events that its grants permit, in o
     const events = zxids.map((zxid) => event(EventType.nodeDataChanged, '/x', zxid))
     return judged(watchOrder, [...history, ...events, replied(2, 7, ping)])
   }
-  assert.equal(judge(3, 7), undefined)
+  assert.equal(judge(3, -1, 7), undefined)
+  assert.match(judge(3, 7)!, /expected nodeDataChanged \/x at -1/)
   assert.match(judge(3)!, /event 2 is missing/)
   assert.match(judge(7, 3)!, /event 1 is nodeDataChanged \/x at 7/)
   assert.match(judge(3, 5, 7)!, /event 2 is nodeDataChanged \/x at 5/)

@@ -2,7 +2,7 @@
  * Passes replies and events to the front end, and applies backpressure in both directions.
  *
  * 1. The zxid in reply headers only rises. The client passes it back in `setWatches` after a reconnect, so it names a checkpoint up to
- *    which the client has been sent all events of all groups.
+ *    which the client has been sent all events of all groups. It stays the same while grants hold events back.
  *    The exception is the reply that restores the watches of a client that `assumesOneOrder`. It carries the zxid of the reconnect,
  *    which the old connection never reaches. So that client reports a gap after a move.
  * 2. While the client does not read, its socket is not read and its groups stop answering.
@@ -143,6 +143,8 @@ export class ClientOutput {
     isUpToDate: boolean,
   ): void {
     assertInvariant(this.#answeredCount > 0, 'the handshake is answered first')
+    // The events that a login releases follow its reply.
+    if (request.type !== OpCode.auth && request.type !== OpCode.sasl) this.#releaseHeld()
     writeInt32(bytes, start, request.type === OpCode.ping ? Xid.ping : request.xid)
     // 0 and -1 stand for no zxid, as in the reply to an auth packet.
     if (readLong(bytes, start + zxidAt) > 0)
@@ -158,6 +160,7 @@ export class ClientOutput {
   }
 
   event(bytes: Uint8Array, start: number, end: number): void {
+    this.#releaseHeld()
     const type = eventTypeOf(bytes, start) as EventType
     if (
       !this.#shared.front.gate.admitsEvent(
@@ -207,6 +210,10 @@ export class ClientOutput {
     else this.#connection.link.pause()
   }
 
+  #releaseHeld(): void {
+    if (this.#connection.admitted.held !== undefined) this.#shared.front.release(this.#connection)
+  }
+
   /** Adds one frame, which is given without its length. */
   #write(bytes: Uint8Array, start: number, end: number): void {
     if (!this.#accepts(end - start)) return
@@ -248,7 +255,7 @@ export class ClientOutput {
   }
 
   #advanceHeaderZxid(): void {
-    if (this.#isRestoring) return
+    if (this.#isRestoring || this.#connection.admitted.held?.isOwed === true) return
     // The positions do not change during a run.
     if (this.isInRun && this.#answeredCount > this.#answeredCountBeforeRun) return
     const { checkpoints } = this.#shared.placement

@@ -219,7 +219,8 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
 
   drop(code: LogCode, reason: string): void {
     this.#session.drop(code, reason)
-    this.#endEvent()
+    // Access can be found to have returned in the middle of an event. That event or the next tick then ends the connection.
+    if (code !== 'ACCESS_REGAINED') this.#endEvent()
   }
 
   close(ending?: 'asked'): void {

@@ -2,7 +2,7 @@
  * Which of the events of its watches a tenant's connection to an unpartitioned server receives.
  *
  * 1. An event is judged by the rules at its change. A missed event that setWatches reports is judged by the rules at that request.
- * 2. Events that are withheld between setWatches and the login follow the login, without a zxid, if the user may see them.
+ * 2. The other events are held. They follow the login or the change of the rules that permits them, in order and without a zxid.
  */
 import { ErrorCode, type EventType, type Zxid } from '@quorate/protocol'
 import type { AccessRules } from '@quorate/replica/internal'
@@ -13,6 +13,8 @@ export interface WatchEvent {
   readonly event: EventType
   readonly path: string
   readonly zxid: Zxid
+  /** The server may send it in place of one that an earlier connection was owed. `OwedEvents` requires those that were. */
+  readonly isOptional?: boolean
 }
 
 export interface RuleChange {
@@ -23,8 +25,7 @@ export interface RuleChange {
 export class GrantedEvents {
   readonly #changes: readonly RuleChange[]
   #credentials: string | undefined
-  /** Undefined unless the server keeps events for a login. */
-  #withheld: WatchEvent[] | undefined
+  #held: readonly WatchEvent[] = []
   /** Whether a login has succeeded since the last reply with a zxid. */
   #isLoginNew = false
   #zxid: Zxid = 0
@@ -34,44 +35,56 @@ export class GrantedEvents {
     this.#changes = changes
   }
 
-  replied({ operation, err, zxid }: Replied): void {
+  replied({ operation, err }: Replied): void {
     if (operation?.type === 'auth' && err === ErrorCode.Ok) {
       this.#credentials = operation.credentials
       this.#isLoginNew = this.#zxid > 0
-    } else if (operation?.type === 'setWatches' && this.#credentials === undefined) {
-      if ((this.#rulesAt(zxid)?.mode ?? 'off') !== 'off') this.#withheld ??= []
     }
   }
 
   /**
    * @param fired the events of the connection's watches since the last call, up to `zxid`
-   * @returns the sequences of which the client must receive one. There are several only after a login, whose reply has no zxid.
+   * @param isReceived chooses among the possible sequences. There are several only after a login, whose reply has no zxid.
+   * @returns the sequence that the client must receive
    */
-  advance(fired: readonly WatchEvent[], zxid: Zxid): readonly (readonly WatchEvent[])[] {
-    const isSeen = (it: WatchEvent, credentials?: string): boolean =>
-      allows(this.#rulesAt(it.zxid < 0 ? zxid : it.zxid), credentials, needsToSee(it))
-    const [user, withheld, since] = [this.#credentials, this.#withheld, this.#zxid]
-    this.#zxid = zxid
-    if (!this.#isLoginNew) {
-      withheld?.push(...fired.filter((it) => !isSeen(it, user)))
-      return [fired.filter((it) => isSeen(it, user))]
-    }
-    this.#isLoginNew = false
-    this.#withheld = undefined
-    const moments = [...fired, ...this.#changes]
+  advance(
+    fired: readonly WatchEvent[],
+    zxid: Zxid,
+    isReceived: (events: readonly WatchEvent[]) => boolean,
+  ): readonly WatchEvent[] {
+    const since = this.#zxid
+    const zxids = [...fired, ...this.#changes]
       .map((it) => it.zxid)
-      .filter((it) => it > since && it <= zxid)
-    return [since, ...moments].map((login) => {
-      const before = fired.filter((it) => it.zxid <= login)
-      const late = withheld?.concat(before.filter((it) => !isSeen(it))) ?? []
-      return [
-        ...before.filter((it) => isSeen(it)),
-        ...late
-          .filter((it) => isSeen({ ...it, zxid: login }, user))
-          .map(({ event, path }) => ({ event, path, zxid: -1 })),
-        ...fired.filter((it) => it.zxid > login && isSeen(it, user)),
-      ]
+      .filter((it) => it > since && it < zxid)
+    const moments = [...new Set([since, ...zxids, zxid])].toSorted((a, b) => a - b)
+    const choices = (this.#isLoginNew ? moments : [-1]).map((login) => {
+      const sent: WatchEvent[] = []
+      let held = this.#held
+      for (const at of moments) {
+        const isSeen = (it: WatchEvent, isLoggedIn = at > login): boolean =>
+          allows(this.#rulesAt(at), isLoggedIn ? this.#credentials : undefined, needsToSee(it))
+        const release = (isLoggedIn: boolean): void => {
+          sent.push(...held.filter((it) => isSeen(it, isLoggedIn)))
+          held = held.filter((it) => !isSeen(it, isLoggedIn))
+        }
+        release(at > login)
+        for (const event of fired.filter((it) => (it.zxid < 0 ? zxid : it.zxid) === at))
+          if (isSeen(event)) sent.push(event)
+          else held = [...held, { ...event, zxid: -1 }]
+        if (at === login) release(true)
+      }
+      return { sent, held }
     })
+    const { sent, held } = choices.find((it) => isReceived(it.sent)) ?? choices[0]!
+    this.#held = held
+    this.#zxid = zxid
+    this.#isLoginNew = false
+    return sent
+  }
+
+  /** Whether these rules hide the event from the user that has logged in, if any has. */
+  hides(rules: AccessRules | undefined, event: Omit<WatchEvent, 'zxid'>): boolean {
+    return this.#credentials !== undefined && !allows(rules, this.#credentials, needsToSee(event))
   }
 
   #rulesAt(zxid: Zxid): AccessRules | undefined {

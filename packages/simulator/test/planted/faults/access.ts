@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const gate = 'replica/src/access/access-gate.ts'
+const held = 'replica/src/watches/held-watches.ts'
 
 /** Replicas and gateways share this code, but have different checkers. */
 const eventFaults: readonly PlantedFault[] = [
@@ -20,7 +21,18 @@ const eventFaults: readonly PlantedFault[] = [
     name: 'early-events-dropped',
     explanation:
       'A client that restores its watches before it logs in loses the events that it has missed.',
-    edits: [{ file: gate, original: 'return taken', planted: 'return []' }],
+    edits: [
+      {
+        file: held,
+        original: 'mustReconnect && !isLogin ?',
+        planted: 'mustReconnect || isLogin ?',
+      },
+    ],
+  },
+  {
+    name: 'held-events-dropped',
+    explanation: 'A client that regains a grant does not get the events that it has missed.',
+    edits: [{ file: held, original: 'mustReconnect && !isLogin ?', planted: '!isLogin ?' }],
   },
 ]
 
@@ -46,7 +58,31 @@ const faults: readonly PlantedFault[] = [
   {
     name: 'early-events-reversed',
     explanation: 'The events that were kept for a login are sent in reverse order.',
-    edits: [{ file: gate, original: 'return taken', planted: 'return taken.reverse()' }],
+    edits: [{ file: held, original: 'events.push(', planted: 'events.unshift(' }],
+  },
+  {
+    name: 'owed-events-end-with-connection',
+    explanation: 'A restored watch ignores the changes that grants hid from an earlier connection.',
+    edits: [
+      {
+        file: 'replica/src/watches/watch-catch-up.ts',
+        original: 'isInDoubt ?',
+        planted: 'false ?',
+      },
+    ],
+  },
+  {
+    name: 'gateway-passes-held-events',
+    explanation:
+      'Replies name a checkpoint after an event that is still held, so a reconnect loses it.',
+    hasPartitions: true,
+    edits: [
+      {
+        file: 'partition/src/gateway/connection/client-output.ts',
+        original: 'held?.isOwed === true',
+        planted: 'held === null',
+      },
+    ],
   },
   {
     name: 'connection-keeps-grants',

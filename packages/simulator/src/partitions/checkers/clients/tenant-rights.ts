@@ -21,8 +21,6 @@ interface Period {
   readonly rules: AccessRules | undefined
   /** The last commit index at which the version was in use. */
   untilIndex: number
-  /** Whether events were judged without the login, and not kept for it. */
-  isAnonymous?: boolean
 }
 
 export class TenantRights {
@@ -54,21 +52,14 @@ export class TenantRights {
 
   /** The login has succeeded, and the events that were kept for it have arrived. */
   loggedIn(credentials: string): void {
-    const connection = this.#connection!
-    connection.credentials = credentials
-    const periods = [...connection.periodByVersion.values()]
-    // A setWatches request that arrives while grants are off does not make the gateway keep events.
-    if (periods.some(({ rules }) => (rules?.mode ?? 'off') === 'off'))
-      for (const period of periods) period.isAnonymous = true
+    this.#connection!.credentials = credentials
   }
 
   mayWithhold(change: Omit<Change, 'ordinal'>): boolean {
     const needs = needsToSee(change)
     return this.#periods.some(
-      ({ connection, rules, untilIndex, isAnonymous }) =>
-        untilIndex >= change.index &&
-        (!allows(rules, connection.credentials, needs) ||
-          (isAnonymous === true && !allows(rules, undefined, needs))),
+      ({ connection, rules, untilIndex }) =>
+        untilIndex >= change.index && !allows(rules, connection.credentials, needs),
     )
   }
 }

@@ -28,6 +28,8 @@ interface Watcher {
   readonly restoring: WatchLists[]
   /** The commit index at the start of the connection. */
   connectedAt: number
+  /** The commit index at which the last answered request was sent, and then that of each unanswered one. */
+  sentAt: number[]
   /** Only a tenant has them. */
   readonly rights: TenantRights | undefined
   /** A tenant's login, until the reply after its own. If it follows `setWatches`, the events that were kept for it arrive in between. */
@@ -45,7 +47,8 @@ const lastingKinds = ['persistent', 'recursive'] as const
  * 2. The events of one unit arrive in the order of its changes.
  * 3. No event is lost: it arrives before any reply that shows a later state, of whichever group. As in Apache ZooKeeper, persistent
  *    watches miss what happens between two connections, and a watch on an absent node misses a node that came and went meanwhile.
- * 4. A tenant may miss only the events that `TenantRights` excuses. Such an event uses up a one-shot watch.
+ * 4. Only the events that `TenantRights` excuses may be held back from a tenant. They arrive before the first reply after access has
+ *    returned, and `OwedEvents` requires them.
  */
 export class WatchEvents implements Checker {
   readonly name = 'watch-events'
@@ -97,6 +100,7 @@ export class WatchEvents implements Checker {
         rights,
         floorByUnit: new Map(),
         restoring: [],
+        sentAt: [],
         connectedAt: index,
       })
     }
@@ -104,12 +108,14 @@ export class WatchEvents implements Checker {
     this.#disconnected(watcher)
     watcher.connection = connection
     watcher.connectedAt = index
+    watcher.sentAt = [index]
     watcher.rights?.moved(this.#rules.of(server), index)
   }
 
   #invoked({ session, operation }: Invoked): undefined {
     const watcher = this.#watcher(session)
     const { byKind } = watcher.watches
+    watcher.sentAt.push(this.#history.index)
     // Events may precede the reply to the request that sets a persistent watch.
     const allow = (kind: WatchKind, path: string): void => {
       const watch = byKind[kind].get(path)
@@ -134,6 +140,7 @@ export class WatchEvents implements Checker {
   #replied(reply: Replied): string | undefined {
     const { client, session, xid, operation, err } = reply
     const watcher = this.#watcher(session)
+    if (operation !== undefined) watcher.sentAt.shift()
     this.#followLogin(watcher, reply)
     const { shown } = this.#views.of(session)
     const lost = shown && watcher.watches.firstUnreported(shown.earliest)
@@ -198,9 +205,10 @@ export class WatchEvents implements Checker {
   #notified({ client, session, event, path }: Notified): string | undefined {
     // The combined tree leaves out the node of the limits.
     if (path.startsWith('/zookeeper/cluster')) return undefined
-    const { watches, restoring, floorByUnit, login } = this.#watcher(session)
+    const { watches, restoring, floorByUnit, login, rights, sentAt } = this.#watcher(session)
     const mayBeExtra =
       login?.isLate === true ||
+      rights?.mayWithhold({ event, path, index: sentAt[0]! }) === true ||
       restoring.some((lists) => oneShotKinds.some((kind) => lists[kind].includes(path)))
     const changes = watches.report(event, path, mayBeExtra)
     if (mayBeExtra) return undefined
