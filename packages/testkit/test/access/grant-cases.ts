@@ -1,12 +1,15 @@
 /** What must hold for grants in every mode. */
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import * as p from '@quorate/protocol'
 import {
   accessAcl,
   accessPath,
   type AccessRules,
   formatAccess,
+  formatLimits,
+  limitsPath,
   operationOf,
   ReadRequest,
 } from '@quorate/replica/internal'
@@ -52,8 +55,12 @@ async function openScene({ consensus, isPartitioned, skipsAcl, ...options }: Mod
   const capabilities =
     Object.values(p.Capability).reduce((all: number, it) => all | it, 0) &
     ~(p.Capability.named | p.Capability.keeperReplies)
-  const open = async (login?: string) => {
-    const session = await RawSession.open(port, { tls, capabilities })
+  const open = async (login?: string, resumed?: RawSession) => {
+    const session = await RawSession.open(port, {
+      tls,
+      capabilities,
+      ...(resumed && { sessionId: resumed.sessionId, password: resumed.password }),
+    })
     if (login !== undefined) await logIn(session, login)
     return session
   }
@@ -80,6 +87,10 @@ function* formsOf(name: p.OpName, path: string): Iterable<[p.OpCode, Uint8Array]
   yield [OpCode.multiRead, reads]
   yield [OpCode.linearizableRead, linearizable(OpCode.multiRead, reads)]
 }
+
+const noWatches = { dataWatches: [], existWatches: [], childWatches: [] }
+const eventsOf = ({ notifications }: RawSession) =>
+  notifications.map(({ type, path }) => `${type} ${path}`)
 
 const cases: Record<string, (scene: Scene) => Promise<void>> = {
   async 'each operation needs its grant'({ open, root }) {
@@ -166,21 +177,110 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual([await shown(), app.notifications], [[false, false], []])
   },
 
-  async 'a regained grant disconnects only a client that has missed an event'({
-    open,
+  async 'watches of every kind get their events when access returns'({ open, root, change }) {
+    const byRole = {
+      users: [user('app', { roles: ['staff'] })],
+      grants: [grant('role:staff', mine)],
+    }
+    for (const regained of [{}, { mode: 'off', grants: [] }, byRole] as const) {
+      await using app = await open('app:first')
+      const child = `${mine}/new`
+      await app.call(OpCode.getChildren, p.pathWatchRequest, { path: mine, watch: true })
+      await app.call(OpCode.addWatch, p.addWatchRequest, { path: child, mode: 1 })
+      await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 0 })
+      await change({ grants: [] })
+      await app.sync('/')
+      await root.create(child, '')
+      await root.set(mine, 'missed')
+      await app.sync(mine)
+      await change({ grants: [grant('user:app', readable)] })
+      await app.sync('/')
+      assert.deepEqual(eventsOf(app), [])
+      await change(regained)
+      await app.sync('/')
+      assert.deepEqual(eventsOf(app), [`1 ${child}`, `4 ${mine}`, `3 ${mine}`])
+      await root.delete(child)
+    }
+  },
+
+  async 'an owed event outlasts connections'({ open, root, change }) {
+    await using first = await open('app:first')
+    await first.call(OpCode.getData, p.pathWatchRequest, { path: mine, watch: true })
+    await change({ grants: [] })
+    await first.sync('/')
+    await root.set(mine, 'missed')
+    let relativeZxid = (await first.sync(mine)).zxid
+    const resume = async () => {
+      const next = await open('app:first', first)
+      await next.call(OpCode.setWatches, p.setWatchesRequest, {
+        ...noWatches,
+        relativeZxid,
+        dataWatches: [mine],
+      })
+      relativeZxid = (await next.sync(mine)).zxid
+      return next
+    }
+    await using second = await resume()
+    await change({})
+    assert.ok(await second.client.awaitClose())
+    await using third = await resume()
+    assert.deepEqual([first, second, third].map(eventsOf), [[], [], [`3 ${mine}`]])
+  },
+
+  async 'a client without a grant uses nothing of the limits of a subtree'({ open, root }) {
+    const limit = { kind: 'path', subject: mine, isReportOnly: false } as const
+    await root.create(
+      limitsPath,
+      formatLimits([{ ...limit, sessions: 1, watches: 1, bytesPerSecond: 1_000 }]),
+    )
+    await using other = await open()
+    // The rate would pay for this path in ten minutes.
+    const path = `${mine}/${'x'.repeat(600_000)}`
+    for (const name of ['getData', 'setData'] as const)
+      for (const [type, record] of formsOf(name, path))
+        assert.equal((await other.call(type, rawRecord, record)).err, NoAuth)
+    await other.sync(path)
+    await other.call(OpCode.setWatches, p.setWatchesRequest, {
+      ...noWatches,
+      relativeZxid: 0,
+      existWatches: [path],
+    })
+    await using app = await open('app:first')
+    await using surplus = await open('app:first')
+    const read = async (it: RawSession) =>
+      (await it.call(OpCode.getData, p.pathWatchRequest, { path: mine, watch: true })).err
+    assert.deepEqual([await read(app), await read(surplus)], [Ok, p.ErrorCode.QuotaExceeded])
+    await root.delete(limitsPath)
+  },
+
+  async 'two Hadoop clusters can be formatted with their parent as the chroot'({
+    servers,
     root,
     change,
   }) {
-    await using app = await open('app:first')
-    await using idle = await open('app:first')
-    await app.call(OpCode.addWatch, p.addWatchRequest, { path: mine, mode: 1 })
-    await change({ grants: [] })
-    await app.sync('/')
-    await root.set(mine, 'missed')
-    await app.sync(mine)
-    await change({})
-    assert.ok(await app.client.awaitClose())
-    assert.deepEqual([app.notifications, (await idle.sync('/')).err], [[], Ok])
+    const names = ['east', 'west']
+    await root.create('/hadoop-ha', '')
+    await change({
+      users: names.map((it) => user(it)),
+      grants: names.map((it) => grant(`user:${it}`, `/hadoop-ha/${it}`)),
+    })
+    for (const name of names) {
+      await using zk = await servers.client()
+      await zk.addAuth('digest', `${name}:first`)
+      // These are the requests of ActiveStandbyElector.ensureParentZNode for each level below the chroot.
+      const ensure = async (path: string, acl: readonly p.Acl[]) => {
+        await zk.create(path, '', { acl }).catch(async (error: { code: string }) => {
+          assert.equal(error.code, 'NodeExists')
+          if (!isDeepStrictEqual((await zk.getAcl(path)).acl, acl)) await zk.setAcl(path, acl)
+        })
+      }
+      const own = [
+        { perms: p.Perms.all, id: { scheme: 'digest', id: p.digestId(`${name}:first`) } },
+      ]
+      for (const acl of [p.openAcl, own]) await ensure(`/hadoop-ha/${name}`, acl)
+      await assert.rejects(ensure('/hadoop-ha', own), noAuth)
+    }
+    assert.deepEqual((await root.getAcl('/hadoop-ha')).acl, p.openAcl)
   },
 
   async 'a lost grant ends a waiting stream'({ servers, root, change }) {

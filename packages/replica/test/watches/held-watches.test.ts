@@ -1,0 +1,154 @@
+/** Watches without a grant, as stock clients use them. The testkit's cases cover every mode. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  authPacket,
+  digestId,
+  OpCode,
+  setWatches2Request,
+  type SetWatches2Request,
+  utf8Encode,
+} from '@quorate/protocol'
+import { accessPath, formatAccess } from '../../src/access/access-rules.ts'
+import { grant, user } from '../access/rules-fixture.ts'
+import {
+  authenticate,
+  create,
+  exists,
+  noRecord,
+  setData,
+  takeEvents,
+  type TestClient,
+  TestReplica,
+} from '../replica-fixture.ts'
+
+const lock = '/a/lock-0000000001'
+
+function scene() {
+  const world = new TestReplica({
+    superDigest: digestId('root:secret'),
+    queuedBytesTotalMax: 8_000_000,
+  })
+  const connect = (login?: string) => {
+    const client = world.connectedClient()
+    if (login !== undefined) authenticate(client, login)
+    return client
+  }
+  const root = connect('root:secret')
+  for (const path of ['/zookeeper/cluster', accessPath, '/a', lock])
+    create(root, path, { data: null })
+  const allow = (...paths: string[]) => {
+    const grants = paths.map((it) => grant('user:app', it))
+    return setData(
+      root,
+      accessPath,
+      formatAccess({ mode: 'enforce', users: [user('app')], grants, revocations: [] }),
+    ).zxid
+  }
+  return { world, root, connect, allow, zxid: allow('/a') }
+}
+
+function restore(client: TestClient, watches: Partial<SetWatches2Request>): TestClient {
+  const none = { relativeZxid: 0, dataWatches: [], existWatches: [], childWatches: [] }
+  client.send(OpCode.setWatches2, setWatches2Request, {
+    ...none,
+    persistentWatches: [],
+    persistentRecursiveWatches: [],
+    ...watches,
+  })
+  return client
+}
+
+function logIn(client: TestClient): string[] {
+  client.send(OpCode.auth, authPacket, { type: 0, scheme: 'digest', auth: utf8Encode('app:first') })
+  return takeEvents(client)
+}
+
+const pathsBelow = (top: string, length: number) =>
+  Array.from({ length }, (_, at) => `${top}/${at}`)
+
+test('until a late login, no reply takes a client past the events that it is owed', () => {
+  const { root, connect, zxid } = scene()
+  setData(root, '/a', 'missed')
+  const client = restore(connect(), {
+    relativeZxid: zxid,
+    dataWatches: ['/a'],
+    childWatches: ['/a'],
+  })
+  client.send(OpCode.ping, noRecord, {})
+  const replies = [...client.takeReplies(), exists(client, '/a')]
+  assert.deepEqual(
+    replies.map((it) => it.zxid < 0),
+    [true, true, true],
+  )
+  assert.deepEqual(logIn(client), ['3 /a'])
+  assert.ok(exists(client, '/a').zxid > zxid)
+})
+
+test('a restored watch fires without a change only if it may have lacked a grant', () => {
+  const { connect, allow, zxid } = scene()
+  const eventsSince = (relativeZxid: number) =>
+    takeEvents(restore(connect('app:first'), { relativeZxid, dataWatches: ['/a', lock] }))
+  const deniedAt = allow()
+  allow('/a')
+  assert.deepEqual([zxid, deniedAt].map(eventsSince), [[], ['3 /a']])
+  for (let count = 0; count < 16; count++) allow('/a')
+  assert.deepEqual([zxid, deniedAt].map(eventsSince), [['3 /a'], ['3 /a']])
+})
+
+test('a client that has missed too many events is disconnected when access returns', () => {
+  const { root, connect, allow } = scene()
+  const client = restore(connect('app:first'), { persistentRecursiveWatches: ['/a'] })
+  allow()
+  for (const path of pathsBelow('/a', 4)) create(root, path + 'x'.repeat(400_000))
+  allow()
+  assert.equal(client.isClosed, false)
+  allow('/a')
+  assert.deepEqual([client.isClosed, takeEvents(client)], [true, []])
+})
+
+test('a client that could not set a watch after a reconnect is disconnected when it can', () => {
+  const { world, connect, allow } = scene()
+  const { sessionId, passwd } = world.client().connect()
+  const [resumed, fresh] = [world.client(), connect()]
+  resumed.connect({ sessionId, passwd })
+  for (const client of [resumed, fresh]) {
+    logIn(client)
+    exists(client, '/b', true)
+  }
+  allow('/c')
+  assert.equal(resumed.isClosed, false)
+  allow('/b')
+  assert.deepEqual([resumed.isClosed, fresh.isClosed], [true, false])
+})
+
+test('watches without a grant share one bound, which spares small and permitted clients', () => {
+  const { world, connect } = scene()
+  const small = restore(connect(), { existWatches: ['/b'] })
+  const flood = () =>
+    Array.from({ length: 10 }, () => {
+      const client = restore(connect(), { existWatches: pathsBelow('/b', 8_000) })
+      logIn(client)
+      world.endTurn()
+      return client
+    })
+  const others = flood()
+  const late = restore(connect(), { dataWatches: pathsBelow('/a', 25_000) })
+  world.endTurn()
+  assert.equal(logIn(late).length, 25_000)
+  others.push(...flood())
+  assert.equal(others.filter((it) => !it.isClosed).length, 2)
+  assert.deepEqual([small.isClosed, late.isClosed], [false, false])
+  const huge = restore(connect(), { existWatches: pathsBelow('/b', 40_000) })
+  world.endTurn()
+  assert.ok(huge.isClosed)
+})
+
+test('held events are logged at intervals', () => {
+  const { world, root, connect, allow } = scene()
+  exists(connect('app:first'), '/a', true)
+  allow()
+  setData(root, '/a', 'missed')
+  for (let count = 0; count < 3; count++) world.advance(1_000)
+  assert.equal(world.reports.filter(({ code }) => code === 'WATCH_EVENTS_HELD').length, 1)
+})
