@@ -20,6 +20,12 @@ export interface Release {
 /** Stands for a watch whose read was refused, so that it is in no table. */
 export const refusedWatch = 0
 
+/** The span is its path. */
+interface HeldRecord extends Frame {
+  readonly right: Right
+  readonly type: EventType | typeof refusedWatch
+}
+
 export class HeldWatches {
   /** The last one by which the records were judged. */
   principal: Principal
@@ -50,11 +56,16 @@ export class HeldWatches {
     else this.eventBytes += 128 + end - start
   }
 
+  /** The present records. Later changes do not affect the result. */
+  records(): Iterable<HeldRecord> {
+    return readRecords(new JuteReader(this.#records.written()))
+  }
+
   /** Removes the records that the connection's new principal permits. */
   release(principal: Principal, wallMs: number): Release {
     const isLogin = principal.policy === this.principal.policy
     const first = new Principal(this.#firstPolicy, principal.identities, wallMs)
-    const reader = new JuteReader(this.#records.written())
+    const records = this.records()
     const events: Release['events'][number][] = []
     const isGain = hasGained(principal, this.principal)
     let mustReconnect = this.hasLostEvents && isGain
@@ -63,17 +74,30 @@ export class HeldWatches {
     if (isLogin && !isGain) return { events, mustReconnect }
     this.#records = new JuteWriter()
     this.watchBytes = this.eventBytes = this.refusedCount = 0
-    while (reader.remaining > 0) {
-      const right = reader.readInt() as Right
-      const type = reader.readInt() as EventType
-      const length = reader.skipBuffer()
-      const path = { bytes: reader.bytes, start: reader.position - length, end: reader.position }
+    for (const path of records) {
+      const { right, type } = path
       if (!permits(principal, right, path)) this.add(right, type, path)
-      else if (type > 0) events.push({ type, path: path.bytes.subarray(path.start, path.end) })
+      else if (type !== refusedWatch && type !== EventType.none)
+        events.push({ type, path: path.bytes.subarray(path.start, path.end) })
       else mustReconnect ||= !isLogin || !permits(first, right, path)
     }
     // After a change of the rules, the next connection reports the events. The reads that they cause would fail on this one.
     return { events: mustReconnect && !isLogin ? [] : events, mustReconnect }
+  }
+}
+
+function* readRecords(reader: JuteReader): Iterable<HeldRecord> {
+  while (reader.remaining > 0) {
+    const right = reader.readInt() as Right
+    const type = reader.readInt() as EventType
+    const length = reader.skipBuffer()
+    yield {
+      right,
+      type,
+      bytes: reader.bytes,
+      start: reader.position - length,
+      end: reader.position,
+    }
   }
 }
 
