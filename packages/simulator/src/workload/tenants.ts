@@ -61,7 +61,8 @@ export class AccessChanges implements Workload {
 
   /** The latest credentials of some user. A server may not know them yet. */
   drawCredentials(): string {
-    const at = this.#random.below(userNames.length)
+    // Most sessions keep their user, and so are owed the events of their earlier connections.
+    const at = this.#random.chance(0.85) ? 0 : 1
     return `${userNames[at]}:${this.#serials[at]}`
   }
 

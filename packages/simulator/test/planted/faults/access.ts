@@ -123,6 +123,6 @@ const faults: readonly PlantedFault[] = [
 export const accessFaults: readonly PlantedFault[] = faults.map((fault) => ({
   ...fault,
   hasTenants: true,
-  // That search takes about ten partitioned runs.
-  isAlwaysSearched: fault.name !== 'gateway-early-events-dropped',
+  // Those searches can take ten runs or more.
+  isAlwaysSearched: !/gateway-early|held-events|owed-events/.test(fault.name),
 }))
