@@ -119,7 +119,15 @@ export class Tenants implements Workload {
   /** A session may continue as another user, or as none, so its restored watches need not have been granted to it. */
   opening(): readonly Operation[] {
     if (this.#random.chance(0.1)) return []
-    return [{ type: 'auth', credentials: this.#changes.drawCredentials() }, this.next()]
+    // These reads show whether a restored watch has missed a change.
+    const reads = tenantUnits.flatMap((unit) =>
+      folders.flatMap((name): Operation[] => [
+        { type: 'getChildren', path: unit + name, watch: true },
+        { type: 'getData', path: `${unit}${name}/n`, watch: true },
+      ]),
+    )
+    const first = this.#random.chance(0.7) ? reads : [this.next()]
+    return [{ type: 'auth', credentials: this.#changes.drawCredentials() }, ...first]
   }
 
   next(): Operation {
