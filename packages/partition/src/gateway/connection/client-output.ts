@@ -255,7 +255,8 @@ export class ClientOutput {
   }
 
   #advanceHeaderZxid(): void {
-    if (this.#isRestoring || this.#connection.admitted.held?.isOwed === true) return
+    if (this.#isRestoring) return
+    if (this.#connection.admitted.held?.isOwed === true) return
     // The positions do not change during a run.
     if (this.isInRun && this.#answeredCount > this.#answeredCountBeforeRun) return
     const { checkpoints } = this.#shared.placement
