@@ -357,9 +357,10 @@ class Simulation extends Runner {
     const { tenantClientCount = 0 } = this.#options
     if (tenantClientCount === 0) return []
     const count = (what: string): void => world.reported(`GRANTS ${what}`)
-    const checkers = [new Grants(count), changeOverlaps(count)]
+    const grants = new Grants(count)
+    const checkers = [grants, changeOverlaps(count)]
     const isPartitioned = this.#fleet.rootCheckers !== undefined
-    this.checkers.add([...checkers, new OwedEvents({ isPartitioned })])
+    this.checkers.add([...checkers, new OwedEvents(grants, { isPartitioned })])
     this.#fleet.rootCheckers?.add(checkers)
     const changes = new AccessChanges(world.random.fork('access'))
     const tenants = new Tenants(world.random.fork('tenants'), changes)

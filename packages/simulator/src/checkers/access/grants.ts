@@ -58,6 +58,11 @@ export class Grants implements Checker {
     return observation.type === 'replied' ? this.#replied(connection, observation) : undefined
   }
 
+  /** Whether a version that the server had since the request forbids it. The reply must be its connection's latest. */
+  wasRemovedDuring({ connection, operation }: Replied): boolean {
+    return objection(this.#connections.get(connection)!, needsOf(operation!), false) === undefined
+  }
+
   #replied(connection: Connection, { client, xid, operation, err }: Replied): string | undefined {
     connection.fromIndex = connection.sentIndexes.shift()!
     const isServed = served.has(err)

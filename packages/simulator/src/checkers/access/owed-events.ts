@@ -3,6 +3,7 @@ import { endedKinds } from '../../client/client-watches.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { isTenant } from '../../workload/guarded.ts'
 import type { Checker } from '../checker.ts'
+import type { Grants } from './grants.ts'
 
 interface Tenant {
   /** What the read that set each pending watch has shown, by the watch's kind and path. */
@@ -14,14 +15,17 @@ interface Tenant {
 /**
  * A tenant never reads a change while it still waits for the one-time watch that the change has fired, whatever grants it has lacked and
  * wherever it has connected since. An unpartitioned server promises this only while the session keeps its user.
+ * A read that was admitted before its grant was removed still completes, and the event stays owed. Runs after `Grants`.
  */
 export class OwedEvents implements Checker {
   readonly name = 'owed-events'
   readonly #tenants = new Map<SessionId, Tenant>()
   readonly #readOnlyConnections = new Set<number>()
+  readonly #grants: Grants
   readonly #isPartitioned: boolean
 
-  constructor({ isPartitioned }: { readonly isPartitioned: boolean }) {
+  constructor(grants: Grants, { isPartitioned }: { readonly isPartitioned: boolean }) {
+    this.#grants = grants
     this.#isPartitioned = isPartitioned
   }
 
@@ -51,9 +55,9 @@ export class OwedEvents implements Checker {
     const watch = `${operation.type === 'getChildren' ? 'child' : 'data'} ${operation.path}`
     const seen = JSON.stringify(answer.children?.toSorted() ?? answer.stat?.version ?? 'no node')
     const before = seenByWatch.get(watch) ?? seen
-    if (before !== seen)
+    if (before !== seen && !this.#grants.wasRemovedDuring(reply))
       return `${client} read ${seen} after ${before}, but its watch (${watch}) has not fired`
-    if (operation.watch && err === ErrorCode.Ok) seenByWatch.set(watch, seen)
+    if (operation.watch && err === ErrorCode.Ok) seenByWatch.set(watch, before)
     return undefined
   }
 }
