@@ -218,8 +218,15 @@ export class ClientService
 
   #followRules(): void {
     this.logins.applied()
-    if (this.#options.group === undefined && this.pastRules.follow(this.logins.policy))
-      this.front.releaseHeld()
+    if (this.#options.group !== undefined || !this.pastRules.follow(this.logins.policy)) return
+    this.front.releaseHeld()
+    for (const { peer } of this.front.gate.holders) this.eventHeld(peer as ClientConnection)
+  }
+
+  /** A connection whose password has ended cannot wait for its review: a reply in flight would take its client past the event. */
+  eventHeld(connection: ClientConnection): void {
+    if (connection.admitted.principal?.isRevoked === true)
+      this.drop(connection, 'ACCESS_REVOKED', 'The client’s login has been revoked, or has ended')
   }
 
   renewReadBudget(): void {

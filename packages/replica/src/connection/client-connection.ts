@@ -34,6 +34,7 @@ export type ConnectionHost = (FrontHost | { readonly front: FrontHost }) & {
   readonly changeJournal?: ChangeJournal | undefined
   mayRead(aclId: number, identities: readonly Identity[]): boolean
   newWithheldEvents(): WithheldEvents
+  eventHeld?(connection: ClientConnection): void
 }
 
 export class ClientConnection extends DeprecatedConnectionMembers implements Watcher {
@@ -240,7 +241,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
     start: number,
     end: number,
   ): void {
-    if (this.gate?.admitsEvent(this.admitted, event.type, bytes, start, end) === false) return
+    if (this.gate?.admitsEvent(this.admitted, event.type, bytes, start, end) === false)
+      return this.#host.eventHeld?.(this)
     // The last reply may have been large, and thousands of watchers may get this event.
     this.output(0)
     const out = this.beginReply(Xid.notification, event.zxid, ErrorCode.Ok)

@@ -10,12 +10,13 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { accessPath, formatAccess } from '../../src/access/access-rules.ts'
-import { grant, user } from '../access/rules-fixture.ts'
+import { grant, password, user } from '../access/rules-fixture.ts'
 import {
   authenticate,
   create,
   exists,
   noRecord,
+  sendSetData,
   setData,
   takeEvents,
   type TestClient,
@@ -142,6 +143,20 @@ test('watches without a grant share one bound, which spares small and permitted 
   const huge = restore(connect(), { existWatches: pathsBelow('/b', 40_000) })
   world.endTurn()
   assert.ok(huge.isClosed)
+})
+
+test('a write in flight does not take a client whose password has ended past its event', () => {
+  const { world, root, connect } = scene()
+  const client = connect('app:first')
+  exists(client, '/a', true)
+  const users = [user('app', { passwords: [password('app', 'second')] })]
+  world.isDiskImmediate = false
+  // The next two writes share the fsync after this one's.
+  sendSetData(root, lock, '')
+  sendSetData(root, accessPath, formatAccess({ mode: 'off', users, grants: [], revocations: [] }))
+  sendSetData(client, '/a', 'missed')
+  while (world.isSyncing) world.completeSync()
+  assert.deepEqual([client.isClosed, client.takeReplies()], [true, []])
 })
 
 test('held events are logged at intervals', () => {
