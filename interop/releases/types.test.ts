@@ -33,6 +33,11 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
     'JournalSettings.heavyBytesPerSecond is optional',
     'JournalSettings.logHoldMs is optional',
     'JournalSettings.referredBytesMin is optional',
+    // Only a server can construct this state, which holds instances of private classes.
+    'Reading.access.lastLogins is required',
+    'Reading.access.loginFailed is required',
+    'Reading.access.recordingSinceMs is required',
+    'Reading.access.usesKerberos is required',
   ],
 }
 

@@ -28,7 +28,7 @@ export function statusJson({
     notes,
     autopilot: autopilot ?? null,
     backups: backupsOf(members) ?? null,
-    openRisks: risksOf(members) ?? null,
+    openRisks: risksOf(members),
   })
 }
 

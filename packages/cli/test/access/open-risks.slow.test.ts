@@ -173,9 +173,9 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       await old.setAcl('/t/u/new', acl.slice(0, 1))
     }
     await renewed.set('/t/u/new', 'still allowed')
-    await renewed.setAcl('/t/u/new', [second, entry('world', 'anyone')])
-    await using anonymous = new ZooKeeper(address)
-    assert.deepEqual((await anonymous.getAcl('/t/u/new')).acl[0], first)
+    // A wrong guess looks like the right one.
+    await late.setAcl('/t/u/new', [entry('digest', 'a:guess'), entry('world', 'anyone')])
+    assert.deepEqual((await late.getAcl('/t/u/new')).acl[0], first)
   })
 
   test(`${mode}: every restore names what it undoes, and its commands repair that`, async (t) => {

@@ -28,7 +28,7 @@ import { type Operation, operationOf } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'
 import { disclosureOf } from '../requests/outcome-access.ts'
 import { HeldWatches, permits, refusedWatch, type Release } from '../watches/held-watches.ts'
-import { withheldBytesMax, withheldMs } from '../watches/withheld-events.ts'
+import { withheldBytesMax } from '../watches/withheld-events.ts'
 import { type AccessPolicy, configPath, noPolicy, Principal } from './access-policy.ts'
 import { Right } from './grant-tree.ts'
 import type { RefusalReport, Refusals } from './refusals.ts'
@@ -41,6 +41,8 @@ export interface GatePorts {
 }
 
 const configPathBytes = utf8Encode(configPath)
+/** A throttled login waits until its client gives up, which is within the longest default session timeout. */
+const loginMsMax = 40_000
 const logIntervalMs = 60_000
 /** The refused watches that are remembered for a connection, and the longest path of one. */
 const refusedCountMax = 32
@@ -93,7 +95,7 @@ export class AccessGate {
     const principal = this.#principalOf(client)
     const view = this.#view.openFrame(bytes, start, end)
     const isRestoring = operationOf(view.type).paths === 'watches'
-    if (isRestoring) client.loginDueAtMs ??= this.#ports.clock.nowMs + withheldMs
+    if (isRestoring) client.loginDueAtMs ??= this.#ports.clock.nowMs + loginMsMax
     while (view.next()) {
       const right = view.restoresDataWatch || view.type === OpCode.exists ? Right.probe : Right.read
       if (!(isRestoring || view.setsWatch) || permits(principal, right, view)) continue

@@ -84,27 +84,25 @@ export class AccessPolicy {
   }
 
   /**
-   * Compatibility: during a rotation, a client that has not logged in with the new password sees the old password's hash in place of the
-   * new one. Both match the same clients, so the ACL can be written back.
-   * @returns `acl` itself if nothing is replaced
+   * Compatibility: a client that has logged in with a user's old password sees that password's hash in place of any other for the name
+   * that it cannot know. It matches both passwords, so the ACL can be written back. Replacing only the new hash would confirm guesses.
+   * @returns `acl` itself for any other client
    */
   shownAcl(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
     if (!this.hasUsers || isSuper(identities)) return acl
-    const shown = acl.map((entry) => {
-      if (entry.id.scheme !== 'digest') return entry
-      const name = identityName(entry.id)
-      const { passwords: [current, previous] = [], digests = [] } =
-        this.#usersByName.get(name) ?? {}
-      if (current?.digest !== entry.id.id) return entry
-      const logins = identities.filter(
-        (it) => it.scheme === userScheme && identityName(it) === name,
-      )
-      if (logins.some(({ id }) => id === userIdentity(name, current).id)) return entry
-      // A read may have been admitted just before its password ended.
-      const old = previous?.digest ?? (logins.length > 0 ? digests.at(-1) : undefined)
-      return old === undefined ? entry : { ...entry, id: { scheme: 'digest', id: old } }
-    })
-    return shown.every((it, at) => it === acl[at]) ? acl : withoutDuplicates(shown)
+    let shown = acl
+    for (const name of namesIn(identities, userScheme)) {
+      const { passwords = [], digests = [] } = this.#usersByName.get(name) ?? {}
+      const [current, old] = [passwords[0], passwords[1]?.digest ?? digests.at(-1)]
+      if (current === undefined || old === undefined) continue
+      const login = userIdentity(name, current).id
+      if (identities.some(({ scheme, id }) => scheme === userScheme && id === login)) continue
+      const isHidden = ({ id }: Acl): boolean =>
+        id.scheme === 'digest' && identityName(id) === name && !digests.includes(id.id)
+      const id = { scheme: 'digest', id: old }
+      shown = withoutDuplicates(shown.map((it) => (isHidden(it) ? { ...it, id } : it)))
+    }
+    return shown
   }
 
   /** What a client gets now for the `digest` identities with this name that it presented before the name was a user's. */

@@ -1,4 +1,5 @@
 /** What a replica knows about access. It outlives the replica's trees, so a gateway keeps the rules while its root tree is replaced. */
+import type { SessionId } from '@quorate/protocol'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { type AccessPolicy, noPolicy } from './access-policy.ts'
 import { LastLogins } from './last-logins.ts'
@@ -26,6 +27,16 @@ export class AccessState {
   failedLoginCount = 0
   readonly throttle: LoginThrottle = new LoginThrottle()
   readonly lastLogins: LastLogins = new LastLogins()
+
+  /** The live sessions that have left this server with a login that is now revoked, and its subjects. An administrator may end them. */
+  get revokedSessions(): Map<SessionId, readonly string[]> {
+    const subjectsBySession = new Map<SessionId, readonly string[]>()
+    for (const { sessionId, identities } of this.lastLogins.bySession.values()) {
+      const subjects = this.policy.endedLogins(identities, 0, this.usesKerberos)
+      if (subjects.length > 0) subjectsBySession.set(sessionId, subjects)
+    }
+    return subjectsBySession
+  }
 
   /** Counts and audits a failed login on any port. */
   loginFailed({ scheme, ip, session = '0x0', name }: FailedLogin, audit?: AuditSink): void {

@@ -202,7 +202,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   }
 
   #withheldEvents(): WithheldEvents | undefined {
-    const extraMs = this.wasLoginDelayed ? this.sessionTimeoutMs : 0
+    // A data group does not learn that the login waits in the root group.
+    const extraMs = this.wasLoginDelayed || this.lane !== undefined ? this.sessionTimeoutMs : 0
     if (this.#withheld !== undefined && this.#host.nowMs > this.#withheld.untilMs + extraMs)
       this.#withheld = undefined
     return this.#withheld

@@ -20,6 +20,8 @@ export interface Release {
 /** Stands for a watch whose read was refused, so that it is in no table. */
 export const refusedWatch = 0
 
+const checkedBytesMax = 65_536
+
 /** The span is its path. */
 interface HeldRecord extends Frame {
   readonly right: Right
@@ -67,11 +69,16 @@ export class HeldWatches {
     const first = new Principal(this.#firstPolicy, principal.identities, wallMs)
     const records = this.records()
     const events: Release['events'][number][] = []
-    const isGain = hasGained(principal, this.principal)
+    // With many records, comparing the grants is faster than checking each. That misses what a new user gives to an earlier login.
+    const isCompared =
+      isLogin ||
+      (this.watchBytes + this.eventBytes > checkedBytesMax &&
+        principal.policy.rules.users.length === this.principal.policy.rules.users.length)
+    const isGain = (isCompared || this.hasLostEvents) && hasGained(principal, this.principal)
     let mustReconnect = this.hasLostEvents && isGain
     this.principal = principal
     // Any client can repeat a login that gains nothing.
-    if (isLogin && !isGain) return { events, mustReconnect }
+    if (isCompared && !isGain) return { events, mustReconnect }
     this.#records = new JuteWriter()
     this.watchBytes = this.eventBytes = this.refusedCount = 0
     for (const path of records) {

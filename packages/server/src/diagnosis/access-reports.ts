@@ -1,6 +1,6 @@
 /** What a member reports about users and grants. Each answer fits into the 1 MiB that a member may send. */
 import { hash } from 'node:crypto'
-import type { AccessState, RefusalReport } from '@quorate/replica/internal'
+import type { RefusalReport } from '@quorate/replica/internal'
 
 const sessionsMax = 32_768
 const refusalsMax = 2_048
@@ -11,18 +11,17 @@ export function subjectHashOf(subject: string): string {
   return hash('sha256', subject, 'base64')
 }
 
-/** The sessions that have left this server with a login of the subject that has ended. */
 export function sessionsOfSubject(
-  { policy, lastLogins, usesKerberos }: AccessState,
+  subjectsBySession: ReadonlyMap<bigint, readonly string[]>,
   subjectHash: unknown,
 ): string[] {
-  if (subjectHash === undefined) return []
-  const subject = policy.rules.revocations.find((it) => subjectHashOf(it) === subjectHash)
+  const subjects = new Set([...subjectsBySession.values()].flat())
+  const subject = [...subjects].find((it) => subjectHashOf(it) === subjectHash)
   if (subject === undefined) return []
-  return [...lastLogins.bySession.values()]
-    .filter((it) => policy.endedLogins(it.identities, Date.now(), usesKerberos).includes(subject))
-    .slice(0, sessionsMax)
-    .map((it) => String(it.sessionId))
+  const ids = [...subjectsBySession.keys()].filter((id) =>
+    subjectsBySession.get(id)!.includes(subject),
+  )
+  return ids.slice(0, sessionsMax).map(String)
 }
 
 /** Keeps the most frequent refusals. */

@@ -76,7 +76,7 @@ export async function surveySessions(
   function* holdingsOf(id: SessionId): Iterable<Holding> {
     const paths = listing
       ? listing.pathsBySessionId.get(id)
-      : driver.replica.tree.znodes.eachEphemeralPath(id)
+      : driver.replica.tree.znodes.ephemeralPaths(id)
     for (const path of paths ?? []) yield [path, 'ephemeral']
     yield* sessionWatches(driver, partitions, id)
   }

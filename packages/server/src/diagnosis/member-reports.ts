@@ -266,7 +266,8 @@ export class MemberReports {
     const areSessionPasswordsSecret =
       inspection.openRisks?.includes('SESSION_PASSWORDS_GUESSABLE') === false
     const { access } = driver.replica.inspection
-    const sessionIds = sessionsOfSubject(access, subjectHash)
+    const sessionIds =
+      subjectHash === undefined ? [] : sessionsOfSubject(access.revokedSessions, subjectHash)
     return { reviewedZxid: access.reviewedZxid, areSessionPasswordsSecret, sessionIds }
   }
 

@@ -193,11 +193,6 @@ export class NodeReader {
     return this.#owners.ephemeralPaths(session)
   }
 
-  /** Like {@link ephemeralPaths}, for a caller that pauses while the tree changes. */
-  *eachEphemeralPath(session: SessionId): Iterable<string> {
-    for (const node of this.#owners.ephemeralsOf(session)) yield this.pathText(node)
-  }
-
   cleanableCount(kind: CleanableKind): number {
     return this.#owners.cleanableCount(kind)
   }
