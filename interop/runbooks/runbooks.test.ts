@@ -132,9 +132,10 @@ step('access.md enforces only the grants that the report proposes', async () => 
   await administer([...proposed, ...enforce].join('\n'))
 })
 
+const asBilling = (file: string) =>
+  `${application} QUORATE_DIGEST_USER=billing QUORATE_DIGEST_PASSWORD_FILE=${file} quorate`
+
 step('access.md grants a whole subtree, and adds, rotates and revokes another user', async () => {
-  const asBilling = (file: string) =>
-    `${application} QUORATE_DIGEST_USER=billing QUORATE_DIGEST_PASSWORD_FILE=${file} quorate`
   assert.doesNotMatch(await administer(block('access', 'mode enforce')), /^user:orders /m)
   await administer(block('access', 'users add billing'))
   await using billing = await site.start(`${asBilling('billing.password')} shell`)
