@@ -44,6 +44,8 @@ const regressions = [
   '--seed 5 --storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
   '--seed 15 --consensus paxos --storage mixed --duration-ms 8000 --clients 6 --load 60',
   '--seed 440797722 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
+  '--seed 700202009 --partitions --consensus paxos --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
+  '--seed 700201035 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
 ]
 const short = '--duration-ms 8000'
 const stores = `${short} --storage mixed --clients 6 --load 60`

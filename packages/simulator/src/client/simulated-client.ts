@@ -298,7 +298,8 @@ export class SimulatedClient implements ClientProcess {
       answer,
     })
     if (operation === undefined) return
-    this.#watches.answered(operation, isOk)
+    // A refused `exists` sets no watch.
+    if (isOk || header.err === ErrorCode.NoNode) this.#watches.answered(operation, isOk)
     this.#workload.answered(operation, header.err, answer)
     if (operation.type === 'closeSession') this.#forgetSession()
     this.#think()

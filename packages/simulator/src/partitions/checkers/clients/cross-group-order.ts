@@ -110,6 +110,11 @@ export class CrossGroupOrder implements Checker {
 
   #read(reply: Answered, view: SessionView): string | undefined {
     const { operation, err, answer } = reply
+    if (operation.type === 'getAcl' && err === ErrorCode.NoNode)
+      return this.#read(
+        { ...reply, operation: { type: 'exists', path: operation.path, watch: false } },
+        view,
+      )
     const { tree, index } = this.#history
     const { floor } = view
     const reads = readsIn(operation, err, answer)
