@@ -50,6 +50,10 @@ export class Channel implements LinkListener, LaneCarrier {
     this.#search = new ReplicaSearch(options, plan, this)
   }
 
+  get silentServerId(): number | undefined {
+    return this.#search.link?.silentServerId
+  }
+
   get isRemote(): boolean {
     return this.isReady && this.#search.link?.isLocal === false
   }

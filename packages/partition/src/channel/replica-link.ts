@@ -73,6 +73,11 @@ export class ReplicaLink implements PeerLinkListener {
     })
   }
 
+  /** The other server, if it has stopped answering. */
+  get silentServerId(): number | undefined {
+    return !this.isLocal && this.#silentBeats > beatsPerTimeout ? this.#target.serverId : undefined
+  }
+
   flush(writer: MessageWriter): void {
     assertInvariant(this.#isReady, 'messages are sent only after the replica has accepted the link')
     writer.flush(this.#link!)

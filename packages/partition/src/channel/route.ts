@@ -30,6 +30,8 @@ export class Route {
   /** The channels that barriers cover besides the current one: those that were replaced, and a successor that is ready. */
   readonly #others = new Set<Channel>()
   #failureCount = 0
+  /** The server that last stopped answering. It is tried last, because it would probably cost a second timeout. */
+  #silentServerId: number | undefined
   /** The ordered calls that wait for the successor. Undefined unless it is being promoted. */
   #waitingCalls: (() => void)[] | undefined
 
@@ -132,7 +134,14 @@ export class Route {
     this.wasUsed = true
     if (this.#current !== undefined) return this.#current
     const backoffMs = Math.min(backoffMsMin * 2 ** (this.#failureCount - 1), backoffMsMax)
-    this.#current = this.#open({ ...this.#plan, delayMs: this.#failureCount === 0 ? 0 : backoffMs })
+    const rankOf = (id: number): number => Number(id === this.#silentServerId)
+    const candidates = (): number[] =>
+      this.#plan.candidates().toSorted((a, b) => rankOf(a) - rankOf(b))
+    this.#current = this.#open({
+      ...this.#plan,
+      candidates,
+      delayMs: this.#failureCount === 0 ? 0 : backoffMs,
+    })
     return this.#current
   }
 
@@ -142,6 +151,7 @@ export class Route {
       if (this.#successor === channel) this.#endPromotion()
       if (this.#current !== channel) return
       this.#current = undefined
+      this.#silentServerId = channel.silentServerId ?? this.#silentServerId
       this.#failureCount = channel.isReady ? 0 : this.#failureCount + 1
       if (this.#waitingCalls !== undefined) this.#successor!.ended('It is no longer needed')
     })
