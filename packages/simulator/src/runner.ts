@@ -55,6 +55,7 @@ export class Runner {
   readonly #reports = new Map<string, number>()
   readonly #outcomes = new Map<string, number>()
   readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
+  protected isSettling = false
   #violation: Violation | undefined
 
   constructor({ seed, storage, isJournalOff, hasKeeperApi, variesServers, trace }: RunnerOptions) {
@@ -69,6 +70,7 @@ export class Runner {
       isJournalOff,
       hasKeeperApi,
       variesServers,
+      isSettling: () => this.isSettling,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),
     }

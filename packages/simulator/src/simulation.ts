@@ -221,6 +221,7 @@ class Simulation extends Runner {
     this.world.observe({ type: 'faultsEnded', clients: this.#clients.map(({ host }) => host.name) })
     yield* this.#runWithoutFaults()
 
+    this.isSettling = true
     for (const client of this.#clients) client.stop()
     yield* this.#runFor(livenessBoundMs, () => this.#clients.every(({ isIdle }) => isIdle))
 

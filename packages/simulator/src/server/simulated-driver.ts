@@ -151,9 +151,9 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   }
 
   requestTurnEnd(): void {
-    const { host } = this.#parts
+    const { host, world } = this.#parts
     const what = 'ends its event-loop iteration'
-    if (this.#isEndingTurn && this.#nextTurnUs > 0)
+    if (this.#isEndingTurn && this.#nextTurnUs > 0 && world.isSettling?.() !== true)
       host.after(this.#nextTurnUs, 'input', what, this.#endTurn)
     else host.atEventEnd(what, this.#endTurn)
   }
