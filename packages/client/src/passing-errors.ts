@@ -4,6 +4,7 @@
  *
  * 1. Work that has never succeeded does not wait for a shortage or a denial, because those may show a mistake in its configuration.
  * 2. Work that waits for a refusal to pass says so, once for each error code in a series of failures.
+ * 3. The end of a session does not lengthen the pause, because the next attempt waits for a new session anyway.
  */
 import type { World } from './world.ts'
 import { ZooKeeperError, type ZooKeeperErrorCode } from './zookeeper-error.ts'
@@ -61,6 +62,9 @@ export class Setbacks {
   /** Records a failed attempt. @returns the pause before the next one, in ms */
   failed(error: unknown): number {
     const { clock, random } = this.#world
+    const share = 0.5 + random.next() / 2
+    if (error instanceof ZooKeeperError && error.code === 'SessionExpired')
+      return pauseMsFirst * share
     if (clock.nowMs() - this.#failedAtMs > quietMs) {
       this.#pauseMs = pauseMsFirst
       this.#reported = []
@@ -74,7 +78,7 @@ export class Setbacks {
       this.#reported.push(error.code)
       this.#warn('was refused, and keeps trying', error)
     }
-    const delayMs = this.#pauseMs * (0.5 + random.next() / 2)
+    const delayMs = this.#pauseMs * share
     this.#pauseMs = Math.min(pauseMsMax, this.#pauseMs * 2)
     return delayMs
   }

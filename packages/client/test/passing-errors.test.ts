@@ -22,3 +22,10 @@ it('a series of refusals has growing, bounded pauses and one warning', async () 
   await world.advance(31_000)
   assert.deepEqual([fail(), warningCount], [25, 2])
 })
+
+it('work resumes promptly in each of many new sessions', () => {
+  const { clock } = new FakeWorld()
+  const setbacks = new Setbacks({ clock, random: { next: () => 0 } }, 'The job')
+  const fail = () => setbacks.failed(new ZooKeeperError('SessionExpired'))
+  assert.deepEqual(Array.from({ length: 4 }, fail), [25, 25, 25, 25])
+})

@@ -203,6 +203,8 @@ export class PersistentNode<V> implements AsyncDisposable {
     const subject = { op: 'keep', path: this.path }
     using limit = new Limit(clock, { signal: this.#closing.signal }, subject)
     const setbacks = new Setbacks(this.#zk.world, `The persistent node ${this.path}`)
+    // A TTL node is not refreshed during a pause.
+    const pauseMsMax = (this.#settings.with?.ttlMs ?? Infinity) / 4
     while (!limit.isOver) {
       try {
         await this.#put(limit)
@@ -217,7 +219,7 @@ export class PersistentNode<V> implements AsyncDisposable {
           this.#condition.fail(error)
           return
         }
-        await pause(this.#zk, setbacks.failed(error), limit.signal)
+        await pause(this.#zk, Math.min(setbacks.failed(error), pauseMsMax), limit.signal)
       }
     }
     this.#held = undefined
