@@ -5,7 +5,7 @@ import { until } from '../../../../harness/wait.ts'
 import { cache, persistentNode, persistentTtlNode } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { type Stat, ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
+import { Perms, type Stat, ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
@@ -217,6 +217,21 @@ describe('a persistent TTL node', () => {
     await until(() => world.isSet(500_000))
     await client.close()
     await until(() => !world.isSet(500_000))
+  })
+
+  it('pauses for at most a quarter of its TTL between repairs', limits, async () => {
+    const world = new AlarmWorld()
+    await using client = new PlainZooKeeper(server.connectString, {}, world)
+    await using node = persistentTtlNode(client, `${path}/node`, 'me', { ttlMs: 444 })
+    await node.ready()
+    const id = { scheme: 'world', id: 'anyone' }
+    await other.create(`${path}/sibling`, '')
+    await other.setAcl(path, [{ id, perms: Perms.all & ~Perms.create }])
+    await other.transaction().delete(`${node.path}/touch`).delete(node.path).commit()
+    await until(() => world.isSet(111))
+    assert.equal(node.exists, false)
+    await other.setAcl(path, [{ id, perms: Perms.all }])
+    await node.ready()
   })
 
   it('is touched on by the session that follows a lost one', limits, async () => {
