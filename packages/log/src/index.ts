@@ -18,7 +18,13 @@ export * from './snapshot/snapshot-reader.ts'
 export * from './snapshot/snapshot-writer.ts'
 export * from './disk/epoch-files.ts'
 export { preallocationStep } from './txn-log/preallocation.ts'
-export * from './recovery/purge.ts'
+export {
+  findPurgeable,
+  purge,
+  purgeableBytes,
+  type PurgeOptions,
+  snapshotRetainCountMin,
+} from './recovery/purge.ts'
 export * from './recovery/recovery.ts'
 export * from './tools/describe-txn.ts'
 export * from './tools/log-tools.ts'

@@ -56,7 +56,9 @@ export const thisMachine: Machine = {
   openDisk: (options) => new NodeDisk(options),
   configurationDisk: new NodeConfigurationDisk('threaded'),
   async freeBytes(directory) {
-    const { bavail, bsize, files, ffree } = await inPoolShare(() => statfs(directory))
+    const { bavail, blocks, bsize, files, ffree } = await inPoolShare(() => statfs(directory))
+    // Some FUSE file systems report no size at all.
+    if (blocks === 0) return Infinity
     // A file system that allocates inodes dynamically may report a total of 0.
     const takesFiles = files === 0 || ffree > 0
     return takesFiles ? bavail * bsize : 0

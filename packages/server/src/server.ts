@@ -231,6 +231,7 @@ export class Server implements RunningServer {
   #newHealth(isDiskless: boolean): ServerHealth {
     return new ServerHealth({
       progress: this.#progress,
+      space: this.#files.space.warning,
       memory: this.#memory.pressure,
       driver: this.#driver,
       tickTimeMs: this.#config.tickTimeMs,
@@ -381,6 +382,7 @@ export class Server implements RunningServer {
       settings: this.#config.partitions!,
       root,
       memorySlots: this.#memory.pressure.slots,
+      spaceSums: this.#files.space.ledger.sums,
       machine,
       log: this.#unlimitedLog,
       driver: () => this.#driver,

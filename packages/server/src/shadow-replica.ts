@@ -104,7 +104,7 @@ export class ShadowReplica {
     const parts = { config: withinBudget(config, log), machine, log, meters, reports }
     const synced = (durationMs: number): void => reports.synced(durationMs)
     this.#files = new ReplicaFiles({ ...parts, chooseSyncMode: () => 'threaded', synced })
-    const { storage, snapshots } = this.#files
+    const { storage, space } = this.#files
     this.#driver = new ReplicaDriver({
       ...this.#files.driverOptions(log),
       replica: (driver) => ({
@@ -126,8 +126,7 @@ export class ShadowReplica {
     })
     this.largeNodes = new LargeNodes(config.juteMaxBuffer, this.#driver)
     this.#driver.replica.start(() => {
-      snapshots.purger.isDamaged = () => this.#driver.replica.damage !== undefined
-      snapshots.purger.start(this.#driver.replica.changeJournal)
+      space.start(this.#driver, { hasRealFiles: true })
       const ticked = (): void => this.#driver.ticked()
       this.#ticker = new Ticker({ intervalMs: tickerIntervalMs(config), ticked, stalled() {} })
     })

@@ -66,6 +66,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     ...ensembleDoubts(members, survey),
     ...groupDoubts(members),
     ...memoryDoubts(members),
+    ...diskDoubts(members),
   ]
   const isAlone = survey.discoveryProblem !== undefined && members.length === 1
   const isHealthy = members.every(({ health }) => health === 'ok') && doubts.length === 0
@@ -126,6 +127,14 @@ function memoryDoubts(members: readonly AssessedMember[]): readonly string[] {
       serving.memory === 'full' ? 'refuses new load for lack of memory' : 'is low on memory'
     return `Server ${id ?? (address && formatHostPort(address))} ${state}. Delete nodes, move clients to other servers, or add memory.`
   })
+}
+
+function diskDoubts(members: readonly AssessedMember[]): readonly string[] {
+  return members.flatMap(({ id, address, serving }) =>
+    serving?.disk === undefined
+      ? []
+      : `Server ${id ?? (address && formatHostPort(address))} is low on disk space. Look for DISK_LOW in its log.`,
+  )
 }
 
 function groupDoubts(members: readonly AssessedMember[]): readonly string[] {

@@ -56,11 +56,21 @@ function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): SnapshotFil
 
 /** Lists the files that can be purged, without removing them. */
 export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
-  const { disk, dataDirectory, logDirectory } = options
+  const { disk, dataDirectory } = options
   const snapshots = listSnapshots(disk, dataDirectory)
   const count = Math.max(options.retainCount, snapshotRetainCountMin)
   const oldest = readableOf(disk, snapshots).slice(0, count).at(-1)
-  if (oldest === undefined) return []
+  return oldest === undefined ? [] : filesBefore(options, oldest)
+}
+
+/** The files that recovery from this snapshot or a later one would not read. None if the snapshot no longer exists. */
+export function filesBefore(
+  options: Omit<PurgeOptions, 'retainCount'>,
+  oldest: DataFile,
+): readonly DataFile[] {
+  const { disk, dataDirectory, logDirectory } = options
+  const snapshots = listSnapshots(disk, dataDirectory)
+  if (!snapshots.some(({ name }) => name === oldest.name)) return []
   const logs = listLogs(disk, logDirectory)
   const keptZxid = Math.min(oldest.zxid, options.keptZxid ?? Infinity)
   const firstNeeded = logs.findLast((log) => log.zxid <= keptZxid)?.zxid ?? 0

@@ -51,8 +51,7 @@ const segmentBytesMax = 16 * 1_048_576
 /** One batch of large writes can add tens of megabytes before the disk gets its turn. */
 const [unwrittenBytesMin, unwrittenBytesMax] = [8 * 1_048_576, 64 * 1_048_576]
 const indexBytesMax = 32 * 1_048_576
-/** The journal takes at most this share of its own size plus the free disk space, but is not limited to less than the minimum. */
-const diskShareMax = 1 / 4
+/** A lack of disk space does not limit the journal to less than this. */
 const limitedBytesMin = 1_048_576
 const diskFullPauseMs = 60_000
 const failureReportIntervalMs = 60_000
@@ -137,9 +136,9 @@ export class ChunkKeeper {
 
   /** Adapts the size limit to the free disk space. */
   measureDisk(): void {
-    const { bytesMax, freeBytes } = this.#parts.settings
-    if (freeBytes === undefined || this.files === undefined) return
-    const share = (this.files.bytes + freeBytes()) * diskShareMax
+    const { bytesMax, allowedBytes, freeBytes } = this.#parts.settings
+    if ((allowedBytes ?? freeBytes) === undefined || this.files === undefined) return
+    const share = allowedBytes?.() ?? (this.files.bytes + freeBytes!()) / 4
     this.#bytesMax = Math.min(bytesMax, Math.max(share, limitedBytesMin))
     if (this.#bytesMax === bytesMax) this.#isSpaceReported = false
   }
@@ -168,7 +167,7 @@ export class ChunkKeeper {
       }
       if (isLarge && this.#bytesMax < this.#parts.settings.bytesMax && !this.#isSpaceReported) {
         this.#isSpaceReported = true
-        this.#reportDropped(last, 'the disk is nearly full')
+        this.#reportDropped(last, 'the disk has too little space for them')
       }
       if (count > chunks.firstLiveIndex) this.isGapOpen = false
       chunks.removeFirst(count)

@@ -56,6 +56,12 @@ export abstract class JournalQueries {
     return this.chunks.readBytes + (this.keeper.loans?.readBytes ?? 0)
   }
 
+  /** The size of the journal's own files. */
+  get fileBytes(): number {
+    const { files } = this.keeper
+    return files === undefined ? 0 : files.bytes - files.borrowedBytes
+  }
+
   /** A purge must keep the log from this transaction on. */
   get neededLogZxid(): Zxid {
     const { loans } = this.keeper

@@ -22,7 +22,9 @@ export interface JournalSettings {
   readonly heavyBytesPerSecond: number
   /** Shows the same files as the replica's disk. Its fsyncs should not block. Default: the replica's disk. */
   readonly disk?: Disk | undefined
-  /** The free space on that disk, as last measured. It is called at each tick. Default: unlimited. */
+  /** A lower limit than `bytesMax` while disk space is short. It is called at each tick. Default: none. */
+  readonly allowedBytes?: (() => number) | undefined
+  /** @deprecated Use `allowedBytes`. The journal takes a quarter of this free space and its own size. */
   readonly freeBytes?: (() => number) | undefined
   /** Default: whether the error's code is ENOSPC. */
   readonly isDiskFull?: ((error: Error) => boolean) | undefined

@@ -74,6 +74,12 @@ export class SegmentFiles {
     this.#writer = new SegmentWriter(parts.disk, this.#directory, (error) => this.#failed(error))
   }
 
+  /** The part of {@link bytes} that is still only in the log. */
+  get borrowedBytes(): number {
+    const segments = [...this.#segmentsByNumber.values()]
+    return segments.reduce((sum, each) => sum + (each.hasValues ? 0 : each.valuesBytes), 0)
+  }
+
   /** The segment that receives the next chunk of this kind, if it exists already. */
   current(kind: SegmentKind): Readonly<Segment> | undefined {
     return this.#current[kind]

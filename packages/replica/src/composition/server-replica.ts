@@ -22,6 +22,7 @@ import type { FileUpkeep } from '../persistence/damage/file-upkeep.ts'
 import type { Damage } from '../persistence/damage/history-repair.ts'
 import { DiskHistory } from '../persistence/disk-history.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
+import type { SaveState } from '../persistence/periodic-snapshots.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { EnsembleDeployment, type EnsembleParts } from '../member/ensemble-deployment.ts'
@@ -196,6 +197,18 @@ export class ServerReplica {
       this.isServing && (isStandalone || this.terms.service?.authority.isReadOnly !== true)
     if (snapshots === undefined || !isCommitted()) ended(undefined)
     else snapshots.request({ isCommitted, ended })
+  }
+
+  /** It is unsupported, and may change in any release. */
+  get saveState(): SaveState {
+    return (this.terms.isInTerm && this.#deployment.snapshots?.state) || 'idle'
+  }
+
+  /** Takes the next snapshot or checkpoint now, unless one is under way or there is no leader. It is unsupported, and may change. */
+  saveTree(): void {
+    if (!this.isServing || !this.terms.isInTerm || this.saveState !== 'idle') return
+    this.#deployment.snapshots?.advance()
+    this.terms.requestTurnEnd()
   }
 
   /**

@@ -33,6 +33,7 @@ import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
+import type { SaveState } from './periodic-snapshots.ts'
 import type { Replayed } from './snapshot-schedule.ts'
 import { FileUpkeep } from './damage/file-upkeep.ts'
 import { HistoryGuard } from './damage/history-guard.ts'
@@ -199,6 +200,10 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     if ((this.#recent.at(-1)?.zxid ?? Infinity) < this.lastZxid) this.#recent = []
     this.#keeper.flusher?.ticked()
     this.changeJournal?.ticked()
+  }
+
+  get checkpointState(): SaveState | undefined {
+    return this.#keeper.flusher?.checkpointState
   }
 
   requestCheckpoint(): boolean {

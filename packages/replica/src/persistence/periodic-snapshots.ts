@@ -14,6 +14,9 @@ import { type Replayed, SnapshotSchedule } from './snapshot-schedule.ts'
 
 type SnapshotDriver = Pick<ServerDriver, 'writeSnapshot' | 'abortSnapshot'>
 
+/** The progress of a snapshot or checkpoint. */
+export type SaveState = 'idle' | 'awaiting-log' | 'saving'
+
 /** The part of a history that snapshots are taken from. */
 export interface SnapshotSource {
   readonly replayed: Replayed
@@ -24,6 +27,7 @@ export interface SnapshotSource {
   sync(done: () => void): void
   /** Schedules a checkpoint in place of a periodic snapshot. Returns false if the tree is in memory. */
   requestCheckpoint?(): boolean
+  readonly checkpointState?: SaveState | undefined
 }
 
 /** A snapshot that an administrator has asked for. */
@@ -61,6 +65,18 @@ export class PeriodicSnapshots {
     this.#driver = driver
     this.#history = history
     this.#schedule = new SnapshotSchedule(options, {})
+  }
+
+  get state(): SaveState {
+    if (this.#image !== undefined) return 'awaiting-log'
+    return this.#history.checkpointState ?? (this.#isTaking ? 'saving' : 'idle')
+  }
+
+  /** Takes the next periodic snapshot now. */
+  advance(): void {
+    this.#isDue = true
+    this.#history.requestCheckpoint?.()
+    this.takeDue()
   }
 
   /** The history has been loaded for the first time. */

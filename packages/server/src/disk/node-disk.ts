@@ -34,6 +34,8 @@ export interface NodeDiskOptions extends DirectFileOptions {
   readonly isLogDirect?: boolean
   /** Called after a file was opened for writing, renamed to this path, or removed. */
   readonly onFileChanged?: (path: string) => void
+  /** Wraps each file of the transaction log that is opened for appending. */
+  readonly guardLog?: (file: DiskFile) => DiskFile
   /** Whether the disk has a `background`. The other options do not apply to its calls. */
   readonly hasBackground?: boolean
 }
@@ -55,7 +57,8 @@ export class NodeDisk implements Disk {
   openForWrite(path: string, options: WriteOptions): DiskFile {
     const file = this.#openForWrite(path, options)
     this.#options.onFileChanged?.(path)
-    return file
+    // Only the writer of the log sets this hint, whether or not it fsyncs.
+    return options.isSyncedLog === undefined ? file : (this.#options.guardLog?.(file) ?? file)
   }
 
   #openForWrite(path: string, options: WriteOptions): DiskFile {

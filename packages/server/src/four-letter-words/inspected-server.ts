@@ -120,6 +120,8 @@ export interface HealthView {
   readonly damagedPeers?: readonly DataProblem[]
   /** The most repairs that one of this server's replicas has had. */
   readonly repairCount?: number
+  /** Set while the server cannot keep enough disk space free by itself. */
+  readonly disk?: 'low' | undefined
   /** Set near the memory budget. At `full`, the server refuses new load. */
   readonly memory?: 'low' | 'full' | undefined
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */

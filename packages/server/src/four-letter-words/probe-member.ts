@@ -34,6 +34,8 @@ export interface ServingMember {
   readonly repairCount?: number
   /** The servers that have fallen behind this one. Absent if there are none. */
   readonly laggingIds?: readonly number[]
+  /** Set while the server cannot keep enough disk space free by itself. */
+  readonly disk?: 'low' | undefined
   /** Set near the memory budget. At `full`, the server refuses new load. */
   readonly memory?: 'low' | 'full' | undefined
   /** Only from a server with scheduled backups. It describes the whole ensemble. */
@@ -142,6 +144,7 @@ export function parseSrvr(text: string): MemberProbe {
     ...(degraded !== undefined && { degradedGroupCount: Number(degraded) }),
     ...(tolerance !== undefined && { failureTolerance: Number(tolerance) }),
     ...(memory !== undefined && { memory }),
+    ...(field(/^Disk: (low)$/m) !== undefined && { disk: 'low' }),
     ...(lagging !== undefined && { laggingIds: lagging.split(',').map(Number) }),
     ...(risks !== undefined && { openRisks: risks === 'none' ? [] : risks.split(',') }),
     ...readiness,

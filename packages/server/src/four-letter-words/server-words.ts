@@ -62,6 +62,7 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
     'Unavailable groups': unavailableGroupCount || undefined,
     'Lagging servers': health?.laggingIds?.join(',') || undefined,
     Memory: health?.memory,
+    Disk: health?.disk,
     'Not ready': mode === 'read-only' ? undefined : health?.notReady,
   }
   return Object.entries(values)

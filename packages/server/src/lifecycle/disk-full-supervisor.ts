@@ -15,6 +15,7 @@ import { isSameFileSystem, withSecurePort } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
+import { NodeDisk } from '../disk/node-disk.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
@@ -25,7 +26,7 @@ import type { LogSink } from '../logging/server-log.ts'
 import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
 import { GroupDirectories } from '../storage/group-directories.ts'
-import { removeJournals } from '../storage/journal-space.ts'
+import { purgeStopped, removeJournals } from '../storage/space/stopped-replicas.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -87,7 +88,7 @@ export class DiskFullSupervisor implements RunningServer {
   #resumedAtMs = -Infinity
   /** Settles when no server start is in flight. */
   #starting: Promise<unknown> = Promise.resolve()
-  /** Settles when no test file is being written. */
+  /** Settles when no test file is being written, and no old file is being removed. */
   #probing: Promise<unknown> = Promise.resolve()
   /** Ends the wait for free disk space early. */
   #wake: () => void = () => {}
@@ -253,7 +254,7 @@ export class DiskFullSupervisor implements RunningServer {
     else this.#checkIntervalMs = checkIntervalMs
     for (;;) {
       await this.#server.stop()
-      if (!this.#isStopped) await this.#dropRetainedChanges()
+      if (!this.#isStopped) await (this.#probing = this.#freeSpace())
       if (!needsDisk) await this.#startDiskless()
       await this.#waitForFreeSpace()
       await this.#server.stop()
@@ -275,16 +276,20 @@ export class DiskFullSupervisor implements RunningServer {
     }
   }
 
-  /** Writes matter more than the history. It is kept if it is on a disk with free space, or is too small to let them resume. */
-  async #dropRetainedChanges(): Promise<void> {
+  /** Writes matter more than old snapshots and the history. The history is kept if it is on a disk with free space, or is too small to let them resume. */
+  async #freeSpace(): Promise<void> {
     const { config } = this.#options
     const machine = machineOf(this.#options)
     const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
     try {
+      const groups = new GroupDirectories(disk, config, machine.directoryTree)
+      const replicas = [config, ...groups.stored().map((id) => ({ ...config, ...groups.of(id) }))]
+      const isDone = async (): Promise<boolean> => this.#isStopped || (await this.#hasFreeSpace())
+      if (disk instanceof NodeDisk)
+        await purgeStopped(disk, replicas, { log: this.#log, isDone }).catch(() => {})
       const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)
       if (!isShared && (await machine.freeBytes(config.dataDir)) >= freeBytesMin) return
-      const groups = new GroupDirectories(disk, config, machine.directoryTree)
-      const dataDirs = [config.dataDir, ...groups.stored().map((id) => groups.of(id).dataDir)]
+      const dataDirs = replicas.map(({ dataDir }) => dataDir)
       if (this.#isStopped || removeJournals(disk, dataDirs, freeBytesMin) === 0) return
     } catch {
       // The server waits for space, as it does if there is nothing to remove.

@@ -16,6 +16,7 @@ export interface HealthSources {
   readonly driver: ReplicaDriver
   readonly progress: ServerProgress
   readonly memory: SharedPressure
+  readonly space: { readonly isLow: boolean }
   readonly tickTimeMs: number
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -97,6 +98,10 @@ export class ServerHealth implements HealthView {
   get memory(): HealthView['memory'] {
     const { level } = this.#sources.memory
     return level === 'ok' ? undefined : level
+  }
+
+  get disk(): HealthView['disk'] {
+    return this.#sources.space.isLow ? 'low' : undefined
   }
 
   get dataProblems(): readonly DataProblem[] {

@@ -22,6 +22,7 @@ export interface GroupSetup {
   readonly isAudited: boolean
   /** See `SharedPressure.slots`. */
   readonly memorySlots: Uint32Array
+  readonly spaceSums: BigInt64Array
 }
 
 export type ToGroup =

@@ -95,6 +95,7 @@ export class GroupServer {
       log,
       meters,
       reports,
+      spaceSums: setup.spaceSums,
       chooseSyncMode: () => 'threaded',
       synced: (durationMs) => reports.synced(durationMs),
     })

@@ -18,6 +18,7 @@ const threadedCoreCountMin = 3
 export interface GroupThreadsOptions extends GroupHost {
   readonly config: ServerConfig
   readonly memorySlots: Uint32Array
+  readonly spaceSums: BigInt64Array
   readonly patterns: readonly string[]
   readonly ensemble: GroupSetup['ensemble']
 }
@@ -54,7 +55,7 @@ export class GroupThreads implements LocalReplicas {
   }
 
   start(start: ReplicaStart): LocalReplica {
-    const { config, patterns, ensemble, audit, memorySlots } = this.#options
+    const { config, patterns, ensemble, audit, memorySlots, spaceSums } = this.#options
     const { group, layoutId, firstMembership } = start
     const Group = this.#isThreaded ? GroupThread : MainThreadGroup
     const replica = new Group(this.#options, start, {
@@ -65,6 +66,7 @@ export class GroupThreads implements LocalReplicas {
       ensemble,
       firstMembership: firstMembership?.text,
       memorySlots,
+      spaceSums,
       isAudited: audit !== undefined,
     })
     const { loaded } = replica

@@ -32,6 +32,7 @@ export interface PartitionHostOptions extends Pick<
   readonly settings: PartitionConfig
   /** See `SharedPressure.slots`. */
   readonly memorySlots: Uint32Array
+  readonly spaceSums: BigInt64Array
   readonly root: ServerReplicaParts
   /** The root group's driver is not accessed during construction. */
   readonly driver: () => ReplicaDriver

@@ -14,9 +14,10 @@ import type { Machine } from '../machine.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
 import { FileCheck } from './file-check/file-check.ts'
-import { freeSpaceProbe, removeJournals } from './journal-space.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
+import { SpaceKeeper } from './space/space-keeper.ts'
+import { removeJournals } from './space/stopped-replicas.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
 
 export interface ReplicaFilesOptions {
@@ -27,6 +28,8 @@ export interface ReplicaFilesOptions {
   readonly reports: ServerReports
   /** Whether the disk is full. No store is opened then. Default false. */
   readonly isDiskless?: boolean
+  /** Set for a data group. See `SpaceLedger`. */
+  readonly spaceSums?: BigInt64Array
   readonly chooseSyncMode: () => SyncMode
   /** Called after each fsync of the log. */
   readonly synced: (durationMs: number) => void
@@ -37,6 +40,7 @@ export class ReplicaFiles {
   /** Undefined unless the tree is kept in a store, or is to be converted from one. */
   readonly stores: TreeStores | undefined
   readonly snapshots: SnapshotKeeper
+  readonly space: SpaceKeeper
   /** For the replica. */
   readonly storage: DiskStorage
   readonly #parts: ReplicaFilesOptions
@@ -46,11 +50,15 @@ export class ReplicaFiles {
   /** @throws ServerError STORAGE_UNAVAILABLE */
   constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
-    this.snapshots = new SnapshotKeeper(parts)
+    const disk = machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
+    const space = new SpaceKeeper({ ...parts, disk, compact: () => this.stores?.files.compact?.() })
+    this.space = space
+    this.snapshots = new SnapshotKeeper({ ...parts, disk, space })
     this.#parts = parts
     this.#marker = new LogMarkerWriter(this.snapshots.disk, config)
     this.disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
+      guardLog: (file) => space.gate.guard(file),
       onFileChanged: (path) => this.#marker.fileChanged(path),
       onDirectRefused: (path) => reports.directRefused(path),
       chooseSyncMode: parts.chooseSyncMode,
@@ -66,7 +74,7 @@ export class ReplicaFiles {
       store: this.stores?.options,
       journal: {
         ...config.history,
-        freeBytes: freeSpaceProbe(machine, config.dataDir),
+        allowedBytes: () => space.historyBytesMax,
         isDiskFull,
       },
     }
@@ -77,12 +85,12 @@ export class ReplicaFiles {
   driverOptions(
     log: LogSink<LogCode>,
   ): Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot'> {
-    const { snapshots } = this
+    const { snapshots, space } = this
     return {
       log: {
         write(line) {
-          if (line.code === 'SNAPSHOT_SKIPPED')
-            snapshots.purger.skipped(String(line.fields?.['file']))
+          if (line.code === 'SNAPSHOT_SKIPPED') space.purger.skipped(String(line.fields?.['file']))
+          if (line.code === 'CHECKPOINT_SAVED') space.filesSuperseded()
           log.write(line)
         },
       },
@@ -91,15 +99,14 @@ export class ReplicaFiles {
     }
   }
 
-  /** Starts the purges and the background check. Call this when the replica has loaded its data. */
+  /** Starts the care of disk space and the background check. Call this when the replica has loaded its data. */
   start(driver: ReplicaDriver): void {
     const { snapshots } = this
-    const { upkeep, changeJournal } = driver.replica
+    const { upkeep } = driver.replica
     const { machine, isDiskless = false } = this.#parts
-    snapshots.purger.isDamaged = () => driver.replica.damage !== undefined
-    snapshots.purger.start(changeJournal)
     const hasRealFiles =
       snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
+    this.space.start(driver, { hasRealFiles })
     if (upkeep === undefined || isDiskless || !hasRealFiles) return
     this.#check = new FileCheck({
       ...this.#parts,
@@ -113,12 +120,13 @@ export class ReplicaFiles {
   /** Call this after the configuration has been changed in place. */
   reloaded({ history }: ServerConfig, replica: ServerReplica): void {
     if (history !== undefined) replica.changeJournal?.setRetention(history)
-    this.snapshots.purger.reloaded()
+    this.space.purger.reloaded()
+    void this.space.review()
   }
 
   /** Call this after the replica has stopped or failed. It resolves when the files no longer change. */
   async close(replica: ServerReplica): Promise<void> {
-    await this.#check?.stop()
+    await Promise.all([this.space.stop(), this.#check?.stop()])
     await new Promise<void>((resolve) => replica.whenLogIdle(resolve))
     await new Promise<void>((resolve) => whenDiskIdle(this.snapshots.disk, resolve))
     await this.stores?.files.close()

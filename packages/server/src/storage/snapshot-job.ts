@@ -12,16 +12,19 @@ export class SnapshotJob {
   /**
    * @param ended called once, unless the job is stopped first
    * @param pacer without one, the snapshot is written at full speed
+   * @param admission the job waits for it, and ends with its error
    */
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
+    admission?: Promise<Error | undefined>,
   ) {
     this.#writer = writer
     this.#ended = ended
     this.#pacer = pacer
-    this.#scheduleStep()
+    if (admission === undefined) this.#scheduleStep()
+    else void admission.then((error) => this.#admitted(error))
   }
 
   get path(): string {
@@ -34,6 +37,13 @@ export class SnapshotJob {
     this.#writer.revoke()
     // A write in flight must finish before its file is closed. In that case, `#step` aborts the writer.
     if (!this.#isStepping) this.#writer.abort()
+  }
+
+  #admitted(error: Error | undefined): void {
+    if (this.#isStopped) return
+    if (error === undefined) return this.#scheduleStep()
+    this.#writer.abort()
+    this.#ended(error)
   }
 
   #scheduleStep(): void {

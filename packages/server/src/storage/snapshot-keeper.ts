@@ -16,20 +16,20 @@ import {
 import type { SnapshotImage } from '@quorate/tree'
 import { compress } from 'snappyjs'
 import { describeDiskError } from '../disk/disk-full.ts'
-import type { Machine } from '../machine.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
-import { Purger } from './purger.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 import { SnapshotPacer } from './snapshot-pacer.ts'
+import { exportDirectory } from './space/file-survey.ts'
+import type { SpaceKeeper } from './space/space-keeper.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
 
 export class SnapshotKeeper {
   /** The last snapshot that ended, and why it failed if it did. */
   last: { readonly path: string; readonly error: Error | undefined } | undefined
-  readonly purger: Purger
+  readonly #space: SpaceKeeper
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
@@ -39,15 +39,16 @@ export class SnapshotKeeper {
 
   constructor(parts: {
     readonly config: ServerConfig
-    readonly machine: Machine
+    readonly disk: Disk
+    readonly space: SpaceKeeper
     readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
   }) {
     this.#config = parts.config
     this.#log = parts.log
     this.#meters = parts.meters
-    this.#disk = parts.machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
-    this.purger = new Purger(this.#disk, parts.config, parts.log)
+    this.#disk = parts.disk
+    this.#space = parts.space
   }
 
   /** The disk that holds the snapshots. */
@@ -70,10 +71,11 @@ export class SnapshotKeeper {
       if (error === undefined) this.#removeOtherExports(writer.path)
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
-      this.purger.purgeIfLarge()
+      this.#space.snapshotEnded(error)
       ended()
     }
-    this.#job = new SnapshotJob(writer, jobEnded, new SnapshotPacer(image))
+    const pacer = new SnapshotPacer(image, () => this.#space.isSnapshotUrgent)
+    this.#job = new SnapshotJob(writer, jobEnded, pacer, this.#space.admitSnapshot())
   }
 
   /** With RocksDB, snapshots are taken only on request. They stay out of version-2, or the next start would load one, not the store. */
@@ -96,7 +98,7 @@ export class SnapshotKeeper {
         if (name.startsWith('snapshot.') && `${directory}/${name}` !== keptPath)
           this.#disk.remove(`${directory}/${name}`)
     } catch (error) {
-      this.purger.reportFailure(error as Error)
+      this.#space.purger.reportFailure(error as Error)
     }
   }
 
@@ -125,13 +127,9 @@ export class SnapshotKeeper {
   }
 
   stop(): void {
-    this.purger.stop()
+    void this.#space.stop()
     this.abort()
   }
-}
-
-function exportDirectory(dataDir: string): string {
-  return `${dataDir}/export`
 }
 
 /** The compressor that `snapshot.compression.method` selects. Each {@link SnapshotWriter} needs its own. */

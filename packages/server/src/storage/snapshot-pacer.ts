@@ -4,7 +4,7 @@
  * 1. While transactions are being applied, each step follows a pause, and writes a number of bytes in proportion to that pause.
  * 2. The rate does not fall with the load until the slices reach their full size, which they have on an idle server. A snapshot therefore
  *    ends in bounded time, and so the log that a restart replays is bounded.
- * 3. A snapshot is not paced while nothing is written, or while a learner waits for the tree.
+ * 3. A snapshot is not paced while nothing is written, a learner waits for the tree, or disk space is short.
  */
 import { snapshotWriterDefaults, type StepLimits } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
@@ -20,10 +20,12 @@ type PacedImage = Pick<SnapshotImage, 'zxid' | 'treeZxid' | 'isAwaited'>
 
 export class SnapshotPacer {
   readonly #image: PacedImage
+  readonly #isUrgent: () => boolean
   #seenZxid: number
   #changedAtMs = -Infinity
 
-  constructor(image: PacedImage) {
+  constructor(image: PacedImage, isUrgent: () => boolean = () => false) {
+    this.#isUrgent = isUrgent
     this.#image = image
     this.#seenZxid = image.zxid
   }
@@ -33,7 +35,7 @@ export class SnapshotPacer {
     const { treeZxid = this.#seenZxid, isAwaited = false } = this.#image
     if (treeZxid !== this.#seenZxid) this.#changedAtMs = nowMs
     this.#seenZxid = treeZxid
-    return !isAwaited && nowMs - this.#changedAtMs < idleMs
+    return !isAwaited && !this.#isUrgent() && nowMs - this.#changedAtMs < idleMs
   }
 
   limitsAfter(pausedMs: number): StepLimits {

@@ -21,6 +21,8 @@ export interface MachineStores {
   diskBytes(): number
   /** Like `diskBytes`, without blocking. */
   measureDiskBytes?(): Promise<number>
+  /** Frees the space of overwritten and deleted values in the open store. */
+  compact?(): Promise<void>
   /** Closes what is still open, and resolves when the directory no longer changes. */
   close(): Promise<void>
 }
@@ -41,6 +43,7 @@ function openRocksStores(options: RocksDirectoryOptions): MachineStores {
     hasFiles: () => directory.hasFiles(),
     diskBytes: () => directory.diskBytes(),
     measureDiskBytes: () => new StoreFiles(options.dataDir).measureBytes(),
+    compact: () => directory.compact(),
     close: async () => {
       directory.close()
       await directory.whenIdle()

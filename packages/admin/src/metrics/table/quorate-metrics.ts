@@ -89,6 +89,11 @@ export const quorateMetrics: MetricGroup = {
       },
     },
     gauge(
+      'quorate_disk_low',
+      '1 while the server cannot keep enough disk space free by itself.',
+      ({ inspection }) => inspection && Number(inspection.health.disk === 'low'),
+    ),
+    gauge(
       'quorate_data_repairs',
       'How often damaged files were set aside, also before the last start. With partitions, the highest count of any replica.',
       ({ inspection }) => inspection?.health.repairCount,

@@ -16,6 +16,7 @@ import {
 } from '@quorate/log'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { FrozenChanges, TreeStorage } from '@quorate/tree'
+import type { SaveState } from '../periodic-snapshots.ts'
 
 /** What the flusher needs of its history. */
 export interface FlusherHost {
@@ -73,6 +74,7 @@ export class StoreFlusher {
   #isWriting = false
   #unflushedCount: number
   #isCheckpointDue = false
+  #isCheckpointing = false
   #hasFlushedSinceTick = false
   #isStopped = false
   #releasesLeft = 0
@@ -84,6 +86,12 @@ export class StoreFlusher {
     this.#parts = parts
     this.#storage = parts.open.storage
     this.#unflushedCount = parts.unflushedCount
+  }
+
+  get checkpointState(): SaveState {
+    if (this.#waiting === undefined)
+      return this.#isCheckpointDue || this.#isCheckpointing ? 'saving' : 'idle'
+    return this.#isCheckpointDue || this.#waiting.isCheckpoint ? 'awaiting-log' : 'idle'
   }
 
   appended(): void {
@@ -182,7 +190,7 @@ export class StoreFlusher {
   }
 
   #ended(checkpointZxid: Zxid | undefined): void {
-    this.#isWriting = false
+    this.#isWriting = this.#isCheckpointing = false
     for (const run of this.#afterWrite.splice(0)) run()
     this.#proceed()
     if (!this.#isStopped) this.#parts.host.flushed(checkpointZxid)
@@ -195,6 +203,7 @@ export class StoreFlusher {
     assertInvariant(zxid <= durableZxid, 'the store holds only durable transactions', zxid)
     this.#waiting = undefined
     this.#isWriting = true
+    this.#isCheckpointing = isCheckpoint
     this.#releasesLeft = releasesPerWriteMax
     const ended: Done = (error) => {
       if (error !== undefined) return host.failed(storeFailed('write', error))

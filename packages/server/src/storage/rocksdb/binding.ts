@@ -42,6 +42,7 @@ export interface NativeDatabase extends NativeReader {
   getManyBinary(keys: readonly Uint8Array[]): Values | Promise<Values>
   flush(options: FlushOptions): Promise<void>
   flushSync(options: FlushOptions): void
+  compact(options: { readonly bottommost: boolean }): Promise<void>
   createCheckpoint(path: string): Promise<void>
   getDBIntProperty(name: string): number | undefined
   isWriteStalled(): boolean

@@ -189,6 +189,11 @@ export class RocksDirectory implements StoreDirectory {
     if (this.listCheckpoints().includes(zxid)) this.#files.discard(this.#checkpointPath(zxid))
   }
 
+  /** Frees the space of overwritten and deleted values in the current store, if it is open. */
+  async compact(): Promise<void> {
+    await this.#openStoreByNumber.get(await this.#files.findCurrent())?.compact()
+  }
+
   /** Closes every store and checkpoint that is still open. */
   close(): void {
     for (const each of [...this.#checkpointViews, ...this.#openStoreByNumber.values()]) each.close()

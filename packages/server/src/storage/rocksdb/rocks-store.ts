@@ -123,6 +123,11 @@ export class RocksStore implements KeyValueStore {
     this.#runExclusively(done, () => this.#parts.saveCheckpoint(zxid, (path) => this.#copyTo(path)))
   }
 
+  /** It may overlap writes and checkpoints. */
+  compact(): Promise<void> {
+    return this.#run(() => this.#database.compact({ bottommost: true }))
+  }
+
   exportFiles(done: (error: Error | undefined, files?: ExportedFiles) => void): void {
     let files: ExportedFiles | undefined
     this.#runExclusively(

@@ -69,12 +69,18 @@ export class StoreFiles {
 
   /** Like {@link current}, without blocking. It returns 0 if there is no store. */
   async findCurrent(): Promise<number> {
-    try {
-      return currentOf(await inPoolShare(() => readdir(this.#root))) ?? 0
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0
-      throw error
-    }
+    return currentOf(await findNames(this.#root)) ?? 0
+  }
+
+  /** The checkpoints of the current store, newest first, without blocking. */
+  async findCheckpoints(): Promise<Zxid[]> {
+    return checkpointsIn(await findNames(this.#path(await this.findCurrent())))
+  }
+
+  /** The paths of the stores that repairs have replaced, without blocking. */
+  async findSetAside(): Promise<string[]> {
+    const repairs = numbersIn(await findNames(this.#root), /^damaged\.(\d+)$/, 10)
+    return repairs.map((repair) => `${this.#root}/damaged.${repair}`)
   }
 
   databasePath(store: number): string {
@@ -87,7 +93,7 @@ export class StoreFiles {
 
   /** Newest first. */
   checkpoints(store: number): Zxid[] {
-    return numbersIn(namesIn(this.#path(store)), /^checkpoint\.([0-9a-f]+)$/, 16)
+    return checkpointsIn(namesIn(this.#path(store)))
   }
 
   /** Creates the directory of a store that is not yet current. @returns its number */
@@ -229,6 +235,19 @@ function namesIn(directory: string): string[] {
     if (code === 'ENOENT' || code === 'ENOTDIR') return []
     throw error
   }
+}
+
+async function findNames(directory: string): Promise<string[]> {
+  try {
+    return await inPoolShare(() => readdir(directory))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+    throw error
+  }
+}
+
+function checkpointsIn(names: readonly string[]): Zxid[] {
+  return numbersIn(names, /^checkpoint\.([0-9a-f]+)$/, 16)
 }
 
 function currentOf(names: readonly string[]): number | undefined {

@@ -1,13 +1,32 @@
 /** Removes the snapshots and logs that recovery from the retained snapshots does not need, in the disk's background. */
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
-import { type DataFile, type Disk, fileSize, findPurgeable, versionDirectory } from '@quorate/log'
-import { inBackground, whenRead } from '@quorate/log/internal'
-import type { LogSink } from '../logging/server-log.ts'
-import { isStoredMode } from './tree-stores.ts'
+import {
+  type DataFile,
+  type Disk,
+  type Done,
+  fileSize,
+  findPurgeable,
+  listSnapshots,
+  type Reply,
+  StepQueue,
+  versionDirectory,
+} from '@quorate/log'
+import { filesBefore, inBackground, whenRead } from '@quorate/log/internal'
+import { replyOf } from '../../disk/background-files.ts'
+import type { LogSink } from '../../logging/server-log.ts'
 
-/** With RocksDB, checkpoints replace snapshots, so the size of old logs is checked periodically. */
-const sizeCheckIntervalMs = 5_000
+/** How a purge differs from the configured one. */
+export interface PurgeRequest {
+  /** Nothing is removed unless it frees this much. */
+  readonly bytesMin?: number
+  /** Further snapshots to keep. */
+  readonly extraCount?: number
+  /** The oldest snapshot to keep. The caller has checked that recovery can start there. */
+  readonly oldest?: DataFile
+  /** Whether logs go although the change history has values in them. */
+  readonly ignoresHistory?: boolean
+}
 
 export class Purger {
   /** While the data is damaged, an old file may be the last good copy. */
@@ -17,7 +36,8 @@ export class Purger {
   readonly #log: LogSink<LogCode>
   /** The paths of snapshots that failed to load. */
   readonly #unloadable = new Set<string>()
-  readonly #timers: NodeJS.Timeout[] = []
+  readonly #purges = new StepQueue()
+  #timer: NodeJS.Timeout | undefined
   /** Whether a size-triggered purge may run. False until the first periodic purge, and from a failure to the next, to limit warnings. */
   #mayPurgeEarly = false
   #journal: { readonly neededLogZxid: number } | undefined
@@ -44,9 +64,7 @@ export class Purger {
     }
     purge()
     // A timer cannot wait longer than 2^31 - 1 ms.
-    this.#timers.push(setInterval(purge, Math.min(this.#config.purgeIntervalMs, 0x7fff_ffff)))
-    if (isStoredMode(this.#config))
-      this.#timers.push(setInterval(() => this.purgeIfLarge(), sizeCheckIntervalMs))
+    this.#timer = setInterval(purge, Math.min(this.#config.purgeIntervalMs, 0x7fff_ffff))
   }
 
   /** Starts again if the settings have changed. */
@@ -75,9 +93,18 @@ export class Purger {
     this.#unloadable.add(path)
   }
 
+  isSkipped(path: string): boolean {
+    return this.#unloadable.has(path)
+  }
+
+  /** Resolves with whether anything was removed. */
+  async purgeNow(request: PurgeRequest): Promise<boolean> {
+    return (await replyOf<number>((done) => this.#purge(request, done))) > 0
+  }
+
   stop(): void {
     this.#startedWith = undefined
-    for (const timer of this.#timers.splice(0)) clearInterval(timer)
+    clearInterval(this.#timer)
   }
 
   reportFailure({ message: cause }: Error): void {
@@ -91,39 +118,58 @@ export class Purger {
     const dueBytes = this.#dueBytes
     this.#dueBytes = Infinity
     this.#isRunning = true
-    whenRead(
-      this.#disk,
-      (disk) => this.#find(disk, dueBytes),
-      (error, files) => (files === undefined ? this.#ended(error) : this.#remove(files, 0)),
+    this.#purge({ bytesMin: dueBytes }, (error) => this.#ended(error))
+  }
+
+  /** A purge is one chain of background calls, for which a truncation or an installation waits. */
+  #purge(request: PurgeRequest, done: Reply<number>): void {
+    let count = 0
+    this.#purges.add(
+      (next) =>
+        whenRead(
+          this.#disk,
+          (disk) => this.#find(disk, request),
+          (error, files) => {
+            count = files?.length ?? 0
+            if (files === undefined) next(error)
+            else this.#remove(files, 0, next)
+          },
+        ),
+      (error) => done(error, this.isDamaged() ? 0 : count),
     )
   }
 
-  #find(disk: Disk, bytesMin: number): readonly DataFile[] {
+  #find(disk: Disk, request: PurgeRequest): readonly DataFile[] {
+    const { bytesMin = 0, extraCount = 0, oldest, ignoresHistory = false } = request
     const { dataDir, dataLogDir, snapRetainCount } = this.#config
-    const files = findPurgeable({
+    const unloadable = listSnapshots(disk, versionDirectory(dataDir)).filter(({ path }) =>
+      this.isSkipped(path),
+    )
+    const options = {
       disk,
       dataDirectory: versionDirectory(dataDir),
       logDirectory: versionDirectory(dataLogDir),
-      retainCount: snapRetainCount + this.#unloadable.size,
-      keptZxid: this.#journal?.neededLogZxid,
-    })
+      retainCount: snapRetainCount + unloadable.length + extraCount,
+      keptZxid: ignoresHistory ? undefined : this.#journal?.neededLogZxid,
+    }
+    const files = oldest === undefined ? findPurgeable(options) : filesBefore(options, oldest)
     const bytes = bytesMin && files.reduce((sum, { path }) => sum + fileSize(disk, path), 0)
     return bytes >= bytesMin ? files : []
   }
 
   /** One at a time and in order, so that the remaining log never has a gap. */
-  #remove(files: readonly DataFile[], index: number): void {
-    if (this.isDamaged()) return this.#ended(undefined)
+  #remove(files: readonly DataFile[], index: number, done: Done): void {
+    if (this.isDamaged()) return done()
     if (index < files.length)
       return inBackground(this.#disk, ['remove', files[index]!.path], (error) =>
         error === undefined || isMissing(error)
-          ? this.#remove(files, index + 1)
-          : this.#ended(error),
+          ? this.#remove(files, index + 1, done)
+          : done(error),
       )
     const message = `Removed ${files.length} old snapshot and log files.`
     const fields = { files: files.map(({ name }) => name) }
     if (files.length > 0) this.#log.write({ level: 'info', code: 'PURGED', message, fields })
-    this.#ended(undefined)
+    done()
   }
 
   #ended(error: Error | undefined): void {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ServerConfig } from '@quorate/config'
 import { MemoryDisk, rethrow, writeFileAtomically } from '@quorate/log'
-import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
-import { Purger } from '../../src/storage/purger.ts'
+import { DeferredDisk } from '../../../../log/test/disk/deferred-disk.ts'
+import { Purger } from '../../../src/storage/space/purger.ts'
 
 const directory = '/d/version-2'
 

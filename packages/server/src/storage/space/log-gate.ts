@@ -1,0 +1,76 @@
+/**
+ * Slows the transaction log down when it would otherwise outrun the work that frees disk space. To the replica, this is a slow disk.
+ *
+ * 1. Writes start in the order of their calls.
+ * 2. A write waits only while space is being freed, and no longer than it would take at the minimum rate.
+ */
+import { type DiskFile, handOver } from '@quorate/log'
+
+export interface LogGateOwner {
+  /** The log has grown by the step of the last grant, or has used up its credit. */
+  grown(): void
+  isFreeingSpace(): boolean
+}
+
+const bytesPerMsMin = 2_048
+const pollIntervalMs = 5
+
+export class LogGate {
+  readonly #owner: LogGateOwner
+  readonly #waiting: { readonly bytes: number; readonly start: () => void }[] = []
+  #creditBytes = Infinity
+  #stepBytes = Infinity
+
+  constructor(owner: LogGateOwner) {
+    this.#owner = owner
+  }
+
+  grant(grant: { readonly creditBytes: number; readonly stepBytes: number }): void {
+    this.#creditBytes = grant.creditBytes
+    this.#stepBytes = grant.stepBytes
+  }
+
+  guard(file: DiskFile): DiskFile {
+    return {
+      size: () => file.size(),
+      read: (target, start, end, position) => file.read(target, start, end, position),
+      sync: (done) => file.sync(done),
+      truncate: (size) => file.truncate(size),
+      close: () => file.close(),
+      write: (source, start, end, position, done) => {
+        const bytes = end - start
+        const isAdmitted = this.#waiting.length === 0 && bytes <= this.#creditBytes
+        this.#stepBytes -= bytes
+        if (this.#stepBytes < 0 || !isAdmitted) {
+          this.#stepBytes = Infinity
+          this.#owner.grown()
+        }
+        if (!isAdmitted)
+          return this.#delay(bytes, () =>
+            handOver((handed) => file.write(source, start, end, position, handed), done),
+          )
+        this.#creditBytes -= bytes
+        file.write(source, start, end, position, done)
+      },
+    }
+  }
+
+  #delay(bytes: number, start: () => void): void {
+    if (this.#waiting.push({ bytes, start }) === 1) this.#poll(performance.now())
+  }
+
+  #poll(sinceMs: number): void {
+    setTimeout(() => {
+      const { bytes, start } = this.#waiting[0]!
+      const allowedBytes = Math.max(
+        this.#creditBytes,
+        (performance.now() - sinceMs) * bytesPerMsMin,
+      )
+      if (bytes > allowedBytes && this.#owner.isFreeingSpace()) return this.#poll(sinceMs)
+      this.#creditBytes -= bytes
+      this.#waiting.shift()
+      if (this.#waiting.length > 0) this.#poll(performance.now())
+      start()
+    }, pollIntervalMs)
+  }
+}

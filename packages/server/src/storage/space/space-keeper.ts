@@ -1,0 +1,307 @@
+/**
+ * The owner of a replica's disk space (ADR 69). From the free space, it decides when to take a snapshot, what to remove, how large the
+ * change history may be, and how fast the log may grow.
+ *
+ * 1. One round of measuring and removing runs at a time. It never waits for a snapshot, a checkpoint or a compaction.
+ * 2. Only the history gives way while purging is off, or while the data is damaged or disputed.
+ */
+import type { ServerConfig } from '@quorate/config'
+import { isSameFileSystem } from '@quorate/config/internal'
+import type { LogCode } from '@quorate/consensus'
+import type { Disk } from '@quorate/log'
+import { InvariantError } from '@quorate/protocol'
+import type { LogSink } from '../../logging/server-log.ts'
+import type { Machine } from '../../machine.ts'
+import { dataStateOf } from '../../monitoring/data-problems.ts'
+import type { ReplicaDriver } from '../../replica-driver.ts'
+import { isStoredMode } from '../tree-stores.ts'
+import {
+  compressesSnapshots,
+  FileSurvey,
+  type Leftover,
+  type ReplicaSurvey,
+  treeBytesOf,
+} from './file-survey.ts'
+import { LogGate } from './log-gate.ts'
+import { Purger } from './purger.ts'
+import { mayPurgeEarly, RetentionSteps } from './retention-steps.ts'
+import { noUsage, SpaceLedger, type SpaceUsage } from './space-ledger.ts'
+import { historyShareOf, mebibyte, planSpace, type SpacePlan, type Volumes } from './space-plan.ts'
+import { SpaceWarning } from './space-warning.ts'
+
+export interface SpaceKeeperParts {
+  readonly config: ServerConfig
+  readonly machine: Machine
+  readonly disk: Disk
+  readonly log: LogSink<LogCode>
+  /** Set for a data group: the sums of the root group's ledger. */
+  readonly spaceSums?: BigInt64Array
+  readonly isDiskless?: boolean
+  readonly compact: () => Promise<void> | undefined
+}
+
+interface Measurement extends ReplicaSurvey {
+  readonly total: SpaceUsage
+  readonly plan: SpacePlan
+}
+
+/** Other programs, and copies from a leader, fill a volume without the log. */
+const pollIntervalMs = 1_000
+const pollsPerRound = 30
+const retryMs = 10_000
+/** Time for a download or a backup to open an exported snapshot. */
+const exportGraceMs = 10_000
+/** A smaller share of garbage is not worth a compaction. */
+const garbageFactor = 1.25
+
+export class SpaceKeeper {
+  readonly purger: Purger
+  readonly gate: LogGate
+  readonly ledger: SpaceLedger
+  readonly warning: SpaceWarning
+  historyBytesMax: number = Infinity
+  /** Whether a snapshot must be written at full speed. */
+  isSnapshotUrgent = false
+  readonly #parts: SpaceKeeperParts
+  readonly #survey: FileSurvey
+  readonly #steps: RetentionSteps
+  readonly #hasOneVolume: boolean
+  readonly #stopping = new AbortController()
+  /** Keeps the members of an ensemble from taking their snapshots at the same time. */
+  readonly #intervalShare = 0.75 + Math.random() / 4
+  #driver: ReplicaDriver | undefined
+  #timer: NodeJS.Timeout | undefined
+  #plan: SpacePlan | undefined
+  #rounds: Promise<void> | undefined
+  #isRoundDue = false
+  #isCompacting = false
+  /** The size of the store after a compaction that did not shrink it, as a multiple of the tree's. */
+  #compactedRatio = 1
+  #snapshotEndedAtMs = -Infinity
+  #nextSnapshotAtMs = -Infinity
+  #nextRemovalAtMs = -Infinity
+
+  constructor(parts: SpaceKeeperParts) {
+    const { config, disk, log } = parts
+    const purger = (this.purger = new Purger(disk, config, log))
+    const { signal } = this.#stopping
+    this.#parts = parts
+    this.#survey = new FileSurvey(disk, config)
+    this.#steps = new RetentionSteps({
+      config,
+      purger,
+      log,
+      signal,
+      revision: () => this.#revision,
+    })
+    this.#hasOneVolume = isSameFileSystem(config.dataDir, config.dataLogDir)
+    this.ledger = new SpaceLedger(parts.spaceSums)
+    this.warning = new SpaceWarning(config, log)
+    this.gate = new LogGate({
+      grown: () => void this.review(),
+      isFreeingSpace: () => !signal.aborted && (this.#rounds !== undefined || this.#isSaving),
+    })
+  }
+
+  /** Call this when the replica has loaded its data. Files that are not on a real disk are only purged. */
+  start(driver: ReplicaDriver, { hasRealFiles }: { readonly hasRealFiles: boolean }): void {
+    this.purger.isDamaged = () => driver.replica.damage !== undefined
+    this.purger.start(driver.replica.changeJournal)
+    if (!hasRealFiles) return
+    this.#driver = driver
+    void this.#poll(0)
+  }
+
+  /** Resolves when no round is running. */
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    this.purger.stop()
+    clearTimeout(this.#timer)
+    await this.#rounds
+    this.ledger.publish(noUsage)
+  }
+
+  /** Measures the space, and frees some if necessary. It never rejects for a disk error. */
+  review(): Promise<void> {
+    if (this.#driver === undefined || this.#stopping.signal.aborted) return Promise.resolve()
+    if (this.#rounds !== undefined) this.#isRoundDue = true
+    return (this.#rounds ??= this.#round().finally(() => {
+      const isDue = this.#isRoundDue
+      this.#rounds = undefined
+      this.#isRoundDue = false
+      if (isDue) void this.review()
+    }))
+  }
+
+  /** Resolves with an error if a snapshot would only fill the volume. Undefined if it may start at once. */
+  admitSnapshot(): Promise<Error | undefined> | undefined {
+    if (this.#plan === undefined) return undefined
+    const bytes = treeBytesOf(this.#driver!.replica)
+    if (this.#plan.data.freeBytes >= 2 * bytes) return undefined
+    return this.review().then(() => {
+      if (this.#mayFit(bytes)) return undefined
+      const message = `ENOSPC: no space left on device for its ${bytes} bytes`
+      return Object.assign(new Error(message), { code: 'ENOSPC' })
+    })
+  }
+
+  snapshotEnded(error: Error | undefined): void {
+    this.#snapshotEndedAtMs = performance.now()
+    if (error !== undefined && !isStoredMode(this.#parts.config))
+      this.#nextSnapshotAtMs = performance.now() + retryMs
+    this.filesSuperseded()
+  }
+
+  /** A snapshot or checkpoint has been written. */
+  filesSuperseded(): void {
+    this.purger.purgeIfLarge()
+    void this.review()
+  }
+
+  /** Undefined while no file may be removed. */
+  get #revision(): number | undefined {
+    const { replica } = this.#driver!
+    const isAllowed = mayPurgeEarly(this.#parts.config) && dataStateOf(replica) === undefined
+    return isAllowed && !this.#stopping.signal.aborted ? replica.upkeep?.revision : undefined
+  }
+
+  /** Whether work is under way that will free space, and does not need the log. */
+  get #isSaving(): boolean {
+    const state = this.#driver!.replica.saveState
+    return state === 'saving' || (state === 'idle' && this.#isCompacting)
+  }
+
+  /** Only an attempt shows the size of a compressed snapshot. */
+  #mayFit(treeBytes: number): boolean {
+    return compressesSnapshots(this.#parts.config) || treeBytes <= this.#plan!.data.freeBytes
+  }
+
+  async #poll(count: number): Promise<void> {
+    const plan = this.#plan
+    const { freeBytes, logFreeBytes = freeBytes } = await this.#measureVolumes()
+    const hasChanged =
+      plan === undefined ||
+      Math.abs(freeBytes - plan.data.freeBytes) > -plan.data.deficitBytes / 2 ||
+      Math.abs(logFreeBytes - plan.log.freeBytes) > -plan.log.deficitBytes / 2
+    if (hasChanged || this.warning.isLow || count % pollsPerRound === 0) await this.review()
+    if (!this.#stopping.signal.aborted)
+      this.#timer = setTimeout(() => void this.#poll(count + 1), pollIntervalMs).unref()
+  }
+
+  async #round(): Promise<void> {
+    try {
+      let measured = await this.#measure()
+      while (await this.#remove(measured)) measured = await this.#measure()
+      if (!this.#stopping.signal.aborted) this.#conclude(measured)
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      // The purge and the background check report unreadable directories.
+      this.gate.grant({ creditBytes: Infinity, stepBytes: 16 * mebibyte })
+    }
+  }
+
+  async #measureVolumes(): Promise<Volumes> {
+    const { config, machine } = this.#parts
+    const freeIn = (path: string): Promise<number> => machine.freeBytes(path).catch(() => Infinity)
+    return {
+      freeBytes: await freeIn(config.dataDir),
+      logFreeBytes: this.#hasOneVolume ? undefined : await freeIn(config.dataLogDir),
+      isStored: isStoredMode(config),
+      isPartitioned: config.partitions !== undefined,
+    }
+  }
+
+  async #measure(): Promise<Measurement> {
+    const survey = await this.#survey.take(this.#driver!.replica)
+    const total = this.ledger.publish(survey.usage)
+    const plan = (this.#plan = planSpace(await this.#measureVolumes(), total))
+    this.isSnapshotUrgent = plan.hasDeficit || total.recentLogBytes > 1.25 * plan.intervalBytes
+    this.#grant(plan, plan.creditBytes)
+    return { ...survey, total, plan }
+  }
+
+  #grant({ intervalBytes }: SpacePlan, creditBytes: number): void {
+    this.gate.grant({
+      creditBytes: mayPurgeEarly(this.#parts.config) ? creditBytes : Infinity,
+      stepBytes: Math.max(Math.min(creditBytes / 2, intervalBytes / 8), mebibyte / 2),
+    })
+  }
+
+  /** Takes one step towards more free space. @returns whether it has removed anything */
+  async #remove(measured: Measurement): Promise<boolean> {
+    const { plan, snapshots, exports, setAside } = measured
+    const [steps, nowMs] = [this.#steps, performance.now()]
+    if (!plan.hasDeficit || this.#revision === undefined || nowMs < this.#nextRemovalAtMs)
+      return false
+    const helps = ({ volume }: Leftover): boolean => plan[volume].deficitBytes > 0
+    const isExportOld = nowMs - this.#snapshotEndedAtMs >= exportGraceMs
+    // What cannot be replaced goes only when the next snapshot or checkpoint would come too late.
+    const isCritical = Math.min(plan.data.slackBytes, plan.log.slackBytes) < plan.intervalBytes / 2
+    try {
+      if (await steps.purgeExpired(snapshots)) return true
+      if (!isCritical && !isLargeUser(measured)) return false
+      return (
+        (await steps.dropOldest(snapshots, 2)) ||
+        (await steps.dropLeftover([...(isExportOld ? exports : []), ...setAside].find(helps))) ||
+        (isCritical && ((await steps.dropOldest(snapshots, 1)) || (await steps.dropLentLogs())))
+      )
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      this.#nextRemovalAtMs = nowMs + retryMs
+      if (!this.#stopping.signal.aborted) this.purger.reportFailure(error as Error)
+      return false
+    }
+  }
+
+  #conclude(measured: Measurement): void {
+    const { plan, usage, total } = measured
+    const driver = this.#driver!
+    if (this.#revision !== undefined && this.#parts.isDiskless !== true) {
+      if (plan.data.deficitBytes > 0) void this.#compact(measured)
+      if (this.#isSnapshotDue(measured)) driver.enter(() => driver.replica.saveTree())
+    }
+    const isExhausted =
+      plan.hasDeficit && driver.replica.saveState === 'idle' && !this.#isCompacting
+    const isStuck = this.#revision === undefined || performance.now() < this.#nextRemovalAtMs
+    if (isExhausted) this.#grant(plan, Math.max(plan.creditBytes, mebibyte))
+    this.historyBytesMax = Math.min(
+      historyShareOf(plan, usage, total),
+      isStuck ? usage.historyBytes + plan.data.slackBytes : Infinity,
+    )
+    if (this.#parts.spaceSums === undefined) this.warning.update(plan, { isStuck })
+  }
+
+  #isSnapshotDue(measured: Measurement): boolean {
+    const { plan, usage, total, snapshots, pinnedBytes, treeBytes } = measured
+    const isStored = isStoredMode(this.#parts.config)
+    if (this.#driver!.replica.lastZxid <= (snapshots[0]?.zxid ?? -1)) return false
+    if (performance.now() < this.#nextSnapshotAtMs || !(isStored || this.#mayFit(treeBytes)))
+      return false
+    const hasMostLog = usage.recentLogBytes * total.replicaCount >= total.recentLogBytes
+    if (hasMostLog && total.recentLogBytes >= this.#intervalShare * plan.intervalBytes) return true
+    // A log is needed until the second snapshot after its start, and a checkpoint until the second after it.
+    const hasDeficit = isStored ? plan.hasDeficit : plan.log.deficitBytes > 0
+    return hasDeficit && pinnedBytes * total.replicaCount >= 3 * plan.intervalBytes
+  }
+
+  async #compact({ storeBytes, treeBytes, plan }: Measurement): Promise<void> {
+    const hasGarbage = storeBytes > garbageFactor * this.#compactedRatio * treeBytes + mebibyte
+    if (this.#isCompacting || !hasGarbage || plan.data.freeBytes < treeBytes) return
+    this.#isCompacting = true
+    // The store reports a failure at its next write.
+    await this.#parts.compact()?.catch(() => {})
+    const bytes = this.#driver!.replica.storeStatus()?.diskBytes ?? 0
+    this.#compactedRatio = bytes < storeBytes ? 1 : storeBytes / treeBytes
+    this.#isCompacting = false
+    void this.review()
+  }
+}
+
+/** Whether the replica has at least an equal part of the files that could be removed. */
+function isLargeUser({ usage, total }: Measurement): boolean {
+  return surplusOf(usage) * total.replicaCount >= surplusOf(total)
+}
+
+function surplusOf({ logBytes, dataBytes, baseBytes }: SpaceUsage): number {
+  return logBytes + dataBytes - baseBytes
+}

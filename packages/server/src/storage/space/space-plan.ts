@@ -1,0 +1,109 @@
+/**
+ * Divides a server's volumes among its files (ADR 69).
+ *
+ * The capacity is the space that is free or holds the server's files. What remains of it beside the tree and a reserve for one more copy
+ * is spare. A quarter of the spare space stays free, the history may take a quarter, and a snapshot is due after an eighth.
+ */
+import type { SpaceUsage } from './space-ledger.ts'
+
+export interface Volumes {
+  readonly freeBytes: number
+  /** Undefined if dataLogDir is on the volume of dataDir. */
+  readonly logFreeBytes: number | undefined
+  readonly isStored: boolean
+  readonly isPartitioned: boolean
+}
+
+export interface VolumePlan {
+  readonly freeBytes: number
+  readonly spareBytes: number
+  /** If it is positive, so much should be freed. */
+  readonly deficitBytes: number
+  /** What may be written before the next snapshot is at risk. */
+  readonly slackBytes: number
+  /** Whether the volume is nearly too small, however much is purged. */
+  readonly isSmall: boolean
+}
+
+export interface SpacePlan {
+  readonly data: VolumePlan
+  /** The same object as `data` if there is one volume. */
+  readonly log: VolumePlan
+  readonly hasDeficit: boolean
+  /** The growth of all logs that makes a snapshot due. */
+  readonly intervalBytes: number
+  /** What one replica may log before the space must be measured again. */
+  readonly creditBytes: number
+}
+
+export const mebibyte = 1_048_576
+/** More free space would make no snapshot safer, unless the snapshot itself is larger. */
+const headroomBytesMax = 1_024 * mebibyte
+const spareBytesMin = 64 * mebibyte
+
+export function planSpace(volumes: Volumes, total: SpaceUsage): SpacePlan {
+  const { logFreeBytes, isStored } = volumes
+  const data = planDataVolume(volumes, total)
+  const log =
+    logFreeBytes === undefined
+      ? data
+      : planVolume({ freeBytes: logFreeBytes, spareBytes: logFreeBytes + total.logBytes })
+  // A store grows with the log.
+  const slackBytes = isStored ? Math.min(data.slackBytes, log.slackBytes) / 2 : log.slackBytes
+  return {
+    data,
+    log,
+    hasDeficit: data.deficitBytes > 0 || log.deficitBytes > 0,
+    intervalBytes: Math.max(
+      Math.min(log.spareBytes, isStored ? data.spareBytes : Infinity) / 8,
+      mebibyte,
+    ),
+    // The history grows too, and other servers may use the same volume.
+    creditBytes: slackBytes / 4 / Math.max(total.replicaCount, 1),
+  }
+}
+
+/** A replica may use what the others leave of the history's share, and at least an equal part. */
+export function historyShareOf(plan: SpacePlan, own: SpaceUsage, total: SpaceUsage): number {
+  const shareBytes = plan.data.spareBytes / 4
+  const othersBytes = total.historyBytes - own.historyBytes
+  return Math.max(shareBytes / total.replicaCount, shareBytes - othersBytes)
+}
+
+function planDataVolume(volumes: Volumes, total: SpaceUsage): VolumePlan {
+  const { freeBytes, logFreeBytes, isStored, isPartitioned } = volumes
+  const { copyBytes, unfinishedBytes } = total
+  const ownBytes = total.dataBytes + (logFreeBytes === undefined ? total.logBytes : 0)
+  const usableBytes = Math.max(freeBytes + ownBytes - total.baseBytes, 0)
+  // A store needs space only for its flushes and compactions. Nothing is given up for a snapshot that can never fit.
+  let neededBytes = usableBytes > copyBytes ? copyBytes : 0
+  if (isStored) neededBytes = Math.min(copyBytes, usableBytes / 2, headroomBytesMax)
+  // A backup of partitions is a further copy.
+  const wantedBytes = Math.min((isPartitioned ? 2 : 1) * copyBytes, usableBytes / 2)
+  const reserveBytes = neededBytes && Math.max(neededBytes, wantedBytes)
+  const spareBytes = usableBytes - reserveBytes
+  const plan = planVolume({ freeBytes, spareBytes, neededBytes, reserveBytes, unfinishedBytes })
+  return {
+    ...plan,
+    isSmall: plan.isSmall || usableBytes < 2 * Math.min(copyBytes, total.baseBytes),
+  }
+}
+
+function planVolume(volume: {
+  readonly freeBytes: number
+  readonly spareBytes: number
+  readonly neededBytes?: number
+  readonly reserveBytes?: number
+  readonly unfinishedBytes?: number
+}): VolumePlan {
+  const { freeBytes, spareBytes, neededBytes = 0, reserveBytes = 0, unfinishedBytes = 0 } = volume
+  const headroomBytes = Math.min(spareBytes / 4, Math.max(headroomBytesMax, neededBytes))
+  const unwrittenBytes = Math.max(reserveBytes - unfinishedBytes, 0)
+  return {
+    freeBytes,
+    spareBytes,
+    deficitBytes: unwrittenBytes + headroomBytes - freeBytes,
+    slackBytes: freeBytes - Math.min(neededBytes, unwrittenBytes) - headroomBytes / 2,
+    isSmall: spareBytes < spareBytesMin,
+  }
+}

@@ -1,0 +1,46 @@
+/** Tells the operator when the server cannot keep enough disk space free by itself. */
+import type { ServerConfig } from '@quorate/config'
+import type { LogCode } from '@quorate/consensus'
+import type { LogSink } from '../../logging/server-log.ts'
+import { mayPurgeEarly } from './retention-steps.ts'
+import { mebibyte, type SpacePlan } from './space-plan.ts'
+
+/** The warning stays this long after its cause, so that it does not flap. */
+const lingerMs = 5_000
+
+export class SpaceWarning {
+  isLow = false
+  readonly #config: ServerConfig
+  readonly #log: LogSink<LogCode>
+  #lowAtMs = -Infinity
+
+  constructor(config: ServerConfig, log: LogSink<LogCode>) {
+    this.#config = config
+    this.#log = log
+  }
+
+  /** With `isStuck`, the server may not or cannot remove files. */
+  update(plan: SpacePlan, { isStuck }: { readonly isStuck: boolean }): void {
+    const [config, nowMs] = [this.#config, performance.now()]
+    const low = [plan.data, plan.log].find(
+      ({ isSmall, deficitBytes }) => isSmall || (isStuck && deficitBytes > 0),
+    )
+    if (low !== undefined) this.#lowAtMs = nowMs
+    const wasLow = this.isLow
+    this.isLow = nowMs - this.#lowAtMs < lingerMs
+    if (this.isLow === wasLow) return
+    if (low === undefined)
+      return this.#log.write({
+        level: 'info',
+        code: 'DISK_RECOVERED',
+        message: 'There is enough disk space again.',
+      })
+    const { freeBytes } = low
+    const directory = low === plan.data ? config.dataDir : config.dataLogDir
+    const remedy = mayPurgeEarly(config)
+      ? 'Enlarge it, remove other files, or delete nodes.'
+      : 'Enlarge it, or let the server remove old files: set autopurge.purgeInterval and quorate.purgeSizeMb above 0.'
+    const message = `The volume of ${directory} has only ${Math.floor(freeBytes / mebibyte)} MiB free. ${remedy}`
+    this.#log.write({ level: 'warn', code: 'DISK_LOW', message, fields: { directory, freeBytes } })
+  }
+}

@@ -1,0 +1,54 @@
+/** Frees disk space while the replicas of a server are not running. */
+import type { ServerConfig } from '@quorate/config'
+import type { LogCode } from '@quorate/consensus'
+import { type Disk, fileSize, listSnapshots, versionDirectory } from '@quorate/log'
+import { readRepairNote } from '@quorate/log/internal'
+import { journalDirectory } from '@quorate/replica/internal'
+import type { LogSink } from '../../logging/server-log.ts'
+import { Purger } from './purger.ts'
+import { mayPurgeEarly, RetentionSteps } from './retention-steps.ts'
+
+/**
+ * Removes the oldest snapshots and logs of each replica until there is enough space. Two snapshots stay, because only a running replica
+ * knows whether the newest can be loaded.
+ */
+export async function purgeStopped(
+  disk: Disk,
+  replicas: readonly ServerConfig[],
+  { log, isDone }: { readonly log: LogSink<LogCode>; readonly isDone: () => Promise<boolean> },
+): Promise<void> {
+  for (const config of replicas.filter(mayPurgeEarly)) {
+    const directory = versionDirectory(config.dataDir)
+    if (readRepairNote(disk, directory) !== undefined) continue
+    const purger = new Purger(disk, config, log)
+    const steps = new RetentionSteps({ config, log, purger, revision: () => 0 })
+    while (!(await isDone())) {
+      const snapshots = listSnapshots(disk, directory)
+      if (!(await steps.purgeExpired(snapshots)) && !(await steps.dropOldest(snapshots, 2))) break
+    }
+  }
+}
+
+/**
+ * Removes the journals of replicas that are not running, unless together they are smaller than `bytesMin`. Disk errors are ignored.
+ * Other files in their directories stay.
+ * @returns the bytes that were freed
+ */
+export function removeJournals(disk: Disk, dataDirs: readonly string[], bytesMin = 0): number {
+  let removedBytes = 0
+  try {
+    const files = dataDirs
+      .map(journalDirectory)
+      .flatMap((directory) => disk.list(directory).map((name) => `${directory}/${name}`))
+      .filter((path) => /\/(segment|values)\.[0-9a-f]+(\.tmp)?$/.test(path))
+      .map((path) => ({ path, bytes: fileSize(disk, path) }))
+    if (files.reduce((sum, { bytes }) => sum + bytes, 0) < bytesMin) return 0
+    for (const { path, bytes } of files) {
+      disk.remove(path)
+      removedBytes += bytes
+    }
+  } catch {
+    // A journal with some of its files is still valid.
+  }
+  return removedBytes
+}
