@@ -102,6 +102,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/damage', 90, 'heavy', cases('damage', 23_900)],
     ['cases/locks', 90, 'heavy', cases('locks', 24_100)],
     ['cases/access', 60, 'heavy', cases('access', 24_300)],
+    ['cases/budgets', 10, 'heavy', cases('budgets', 24_500)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
@@ -183,6 +184,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
   ['interop/undo', 230, 'heavy', { ...interop('undo/*'), ...interopPart('undo/*', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/*', 'partitions')],
+  ['interop/volumes', 180, 'alone', interop('volumes/*')],
 ]
 
 export function allSuites(rotation: Rotation): readonly Suite[] {

@@ -163,6 +163,27 @@ tests:
       - eval_time: 20m
         alertname: QuorateDiskFull
         exp_alerts: []
+  - name: QuorateDiskLow fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_disk_low{job="quorate",instance="a"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDiskLow
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', severity: 'warning' }
+            exp_annotations:
+              summary: 'a is low on disk space. Enlarge its volume, or turn purging on.'
+  - name: QuorateDiskLow stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_disk_low{job="quorate",instance="a"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDiskLow
+        exp_alerts: []
   - name: QuorateMemoryLow fires
     interval: 1m
     input_series:

@@ -76,6 +76,13 @@ groups:
           severity: warning
         annotations:
           summary: 'Server {{ $labels.follower }} is far behind the leader. Check its disk and network.'
+      - alert: QuorateDiskLow
+        expr: quorate_disk_low == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} is low on disk space. Enlarge its volume, or turn purging on.'
       - alert: QuorateDiskFull
         expr: quorate_disk_full == 1
         labels:

@@ -30,7 +30,7 @@ async function backUp(member: EnsembleMember): Promise<void> {
 }
 
 async function rewriteTree(ensemble: Ensemble, options: object): Promise<void> {
-  await using zk = new ZooKeeper(ensemble.connectString, options)
+  await using zk = new ZooKeeper(ensemble.connectString, { ...options, codec: 'bytes' })
   for (const node of nodes) await zk.create(pathOf(node), valueOf(node, 0), { createParents: true })
   const leader = await ensemble.awaitLeader()
   const follower = ensemble.members.find((member) => member !== leader)!

@@ -131,14 +131,14 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     kind: integer(-int32Max),
     default: '3',
     property: 'none',
-    doc: 'Number of snapshots that a purge keeps, together with the logs that they need. Values below 3 are raised to 3.',
+    doc: 'Number of snapshots that a purge keeps, together with the logs that they need. Values below 3 are raised to 3. Fewer are kept when the disk would otherwise fill up.',
   },
   {
     name: 'quorate.purgeSizeMb',
     isReloadable: true,
     kind: integer(0, int32Max, 'MiB'),
     default: '1024',
-    doc: 'A purge runs early when the files that it would remove reach this size. It keeps what `autopurge.snapRetainCount` requires, and never runs if `autopurge.purgeInterval` is 0. 0 disables early purges.',
+    doc: 'A purge runs early when the files that it would remove reach this size. It keeps what `autopurge.snapRetainCount` requires, and never runs if `autopurge.purgeInterval` is 0. 0 disables early purges, including those for lack of disk space.',
   },
   {
     name: 'snapshot.compression.method',

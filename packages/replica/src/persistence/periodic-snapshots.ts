@@ -69,13 +69,12 @@ export class PeriodicSnapshots {
 
   get state(): SaveState {
     if (this.#image !== undefined) return 'awaiting-log'
-    return this.#history.checkpointState ?? (this.#isTaking ? 'saving' : 'idle')
+    return this.#isTaking ? 'saving' : (this.#history.checkpointState ?? 'idle')
   }
 
   /** Takes the next periodic snapshot now. */
   advance(): void {
     this.#isDue = true
-    this.#history.requestCheckpoint?.()
     this.takeDue()
   }
 

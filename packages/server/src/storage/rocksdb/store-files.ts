@@ -13,6 +13,7 @@
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
 import { rethrow } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { makeDurableDirectory, syncNames } from '../../disk/durable-directory.ts'
@@ -26,6 +27,8 @@ export function storeDirectoryOf(dataDir: string): string {
 
 export class StoreFiles {
   readonly #root: string
+  /** The tables and blobs that have been measured in a checkpoint, and so no longer change. */
+  #finalBytesByKey = new Map<string, number>()
 
   constructor(dataDir: string) {
     this.#root = storeDirectoryOf(dataDir)
@@ -62,6 +65,36 @@ export class StoreFiles {
     return [...sizeByInode.values()].reduce((sum, size) => sum + size, 0)
   }
 
+  /** The size of the tables and blobs alone. It needs far fewer file calls than {@link measureBytes} when it is repeated. */
+  async measureTables(): Promise<number> {
+    const names = await findNames(this.#root)
+    const pathByKey = new Map<string, string>()
+    const visit = async (directory: string, store: string): Promise<void> => {
+      const entries = await findNames(directory)
+      for (const name of entries.filter((each) => /\.(sst|blob)$/.test(each)))
+        if (!pathByKey.has(`${store}/${name}`) || isInCheckpoint(directory))
+          pathByKey.set(`${store}/${name}`, `${directory}/${name}`)
+      const databases = entries.filter((each) => /^(db|checkpoint\.\w+)$/.test(each))
+      await Promise.all(databases.map((name) => visit(`${directory}/${name}`, store)))
+    }
+    const stores = names.filter((name) => /^(tree|damaged|trash)\.[\w-]+$/.test(name))
+    // The trash mostly holds links to the files of the current store.
+    const ownerOf = (name: string): string =>
+      name.startsWith('trash.') ? `tree.${currentOf(names)}` : name
+    await Promise.all(stores.map((name) => visit(`${this.#root}/${name}`, ownerOf(name))))
+    const known = this.#finalBytesByKey
+    this.#finalBytesByKey = new Map()
+    let totalBytes = 0
+    for (const [key, path] of pathByKey) {
+      const bytes =
+        known.get(key) ?? (await inPoolShare(() => stat(path)).catch(() => undefined))?.size
+      if (bytes !== undefined && isInCheckpoint(dirname(path)))
+        this.#finalBytesByKey.set(key, bytes)
+      totalBytes += bytes ?? 0
+    }
+    return totalBytes
+  }
+
   /** The number of the current store. */
   current(): number | undefined {
     return currentOf(namesIn(this.#root))
@@ -75,6 +108,17 @@ export class StoreFiles {
   /** The checkpoints of the current store, newest first, without blocking. */
   async findCheckpoints(): Promise<Zxid[]> {
     return checkpointsIn(await findNames(this.#path(await this.findCurrent())))
+  }
+
+  /** Removes the current store's checkpoints before this one. Their markers must be gone. */
+  async removeCheckpointsBefore(zxid: Zxid): Promise<void> {
+    const store = await this.findCurrent()
+    const checkpoints = checkpointsIn(await findNames(this.#path(store)))
+    for (const older of checkpoints.filter((each) => each < zxid && checkpoints.includes(zxid))) {
+      // A rename in the background could make the store's own removal of this checkpoint fail.
+      const trash = this.#moveToTrash(this.checkpointPath(store, older))
+      if (trash !== undefined) await removeQuietly(trash)
+    }
   }
 
   /** The paths of the stores that repairs have replaced, without blocking. */
@@ -149,10 +193,15 @@ export class StoreFiles {
 
   /** Moves a directory to the trash at once, and deletes its files in the background. */
   discard(path: string): void {
-    if (!existsSync(path)) return
+    const trash = this.#moveToTrash(path)
+    if (trash !== undefined) void removeQuietly(trash)
+  }
+
+  #moveToTrash(path: string): string | undefined {
+    if (!existsSync(path)) return undefined
     const trash = this.#newTrashPath()
     renameSync(path, trash)
-    void removeQuietly(trash)
+    return trash
   }
 
   /** Has `create` build a directory that the next start removes. @returns its path */
@@ -244,6 +293,10 @@ async function findNames(directory: string): Promise<string[]> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
     throw error
   }
+}
+
+function isInCheckpoint(directory: string): boolean {
+  return basename(directory).startsWith('checkpoint.')
 }
 
 function checkpointsIn(names: readonly string[]): Zxid[] {

@@ -33,6 +33,7 @@ export interface ReplicaSurvey {
   /** The size of an uncompressed snapshot, at least. */
   readonly treeBytes: number
   readonly storeBytes: number
+  readonly lastLogBytes: number
 }
 
 /** The lengths, the ACL reference and the Stat of a node in a snapshot. */
@@ -53,6 +54,7 @@ export function compressesSnapshots(config: ServerConfig): boolean {
 export class FileSurvey {
   readonly #disk: Disk
   readonly #config: ServerConfig
+  readonly #storeFiles: StoreFiles | undefined
   /** The sizes of finished files. Without purging, there can be thousands. */
   #bytesByPath = new Map<string, number>()
   /** The newest snapshot, and the size of the tree when it was first seen. */
@@ -61,13 +63,14 @@ export class FileSurvey {
   constructor(disk: Disk, config: ServerConfig) {
     this.#disk = disk
     this.#config = config
+    this.#storeFiles = isStoredMode(config) ? new StoreFiles(config.dataDir) : undefined
   }
 
   async take(replica: ServerReplica): Promise<ReplicaSurvey> {
     const config = this.#config
     const { sum, logs, snapshots, exports, unfinished, setAside } = await this.#measure()
-    const storeFiles = isStoredMode(config) ? new StoreFiles(config.dataDir) : undefined
-    const storedBytes = (await storeFiles?.measureBytes()) ?? 0
+    const storeFiles = this.#storeFiles
+    const storedBytes = (await storeFiles?.measureTables()) ?? 0
     const oldStores = (await storeFiles?.findSetAside()) ?? []
     const storeBytes = replica.storeStatus()?.diskBytes ?? 0
     const treeBytes = treeBytesOf(replica)
@@ -99,6 +102,7 @@ export class FileSurvey {
       pinnedBytes: sum(logs) + Math.max(storedBytes - storeBytes, 0),
       treeBytes,
       storeBytes,
+      lastLogBytes: sum(logs.slice(-1)),
     }
   }
 

@@ -2,7 +2,7 @@
  * Slows the transaction log down when it would otherwise outrun the work that frees disk space. To the replica, this is a slow disk.
  *
  * 1. Writes start in the order of their calls.
- * 2. A write waits only while space is being freed, and no longer than it would take at the minimum rate.
+ * 2. A write waits only beyond the credit and the overdraft, while space is being freed, and no longer than it would take at the minimum rate.
  */
 import { type DiskFile, handOver } from '@quorate/log'
 
@@ -19,13 +19,20 @@ export class LogGate {
   readonly #owner: LogGateOwner
   readonly #waiting: { readonly bytes: number; readonly start: () => void }[] = []
   #creditBytes = Infinity
+  #overdraftBytes = 0
   #stepBytes = Infinity
 
   constructor(owner: LogGateOwner) {
     this.#owner = owner
   }
 
-  grant(grant: { readonly creditBytes: number; readonly stepBytes: number }): void {
+  /** Whether the log has used up its credit. */
+  get isOverdrawn(): boolean {
+    return this.#creditBytes < 0 || this.#waiting.length > 0
+  }
+
+  grant(grant: Readonly<Record<'creditBytes' | 'overdraftBytes' | 'stepBytes', number>>): void {
+    this.#overdraftBytes = grant.overdraftBytes
     this.#creditBytes = grant.creditBytes
     this.#stepBytes = grant.stepBytes
   }
@@ -39,7 +46,8 @@ export class LogGate {
       close: () => file.close(),
       write: (source, start, end, position, done) => {
         const bytes = end - start
-        const isAdmitted = this.#waiting.length === 0 && bytes <= this.#creditBytes
+        const isAdmitted =
+          this.#waiting.length === 0 && bytes <= this.#creditBytes + this.#overdraftBytes
         this.#stepBytes -= bytes
         if (this.#stepBytes < 0 || !isAdmitted) {
           this.#stepBytes = Infinity
@@ -63,7 +71,7 @@ export class LogGate {
     setTimeout(() => {
       const { bytes, start } = this.#waiting[0]!
       const allowedBytes = Math.max(
-        this.#creditBytes,
+        this.#creditBytes + this.#overdraftBytes,
         (performance.now() - sinceMs) * bytesPerMsMin,
       )
       if (bytes > allowedBytes && this.#owner.isFreeingSpace()) return this.#poll(sinceMs)

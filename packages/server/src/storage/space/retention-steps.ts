@@ -2,7 +2,7 @@
  * Removes one replica's files for lack of space, the least valuable first.
  *
  * 1. A snapshot that the configuration retains goes only after a newer one has been read back and found intact.
- * 2. Every checkpoint of a store keeps its marker and its log.
+ * 2. The newest checkpoint of a store stays, with its marker and its log. The store is never older.
  * 3. Whatever the configuration would have kept is reported.
  */
 import { rm } from 'node:fs/promises'
@@ -38,10 +38,12 @@ export function mayPurgeEarly({ purgeIntervalMs, purgeSizeBytes = 0 }: ServerCon
 /** Each step resolves with whether it has removed anything. */
 export class RetentionSteps {
   readonly #parts: RetentionParts
+  readonly #store: StoreFiles | undefined
   readonly #reportedAtMsByLoss = new Map<string, number>()
 
   constructor(parts: RetentionParts) {
     this.#parts = parts
+    this.#store = isStoredMode(parts.config) ? new StoreFiles(parts.config.dataDir) : undefined
   }
 
   /** Removes half of what the next purge would, because backups and lagging members may still want the rest. */
@@ -56,9 +58,10 @@ export class RetentionSteps {
     const revision = this.#parts.revision()
     for (let count = snapshots.length - 1; count >= countMin; count--) {
       const oldest = snapshots[count - 1]!
-      if (!(await this.#canRecoverFrom(oldest))) continue
+      if (!(await this.#canRecoverFrom(oldest, countMin))) continue
       if (revision === undefined || revision !== this.#parts.revision()) return false
       if (!(await this.#parts.purger.purgeNow({ oldest }))) return false
+      await this.#store?.removeCheckpointsBefore(oldest.zxid)
       const { snapRetainCount } = this.#parts.config
       if (count < snapRetainCount)
         this.#report(
@@ -83,10 +86,10 @@ export class RetentionSteps {
     return true
   }
 
-  async #canRecoverFrom(snapshot: SnapshotFile): Promise<boolean> {
-    const { config, purger, signal } = this.#parts
-    if (isStoredMode(config)) {
-      const checkpoints = await new StoreFiles(config.dataDir).findCheckpoints()
+  async #canRecoverFrom(snapshot: SnapshotFile, countMin: number): Promise<boolean> {
+    const { purger, signal } = this.#parts
+    if (this.#store !== undefined) {
+      const checkpoints = (await this.#store.findCheckpoints()).slice(0, countMin)
       return snapshot.zxid <= (checkpoints.at(-1) ?? -1)
     }
     if (purger.isSkipped(snapshot.path)) return false

@@ -4,6 +4,8 @@
  *
  * 1. One round of measuring and removing runs at a time. It never waits for a snapshot, a checkpoint or a compaction.
  * 2. Only the history gives way while purging is off, or while the data is damaged or disputed.
+ *
+ * Compatibility: Apache ZooKeeper keeps its schedule and `autopurge.snapRetainCount` until the disk is full.
  */
 import type { ServerConfig } from '@quorate/config'
 import { isSameFileSystem } from '@quorate/config/internal'
@@ -74,6 +76,8 @@ export class SpaceKeeper {
   #plan: SpacePlan | undefined
   #rounds: Promise<void> | undefined
   #isRoundDue = false
+  /** Whether a snapshot or checkpoint has ended since the last survey began. */
+  #isSurveyStale = false
   #isCompacting = false
   /** The size of the store after a compaction that did not shrink it, as a multiple of the tree's. */
   #compactedRatio = 1
@@ -99,7 +103,7 @@ export class SpaceKeeper {
     this.warning = new SpaceWarning(config, log)
     this.gate = new LogGate({
       grown: () => void this.review(),
-      isFreeingSpace: () => !signal.aborted && (this.#rounds !== undefined || this.#isSaving),
+      isFreeingSpace: () => !signal.aborted && this.#isFreeingSpace,
     })
   }
 
@@ -130,6 +134,8 @@ export class SpaceKeeper {
       this.#rounds = undefined
       this.#isRoundDue = false
       if (isDue) void this.review()
+      // Heavy writers may have been waiting.
+      this.#driver!.enter(() => this.#driver!.replica.requestTurnEnd())
     }))
   }
 
@@ -154,8 +160,16 @@ export class SpaceKeeper {
 
   /** A snapshot or checkpoint has been written. */
   filesSuperseded(): void {
+    this.#isSurveyStale = true
     this.purger.purgeIfLarge()
     void this.review()
+  }
+
+  /** Whether heavy writers should wait until more space is free. */
+  get isShort(): boolean {
+    return (
+      this.gate.isOverdrawn && (this.#isFreeingSpace || this.#driver!.replica.saveState !== 'idle')
+    )
   }
 
   /** Undefined while no file may be removed. */
@@ -166,9 +180,11 @@ export class SpaceKeeper {
   }
 
   /** Whether work is under way that will free space, and does not need the log. */
-  get #isSaving(): boolean {
+  get #isFreeingSpace(): boolean {
     const state = this.#driver!.replica.saveState
-    return state === 'saving' || (state === 'idle' && this.#isCompacting)
+    return (
+      state === 'saving' || (state === 'idle' && (this.#isCompacting || this.#rounds !== undefined))
+    )
   }
 
   /** Only an attempt shows the size of a compressed snapshot. */
@@ -196,7 +212,7 @@ export class SpaceKeeper {
     } catch (error) {
       if (error instanceof InvariantError) throw error
       // The purge and the background check report unreadable directories.
-      this.gate.grant({ creditBytes: Infinity, stepBytes: 16 * mebibyte })
+      this.gate.grant({ creditBytes: Infinity, overdraftBytes: 0, stepBytes: 16 * mebibyte })
     }
   }
 
@@ -212,6 +228,7 @@ export class SpaceKeeper {
   }
 
   async #measure(): Promise<Measurement> {
+    this.#isSurveyStale = false
     const survey = await this.#survey.take(this.#driver!.replica)
     const total = this.ledger.publish(survey.usage)
     const plan = (this.#plan = planSpace(await this.#measureVolumes(), total))
@@ -220,9 +237,10 @@ export class SpaceKeeper {
     return { ...survey, total, plan }
   }
 
-  #grant({ intervalBytes }: SpacePlan, creditBytes: number): void {
+  #grant({ intervalBytes, overdraftBytes }: SpacePlan, creditBytes: number): void {
     this.gate.grant({
       creditBytes: mayPurgeEarly(this.#parts.config) ? creditBytes : Infinity,
+      overdraftBytes,
       stepBytes: Math.max(Math.min(creditBytes / 2, intervalBytes / 8), mebibyte / 2),
     })
   }
@@ -235,7 +253,7 @@ export class SpaceKeeper {
       return false
     const helps = ({ volume }: Leftover): boolean => plan[volume].deficitBytes > 0
     const isExportOld = nowMs - this.#snapshotEndedAtMs >= exportGraceMs
-    // What cannot be replaced goes only when the next snapshot or checkpoint would come too late.
+    // The last fallback goes only when the next snapshot or checkpoint would come too late.
     const isCritical = Math.min(plan.data.slackBytes, plan.log.slackBytes) < plan.intervalBytes / 2
     try {
       if (await steps.purgeExpired(snapshots)) return true
@@ -257,8 +275,13 @@ export class SpaceKeeper {
     const { plan, usage, total } = measured
     const driver = this.#driver!
     if (this.#revision !== undefined && this.#parts.isDiskless !== true) {
-      if (plan.data.deficitBytes > 0) void this.#compact(measured)
       if (this.#isSnapshotDue(measured)) driver.enter(() => driver.replica.saveTree())
+      // Logs are removed as whole files.
+      if (measured.lastLogBytes >= plan.intervalBytes / 4)
+        driver.enter(() => driver.replica.upkeep?.history.roll())
+      // A compaction takes space until the checkpoints before it are gone, so a checkpoint that is due goes first.
+      if (plan.data.deficitBytes > 0 && driver.replica.saveState === 'idle')
+        void this.#compact(measured)
     }
     const isExhausted =
       plan.hasDeficit && driver.replica.saveState === 'idle' && !this.#isCompacting
@@ -274,7 +297,8 @@ export class SpaceKeeper {
   #isSnapshotDue(measured: Measurement): boolean {
     const { plan, usage, total, snapshots, pinnedBytes, treeBytes } = measured
     const isStored = isStoredMode(this.#parts.config)
-    if (this.#driver!.replica.lastZxid <= (snapshots[0]?.zxid ?? -1)) return false
+    if (this.#isSurveyStale || this.#driver!.replica.lastZxid <= (snapshots[0]?.zxid ?? -1))
+      return false
     if (performance.now() < this.#nextSnapshotAtMs || !(isStored || this.#mayFit(treeBytes)))
       return false
     const hasMostLog = usage.recentLogBytes * total.replicaCount >= total.recentLogBytes

@@ -34,6 +34,8 @@ export interface SpacePlan {
   readonly intervalBytes: number
   /** What one replica may log before the space must be measured again. */
   readonly creditBytes: number
+  /** What it may log beyond that, while heavy writers are being slowed down. */
+  readonly overdraftBytes: number
 }
 
 export const mebibyte = 1_048_576
@@ -59,7 +61,9 @@ export function planSpace(volumes: Volumes, total: SpaceUsage): SpacePlan {
       mebibyte,
     ),
     // The history grows too, and other servers may use the same volume.
-    creditBytes: slackBytes / 4 / Math.max(total.replicaCount, 1),
+    creditBytes: Math.min(slackBytes / 4, slackBytes) / total.replicaCount,
+    overdraftBytes:
+      Math.min(log.spareBytes / 4, headroomBytesMax) / (isStored ? 8 : 4) / total.replicaCount,
   }
 }
 

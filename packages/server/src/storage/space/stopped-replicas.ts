@@ -5,12 +5,13 @@ import { type Disk, fileSize, listSnapshots, versionDirectory } from '@quorate/l
 import { readRepairNote } from '@quorate/log/internal'
 import { journalDirectory } from '@quorate/replica/internal'
 import type { LogSink } from '../../logging/server-log.ts'
+import { isStoredMode } from '../tree-stores.ts'
 import { Purger } from './purger.ts'
 import { mayPurgeEarly, RetentionSteps } from './retention-steps.ts'
 
 /**
  * Removes the oldest snapshots and logs of each replica until there is enough space. Two snapshots stay, because only a running replica
- * knows whether the newest can be loaded.
+ * knows whether the newest can be loaded. A store and one checkpoint count as two.
  */
 export async function purgeStopped(
   disk: Disk,
@@ -22,9 +23,11 @@ export async function purgeStopped(
     if (readRepairNote(disk, directory) !== undefined) continue
     const purger = new Purger(disk, config, log)
     const steps = new RetentionSteps({ config, log, purger, revision: () => 0 })
+    const countMin = isStoredMode(config) ? 1 : 2
     while (!(await isDone())) {
       const snapshots = listSnapshots(disk, directory)
-      if (!(await steps.purgeExpired(snapshots)) && !(await steps.dropOldest(snapshots, 2))) break
+      if (!(await steps.purgeExpired(snapshots)) && !(await steps.dropOldest(snapshots, countMin)))
+        break
     }
   }
 }

@@ -1,0 +1,168 @@
+/** Servers on real files, whose volumes are directories with a nominal size. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { test, type TestContext } from 'node:test'
+import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
+import { RawSession } from '../../../../../harness/raw-session.ts'
+import { until } from '../../../../../harness/wait.ts'
+import { NodeDisk } from '../../../src/disk/node-disk.ts'
+import { thisMachine } from '../../../src/machine.ts'
+import { purgeStopped } from '../../../src/storage/space/stopped-replicas.ts'
+import { standaloneConfig, startStandalone, temporaryDirectory } from '../../server-fixture.ts'
+
+const limits = { timeout: 120_000 }
+const mebibyte = 1_048_576
+const value = randomBytes(mebibyte * 0.1875).toString('base64')
+
+class Volume {
+  readonly directory = temporaryDirectory()
+  sizeMb: number
+
+  constructor(sizeMb = Infinity) {
+    this.sizeMb = sizeMb
+  }
+
+  get usedMb(): number {
+    const stats = this.files('**').flatMap(
+      (path) => statSync(path, { throwIfNoEntry: false }) ?? [],
+    )
+    const sizes = new Map(stats.map(({ ino, size }) => [ino, size]))
+    return sizes.values().reduce((sum, size) => sum + size, 0) / mebibyte
+  }
+
+  get snapshots(): string[] {
+    return this.files('version-2/snapshot.+([0-9a-f])')
+  }
+
+  files(pattern: string): string[] {
+    return globSync(`${this.directory}/${pattern}`).toSorted()
+  }
+
+  /** As if another program had taken the rest. */
+  leave(freeMb: number): void {
+    this.sizeMb = this.usedMb + freeMb
+  }
+}
+
+async function start(t: TestContext, lines: string, data: Volume) {
+  const freeBytes = async () => {
+    const { sizeMb, usedMb } = data
+    return Math.max(sizeMb - usedMb, 0) * mebibyte
+  }
+  const machine = { ...thisMachine, freeBytes }
+  const started = await startStandalone(t, lines, { dataDir: data.directory, machine })
+  const client = await RawSession.open(started.port)
+  t.after(() => client.abandon())
+  const snapshot = () => started.server.operations.snapshots.take()
+  return { ...started, client, snapshot }
+}
+
+/** A tree of 4 MiB in three snapshots, and 12 MiB of logs. */
+async function withSnapshots(t: TestContext, lines = '') {
+  const volume = new Volume(10_000)
+  const started = await start(t, `quorate.history.maxSizeMb=0\n${lines}`, volume)
+  const paths: string[] = []
+  for (const method of ['create', 'set', 'set'] as const) {
+    for (let node = 0; node < 16; node++) await started.client[method](`/n${node}`, value)
+    const outcome = await started.snapshot()
+    assert.ok(outcome.type === 'written')
+    paths.push(outcome.path)
+  }
+  started.client.abandon()
+  const restart = async () => {
+    await started.server.stop()
+    volume.sizeMb = Infinity
+    const { client } = await start(t, lines, volume)
+    for (let node = 0; node < 16; node++) assert.ok((await client.get(`/n${node}`)) === value)
+  }
+  return { ...started, volume, paths, restart }
+}
+
+for (const lines of [
+  '',
+  'quorate.storage=rocksdb',
+  'snapshot.compression.method=snappy',
+  'forceSync=no',
+])
+  test(`a rewritten node stays within its volume, with "${lines}"`, limits, async (t) => {
+    const volume = new Volume(32)
+    const { client, server } = await start(t, lines, volume)
+    await client.create('/state')
+    for (let count = 0; count < 400; count++) {
+      await client.set('/state', value + count)
+      assert.ok(volume.usedMb < 32, `after ${count} writes`)
+    }
+    await server.stop()
+    assert.ok((await (await start(t, lines, volume)).client.get('/state')) === value + 399)
+  })
+
+test('retention gives way to another program, and the server says so', limits, async (t) => {
+  const { volume, log, paths, port, restart } = await withSnapshots(t)
+  assert.doesNotMatch((await fourLetterWord(port, 'srvr')) ?? '', /Disk:/)
+  volume.leave(1)
+  assert.match((await log.until('RETENTION_SHORTENED')).message, /keeps 2 of 3 snapshots/)
+  await log.until('DISK_LOW')
+  assert.deepEqual(volume.snapshots, paths.slice(1))
+  assert.match((await fourLetterWord(port, 'srvr')) ?? '', /^Disk: low$/m)
+  volume.leave(0)
+  await until(() => volume.snapshots.length === 1, { what: 'a single snapshot' })
+  volume.sizeMb = 10_000
+  await log.until('DISK_RECOVERED')
+  await restart()
+})
+
+test('an intact snapshot is never given up for damaged ones', limits, async (t) => {
+  const { volume, log, paths, restart } = await withSnapshots(t)
+  for (const path of paths.slice(1)) writeFileSync(path, readFileSync(path).fill(0, 9_000, 9_001))
+  volume.leave(0)
+  await log.until('DISK_LOW')
+  assert.deepEqual(volume.snapshots, paths)
+  await restart()
+})
+
+test(
+  'files that were set aside go before the second snapshot, the oldest first',
+  limits,
+  async (t) => {
+    const { volume, log, paths } = await withSnapshots(t)
+    const aside = (name: string) => `${volume.directory}/version-2/damaged.${name}`
+    writeFileSync(aside('10'), '')
+    for (const name of ['9.log.1', '10.log.1'])
+      writeFileSync(aside(name), Buffer.alloc(20 * mebibyte))
+    volume.leave(0)
+    await log.until('DISK_LOW')
+    await log.until('RETENTION_SHORTENED', {
+      where: ({ message }) => message.includes(aside('9.log.1')),
+    })
+    assert.deepEqual(volume.files('version-2/damaged.*'), [aside('10'), aside('10.log.1')])
+    assert.deepEqual(volume.snapshots, paths.slice(1))
+  },
+)
+
+for (const line of ['autopurge.purgeInterval=0', 'quorate.purgeSizeMb=0'])
+  test(`with ${line}, nothing is removed, and no snapshot fills the volume`, limits, async (t) => {
+    const { volume, log, snapshot, server } = await withSnapshots(t, line)
+    writeFileSync(`${volume.directory}/version-2/damaged.1.log.1`, Buffer.alloc(80 * mebibyte))
+    const files = () => volume.files('version-2/{log,snapshot,damaged}.*')
+    const before = files()
+    volume.leave(2)
+    assert.match((await log.until('DISK_LOW')).message, /autopurge\.purgeInterval/)
+    assert.match(JSON.stringify(await snapshot()), /"failed".*no space left/)
+    await server.stop()
+    const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+    await purgeStopped(disk, [standaloneConfig(volume.directory, line)], {
+      log,
+      isDone: async () => false,
+    })
+    assert.deepEqual(files(), before)
+  })
+
+test('a server that a full disk has stopped keeps two snapshots', limits, async (t) => {
+  const { volume, log, paths, server, restart } = await withSnapshots(t)
+  await server.stop()
+  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  await purgeStopped(disk, [standaloneConfig(volume.directory)], { log, isDone: async () => false })
+  assert.deepEqual(volume.snapshots, paths.slice(1))
+  await restart()
+})

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { noUsage, SpaceLedger } from '../../../src/storage/space/space-ledger.ts'
+import { historyShareOf, planSpace } from '../../../src/storage/space/space-plan.ts'
+
+const gib = 2 ** 30
+const oneVolume = { logFreeBytes: undefined, isStored: false, isPartitioned: false }
+const tree = { ...noUsage, replicaCount: 1, baseBytes: gib, copyBytes: gib, dataBytes: 3 * gib }
+
+test('a large volume may be nearly full of retained files', () => {
+  const planWith = (freeBytes: number) =>
+    planSpace({ ...oneVolume, freeBytes }, { ...tree, logBytes: 900 * gib })
+  assert.equal(planWith(2.1 * gib).hasDeficit, false)
+  assert.equal(planWith(1.9 * gib).hasDeficit, true)
+})
+
+test('a snapshot that is being written uses its own reserve', () => {
+  const before = planSpace({ ...oneVolume, freeBytes: 3 * gib }, tree)
+  const during = planSpace(
+    { ...oneVolume, freeBytes: 2 * gib },
+    { ...tree, dataBytes: 4 * gib, unfinishedBytes: gib },
+  )
+  assert.equal(during.data.deficitBytes, before.data.deficitBytes)
+  assert.equal(during.creditBytes, before.creditBytes)
+})
+
+test('a log volume of its own needs no reserve, and sets the interval', () => {
+  const plan = planSpace(
+    { ...oneVolume, freeBytes: 90 * gib, logFreeBytes: gib / 2 },
+    { ...tree, logBytes: gib / 2 },
+  )
+  assert.deepEqual([plan.hasDeficit, plan.intervalBytes], [false, gib / 8])
+})
+
+test('a store that takes most of its volume causes a warning, but is not slowed down', () => {
+  const store = { ...tree, baseBytes: 70 * gib, copyBytes: 90 * gib, dataBytes: 80 * gib }
+  const plan = planSpace({ ...oneVolume, isStored: true, freeBytes: 20 * gib }, store)
+  assert.ok(plan.data.isSmall && !plan.hasDeficit && plan.creditBytes > gib)
+})
+
+test('replicas share the reserve and the space of the history', () => {
+  const root = new SpaceLedger()
+  const group = new SpaceLedger(root.sums)
+  const busy = { ...tree, historyBytes: 2 * gib }
+  group.publish(busy)
+  const total = root.publish(tree)
+  const plan = planSpace({ ...oneVolume, freeBytes: 6 * gib }, total)
+  assert.deepEqual(
+    [busy, tree].map((own) => historyShareOf(plan, own, total)),
+    [2 * gib, gib],
+  )
+  assert.deepEqual(group.publish(noUsage), tree)
+})
+
+test('unknown free space limits nothing', () => {
+  const plan = planSpace({ ...oneVolume, freeBytes: Infinity }, tree)
+  assert.deepEqual([plan.hasDeficit, plan.data.isSmall, plan.creditBytes], [false, false, Infinity])
+})
