@@ -14,6 +14,7 @@ import {
   replyHeader,
   replyHeaderLength,
   type SessionId,
+  setDataRequest,
   watcherEvent,
   type WatcherEvent,
   Xid,
@@ -124,6 +125,10 @@ export class RawSession implements AsyncDisposable {
   create(path: string, data: NodeData = '', flags = 0): Promise<RawReply> {
     this.sendCreate(path, data, flags)
     return this.reply()
+  }
+
+  setData(path: string, data: string): Promise<RawReply> {
+    return this.call(OpCode.setData, setDataRequest, { path, data: Buffer.from(data), version: -1 })
   }
 
   /** @returns the node's data, or the error code */

@@ -1,6 +1,6 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export { adoptReceivedStore } from './recovery/stored/received-store.ts'
-export { readAll } from './recovery/stored/store-check.ts'
+export { isStoreCheckRequested, readAll } from './recovery/stored/store-check.ts'
 export { refuseReceivedStore } from './transfer/received-state.ts'
 export * from './backup/stored-backups.ts'
 export {

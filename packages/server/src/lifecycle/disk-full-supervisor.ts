@@ -252,9 +252,10 @@ export class DiskFullSupervisor implements RunningServer {
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
     if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
     else this.#checkIntervalMs = checkIntervalMs
+    const isTrusted = (this.#server.operations?.inspection.health.dataProblems ?? []).length === 0
     for (;;) {
       await this.#server.stop()
-      if (!this.#isStopped) await (this.#probing = this.#freeSpace())
+      if (!this.#isStopped) await (this.#probing = this.#freeSpace({ isTrusted }))
       if (!needsDisk) await this.#startDiskless()
       await this.#waitForFreeSpace()
       await this.#server.stop()
@@ -277,7 +278,7 @@ export class DiskFullSupervisor implements RunningServer {
   }
 
   /** Writes matter more than old snapshots and the history. The history is kept if it is on a disk with free space, or is too small to let them resume. */
-  async #freeSpace(): Promise<void> {
+  async #freeSpace({ isTrusted }: { readonly isTrusted: boolean }): Promise<void> {
     const { config } = this.#options
     const machine = machineOf(this.#options)
     const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
@@ -285,7 +286,7 @@ export class DiskFullSupervisor implements RunningServer {
       const groups = new GroupDirectories(disk, config, machine.directoryTree)
       const replicas = [config, ...groups.stored().map((id) => ({ ...config, ...groups.of(id) }))]
       const isDone = async (): Promise<boolean> => this.#isStopped || (await this.#hasFreeSpace())
-      if (disk instanceof NodeDisk)
+      if (isTrusted && disk instanceof NodeDisk)
         await purgeStopped(disk, replicas, { log: this.#log, isDone }).catch(() => {})
       const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)
       if (!isShared && (await machine.freeBytes(config.dataDir)) >= freeBytesMin) return

@@ -112,6 +112,7 @@ export class ReplicaFiles {
       ...this.#parts,
       driver,
       upkeep,
+      space: this.space,
       snapshots,
       fileChanged: (path) => this.#marker.fileChanged(path),
     })

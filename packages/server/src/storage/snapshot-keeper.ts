@@ -49,6 +49,7 @@ export class SnapshotKeeper {
     this.#meters = parts.meters
     this.#disk = parts.disk
     this.#space = parts.space
+    this.#removeExports((path) => path.endsWith('.tmp'))
   }
 
   /** The disk that holds the snapshots. */
@@ -68,7 +69,7 @@ export class SnapshotKeeper {
       this.#job = undefined
       this.last = { path: writer.path, error }
       const durationMs = performance.now() - startedAtMs
-      if (error === undefined) this.#removeOtherExports(writer.path)
+      if (error === undefined) this.#removeExports((path) => path !== writer.path)
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
       this.#space.snapshotEnded(error)
@@ -90,12 +91,12 @@ export class SnapshotKeeper {
     return exportDirectory(dataDir)
   }
 
-  #removeOtherExports(keptPath: string): void {
+  #removeExports(isChosen: (path: string) => boolean): void {
     if (!isStoredMode(this.#config)) return
     const directory = exportDirectory(this.#config.dataDir)
     try {
       for (const name of this.#disk.list(directory))
-        if (name.startsWith('snapshot.') && `${directory}/${name}` !== keptPath)
+        if (name.startsWith('snapshot.') && isChosen(`${directory}/${name}`))
           this.#disk.remove(`${directory}/${name}`)
     } catch (error) {
       this.#space.purger.reportFailure(error as Error)

@@ -21,7 +21,10 @@ export function requestStoreCheck({ disk, dataDirectory }: StoreLocation): void 
   }
 }
 
-export function isStoreCheckRequested({ disk, dataDirectory }: StoreLocation): boolean {
+export function isStoreCheckRequested({
+  disk,
+  dataDirectory,
+}: Pick<StoreLocation, 'disk' | 'dataDirectory'>): boolean {
   return disk.list(versionDirectory(dataDirectory)).includes(requestName)
 }
 

@@ -27,6 +27,7 @@ export interface RoundParts {
   readonly driver: ReplicaDriver
   readonly upkeep: FileUpkeep
   readonly snapshots: SnapshotKeeper
+  readonly space: { hasOpenFinding: boolean }
   readonly log: LogSink<LogCode>
   readonly pacer: CheckPacer
   readonly signal: AbortSignal
@@ -78,6 +79,7 @@ export class CheckRound {
     if (findings.length === 0)
       return !isPurged && (store === undefined || (isStoreRead && store.isComplete))
 
+    this.#parts.space.hasOpenFinding = true
     this.#reportDamaged(findings)
     const { disk, dataDirectory, logDirectory } = this.#history.backgroundFiles
     for (const directory of [dataDirectory, logDirectory])
@@ -90,6 +92,7 @@ export class CheckRound {
       const isLogLost = base === undefined || (!isPurged && inLog !== undefined)
       await this.#setAside(large.length === 0 ? [] : await this.#supersede(damaged, isLogLost))
       this.#reportReplaced(findings)
+      this.#parts.space.hasOpenFinding = false
     }
     return false
   }

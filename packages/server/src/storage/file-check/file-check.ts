@@ -44,7 +44,9 @@ export class FileCheck {
       try {
         await pacer.beforeRound()
         round = new CheckRound({ ...parts, pacer, signal, store })
-        if (await round.run()) meters.filesCheckedAtMs = Date.now()
+        if (!(await round.run())) continue
+        meters.filesCheckedAtMs = Date.now()
+        parts.space.hasOpenFinding = false
       } catch (error) {
         if (error instanceof InvariantError) throw error
         if (round?.isValid !== true) continue

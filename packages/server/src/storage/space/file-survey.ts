@@ -134,7 +134,7 @@ type Listing = Pick<ReplicaSurvey, 'snapshots' | 'exports' | 'setAside'> & {
   readonly unfinished: readonly Leftover[]
 }
 
-function listFiles(disk: Disk, config: ServerConfig): Listing {
+export function listFiles(disk: Disk, config: ServerConfig): Listing {
   const [data, log] = [versionDirectory(config.dataDir), versionDirectory(config.dataLogDir)]
   const exported = isStoredMode(config) ? [exportDirectory(config.dataDir)] : []
   const find = (

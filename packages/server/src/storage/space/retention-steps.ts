@@ -12,6 +12,7 @@ import type { SnapshotFile } from '@quorate/log'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { CheckPacer } from '../file-check/check-pacer.ts'
+import { scanMarker } from '../file-check/small-files.ts'
 import { scanSnapshot } from '../file-check/snapshot-scan.ts'
 import { StoreFiles } from '../rocksdb/store-files.ts'
 import { isStoredMode } from '../tree-stores.ts'
@@ -74,12 +75,13 @@ export class RetentionSteps {
 
   /** Removes the logs that only the change history needs. */
   async dropLentLogs(): Promise<boolean> {
+    if (this.#parts.revision() === undefined) return false
     const isRemoved = await this.#parts.purger.purgeNow({ ignoresHistory: true })
     if (isRemoved) this.#report('has removed logs with the values of retained changes')
     return isRemoved
   }
 
-  async dropLeftover(leftover: Leftover | undefined): Promise<boolean> {
+  async dropLeftover(leftover: Pick<Leftover, 'path'> | undefined): Promise<boolean> {
     if (leftover === undefined || this.#parts.revision() === undefined) return false
     await inPoolShare(() => rm(leftover.path, { recursive: true, force: true }))
     this.#report(`has removed ${leftover.path}`)
@@ -88,12 +90,15 @@ export class RetentionSteps {
 
   async #canRecoverFrom(snapshot: SnapshotFile, countMin: number): Promise<boolean> {
     const { purger, signal } = this.#parts
+    const unpaced = new CheckPacer(async () => signal?.throwIfAborted(), 1)
     if (this.#store !== undefined) {
       const checkpoints = (await this.#store.findCheckpoints()).slice(0, countMin)
-      return snapshot.zxid <= (checkpoints.at(-1) ?? -1)
+      return (
+        snapshot.zxid <= (checkpoints.at(-1) ?? -1) &&
+        (await scanMarker(snapshot, unpaced)) === undefined
+      )
     }
     if (purger.isSkipped(snapshot.path)) return false
-    const unpaced = new CheckPacer(async () => signal?.throwIfAborted(), 1)
     if ((await scanSnapshot(snapshot, unpaced)) === undefined) return true
     purger.skipped(snapshot.path)
     return false

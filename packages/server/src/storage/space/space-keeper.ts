@@ -28,7 +28,14 @@ import { LogGate } from './log-gate.ts'
 import { Purger } from './purger.ts'
 import { mayPurgeEarly, RetentionSteps } from './retention-steps.ts'
 import { noUsage, SpaceLedger, type SpaceUsage } from './space-ledger.ts'
-import { historyShareOf, mebibyte, planSpace, type SpacePlan, type Volumes } from './space-plan.ts'
+import {
+  historyShareOf,
+  mebibyte,
+  planSpace,
+  type SpacePlan,
+  type VolumePlan,
+  type Volumes,
+} from './space-plan.ts'
 import { SpaceWarning } from './space-warning.ts'
 
 export interface SpaceKeeperParts {
@@ -55,6 +62,8 @@ const retryMs = 10_000
 const exportGraceMs = 10_000
 /** A smaller share of garbage is not worth a compaction. */
 const garbageFactor = 1.25
+/** After a compaction that has not shrunk the store, the next waits for this multiple of its duration. */
+const compactionRestFactor = 10
 
 export class SpaceKeeper {
   readonly purger: Purger
@@ -64,6 +73,8 @@ export class SpaceKeeper {
   historyBytesMax: number = Infinity
   /** Whether a snapshot must be written at full speed. */
   isSnapshotUrgent = false
+  /** Whether the background check has found damage that it has not repaired. */
+  hasOpenFinding = false
   readonly #parts: SpaceKeeperParts
   readonly #survey: FileSurvey
   readonly #steps: RetentionSteps
@@ -79,8 +90,9 @@ export class SpaceKeeper {
   /** Whether a snapshot or checkpoint has ended since the last survey began. */
   #isSurveyStale = false
   #isCompacting = false
-  /** The size of the store after a compaction that did not shrink it, as a multiple of the tree's. */
-  #compactedRatio = 1
+  /** Whether the store has been compacted since its last checkpoint. */
+  #hasCompacted = false
+  #futileCompaction = { zxid: -1, restsUntilMs: -Infinity }
   #snapshotEndedAtMs = -Infinity
   #nextSnapshotAtMs = -Infinity
   #nextRemovalAtMs = -Infinity
@@ -161,6 +173,7 @@ export class SpaceKeeper {
   /** A snapshot or checkpoint has been written. */
   filesSuperseded(): void {
     this.#isSurveyStale = true
+    this.#hasCompacted = false
     this.purger.purgeIfLarge()
     void this.review()
   }
@@ -172,11 +185,14 @@ export class SpaceKeeper {
     )
   }
 
-  /** Undefined while no file may be removed. */
+  get #mayRemove(): boolean {
+    return mayPurgeEarly(this.#parts.config) && dataStateOf(this.#driver!.replica) === undefined
+  }
+
+  /** Undefined while no file may be removed, or the history is changing its files. */
   get #revision(): number | undefined {
-    const { replica } = this.#driver!
-    const isAllowed = mayPurgeEarly(this.#parts.config) && dataStateOf(replica) === undefined
-    return isAllowed && !this.#stopping.signal.aborted ? replica.upkeep?.revision : undefined
+    if (!this.#mayRemove || this.#stopping.signal.aborted) return undefined
+    return this.#driver!.replica.upkeep?.revision
   }
 
   /** Whether work is under way that will free space, and does not need the log. */
@@ -218,10 +234,13 @@ export class SpaceKeeper {
 
   async #measureVolumes(): Promise<Volumes> {
     const { config, machine } = this.#parts
-    const freeIn = (path: string): Promise<number> => machine.freeBytes(path).catch(() => Infinity)
+    const freeIn = (path: string, last?: VolumePlan): Promise<number> =>
+      machine.freeBytes(path).catch(() => last?.freeBytes ?? Infinity)
     return {
-      freeBytes: await freeIn(config.dataDir),
-      logFreeBytes: this.#hasOneVolume ? undefined : await freeIn(config.dataLogDir),
+      freeBytes: await freeIn(config.dataDir, this.#plan?.data),
+      logFreeBytes: this.#hasOneVolume
+        ? undefined
+        : await freeIn(config.dataLogDir, this.#plan?.log),
       isStored: isStoredMode(config),
       isPartitioned: config.partitions !== undefined,
     }
@@ -261,7 +280,8 @@ export class SpaceKeeper {
       return (
         (await steps.dropOldest(snapshots, 2)) ||
         (await steps.dropLeftover([...(isExportOld ? exports : []), ...setAside].find(helps))) ||
-        (isCritical && ((await steps.dropOldest(snapshots, 1)) || (await steps.dropLentLogs())))
+        (isCritical && !this.hasOpenFinding && (await steps.dropOldest(snapshots, 1))) ||
+        (isCritical && (await steps.dropLentLogs()))
       )
     } catch (error) {
       if (error instanceof InvariantError) throw error
@@ -285,7 +305,7 @@ export class SpaceKeeper {
     }
     const isExhausted =
       plan.hasDeficit && driver.replica.saveState === 'idle' && !this.#isCompacting
-    const isStuck = this.#revision === undefined || performance.now() < this.#nextRemovalAtMs
+    const isStuck = !this.#mayRemove || performance.now() < this.#nextRemovalAtMs
     if (isExhausted) this.#grant(plan, Math.max(plan.creditBytes, mebibyte))
     this.historyBytesMax = Math.min(
       historyShareOf(plan, usage, total),
@@ -297,8 +317,9 @@ export class SpaceKeeper {
   #isSnapshotDue(measured: Measurement): boolean {
     const { plan, usage, total, snapshots, pinnedBytes, treeBytes } = measured
     const isStored = isStoredMode(this.#parts.config)
-    if (this.#isSurveyStale || this.#driver!.replica.lastZxid <= (snapshots[0]?.zxid ?? -1))
-      return false
+    const hasChanged =
+      this.#hasCompacted || this.#driver!.replica.lastZxid > (snapshots[0]?.zxid ?? -1)
+    if (this.#isSurveyStale || !hasChanged) return false
     if (performance.now() < this.#nextSnapshotAtMs || !(isStored || this.#mayFit(treeBytes)))
       return false
     const hasMostLog = usage.recentLogBytes * total.replicaCount >= total.recentLogBytes
@@ -308,14 +329,23 @@ export class SpaceKeeper {
     return hasDeficit && pinnedBytes * total.replicaCount >= 3 * plan.intervalBytes
   }
 
-  async #compact({ storeBytes, treeBytes, plan }: Measurement): Promise<void> {
-    const hasGarbage = storeBytes > garbageFactor * this.#compactedRatio * treeBytes + mebibyte
-    if (this.#isCompacting || !hasGarbage || plan.data.freeBytes < treeBytes) return
+  async #compact({ storeBytes, treeBytes, plan, total }: Measurement): Promise<void> {
+    const { replica } = this.#driver!
+    const [zxid, startMs, futile] = [replica.lastZxid, performance.now(), this.#futileCompaction]
+    if (this.#isCompacting || zxid === futile.zxid || startMs < futile.restsUntilMs) return
+    // All groups may compact at once.
+    const hasSpace = plan.data.freeBytes >= garbageFactor * total.baseBytes
+    if (!hasSpace || storeBytes <= garbageFactor * treeBytes + mebibyte) return
     this.#isCompacting = true
     // The store reports a failure at its next write.
     await this.#parts.compact()?.catch(() => {})
-    const bytes = this.#driver!.replica.storeStatus()?.diskBytes ?? 0
-    this.#compactedRatio = bytes < storeBytes ? 1 : storeBytes / treeBytes
+    const nowMs = performance.now()
+    if ((replica.storeStatus()?.diskBytes ?? Infinity) > storeBytes - mebibyte)
+      this.#futileCompaction = {
+        zxid,
+        restsUntilMs: nowMs + compactionRestFactor * (nowMs - startMs),
+      }
+    this.#hasCompacted = true
     this.#isCompacting = false
     void this.review()
   }

@@ -69,7 +69,8 @@ export function planSpace(volumes: Volumes, total: SpaceUsage): SpacePlan {
 
 /** A replica may use what the others leave of the history's share, and at least an equal part. */
 export function historyShareOf(plan: SpacePlan, own: SpaceUsage, total: SpaceUsage): number {
-  const shareBytes = plan.data.spareBytes / 4
+  // Under a heavy load, the history keeps its values in the log.
+  const shareBytes = Math.min(plan.data.spareBytes, plan.log.spareBytes) / 4
   const othersBytes = total.historyBytes - own.historyBytes
   return Math.max(shareBytes / total.replicaCount, shareBytes - othersBytes)
 }

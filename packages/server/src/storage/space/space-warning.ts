@@ -7,12 +7,15 @@ import { mebibyte, type SpacePlan } from './space-plan.ts'
 
 /** The warning stays this long after its cause, so that it does not flap. */
 const lingerMs = 5_000
+/** How long the server may take to free the space for its next snapshot. */
+const patienceMs = 30_000
 
 export class SpaceWarning {
   isLow = false
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
   #lowAtMs = -Infinity
+  #atRiskSinceMs = Infinity
 
   constructor(config: ServerConfig, log: LogSink<LogCode>) {
     this.#config = config
@@ -22,8 +25,11 @@ export class SpaceWarning {
   /** With `isStuck`, the server may not or cannot remove files. */
   update(plan: SpacePlan, { isStuck }: { readonly isStuck: boolean }): void {
     const [config, nowMs] = [this.#config, performance.now()]
+    const isAtRisk = Math.min(plan.data.slackBytes, plan.log.slackBytes) < 0
+    this.#atRiskSinceMs = isAtRisk ? Math.min(this.#atRiskSinceMs, nowMs) : Infinity
+    const isFailing = isStuck || nowMs - this.#atRiskSinceMs >= patienceMs
     const low = [plan.data, plan.log].find(
-      ({ isSmall, deficitBytes }) => isSmall || (isStuck && deficitBytes > 0),
+      ({ isSmall, deficitBytes }) => isSmall || (isFailing && deficitBytes > 0),
     )
     if (low !== undefined) this.#lowAtMs = nowMs
     const wasLow = this.isLow

@@ -1,17 +1,19 @@
 /** Frees disk space while the replicas of a server are not running. */
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
-import { type Disk, fileSize, listSnapshots, versionDirectory } from '@quorate/log'
-import { readRepairNote } from '@quorate/log/internal'
+import { type Disk, fileSize, versionDirectory } from '@quorate/log'
+import { isStoreCheckRequested, readRepairNote } from '@quorate/log/internal'
 import { journalDirectory } from '@quorate/replica/internal'
 import type { LogSink } from '../../logging/server-log.ts'
+import { StoreFiles } from '../rocksdb/store-files.ts'
 import { isStoredMode } from '../tree-stores.ts'
+import { listFiles } from './file-survey.ts'
 import { Purger } from './purger.ts'
 import { mayPurgeEarly, RetentionSteps } from './retention-steps.ts'
 
 /**
- * Removes the oldest snapshots and logs of each replica until there is enough space. Two snapshots stay, because only a running replica
- * knows whether the newest can be loaded. A store and one checkpoint count as two.
+ * Removes old files of each replica until there is enough space. Two snapshots stay, because only a running replica knows whether the
+ * newest can be loaded. A store and one checkpoint count as two.
  */
 export async function purgeStopped(
   disk: Disk,
@@ -19,15 +21,22 @@ export async function purgeStopped(
   { log, isDone }: { readonly log: LogSink<LogCode>; readonly isDone: () => Promise<boolean> },
 ): Promise<void> {
   for (const config of replicas.filter(mayPurgeEarly)) {
-    const directory = versionDirectory(config.dataDir)
-    if (readRepairNote(disk, directory) !== undefined) continue
+    const { dataDir: dataDirectory } = config
+    if (readRepairNote(disk, versionDirectory(dataDirectory)) !== undefined) continue
+    if (isStoreCheckRequested({ disk, dataDirectory })) continue
     const purger = new Purger(disk, config, log)
     const steps = new RetentionSteps({ config, log, purger, revision: () => 0 })
-    const countMin = isStoredMode(config) ? 1 : 2
-    while (!(await isDone())) {
-      const snapshots = listSnapshots(disk, directory)
-      if (!(await steps.purgeExpired(snapshots)) && !(await steps.dropOldest(snapshots, countMin)))
-        break
+    const store = new StoreFiles(dataDirectory)
+    store.emptyTrash()
+    for (let isRemoved = true; isRemoved && !(await isDone());) {
+      const { snapshots, unfinished, exports, setAside } = listFiles(disk, config)
+      const oldStores = (await store.findSetAside()).map((path) => ({ path }))
+      isRemoved =
+        (await steps.dropLeftover(unfinished[0])) ||
+        (await steps.purgeExpired(snapshots)) ||
+        (await steps.dropOldest(snapshots, 2)) ||
+        (await steps.dropLeftover([...exports, ...setAside, ...oldStores][0])) ||
+        (isStoredMode(config) && (await steps.dropOldest(snapshots, 1)))
     }
   }
 }

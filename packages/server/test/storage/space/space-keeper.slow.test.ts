@@ -63,7 +63,7 @@ async function withSnapshots(t: TestContext, lines = '') {
   const volume = new Volume(10_000)
   const started = await start(t, `quorate.history.maxSizeMb=0\n${lines}`, volume)
   const paths: string[] = []
-  for (const method of ['create', 'set', 'set'] as const) {
+  for (const method of ['create', 'setData', 'setData'] as const) {
     for (let node = 0; node < 16; node++) await started.client[method](`/n${node}`, value)
     const outcome = await started.snapshot()
     assert.ok(outcome.type === 'written')
@@ -90,7 +90,7 @@ for (const lines of [
     const { client, server } = await start(t, lines, volume)
     await client.create('/state')
     for (let count = 0; count < 400; count++) {
-      await client.set('/state', value + count)
+      await client.setData('/state', value + count)
       assert.ok(volume.usedMb < 32, `after ${count} writes`)
     }
     await server.stop()
