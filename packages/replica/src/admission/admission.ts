@@ -76,8 +76,6 @@ export interface AdmissionPorts extends EnforcerPorts {
 
 /** An estimate costs a second lookup, so only this many reads after a heavy one get one. */
 const estimatedCount = 1_000
-/** A client's unanswered reads may be expected to return this much. */
-const expectedReplyBytesMax = 2 * 1_048_576
 /** A client that a rate delays sends several requests each time it is woken. */
 const sleepMsMin = 5
 /** Clients give up after two thirds of their session timeout without input, and kazoo after a third with an unanswered ping. */
@@ -188,7 +186,7 @@ export class Admission implements AdmissionView {
     const { outstandingCount } = client.peer
     if (outstandingCount > 0) {
       if (this.#ports.isFull()) return this.#awaitReplies(client, 'room', 1)
-      if (!isLogged && outstandingCount * client.replyBytes > expectedReplyBytesMax)
+      if (!isLogged && client.peer.replyAccount.delaysRead(outstandingCount))
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
     // A read that will be deferred would show its cost too late.
@@ -244,7 +242,7 @@ export class Admission implements AdmissionView {
       this.#releaseSoon(writeShare.window)
     } else {
       if (cost > 0) this.#chargeReply(client, cost)
-      if (type !== OpCode.ping) client.replyBytes = lengthBytes
+      if (type !== OpCode.ping) client.peer.replyAccount.lastReplyBytes = lengthBytes
       this.#releaseSoon(undefined)
     }
     this.#meter?.replied(client, lengthBytes, cost, request)

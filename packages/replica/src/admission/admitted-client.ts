@@ -41,8 +41,6 @@ export class AdmittedClient {
   name: string | undefined
   /** Whether it has sent a request that is subject to limits. */
   hasWorked = false
-  /** The size of the last reply to a read, as an estimate of the next. */
-  replyBytes = 0
   /** The error for its last refused request. */
   refusal: ErrorCode = ErrorCode.QuotaExceeded
   /** What its unanswered reads have been charged for their replies. */

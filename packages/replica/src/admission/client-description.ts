@@ -2,6 +2,7 @@
 import type { SessionId } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { ClientLink } from '../driver-port.ts'
+import type { ReplyAccount } from '../front/reply-account.ts'
 import type { Frame } from '../front/request-view.ts'
 
 export interface AdmittedConnection {
@@ -11,6 +12,7 @@ export interface AdmittedConnection {
   readonly identities: readonly Identity[]
   /** The requests that were admitted and are not answered yet. */
   readonly outstandingCount: number
+  readonly replyAccount: ReplyAccount
   /** Shows the client that the server is alive, although its pings are not answered yet. */
   sendHeartbeat(): void
 }

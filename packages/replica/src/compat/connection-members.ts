@@ -112,7 +112,7 @@ export abstract class DeprecatedConnectionMembers extends FrontConnection {
   }
 
   set deferredAnswerBytes(answerBytes: number) {
-    this.requests.overwrite({ answerBytes })
+    this.replyAccount.reservedBytes = answerBytes
   }
 
   /** @deprecated Use {@link takeReply}. */

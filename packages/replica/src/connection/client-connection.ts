@@ -42,7 +42,7 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   readonly ordinal: number
   /** Set only in a partitioned ensemble, for a client connection that a gateway relays to this group. */
   readonly lane?: LanePort | undefined
-  readonly requests: OutstandingRequests = new OutstandingRequests()
+  readonly requests: OutstandingRequests = new OutstandingRequests(this.replyAccount)
   /** Whether the connect request had the readOnly byte. If so, the response has it too. */
   hasReadOnlyByte = false
   /** The Capability bits that both sides support. Undefined if the connect request had none, in which case the response omits them. */
@@ -90,18 +90,6 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
 
   get outstandingCount(): number {
     return this.requests.count
-  }
-
-  /** While a rate limit delays its requests, a little more input is read, so that a client that has died is noticed. */
-  get isReading(): boolean {
-    const { flow } = this
-    if (!flow.isThrottled || flow.isBacklogged || flow.isHeld) return flow.isReading
-    return this.admitted?.wait === 'rate' && this.splitter.keptLength <= earlyBytesMax
-  }
-
-  get isInputPaused(): boolean {
-    const { isBacklogged, isThrottled, isClosed, phase } = this.flow
-    return !isClosed && !isBacklogged && (isThrottled || phase === 'parked')
   }
 
   get isKeeperClient(): boolean {
@@ -259,8 +247,6 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   }
 }
 
-/** Enough for credentials and a few hundred watches, which clients send right after the connect request. */
-export const earlyBytesMax = 16_384
 /**
  * Keeps a forwarded write within the leader's limit of 1,024 identities of 65,536 bytes each. A digest identity has at least 34 characters.
  */

@@ -1,11 +1,10 @@
 /**
- * Splits the input of connections into frames and routes them, and decides when a connection is paused and resumed.
+ * Splits the input of connections into frames and routes them, and continues with a connection when its wait is over.
  *
  * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  * 3. A heavy read is neither admitted nor unparked while its lane is congested.
  */
-import type { LoginDelays } from '../access/login-delays.ts'
 import { shortFrame } from '../front/frame-splitter.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { operationIn } from '../front/request-view.ts'
@@ -14,12 +13,11 @@ import type { ColdRequests } from '../cold/cold-requests.ts'
 import type { ReadEstimates } from '../requests/read-estimates.ts'
 import type { RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
-import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
+import type { ClientConnection } from './client-connection.ts'
 import type { Handshakes } from './handshakes.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
-  readonly loginDelays: LoginDelays
   requestTurnEndIfNeeded(): void
 }
 
@@ -54,18 +52,13 @@ export class ClientInput {
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.isBuffering) connection.splitter.keep(bytes, start, end)
     else this.#takeInput(connection, bytes, start, end)
-    if (!connection.flow.isBuffering) return
-    this.#boundEarlyInput(connection)
-    this.#front.boundMemory(connection)
+    connection.flow.updateSocket()
+    if (connection.flow.isBuffering) this.#front.boundMemory(connection)
   }
 
   /** The wait for admission is over. */
   continueReading(connection: ClientConnection): void {
-    connection.flow.unthrottle()
-    // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
-    if (connection.isClosed) return
-    // The session's heartbeats were not read while the connection was throttled.
-    if (connection.session !== undefined && !connection.flow.isHeld) this.#touch(connection)
+    this.#unthrottle(connection)
     this.#resumeReading(connection)
   }
 
@@ -91,11 +84,9 @@ export class ClientInput {
       if (this.#isUnparkable(connection)) this.#resumable.push(connection)
   }
 
-  /** Resumes a connection's delayed request once its nodes are loaded and the syncs and reads before it have been answered. */
+  /** Resumes a connection's delayed request if its wait is over. */
   considerParked(connection: ClientConnection): void {
-    if (!this.#isUnparkable(connection)) return
-    this.#resumable.push(connection)
-    this.#host.requestTurnEnd()
+    if (this.#isUnparkable(connection)) this.waitEnded(connection)
   }
 
   resume(): void {
@@ -164,7 +155,7 @@ export class ClientInput {
     }
     const verdict = this.#front.admit(connection, bytes, start, end)
     if (verdict === 'waits') {
-      connection.flow.throttle()
+      connection.flow.throttle(connection.admitted.wait === 'rate' ? 'rate' : 'load')
       return 'later'
     }
     if (session === undefined) {
@@ -174,7 +165,9 @@ export class ClientInput {
     if (verdict === 'refused') this.#router.refuseOverLimit(connection, bytes, start)
     else this.#router.route(connection, bytes, start, end)
     if (connection.isClosed || connection.flow.isBacklogged) return false
-    return !this.#isParked(connection)
+    if (connection.flow.phase !== 'parked') return true
+    this.considerParked(connection)
+    return false
   }
 
   #lacksRoom({ lane }: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
@@ -184,11 +177,16 @@ export class ClientInput {
   #throttleUntilRoom(connection: ClientConnection): void {
     connection.flow.throttle()
     connection.lane!.awaitRoom!(() => {
-      connection.flow.unthrottle()
-      // The session's heartbeats were not read meanwhile, and a tick may come before its input is.
-      if (!connection.isClosed && !connection.flow.isHeld) this.#touch(connection)
+      this.#unthrottle(connection)
       this.waitEnded(connection)
     })
+  }
+
+  /** The session's pings were not read meanwhile. That of a closed connection may have reconnected since, with a longer timeout. */
+  #unthrottle(connection: ClientConnection): void {
+    const { flow, session } = connection
+    flow.unthrottle()
+    if (session !== undefined && !flow.isClosed && !flow.isHeld) this.#touch(connection)
   }
 
   #touch(connection: ClientConnection): void {
@@ -196,50 +194,28 @@ export class ClientInput {
     this.#front.leases.heard(connection)
   }
 
-  #isParked(connection: ClientConnection): boolean {
-    if (connection.flow.phase !== 'parked') return false
-    // A client that gives up its login must free its place in the queue, and its connection.
-    if (!this.#host.loginDelays.isWaiting(connection)) connection.link.pause()
-    this.considerParked(connection)
-    return true
-  }
-
-  /** Keep reading, up to `earlyBytesMax`, during a handshake, a hold or a delay. A paused socket would not report a client disconnect. */
-  #boundEarlyInput({ link, splitter }: ClientConnection): void {
-    if (splitter.keptLength > earlyBytesMax) link.pause()
-  }
-
   /** Runs after a connection's input: flushes its replies and, if there were writes, requests the end of the iteration. */
   #finishInput(connection: ClientConnection): void {
     this.#front.flush(connection)
     this.#cold?.inputEnded(connection)
-    if (connection.flow.isThrottled && !connection.isClosed) {
-      if (connection.isReading) connection.link.resume()
-      else connection.link.pause()
-    }
     this.#host.requestTurnEndIfNeeded()
   }
 
   #resumeReading(connection: ClientConnection): void {
-    if (!connection.flow.isReading || connection.isClosed) return
+    const { flow, splitter } = connection
+    if (flow.isClosed) return
     // Frames that were buffered when reading stopped are handled before new input.
-    if (connection.splitter.keptLength > 0) this.#takeInput(connection, noBytes, 0, 0)
-    if (connection.flow.isReading) connection.link.resume()
+    if (flow.isReading && splitter.keptLength > 0) this.#takeInput(connection, noBytes, 0, 0)
+    flow.updateSocket()
   }
 
   #isUnparkable(connection: ClientConnection): boolean {
     const { parkedRequest, isBacklogged, isHeld } = connection.flow
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
-    if (this.#host.loginDelays.isWaiting(connection)) return false
-    if (this.#cold?.isHeld(connection) === true || this.#router.isPreparing(connection))
-      return false
-    if (this.#lacksRoom(connection, parkedRequest, 0, parkedRequest.length)) {
-      connection.lane!.awaitRoom!(this.considerParked.bind(this, connection))
-      return false
-    }
-    if (operationIn(parkedRequest, 0, parkedRequest.length).isLong)
-      return connection.outstandingCount === 0
-    return connection.requests.barrierCount === 0 && connection.requests.answerBytes === 0
+    if (!this.#router.isWaitOver(connection)) return false
+    if (!this.#lacksRoom(connection, parkedRequest, 0, parkedRequest.length)) return true
+    connection.lane!.awaitRoom!(this.considerParked.bind(this, connection))
+    return false
   }
 }
 

@@ -7,6 +7,7 @@
  * 3. `barrierCount` and the byte counts cover only the requests that are still unanswered.
  */
 import { assertInvariant, OpCode } from '@quorate/protocol'
+import type { ReplyAccount } from '../front/reply-account.ts'
 
 /** A request that waits for earlier writes on its connection. */
 export interface DeferredRequest {
@@ -46,8 +47,12 @@ export class OutstandingRequests {
   #barrierCount = 0
   readonly #deferred: DeferredRequest[] = []
   #deferredBytes = 0
-  #answerBytes = 0
   #blocked = noLoad
+  readonly #account: ReplyAccount
+
+  constructor(account: ReplyAccount) {
+    this.#account = account
+  }
 
   /** All unanswered requests, ordered and deferred. */
   get count(): number {
@@ -83,7 +88,7 @@ export class OutstandingRequests {
 
   /** The estimated size of the replies to deferred requests and to linearizable reads in flight. */
   get answerBytes(): number {
-    return this.#answerBytes
+    return this.#account.reservedBytes
   }
 
   /** The result of the last {@link recountBlocked}. */
@@ -119,30 +124,15 @@ export class OutstandingRequests {
   defer(request: DeferredRequest): void {
     this.#deferred.push(request)
     this.#deferredBytes += request.bytes.length
-    this.#answerBytes += request.answerBytes
+    this.#account.reserve(request.answerBytes)
   }
 
   /** Removes the oldest `count` deferred requests. */
   removeDeferred(count: number): void {
     for (const { bytes, answerBytes } of this.#deferred.splice(0, count)) {
       this.#deferredBytes -= bytes.length
-      this.releaseAnswerBytes(answerBytes)
+      this.#account.release(answerBytes)
     }
-  }
-
-  /** Accounts for the reply to a linearizable read until {@link releaseAnswerBytes}. */
-  reserveAnswerBytes(lengthBytes: number): void {
-    this.#answerBytes += lengthBytes
-  }
-
-  releaseAnswerBytes(lengthBytes: number): void {
-    assertInvariant(
-      lengthBytes <= this.#answerBytes,
-      'no more reply bytes are released than were reserved',
-      lengthBytes,
-      this.#answerBytes,
-    )
-    this.#answerBytes -= lengthBytes
   }
 
   /** Counts the deferred requests that wait for a write or sync: all of them, or none if they only wait for the client to read replies. */
@@ -158,12 +148,7 @@ export class OutstandingRequests {
     change: Partial<
       Pick<
         OutstandingRequests,
-        | 'submittedCount'
-        | 'answeredCount'
-        | 'barrierCount'
-        | 'deferredBytes'
-        | 'answerBytes'
-        | 'blocked'
+        'submittedCount' | 'answeredCount' | 'barrierCount' | 'deferredBytes' | 'blocked'
       >
     >,
   ): void {
@@ -171,7 +156,6 @@ export class OutstandingRequests {
     this.#answeredCount = change.answeredCount ?? this.#answeredCount
     this.#barrierCount = change.barrierCount ?? this.#barrierCount
     this.#deferredBytes = change.deferredBytes ?? this.#deferredBytes
-    this.#answerBytes = change.answerBytes ?? this.#answerBytes
     this.#blocked = change.blocked ?? this.#blocked
   }
 

@@ -54,7 +54,6 @@ export function backendOf(
         yield { bytes, start: 0, end: bytes.length }
     },
     resume: (connection) => service.input.continueReading(connection),
-    backlogBegan: ({ link }) => link.pause(),
     backlogEnded: (connection) => service.backlogEnded(connection),
     backlogShrank: ({ session }) => service.authority.touch(session!),
     holdOverflowed: (connection) => service.hold.release(connection, 'output'),

@@ -30,6 +30,7 @@ import type { ConnectionView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
 import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
+import { ReplyAccount } from './reply-account.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
 import { SessionLease, type SessionLeases } from './session-leases.ts'
 import { type SharedBody, UnreadBodies } from './shared-replies.ts'
@@ -75,9 +76,6 @@ export abstract class FrontConnection implements ConnectionView {
   /** Whether the client has read Keeper's flags. */
   abstract readonly isKeeperClient: boolean
   abstract readonly outstandingCount: number
-  abstract readonly isReading: boolean
-  /** Whether this server leaves the client's input unread for its own reasons. */
-  abstract readonly isInputPaused: boolean
   abstract readonly isClosed: boolean
   /** The driver's link, or a wrapper around it. */
   link: ClientLink
@@ -85,9 +83,10 @@ export abstract class FrontConnection implements ConnectionView {
   readonly establishedAtMs: number
   readonly latency: Latency = new Latency()
   /** Whether input is being read and, if not, why. */
-  readonly flow: FlowControl = new FlowControl()
-  /** It is for Quorate's own use. */
+  readonly flow: FlowControl = new FlowControl(this)
+  /** They are for Quorate's own use. */
   readonly lease: SessionLease = new SessionLease()
+  readonly replyAccount: ReplyAccount = new ReplyAccount()
   /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
   admitted!: AdmittedClient
   /** When the last input arrived, on the monotonic clock. Its requests may be processed later. */
@@ -131,6 +130,14 @@ export abstract class FrontConnection implements ConnectionView {
 
   get remotePort(): number {
     return this.link.remotePort
+  }
+
+  get isReading(): boolean {
+    return this.flow.expectsInput
+  }
+
+  get isInputPaused(): boolean {
+    return this.flow.isInputPaused
   }
 
   /** When the latency of the next request began. It leaves out a wait that an administrator's limit has imposed. */

@@ -56,7 +56,7 @@ export interface Backend<Connection>
   /** The connection's waiting request may be offered again. */
   resume(connection: Connection): void
   /** The client has left more than `queuedReplyBytesMax` unread, so no more of its requests may be executed. */
-  backlogBegan(connection: Connection): void
+  backlogBegan?(connection: Connection): void
   backlogEnded(connection: Connection): void
   /** The client reads its backlog. So it is alive, although its pings are not read before it has it all. */
   backlogShrank(connection: Connection): void
@@ -112,7 +112,6 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     this.leases = new SessionLeases({
       ...backend,
       queuedReplyBytesMax: options.queuedReplyBytesMax,
-      isInputPaused: (connection) => connection.isInputPaused,
       drained: (connection) => this.drained(connection),
     })
     this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
@@ -399,7 +398,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (queuedBytes <= queuedReplyBytesMax) return flow.forgetLargeReplies()
     if (flow.isClosed || flow.isBacklogged) return
     flow.beginBacklog()
-    this.#backend.backlogBegan(connection)
+    this.#backend.backlogBegan?.(connection)
   }
 
   #dropSlow(connection: Connection, limit: string): void {

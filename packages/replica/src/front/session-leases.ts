@@ -23,6 +23,7 @@ export interface LeasedConnection {
   readonly lease: SessionLease
   readonly sessionTimeoutMs: number
   readonly isClosed: boolean
+  readonly isInputPaused: boolean
 }
 
 export interface LeasePorts<Connection> {
@@ -36,8 +37,6 @@ export interface LeasePorts<Connection> {
   isInTerm(connection: Connection): boolean
   /** See `Authority.confirmTouches`. */
   confirmTouches(confirmed: (graceMs: number) => void): void
-  /** Whether this server leaves the client's pings unread for its own reasons. */
-  isInputPaused(connection: Connection): boolean
   /** The output that waited has been sent, and the link has no backlog. */
   drained(connection: Connection): void
   drop(connection: Connection, code: LogCode, reason: string): void
@@ -158,7 +157,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
   /** If not, it arranges for the output to be sent later. */
   #maySendLate(connection: Connection): boolean {
     const { lease } = connection
-    if (this.#ports.isInputPaused(connection)) this.heard(connection)
+    if (connection.isInputPaused) this.heard(connection)
     if (!lease.needsConfirmation) this.#overdraw(connection)
     else if (lease.heardMs > lease.confirmedMs) this.#hurry(connection)
     // After a pause of this server, the ping of a client that seems silent may still be unread.

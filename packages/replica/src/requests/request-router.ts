@@ -97,8 +97,8 @@ export class RequestRouter {
     )
       return this.#reads.answerPlain(connection, this.#reader.reset(bytes, start + 8, end))
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
-    if (isCold || operationIn(bytes, start, end).isLong)
-      connection.flow.park(bytes.slice(start, end))
+    const { isLong } = operationIn(bytes, start, end)
+    if (isLong || isCold) connection.flow.park(bytes.slice(start, end), isLong ? 'idle' : 'store')
     else this.routeParked(connection, bytes, start, end)
   }
 
@@ -109,12 +109,13 @@ export class RequestRouter {
     else if (this.#host.authority.takes(type) && !this.#reads.keeper.hides(type)) {
       if (this.#isOverdue(type, connection.requestedAtMs) || refusalOf(connection) !== undefined)
         this.#answerInTurn(connection, bytes, start)
-      else if (this.#mustWait(connection, type)) connection.flow.park(bytes.slice(start, end))
+      else if (this.#mustWait(connection, type))
+        connection.flow.park(bytes.slice(start, end), 'replies')
       else this.#write(connection, type, bytes, start, end)
     } else if (type === OpCode.sasl) {
       this.#evaluateSasl(connection, bytes, start, end)
-    } else if (isExtension(type) && this.#hasLongAnswers(connection)) {
-      connection.flow.park(bytes.slice(start, end))
+    } else if (isExtension(type) && connection.replyAccount.delaysWrite(this.#options)) {
+      connection.flow.park(bytes.slice(start, end), 'replies')
     } else if (type === OpCode.linearizableRead && isAnnounced(connection, type)) {
       this.#readLinearizably(connection, bytes.slice(start, end))
     } else if (type === OpCode.outcomes && isAnnounced(connection, type)) {
@@ -122,7 +123,7 @@ export class RequestRouter {
     } else if (type === OpCode.deleteSubtree && isAnnounced(connection, type)) {
       this.#deleteSubtree(connection, bytes, start, end)
     } else if (asksHistory(type) && this.#delaysHistory(connection, bytes, start, end)) {
-      connection.flow.park(bytes.slice(start, end))
+      connection.flow.park(bytes.slice(start, end), 'history')
     } else if (!connection.requests.hasInFlight) {
       this.#answer(connection, bytes, start, end, connection.requestedAtMs)
     } else {
@@ -141,11 +142,16 @@ export class RequestRouter {
     else this.#answerOverLimit(connection, header, connection.requestedAtMs, refusal)
   }
 
-  /** Whether the connection's parked request waits for its reply to be prepared, or for a recursive remove. */
-  isPreparing(connection: ClientConnection): boolean {
-    return (
-      this.#changes?.isPreparing(connection) === true || this.#reads.keeper.isRemoving(connection)
-    )
+  /** Whether the connection's parked request may be routed again. Whatever its reason, it also waits for the earlier `replies`. */
+  isWaitOver(connection: ClientConnection): boolean {
+    const { flow, requests } = connection
+    const reason = flow.parkReason
+    if (reason === 'history') return !this.#changes!.isPreparing(connection)
+    if (reason === 'idle') return this.#cold?.isHeld(connection) !== true && requests.count === 0
+    if (reason === 'store' && this.#cold!.isHeld(connection)) return false
+    if (reason === 'login' && this.#host.loginDelays.isWaiting(connection)) return false
+    if (this.#reads.keeper.isRemoving(connection)) return false
+    return requests.barrierCount === 0 && requests.answerBytes === 0
   }
 
   /** Submits a request of an earlier term again. It keeps its place among the replies of its connection. */
@@ -232,12 +238,7 @@ export class RequestRouter {
       connection.requests.barrierCount > 0 &&
       type !== OpCode.sync &&
       this.#host.authority.canWritesPassBarriers
-    return followsBarrier || this.#hasLongAnswers(connection)
-  }
-
-  /** Whether the deferred reads have large replies. A later write would force them all out at once, however slowly the client reads. */
-  #hasLongAnswers({ requests }: ClientConnection): boolean {
-    return requests.answerBytes > this.#options.queuedReplyBytesMax
+    return followsBarrier || connection.replyAccount.delaysWrite(this.#options)
   }
 
   #write(
@@ -254,7 +255,7 @@ export class RequestRouter {
     const { keeper } = this.#reads
     const isRemoval = keeper.isRemoval(type, reader)
     if (isRemoval && keeper.isRemoving(connection))
-      return connection.flow.park(bytes.slice(start, end))
+      return connection.flow.park(bytes.slice(start, end), 'replies')
     const request = this.#ordered(connection, xid, type)
     this.#host.auditor?.requested(request, reader)
     try {
@@ -308,11 +309,11 @@ export class RequestRouter {
             readInt32(bytes, 8),
             this.#reader.reset(bytes, 12, bytes.length),
           )
-    connection.requests.reserveAnswerBytes(answerBytes)
+    connection.replyAccount.reserve(answerBytes)
     request.confirm = () =>
       this.#host.authority.confirmRead(request, (err) =>
         this.#order.ready(request, () => {
-          connection.requests.releaseAnswerBytes(answerBytes)
+          connection.replyAccount.release(answerBytes)
           if (err === ErrorCode.Ok) this.#answerLinearizably(connection, xid, bytes)
           else connection.reply(xid, this.#host.lastZxid, err)
         }),
@@ -454,7 +455,8 @@ export class RequestRouter {
     const xid = reader.readInt()
     reader.readInt()
     const authErr = this.#authError(connection, reader)
-    if (authErr === ErrorCode.ThrottledOp) return connection.flow.park(bytes.slice(start, end))
+    if (authErr === ErrorCode.ThrottledOp)
+      return connection.flow.park(bytes.slice(start, end), 'login')
     if (authErr !== ErrorCode.Ok) connection.flow.refuse()
     if (!connection.requests.hasInFlight) answerAuth(this.#host, connection, xid, authErr)
     else this.#defer(connection, bytes.slice(start, start + 8), { authErr })
@@ -472,7 +474,7 @@ export class RequestRouter {
   /** Like an auth packet, a SASL token takes effect on arrival and is answered in order. */
   #evaluateSasl(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const saslReply = this.#sasl.evaluate(connection, this.#reader.reset(bytes, start + 8, end))
-    if (saslReply === undefined) return connection.flow.park(bytes.slice(start, end))
+    if (saslReply === undefined) return connection.flow.park(bytes.slice(start, end), 'login')
     const xid = readInt32(bytes, start)
     const isRefused = saslReply.err !== ErrorCode.Ok
     const delayMs = isRefused

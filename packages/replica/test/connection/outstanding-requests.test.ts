@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { InvariantError, OpCode } from '@quorate/protocol'
 import { OutstandingRequests } from '../../src/connection/outstanding-requests.ts'
+import { ReplyAccount } from '../../src/front/reply-account.ts'
 
 test('syncs and linearizable reads are barriers until they are answered or withdrawn', () => {
-  const requests = new OutstandingRequests()
+  const requests = new OutstandingRequests(new ReplyAccount())
   const types = [OpCode.linearizableRead, OpCode.create, OpCode.sync]
   assert.deepEqual(
     types.map((type) => requests.submit(type)),
@@ -17,7 +18,7 @@ test('syncs and linearizable reads are barriers until they are answered or withd
 })
 
 test('deferred requests count as blocked only while an ordered request is in flight', () => {
-  const requests = new OutstandingRequests()
+  const requests = new OutstandingRequests(new ReplyAccount())
   const afterWrites = requests.submit(OpCode.create)
   requests.defer({ afterWrites, bytes: new Uint8Array(8), receivedAtMs: 0, answerBytes: 100 })
   assert.deepEqual(requests.recountBlocked(), { count: 1, bytes: 8 })
@@ -29,9 +30,9 @@ test('deferred requests count as blocked only while an ordered request is in fli
 })
 
 test('answering, withdrawing or releasing what is not outstanding violates an invariant', () => {
-  const requests = new OutstandingRequests()
+  const requests = new OutstandingRequests(new ReplyAccount())
   assert.throws(() => requests.answered(OpCode.create), InvariantError)
-  assert.throws(() => requests.releaseAnswerBytes(1), InvariantError)
+  assert.throws(() => new ReplyAccount().release(1), InvariantError)
   requests.submit(OpCode.create)
   requests.submit(OpCode.create)
   assert.throws(() => requests.withdraw(OpCode.create, 1), InvariantError)
@@ -39,7 +40,7 @@ test('answering, withdrawing or releasing what is not outstanding violates an in
 })
 
 test('an outcome query is a barrier, because the next term may have to repeat it', () => {
-  const requests = new OutstandingRequests()
+  const requests = new OutstandingRequests(new ReplyAccount())
   requests.submit(OpCode.outcomes)
   assert.equal(requests.barrierCount, 1)
   requests.answered(OpCode.outcomes)

@@ -37,8 +37,17 @@ const phases: readonly {
   { phase: 'refused', path: ['serve', 'refuse'], next: {}, isReading: true },
 ]
 
+function newFlow() {
+  const calls: string[] = []
+  const link = { pause: () => calls.push('pause'), resume: () => calls.push('resume') }
+  const splitter = { keptLength: 0 }
+  const flow = new FlowControl({ link, splitter })
+  const update = (): string => (flow.updateSocket(), calls.splice(0).join())
+  return { flow, splitter, update }
+}
+
 function after(path: readonly Transition[]): FlowControl {
-  const flow = new FlowControl()
+  const { flow } = newFlow()
   for (const name of path) transitions[name](flow)
   return flow
 }
@@ -108,4 +117,53 @@ test('large replies are counted until the backlog ends', () => {
   assert.deepEqual([flow.largeReplyCount, flow.largeReplyBytes], [2, 12])
   flow.endBacklog()
   assert.deepEqual([flow.largeReplyCount, flow.largeReplyBytes], [0, 0])
+})
+
+const waits: Record<string, [(flow: FlowControl) => void, ...traits: string[]]> = {
+  'a hold': [(flow) => flow.hold(), 'readsOn'],
+  'a rate limit': [(flow) => flow.throttle('rate'), 'readsOn', 'isInputPaused', 'expectsInput'],
+  'a delayed login': [(flow) => flow.park(request, 'login'), 'readsOn', 'isInputPaused'],
+  'a wait for admission': [(flow) => flow.throttle('load'), 'isInputPaused'],
+  'a wait for the store': [(flow) => flow.park(request, 'store'), 'isInputPaused'],
+  'a backlog': [(flow) => (flow.throttle('rate'), flow.beginBacklog())],
+}
+
+for (const [name, [begin, ...traits]] of Object.entries(waits)) {
+  const readsOn = traits.includes('readsOn')
+  test(`${name} pauses the socket ${readsOn ? 'after 16 KiB' : 'at once'}`, () => {
+    const { flow, splitter, update } = newFlow()
+    flow.serve()
+    begin(flow)
+    splitter.keptLength = 16_384
+    assert.equal(update(), readsOn ? '' : 'pause')
+    assert.equal(flow.isInputPaused, traits.includes('isInputPaused'))
+    assert.equal(flow.expectsInput, traits.includes('expectsInput'))
+    splitter.keptLength++
+    assert.equal(update(), readsOn ? 'pause' : '')
+    flow.close()
+    assert.deepEqual([flow.expectsInput, flow.isInputPaused], [false, false])
+  })
+}
+
+test('a delayed login reads on although it has waited for admission first', () => {
+  const { flow, update } = newFlow()
+  flow.serve()
+  flow.throttle()
+  assert.equal(update(), 'pause')
+  flow.unthrottle()
+  flow.park(request, 'login')
+  assert.equal(update(), 'resume')
+})
+
+test('a link is resumed after every hold, and never during one', () => {
+  const { flow, update } = newFlow()
+  flow.beginBacklog()
+  flow.hold()
+  flow.endBacklog()
+  assert.equal(update(), 'pause')
+  flow.resume()
+  assert.equal(update(), 'resume')
+  flow.hold()
+  flow.resume()
+  assert.deepEqual([update(), update()], ['resume', ''])
 })

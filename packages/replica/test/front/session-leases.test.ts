@@ -8,7 +8,7 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
   const clock = new VirtualClock()
   const sent: number[] = []
   const rounds: ((graceMs: number) => void)[] = []
-  const state = { isInTerm: true, isInputPaused: false, drainCount: 0, code: '' }
+  const state = { isInTerm: true, drainCount: 0, code: '' }
   const link = {
     remoteAddress: '',
     remotePort: 0,
@@ -18,7 +18,13 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
     close() {},
     write: (bytes: Uint8Array) => sent.push(bytes[0]) > 0,
   }
-  const connection = { link, lease: new SessionLease(), sessionTimeoutMs: 12_000, isClosed: false }
+  const connection = {
+    link,
+    lease: new SessionLease(),
+    sessionTimeoutMs: 12_000,
+    isClosed: false,
+    isInputPaused: false,
+  }
   const leases = new SessionLeases({
     clock: {
       get nowMs() {
@@ -30,7 +36,6 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
     touch: () => !isStandalone,
     isInTerm: () => state.isInTerm,
     confirmTouches: (confirmed) => rounds.push(confirmed),
-    isInputPaused: () => state.isInputPaused,
     drained: () => state.drainCount++,
     drop(_, code) {
       state.code = code
@@ -110,10 +115,10 @@ test('the next term repeats an unanswered round, and an old answer counts for no
 })
 
 test('the heartbeat of a rate-limited client waits for a confirmation too', async () => {
-  const { clock, sent, state, write, confirm } = fixture()
+  const { clock, sent, connection, write, confirm } = fixture()
   await clock.advance(4_500)
   confirm()
-  state.isInputPaused = true
+  connection.isInputPaused = true
   write(1)
   await clock.advance(0)
   assert.deepEqual(sent, [])

@@ -55,7 +55,6 @@ export class ClientOutput {
   #headerZxid: Zxid = 0
   /** The client may have watches from an earlier connection that it has not restored yet. */
   #isRestoring = false
-  #isReading = true
 
   /** @param requestFlush has all output flushed at the end of this event-loop iteration */
   constructor(session: ClientSession, requestFlush: () => void) {
@@ -68,10 +67,6 @@ export class ClientOutput {
   /** With the handshake. Unlike the statistics, it is never reset. */
   get answeredCount(): number {
     return this.#answeredCount
-  }
-
-  get isReading(): boolean {
-    return this.#isReading
   }
 
   /** The client has left more than `queuedReplyBytesMax` unread, and has not caught up since. */
@@ -203,11 +198,10 @@ export class ClientOutput {
   applyBackpressure(blockedBytes: number, heldBytes: number): void {
     const isHoldingMuch = heldBytes > this.#shared.options.queuedReplyBytesMax
     this.#session.lanes.setPaused(this.isBacklogged || isHoldingMuch)
-    const isReading = !this.isBacklogged && blockedBytes <= blockedBytesMax
-    if (isReading === this.#isReading) return
-    this.#isReading = isReading
-    if (isReading) this.#connection.link.resume()
-    else this.#connection.link.pause()
+    const { flow } = this.#connection
+    if (flow.isThrottled) flow.unthrottle()
+    if (blockedBytes > blockedBytesMax && !flow.isClosed) flow.throttle()
+    flow.updateSocket()
   }
 
   #releaseHeld(): void {

@@ -106,13 +106,8 @@ export class GatewayConnection extends FrontConnection implements LaneEvents {
   }
 
   /** A client that waits for its login does not count as silent. */
-  get isReading(): boolean {
-    return this.#output.isReading && !this.#isLoggingIn()
-  }
-
-  /** Whether the gateway leaves the client's input unread for its own reasons. */
-  get isInputPaused(): boolean {
-    return !this.#output.isReading && !this.#output.isBacklogged
+  override get isReading(): boolean {
+    return super.isReading && !this.#isLoggingIn()
   }
 
   /** Whether every request that has arrived is answered, and no event is held. */
