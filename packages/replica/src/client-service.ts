@@ -140,7 +140,7 @@ export class ClientService
     this.loginDelays = new LoginDelays(this, this.#stats.access.throttle, after)
     this.pastRules = new PastRules(tree)
     this.front = new FrontEnd(backendOf(this, options, after), options, this.#stats.front)
-    const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
+    const cold = tree.storage && new ColdRequests(this.#newColdReads()!)
     this.coldRequests = cold
     this.changes = this.#newChangeService(this.changeJournal)
     this.#changeRequests =
@@ -180,8 +180,7 @@ export class ClientService
 
   /** How often connections were paused because too many requests were in flight, and how many requests were refused as overdue. */
   get throttleCounts(): { readonly waits: number; readonly refusals: number } {
-    const waits = this.front.admission.fullCount + (this.coldRequests?.heavyWaitCount ?? 0)
-    return { waits, refusals: this.router.throttledCount }
+    return { waits: this.front.admission.fullCount, refusals: this.router.throttledCount }
   }
 
   /** Begins a term. Connections that are held stay so until `ConnectionHold.resume`. */

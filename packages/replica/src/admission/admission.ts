@@ -6,6 +6,7 @@
  * - the administrator's limits, which delay or refuse it;
  * - the memory budget, which refuses new load while it is used up;
  * - the bounds on requests in flight, the client's own and the server's;
+ * - a store that is behind, which delays the changes of heavy writers;
  * - its fair share: of one log's window for a write, and of this event-loop iteration for any other request.
  *
  * 1. Only a client's next request is ever offered, so the order of each session is unchanged.
@@ -28,11 +29,11 @@ import type { AccessGate } from '../access/access-gate.ts'
 import type { RefusalReport } from '../access/refusals.ts'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { auditRefusal } from '../audit/auditor.ts'
-import { isWrite, operationOf } from '../front/operations.ts'
+import { changesTree, isWrite, operationOf } from '../front/operations.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
 import { heavyCostMin, loginCost, readCost, replyCost, writeCost } from './costs.ts'
-import { LightClients } from './light-clients.ts'
+import { chargeStoredWrite, LightClients } from './light-clients.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
 import type { Frame } from '../front/request-view.ts'
 import { ReadSlices } from './read-slices.ts'
@@ -82,20 +83,24 @@ const sleepMsMin = 5
 const heartbeatsPerTimeout = 6
 
 export class Admission implements AdmissionView {
-  /** How often a client had to wait because the server had too many requests in flight. */
+  /** How often a client had to wait because the server had too many requests in flight, or a store was behind. */
   fullCount = 0
+  /** Whether the store of this server, of its leader or of a follower that the quorum needs is behind with its writes. */
+  isStoreBehind = false
   /** The `replyCost` of all reads so far. */
   spentCost = 0
   readonly #ports: AdmissionPorts
+  readonly #hasStore: boolean
   /** Undefined if clients are not metered. */
   readonly #meter: TrafficMeter | undefined
   readonly #limits: LimitEnforcer | undefined
   readonly #light = new LightClients()
   readonly #reads: ReadSlices
   readonly #windowsByLog = new Map<number, WriteWindow>()
-  /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate`. */
+  /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate` or the `store`. */
   readonly #crowded = new Set<AdmittedClient>()
   readonly #sleeping = new Set<AdmittedClient>()
+  readonly #heavyWriters = new Set<AdmittedClient>()
   /** Those of `#crowded` that go first, because each of the others may take all the room. */
   readonly #crowdedLight = new Set<AdmittedClient>()
   /** Clients whose wait may be over. */
@@ -106,6 +111,7 @@ export class Admission implements AdmissionView {
 
   constructor(ports: AdmissionPorts) {
     this.#ports = ports
+    this.#hasStore = ports.tree?.storage !== undefined
     this.#reads = new ReadSlices(ports, this.#light)
     this.#meter = ports.storedLimits && new TrafficMeter(ports.clock, ports.platform)
     this.#limits = this.#meter && new LimitEnforcer(ports, this.#meter)
@@ -189,6 +195,7 @@ export class Admission implements AdmissionView {
       if (!isLogged && client.peer.replyAccount.delaysRead(outstandingCount))
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
+    if (this.#hasStore && !isRefused && this.#awaitsStore(client, type, end - start)) return 'waits'
     // A read that will be deferred would show its cost too late.
     const isEstimated =
       this.#estimatesLeft > 0 ||
@@ -210,6 +217,7 @@ export class Admission implements AdmissionView {
       return 'waits'
     }
     client.reservation = undefined
+    client.isWriteCharged = false
     client.prepaidCost = (outstandingCount > 0 ? client.prepaidCost : 0) + expected
     if (!operation.isUpkeep) {
       client.hasWorked = true
@@ -292,6 +300,8 @@ export class Admission implements AdmissionView {
   turnEnded(): void {
     this.#advance()
     this.#reads.turnEnded()
+    if (this.#heavyWriters.size > 0)
+      for (const client of this.#heavyWriters) if (!this.#isTooHeavy(client)) this.#wake(client)
     this.release()
   }
 
@@ -393,6 +403,22 @@ export class Admission implements AdmissionView {
     return 'waits'
   }
 
+  /** A change waits at most once, and never because of its own size. */
+  #awaitsStore(client: AdmittedClient, type: number, lengthBytes: number): boolean {
+    if (client.isWriteCharged || !changesTree(type)) return false
+    const waits = this.#isTooHeavy(client)
+    chargeStoredWrite(client, lengthBytes, this.#ports.clock.nowMs)
+    if (!waits) return false
+    client.wait = 'store'
+    this.#heavyWriters.add(client)
+    this.fullCount++
+    return true
+  }
+
+  #isTooHeavy(client: AdmittedClient): boolean {
+    return this.isStoreBehind && client.heavyUntilMs > this.#ports.clock.nowMs
+  }
+
   /** Lets the client wait if its reservation has not begun. A long wait is divided by heartbeats. */
   #sleeps(client: AdmittedClient): boolean {
     const { reservation, peer } = client
@@ -435,6 +461,7 @@ export class Admission implements AdmissionView {
   #stopWaiting(client: AdmittedClient): void {
     if (this.#crowded.delete(client)) this.#crowdedLight.delete(client)
     this.#sleeping.delete(client)
+    this.#heavyWriters.delete(client)
     this.#due.delete(client)
   }
 }

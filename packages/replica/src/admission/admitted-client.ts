@@ -21,6 +21,8 @@ export type Wait =
   | 'limit'
   /** Until `startAtMs`, for a rate limit. */
   | 'rate'
+  /** Until the stores have caught up, or until `heavyUntilMs`. */
+  | 'store'
 
 export const noLimits: readonly EnforcedLimit[] = []
 
@@ -47,6 +49,9 @@ export class AdmittedClient {
   prepaidCost = 0
   /** The nodes that have been visited for its current reply. Its backend adds to it. */
   visitCount = 0
+  /** Until when it writes too much for a store that is behind, and whether that includes its next request. */
+  heavyUntilMs: number = -Infinity
+  isWriteCharged = false
 
   // The grants.
 

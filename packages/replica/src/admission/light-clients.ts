@@ -4,6 +4,7 @@
  *
  * Clients are hashed into a fixed table. A collision can only hide a light client, which then sees the longer queues.
  */
+import type { AdmittedClient } from './admitted-client.ts'
 
 const periodMs = 250
 /** A light client's cost in one period: about 400 small writes a second. */
@@ -11,6 +12,13 @@ const lightCostMax = 1_000
 const rememberedMs = 3_000
 /** How much longer queues may be while no light client is active. */
 const slackFactor = 8
+/** For a store that is behind, a light client writes at most this much, with a record for each change, and gets `burstMs` ahead. */
+const lightBytesPerSecond = 65_536
+const recordBytes = 256
+const burstMs = 1_000
+const waitMsMax = 2_000
+/** A client gives up after two thirds of its timeout without a reply. It may wait twice in a row, each time half a tick too long. */
+const waitsPerTimeout = 6
 
 export class LightClients {
   /** The factor by which queues may be longer now. */
@@ -50,6 +58,14 @@ export class LightClients {
     this.#lastCosts.set(this.#costs)
     this.#costs.fill(0)
   }
+}
+
+/** A leaky bucket. Its rate is absolute, because many equal writers can overload a store. */
+export function chargeStoredWrite(client: AdmittedClient, bytes: number, nowMs: number): void {
+  const costMs = ((bytes + recordBytes) * 1_000) / lightBytesPerSecond
+  const latestMs = nowMs + Math.min(waitMsMax, client.peer.sessionTimeoutMs / waitsPerTimeout)
+  client.heavyUntilMs = Math.min(Math.max(client.heavyUntilMs, nowMs - burstMs) + costMs, latestMs)
+  client.isWriteCharged = true
 }
 
 function slotOf(key: number): number {

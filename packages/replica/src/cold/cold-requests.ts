@@ -3,8 +3,7 @@
  * their order is kept. Other connections are not affected.
  *
  * A request waits while its nodes or long child lists are being read, while it may block and this event-loop iteration allows no more
- * blocking reads, or while it is a write on the leader and too many changes are unflushed. Before it comes to that, the writes of heavy
- * writers wait on every server while a store is behind.
+ * blocking reads, or while it is a write on the leader and too many changes are unflushed. Admission delays heavy writers before that.
  *
  * 1. The requests that have arrived after a delayed one are loaded with it, so a pipelining client waits once for many.
  * 2. Loaded nodes stay pinned until the writes that their connection has submitted are answered, because reads wait for those.
@@ -12,7 +11,7 @@
 import { OpCode, readInt32 } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
-import { isWrite } from '../front/operations.ts'
+import { changesTree } from '../front/operations.ts'
 import { operationIn } from '../front/request-view.ts'
 import { type ChildListScan, ChildListScans } from './child-list-scans.ts'
 import type { ColdReads, Load } from './cold-reads.ts'
@@ -24,8 +23,6 @@ const lookAheadPathsMax = 128
 interface Hold {
   /** Whether the request changes the tree, and so may have to wait for the store. */
   readonly isChange: boolean
-  /** Whether it arrived from a heavy writer while a store was behind. Its own size does not count. */
-  readonly isTooHeavy: boolean
   /** Whether the request may read the store even when its nodes are cached. */
   readonly mayBlock: boolean
   /** The load of the request's nodes. Undefined until the connection's current chunk of input has been processed. */
@@ -43,12 +40,7 @@ interface UsedLoad {
 }
 
 export class ColdRequests {
-  /** Whether the store of this server, of its leader or of a follower that the quorum needs is behind with its writes. */
-  isBacklogged = false
-  /** How many writes of heavy writers have had to wait for that reason. */
-  heavyWaitCount = 0
   readonly #cold: ColdReads
-  readonly #clock: { readonly nowMs: number }
   #preparesWrites = false
   #paths = new RequestPaths()
   readonly #scans: ChildListScans
@@ -59,8 +51,7 @@ export class ColdRequests {
   #isCold = false
   #mayBlock = false
 
-  constructor(cold: ColdReads, clock: { readonly nowMs: number }) {
-    this.#clock = clock
+  constructor(cold: ColdReads) {
     this.#cold = cold
     this.#scans = new ChildListScans(cold)
   }
@@ -83,23 +74,13 @@ export class ColdRequests {
   /** @returns whether the caller must delay the request in this frame, and stop reading its connection */
   hold(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
     const type = readInt32(bytes, start + 4)
-    const isChange = (isWrite(type) || type === OpCode.deleteSubtree) && type !== OpCode.sync
+    const isChange = changesTree(type)
     this.#isCold = this.#closesEphemerals(connection, type)
     this.#mayBlock = (isChange && this.#preparesWrites) || operationIn(bytes, start, end).scansStore
     this.#paths.visit(type, bytes, start + 8, end, this.#inspect)
     const mayBlock = this.#mayBlock
-    const isTooHeavy = isChange && this.#isTooHeavy(connection)
-    if (isTooHeavy) this.heavyWaitCount++
-    if (isChange)
-      connection.flow.writeRate.add(end - start, this.#clock.nowMs, connection.sessionTimeoutMs)
-    if (!this.#isCold && !isTooHeavy && !this.#waits(isChange, mayBlock)) return false
-    this.#holds.set(connection, {
-      isChange,
-      isTooHeavy,
-      mayBlock,
-      load: undefined,
-      scans: undefined,
-    })
+    if (!this.#isCold && !this.#waits(isChange, mayBlock)) return false
+    this.#holds.set(connection, { isChange, mayBlock, load: undefined, scans: undefined })
     return true
   }
 
@@ -137,7 +118,6 @@ export class ColdRequests {
     if (scans === undefined || scans.some(({ isComplete }) => !isComplete)) return true
     // Wait for the connection's earlier requests: a write among them could invalidate the cached child list before it is used.
     if (scans.length > 0 && connection.outstandingCount > 0) return true
-    if (hold.isTooHeavy && this.#isTooHeavy(connection)) return true
     return this.#waits(hold.isChange, hold.mayBlock)
   }
 
@@ -188,10 +168,6 @@ export class ColdRequests {
       this.#mayBlock ||= !storage.childrenAreCached(node)
       this.#isCold ||= this.#scans.isNeeded(node)
     }
-  }
-
-  #isTooHeavy({ flow }: ClientConnection): boolean {
-    return this.isBacklogged && flow.writeRate.isHeavy(this.#clock.nowMs)
   }
 
   #waits(isChange: boolean, mayBlock: boolean): boolean {

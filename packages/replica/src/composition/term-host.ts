@@ -243,13 +243,13 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
    * @param hasTimePassed whether a heavy writer may have waited long enough
    */
   shareBacklog(hasTimePassed: boolean): void {
-    const requests = this.#service?.coldRequests
-    if (requests === undefined) return
+    if (this.#service?.coldRequests === undefined) return
+    const { admission } = this.#service.front
     const isBehind = this.#term !== undefined && this.tree.storage!.isFlushDue
     const isBacklogged = this.#term?.shareBacklog?.(isBehind) === true || isBehind
-    const hasChanged = isBehind !== this.#isBehind || isBacklogged !== requests.isBacklogged
+    const hasChanged = isBehind !== this.#isBehind || isBacklogged !== admission.isStoreBehind
     this.#isBehind = isBehind
-    requests.isBacklogged = isBacklogged
+    admission.isStoreBehind = isBacklogged
     if (hasChanged || (isBacklogged && hasTimePassed)) this.requestTurnEnd()
   }
 

@@ -13,7 +13,6 @@
  * 4. A paused socket does not report a disconnect. So a handshake, a hold, a rate limit and a delayed login read on, up to `earlyBytesMax`.
  */
 import { assertInvariant } from '@quorate/protocol'
-import { WriteRate } from '../cold/write-rate.ts'
 import type { ClientLink } from '../driver-port.ts'
 
 export type InputPhase =
@@ -44,8 +43,6 @@ const earlyBytesMax = 16_384
 
 export class FlowControl {
   readonly #input: Input
-  /** Measured only with a stored tree. */
-  readonly writeRate: WriteRate = new WriteRate()
   #phase: InputPhase = 'new'
   #parkedRequest: Uint8Array | undefined
   #parkReason: ParkReason = 'replies'

@@ -160,6 +160,10 @@ export function isWrite(type: number): boolean {
   return operationOf(type).isWrite
 }
 
+export function changesTree(type: number): boolean {
+  return isWrite(type) ? type !== OpCode.sync : type === OpCode.deleteSubtree
+}
+
 /** Whether the write has its own handler on the server that orders writes, instead of being prepared directly from its record. */
 export function isServerWrite(type: number): boolean {
   return isWrite(type) && operationOf(type).use === undefined

@@ -52,7 +52,7 @@ function fixture({ isCommitted = true, isStandalone = false } = {}) {
   const confirm = () => {
     for (const confirmed of rounds.splice(0)) confirmed(500)
   }
-  return { clock, sent, rounds, state, leases, write, ping, confirm }
+  return { clock, connection, sent, rounds, state, leases, write, ping, confirm }
 }
 
 test('a ping that is slightly late is answered at once, and costs one round', async () => {
