@@ -9,6 +9,10 @@ function figuresOf(medians: Medians, name: string, server: string): Figures {
   )
 }
 
+function rankOf(name: string): number {
+  return Object.keys(scenarios).indexOf(name.split(':')[0]!)
+}
+
 /** One row for each load and system. */
 export function renderLoads(medians: Medians): string {
   const columns = {
@@ -20,7 +24,8 @@ export function renderLoads(medians: Medians): string {
   const phaseTitles: Readonly<Record<string, string>> = {
     'watches: close one': 'A connection with 500,000 watches closes',
   }
-  const rows = medians.cases.flatMap((name) =>
+  const cases = medians.cases.toSorted((a, b) => rankOf(a) - rankOf(b))
+  const rows = cases.flatMap((name) =>
     medians.servers.flatMap((server) => {
       const { outcome, detail, scale = 1 } = figuresOf(medians, name, server)
       const title = scenarios[name]?.title ?? phaseTitles[name]
@@ -34,5 +39,7 @@ export function renderLoads(medians: Medians): string {
     }),
   )
   const grouped = rows.map((row, i) => (row[0] === rows[i - 1]?.[0] ? row.with(0, '') : row))
-  return `${medians.conditions}\n\n${table([['Load', 'System', 'Outcome', ...Object.values(columns)], ...grouped])}`
+  const dates = new Set(medians.measurements.flatMap(({ figures }) => figures['measuredOn'] ?? []))
+  const kept = dates.size === 0 ? '' : ` Some rows are from ${[...dates].join(' and ')}.`
+  return `${medians.conditions}${kept}\n\n${table([['Load', 'System', 'Outcome', ...Object.values(columns)], ...grouped])}`
 }

@@ -49,9 +49,13 @@ export class LightClient {
   #missingBytes = 0
 
   /** Tries the ports in turn. Calls wait for the connection. */
-  constructor(ports: readonly number[], timeoutMs: number = sessionTimeoutMs) {
+  constructor(
+    ports: readonly number[],
+    timeoutMs: number = sessionTimeoutMs,
+    extensions: Pick<wire.ConnectRequest, 'capabilities'> = {},
+  ) {
     this.#ports = ports
-    this.#session = newSession(timeoutMs)
+    this.#session = { ...newSession(timeoutMs), ...extensions }
     clients.add(this)
     this.#dial()
   }

@@ -1,7 +1,9 @@
 /** The loads of large installations, on Quorate and Apache ZooKeeper. */
 import { resolve } from 'node:path'
+import { Medians } from '../runner/medians.ts'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
-import { record, type Report } from '../runner/record.ts'
+import { record, type Report, type Reporter } from '../runner/record.ts'
+import { newestResults } from '../runner/results.ts'
 import { warmOptions } from '../runner/warm-comparison.ts'
 import { withCluster } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
@@ -19,6 +21,7 @@ const options = parseOptions({
     names.filter((name) => name !== 'soak'),
   ),
   systems: someOf(['Quorate', 'ZooKeeper', 'Other'], ['Quorate', 'ZooKeeper']),
+  keepOthers: false,
   other: '',
   settings: '',
   warmUp: warmOptions.warmUp,
@@ -46,9 +49,20 @@ function runScenario(name: string, systemName: string, report: Report): Promise<
   })
 }
 
+/** Copies the newest results of the loads and systems that this run leaves out, with the date on which they were measured. */
+function keepOthers(reporter: Reporter): void {
+  const { environment, measurements } = new Medians(newestResults(resolve(plan.results, 'large')))
+  const measuredOn = environment!.startedAt.slice(0, 10)
+  for (const { server, case: name, figures } of measurements)
+    if (!plan.only.includes(name.split(':')[0]!) || !plan.systems.some((it) => it === server))
+      reporter(server)(name, { measuredOn, ...figures })
+}
+
 await record(options, { folder: 'large', render: renderLoads }, async (reporter) => {
+  if (plan.keepOthers) keepOthers(reporter)
   for (const name of plan.only)
     for (const system of plan.systems) {
+      if (system === 'ZooKeeper' && scenarios[name]?.needsQuorate) continue
       const report = reporter(system)
       try {
         if (name in scenarios) await runScenario(name, system, report)

@@ -30,6 +30,9 @@ export const watchData = (path: string): Buffer =>
 export const watchChildren = (path: string): Buffer =>
   request(OpCode.getChildren2, wire.pathWatchRequest, { path, watch: true })
 
+export const childrenPage = (path: string, after: string): Buffer =>
+  request(OpCode.getChildrenPage, wire.childrenPageRequest, { path, after, limit: 1_000 })
+
 export const watchSubtree = (path: string): Buffer =>
   request(OpCode.addWatch, wire.addWatchRequest, { path, mode: 1 })
 

@@ -1,11 +1,12 @@
 /** The loads. Each is a generator that runs in a load process, starts in the phase "setup", and yields to begin the next phase. */
-import { randomBytes } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { CreateMode, openAcl } from '@quorate/protocol'
+import { Capability, CreateMode, openAcl } from '@quorate/protocol'
 import { logInAndRevoke } from '../access/access-load.ts'
 import { type Crowd, inBatches, inFlight, times } from './crowd.ts'
-import { type LightClient, sessionTimeoutMs } from './light-client.ts'
+import { LightClient, sessionTimeoutMs } from './light-client.ts'
 import {
+  childrenPage,
   closeSession,
   create,
   exists,
@@ -27,6 +28,8 @@ export interface Phase {
 
 export interface Scenario {
   readonly title: string
+  /** Whether the load needs an extension that ZooKeeper lacks. */
+  readonly needsQuorate?: boolean
   readonly serverCount?: number
   readonly processCount?: number
   /** Multiplies the time limit. */
@@ -43,6 +46,7 @@ export interface Scenario {
 export const root = '/large'
 const ephemeral = { flags: CreateMode.ephemeral }
 const numbered = (index: number, length: number) => `${root}/${String(index).padStart(length, '0')}`
+const randomChild = () => create(`${root}/${randomUUID()}`)
 const part = (index: number) => `${numbered(index % 1_000, 9)}/part_${index}_${index}_0`
 const segment = (table: number, index: number) =>
   `/analytics/metadata/segments/page_views_${table}/page_views__${index}__20260101T0000Z`
@@ -91,6 +95,22 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       const clients = await crowd.open(900, { isOnLeader: true })
       yield { name: 'list' }
       await Promise.all(clients.map((client) => client.call(watchChildren(root))))
+    },
+  },
+  pages: {
+    title: 'The first pages of 1 million children are read',
+    needsQuorate: true,
+    timeFactor: 2,
+    async *load(crowd) {
+      await crowd.write(crowd.scaled(1_000_000), randomChild)
+      yield { name: 'page' }
+      for (const port of crowd.plan.ports) {
+        const client = new LightClient([port], sessionTimeoutMs, {
+          capabilities: Capability.childPages,
+        })
+        const pages = ['', '4', '8', 'c'].map((after) => client.call(childrenPage(root, after)))
+        await Promise.all([...pages, crowd.write(crowd.scaled(2_000), randomChild)])
+      }
     },
   },
   ephemerals: {

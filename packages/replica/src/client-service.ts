@@ -34,6 +34,7 @@ import { type UnansweredRequest, UnansweredRequests } from './hold/unanswered-re
 import type { ChangeJournal } from './change-journal/change-journal.ts'
 import type { ClientLink, ReplicaReport } from './driver-port.ts'
 import type { ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
+import { ChildIndexer } from './requests/child-indexer.ts'
 import { OutcomeHandler } from './requests/outcome-handler.ts'
 import { ReadHandler } from './requests/read-handler.ts'
 import type { ReplicaOptions } from './replica-options.ts'
@@ -112,6 +113,7 @@ export class ClientService
   readonly #connectionsBySession = new SessionConnections()
   readonly #unanswered: UnansweredRequests | undefined
   #takeoverCount: number
+  readonly childIndexer: ChildIndexer = new ChildIndexer(this)
   /** Rises when a term ends, which cancels the timers of its authority. */
   #endedTermCount = 0
   #releasedCountByReason: Partial<Record<ReleaseReason, number>> | undefined
@@ -291,6 +293,7 @@ export class ClientService
 
   turnEnded(): void {
     this.logins.turnEnded()
+    this.childIndexer.turnEnded()
     this.input.turnEnded()
     this.front.turnEnded()
     this.deliveriesEnded()

@@ -27,8 +27,8 @@ export type InputPhase =
   /** Authentication failed. Later requests are discarded, and the connection is closed after the reply. */
   | 'refused'
 
-/** What a parked request waits for: earlier `replies`, an `idle` connection, the `store`, a page of `history`, or its turn to `login`. */
-export type ParkReason = 'replies' | 'idle' | 'store' | 'history' | 'login'
+/** What a parked request waits for: earlier `replies`, an `idle` connection, the `store`, `history`, an `index` of children, or a `login`. */
+export type ParkReason = 'replies' | 'idle' | 'store' | 'history' | 'index' | 'login'
 
 /** An administrator's `rate` limit, or the server's `load`. */
 export type ThrottleReason = 'rate' | 'load'

@@ -11,6 +11,8 @@ import type { Tree } from '@quorate/tree'
 
 /** A page ends with the name that takes it past this size. */
 export const childrenPageBytesMax: number = 512 * 1024
+/** A name in a page is sorted and copied, which costs as much as visiting this many nodes. */
+export const visitsPerName = 16
 /** Names are fetched in groups, so that long ones are not copied far beyond the end of the page. */
 const groupNames = 1024
 
@@ -23,6 +25,7 @@ export function writeChildrenPage(
   node: number,
   reader: JuteReader,
   out: JuteWriter,
+  client: { visitCount: number },
 ): number {
   let after = reader.readBuffer() ?? undefined
   const limit = Math.min(reader.readInt(), childrenPageNamesMax)
@@ -42,6 +45,7 @@ export function writeChildrenPage(
     }
     after = names[wanted - 1]
   } while (!hasMore && after !== undefined)
+  client.visitCount += count * visitsPerName
   writeInt32(out.bytes, start, count)
   out.writeBoolean(hasMore)
   const statAt = out.reserve(statLength)

@@ -1,9 +1,9 @@
 /** Estimates the reply and the work of a read from the current tree, up to its first malformed field. */
-import { type JuteReader, OpCode } from '@quorate/protocol'
+import { childrenPageNamesMax, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { replyCost } from '../admission/costs.ts'
 import { RequestView } from '../front/request-view.ts'
-import { childrenPageBytesMax } from './children-page-reply.ts'
+import { childrenPageBytesMax, visitsPerName } from './children-page-reply.ts'
 
 /** The smallest estimate for a name in a list of children. */
 const childBytes = 32
@@ -51,7 +51,7 @@ export class ReadEstimates {
       }
       const count =
         type === OpCode.listRecursive ? znodes.descendantCount(node) : znodes.childCount(node)
-      if (type !== OpCode.getChildrenPage) this.#visitCount += count
+      this.#visitCount += type === OpCode.getChildrenPage ? pageVisits(view, count) : count
       if (use === 'scan')
         this.#bytes +=
           count * scannedNodeBytes + (view.read!.withData ? znodes.subtreeBytes(node) : 0)
@@ -59,4 +59,10 @@ export class ReadEstimates {
       if (type === OpCode.getChildrenPage) this.#bytes = Math.min(this.#bytes, childrenPageBytesMax)
     }
   }
+}
+
+/** The limit follows the path and the cursor. A malformed request gets an arbitrary estimate within the same bounds. */
+function pageVisits({ bytes, end }: RequestView, childCount: number): number {
+  const limit = readInt32(bytes, end + 4 + Math.max(0, readInt32(bytes, end)))
+  return visitsPerName * Math.max(0, Math.min(limit, childCount, childrenPageNamesMax))
 }

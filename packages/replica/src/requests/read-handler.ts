@@ -261,7 +261,9 @@ export class ReadHandler {
     const start = requiredPath(reader)
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read)
-    return err === ErrorCode.Ok ? writeChildrenPage(this.#tree, node, reader, out) : err
+    return err === ErrorCode.Ok
+      ? writeChildrenPage(this.#tree, node, reader, out, connection.admitted)
+      : err
   }
 
   #getAcl(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {

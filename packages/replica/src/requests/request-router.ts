@@ -14,6 +14,7 @@ import type { DeferredRequest } from '../connection/outstanding-requests.ts'
 import { operationIn } from '../front/request-view.ts'
 import type { UnansweredRequest, UnansweredRequests } from '../hold/unanswered-requests.ts'
 import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
+import type { ChildIndexer } from './child-indexer.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
 import type { ReadHandler } from './read-handler.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -26,6 +27,7 @@ import type { OrderedRequest } from './write.ts'
 /** The replica, as the router sees it. */
 export interface RouterHost extends AuthReplyHost {
   readonly authority: Authority
+  readonly childIndexer: ChildIndexer
   readonly logins: Logins
   readonly loginDelays: LoginDelays
   readonly nowMs: number
@@ -114,6 +116,8 @@ export class RequestRouter {
       else this.#write(connection, type, bytes, start, end)
     } else if (type === OpCode.sasl) {
       this.#evaluateSasl(connection, bytes, start, end)
+    } else if (this.#host.childIndexer.delays(connection, bytes, start, end)) {
+      connection.flow.park(bytes.slice(start, end), 'index')
     } else if (isExtension(type) && connection.replyAccount.delaysWrite(this.#options)) {
       connection.flow.park(bytes.slice(start, end), 'replies')
     } else if (type === OpCode.linearizableRead && isAnnounced(connection, type)) {
@@ -149,6 +153,7 @@ export class RequestRouter {
     if (reason === 'history') return !this.#changes!.isPreparing(connection)
     if (reason === 'idle') return this.#cold?.isHeld(connection) !== true && requests.count === 0
     if (reason === 'store' && this.#cold!.isHeld(connection)) return false
+    if (reason === 'index' && this.#host.childIndexer.isWaiting(connection)) return false
     if (reason === 'login' && this.#host.loginDelays.isWaiting(connection)) return false
     if (this.#reads.keeper.isRemoving(connection)) return false
     return requests.barrierCount === 0 && requests.answerBytes === 0

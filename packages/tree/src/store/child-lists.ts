@@ -2,6 +2,11 @@
 import type { JuteWriter } from '@quorate/protocol'
 import { absent, IntField, type NodeStore } from './node-store.ts'
 
+/** How many more names may be indexed. A name counts once more for each 32 bytes. */
+export interface IndexBudget {
+  names: number
+}
+
 export interface ChildLists {
   /** Appends the names as a vector of strings, in no particular order. */
   write(node: number, writer: JuteWriter): void
@@ -11,6 +16,8 @@ export interface ChildLists {
   nameBytes(node: number): number
   /** Copies of the first `limit` names that sort after `after`, in ascending order. */
   names(node: number, after: Uint8Array | undefined, limit: number): Uint8Array[]
+  /** Continues to build the index that {@link names} needs, and returns whether it is complete. */
+  index?(node: number, budget: IndexBudget): boolean
   /** The children, in no particular order. The tree may not change meanwhile. */
   children(node: number): Iterable<number>
 }

@@ -1,123 +1,152 @@
 /**
- * The children of one node in name order, sorted only as far as pages have needed. The names are divided into ranges. A page splits the
- * ranges that it reads until they are short, and sorts those. The first page therefore costs a few passes over the children instead of a
- * complete sort, and later pages cost time in proportion to their size, amortised.
+ * An index of one node's children by name. The names are divided into short ranges, and a range is sorted only when a page reads it. The
+ * index is built in slices, between which children may come and go. A page then costs time in proportion to its size.
  *
  * 1. The ranges are in ascending order, and the first starts at the empty name.
- * 2. Every child has an entry in the range of its name.
- * 3. A deleted child's entry stays until its range is read. Its node number may have been reused, so an entry counts only if the node is
- *    a child with a name in that range, and only once.
+ * 2. Each child before `#unindexed` in the order of siblings has one entry, in the range of its name. There are no other entries.
+ * 3. Two neighbouring ranges together fill more than half of one, which bounds the memory per child.
  */
-import { compareBytes, nameOffset } from './child-lists.ts'
-import { IntField, type NodeStore, noBytes } from './node-store.ts'
+import { assertInvariant } from '@quorate/protocol'
+import { type IndexBudget, nameOffset } from './child-lists.ts'
+import { absent, IntField, type NodeStore, noBytes } from './node-store.ts'
 
-/** A longer range is split before it is sorted. */
-export const sortedEntriesMax = 512
-const partEntries = 128
-const partsMax = 32
+export const rangeEntriesMax = 512
+/** A full range is split at the median of this many names. */
+const sampleCount = 16
 
 interface NameRange {
   /** The range ends where the next one starts. */
   readonly start: Uint8Array
-  entries: number[]
+  /** The first `count` are node numbers. */
+  readonly entries: Int32Array
+  count: number
+  isSorted: boolean
 }
 
 export class ChildOrder {
-  /** Includes the entries of deleted children. */
-  entryCount: number
   readonly #nodes: NodeStore
-  readonly #parent: number
   readonly #nameAt: number
-  readonly #ranges: NameRange[]
+  readonly #ranges: NameRange[] = [emptyRange(noBytes)]
+  /** The next child to index, or absent once the index is complete. */
+  #unindexed: number
 
-  constructor(nodes: NodeStore, parent: number, children: number[]) {
+  constructor(nodes: NodeStore, parent: number) {
     this.#nodes = nodes
-    this.#parent = parent
     this.#nameAt = nameOffset(nodes.int(parent, IntField.pathLength))
-    this.#ranges = [{ start: noBytes, entries: children }]
-    this.entryCount = children.length
+    this.#unindexed = nodes.int(parent, IntField.firstChild)
   }
 
+  /** @returns whether the index is complete */
+  build(budget: IndexBudget): boolean {
+    const nodes = this.#nodes
+    while (this.#unindexed !== absent && budget.names > 0) {
+      const child = this.#unindexed
+      this.#insert(child)
+      this.#unindexed = nodes.int(child, IntField.nextSibling)
+      budget.names -= 1 + ((nodes.int(child, IntField.pathLength) - this.#nameAt) >>> 5)
+      nodes.progressed()
+    }
+    return this.#unindexed === absent
+  }
+
+  /** A new child is the last sibling, so an incomplete build will reach it. */
   add(child: number): void {
-    this.#rangeOf(this.#ranges, child).entries.push(child)
-    this.entryCount++
+    if (this.#unindexed === absent) this.#insert(child)
   }
 
-  /** Copies of the first `limit` names that sort after `after`. */
+  /** The child must still be linked. */
+  remove(child: number): void {
+    const index = this.#rangeOf(child)
+    const range = this.#ranges[index]!
+    const at = this.#positionIn(range, child)
+    if (child === this.#unindexed) this.#unindexed = this.#nodes.int(child, IntField.nextSibling)
+    if (at === -1) return
+    range.entries.copyWithin(at, at + 1, range.count--)
+    this.#mergeIfSparse(index)
+    if (index > 0) this.#mergeIfSparse(index - 1)
+  }
+
+  renumbered(from: number, to: number): void {
+    const range = this.#ranges[this.#rangeOf(to)]!
+    const at = this.#positionIn(range, from)
+    if (at !== -1) range.entries[at] = to
+    if (from === this.#unindexed) this.#unindexed = to
+  }
+
+  /** Copies of the first `limit` names that sort after `after`. It completes the index first, however long that takes. */
   names(after: Uint8Array, limit: number): Uint8Array[] {
+    this.build({ names: Infinity })
     const ranges = this.#ranges
     const names: Uint8Array[] = []
-    let index = this.#indexOf(after)
+    let index = lastStartingBy(ranges, after, 0, after.length)
     while (index < ranges.length && names.length < limit) {
-      const range = ranges[index]!
-      this.#setEntries(range, this.#liveEntries(index))
-      if (range.entries.length > sortedEntriesMax) {
-        this.#split(index)
-        index = Math.max(index, this.#indexOf(after))
-      } else if (range.entries.length === 0 && index > 0) ranges.splice(index, 1)
-      else {
-        this.#sort(range)
-        for (const child of range.entries)
-          if (names.length < limit && this.#compareName(child, after) > 0)
-            names.push(this.#name(child))
-        index++
-      }
+      const range = ranges[index++]!
+      const children = range.entries.subarray(0, range.count)
+      // Unlike a typed array, an array sorts in linear time if little has changed.
+      if (!range.isSorted) children.set(this.#sorted([...children]))
+      range.isSorted = true
+      for (const child of children)
+        if (names.length < limit && this.#compareName(child, after) > 0)
+          names.push(this.#name(child))
     }
     return names
   }
 
-  #liveEntries(index: number): number[] {
-    const { start, entries } = this.#ranges[index]!
-    const end = this.#ranges[index + 1]?.start
-    return entries.filter(
-      (child) =>
-        this.#nodes.has(child) &&
-        this.#nodes.int(child, IntField.parent) === this.#parent &&
-        this.#compareName(child, start) >= 0 &&
-        (end === undefined || this.#compareName(child, end) < 0),
-    )
-  }
-
-  /** Divides a range at sampled names. Repeated entries or unlucky samples leave one part long; the range is then sorted instead. */
-  #split(index: number): void {
+  #insert(child: number): void {
+    const index = this.#rangeOf(child)
     const range = this.#ranges[index]!
-    const { entries } = range
-    const count = Math.min(partsMax, Math.ceil(entries.length / partEntries))
-    const starts = Array.from({ length: count - 1 }, (_, i) =>
-      this.#name(entries[Math.floor(((i + 1) * entries.length) / count)]!),
-    )
-    const parts = [range.start, ...starts.toSorted(compareBytes)].map((start): NameRange => ({
-      start,
-      entries: [],
-    }))
-    for (const child of entries) this.#rangeOf(parts, child).entries.push(child)
-    if (parts.some((part) => part.entries.length > 0.9 * entries.length)) this.#sort(range)
-    else this.#ranges.splice(index, 1, ...parts)
+    range.entries[range.count++] = child
+    range.isSorted = false
+    if (range.count === rangeEntriesMax) this.#split(index)
   }
 
-  /** Also removes repeated entries. */
-  #sort(range: NameRange): void {
-    const sorted = range.entries.toSorted((a, b) => this.#compareChildren(a, b))
-    this.#setEntries(
-      range,
-      sorted.filter((child, i) => i === 0 || child !== sorted[i - 1]),
-    )
+  #split(index: number): void {
+    const lower = this.#ranges[index]!
+    const { entries } = lower
+    const step = rangeEntriesMax / sampleCount
+    const samples = Array.from({ length: sampleCount }, (_, i) => entries[i * step]!)
+    const upper = emptyRange(this.#name(this.#sorted(samples)[sampleCount / 2]!))
+    lower.count = 0
+    for (const child of entries) {
+      const part = this.#compareName(child, upper.start) < 0 ? lower : upper
+      part.entries[part.count++] = child
+    }
+    this.#ranges.splice(index + 1, 0, upper)
+    this.#mergeIfSparse(index + 1)
+    if (index > 0) this.#mergeIfSparse(index - 1)
   }
 
-  #setEntries(range: NameRange, entries: number[]): void {
-    this.entryCount += entries.length - range.entries.length
-    range.entries = entries
+  /** Merges a range with the next. */
+  #mergeIfSparse(index: number): void {
+    const lower = this.#ranges[index]!
+    const upper = this.#ranges[index + 1]
+    if (upper === undefined || lower.count + upper.count > rangeEntriesMax / 2) return
+    lower.entries.set(upper.entries.subarray(0, upper.count), lower.count)
+    lower.count += upper.count
+    lower.isSorted &&= upper.isSorted
+    this.#ranges.splice(index + 1, 1)
   }
 
-  #indexOf(name: Uint8Array): number {
-    return lastStartingBy(this.#ranges, name, 0, name.length)
+  /** −1 if the build has not reached the child. */
+  #positionIn({ entries, count }: NameRange, child: number): number {
+    const at = entries.indexOf(child)
+    if (at !== -1 && at < count) return at
+    assertInvariant(this.#unindexed !== absent, 'a complete index has every child', child)
+    return -1
   }
 
-  #rangeOf(ranges: readonly NameRange[], child: number): NameRange {
+  #sorted(children: readonly number[]): number[] {
+    return children.toSorted((a, b) => this.#compareChildren(a, b))
+  }
+
+  #rangeOf(child: number): number {
     const nodes = this.#nodes
+    const last = this.#ranges.length - 1
+    // Sequential names need no search.
+    if (this.#compareName(child, this.#ranges[last]!.start) >= 0) return last
     const at = nodes.pathOffset(child)
     const end = at + nodes.int(child, IntField.pathLength)
-    return ranges[lastStartingBy(ranges, nodes.pathChunk(child), at + this.#nameAt, end)]!
+    return lastStartingBy(this.#ranges, nodes.pathChunk(child), at + this.#nameAt, end)
   }
 
   #name(child: number): Uint8Array {
@@ -150,6 +179,10 @@ export class ChildOrder {
   }
 }
 
+function emptyRange(start: Uint8Array): NameRange {
+  return { start, entries: new Int32Array(rangeEntriesMax), count: 0, isSorted: false }
+}
+
 /** The index of the last range that starts at or before the name `bytes[start, end)`. */
 function lastStartingBy(
   ranges: readonly NameRange[],
@@ -159,11 +192,22 @@ function lastStartingBy(
 ): number {
   let low = 0
   let high = ranges.length - 1
+  // What the name shares with both bounds, it shares with all starts between them.
+  let lowShared = 0
+  let highShared = 0
   while (low < high) {
     const middle = (low + high + 1) >>> 1
     const first = ranges[middle]!.start
-    if (compareSpans(bytes, start, end, first, 0, first.length) >= 0) low = middle
-    else high = middle - 1
+    const common = Math.min(end - start, first.length)
+    let i = Math.min(lowShared, highShared)
+    while (i < common && bytes[start + i] === first[i]) i++
+    if (i < common ? bytes[start + i]! > first[i]! : i === first.length) {
+      low = middle
+      lowShared = i
+    } else {
+      high = middle - 1
+      highShared = i
+    }
   }
   return low
 }

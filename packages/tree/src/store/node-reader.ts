@@ -157,6 +157,15 @@ export class NodeReader {
     return this.#lists.names(node, after, limit)
   }
 
+  /**
+   * Builds a slice of the index that {@link childNames} would otherwise build at once. The tree may change between two slices.
+   * @param budget reduced by the number of names that are indexed, of which long ones count several times
+   * @returns whether the index is complete or unnecessary
+   */
+  indexChildren(node: number, budget: { names: number }): boolean {
+    return this.#lists.index?.(node, budget) ?? true
+  }
+
   /** The children, in no particular order. A stored tree keeps them all in memory until the event-loop iteration ends. */
   children(node: number): Iterable<number> {
     return this.#lists.children(node)

@@ -1,9 +1,9 @@
 /**
  * Pages of children for a tree in memory. A node with many children gets a {@link ChildOrder} when it is first paged, so a tree that
- * nobody pages pays nothing. The order is dropped once most of its entries are those of deleted children.
+ * nobody pages pays nothing. The order is dropped once few children are left.
  */
-import { LinkedChildLists } from './child-lists.ts'
-import { ChildOrder, sortedEntriesMax } from './child-order.ts'
+import { type IndexBudget, LinkedChildLists } from './child-lists.ts'
+import { ChildOrder, rangeEntriesMax } from './child-order.ts'
 import { IntField, NodeStore, noBytes } from './node-store.ts'
 
 export class OrderedNodeStore extends NodeStore {
@@ -16,22 +16,24 @@ export class OrderedNodeStore extends NodeStore {
   }
 
   override remove(node: number): void {
-    if (this.ordersByParent.size > 0) this.#childLeaves(this.int(node, IntField.parent))
+    if (this.ordersByParent.size > 0) this.#childLeaves(node)
     super.remove(node)
   }
 
   override renumber(from: number): number {
     const to = super.renumber(from)
-    this.ordersByParent.delete(from)
-    this.ordersByParent.get(this.int(to, IntField.parent))?.add(to)
+    const order = this.ordersByParent.get(from)
+    if (order !== undefined) this.ordersByParent.set(to, order).delete(from)
+    this.ordersByParent.get(this.int(to, IntField.parent))?.renumbered(from, to)
     return to
   }
 
-  /** Drops the parent's sorted index once it is mostly stale. That includes losing the last child, so no index outlives its parent. */
-  #childLeaves(parent: number): void {
-    const entryCount = this.ordersByParent.get(parent)?.entryCount ?? 0
-    if (entryCount > 3 * (this.int(parent, IntField.childCount) - 1))
-      this.ordersByParent.delete(parent)
+  /** No index outlives its parent, which loses its children first. */
+  #childLeaves(child: number): void {
+    const parent = this.int(child, IntField.parent)
+    if (this.int(parent, IntField.childCount) > rangeEntriesMax * 0.75)
+      this.ordersByParent.get(parent)?.remove(child)
+    else this.ordersByParent.delete(parent)
   }
 }
 
@@ -44,14 +46,17 @@ export class OrderedChildLists extends LinkedChildLists {
   }
 
   override names(node: number, after: Uint8Array | undefined, limit: number): Uint8Array[] {
+    return this.#orderOf(node)?.names(after ?? noBytes, limit) ?? super.names(node, after, limit)
+  }
+
+  index(node: number, budget: IndexBudget): boolean {
+    return this.#orderOf(node)?.build(budget) ?? true
+  }
+
+  #orderOf(node: number): ChildOrder | undefined {
     const nodes = this.#nodes
-    if (nodes.int(node, IntField.childCount) <= sortedEntriesMax)
-      return super.names(node, after, limit)
-    let order = nodes.ordersByParent.get(node)
-    if (order === undefined) {
-      order = new ChildOrder(nodes, node, Array.from(this.children(node)))
-      nodes.ordersByParent.set(node, order)
-    }
-    return order.names(after ?? noBytes, limit)
+    if (nodes.int(node, IntField.childCount) <= rangeEntriesMax) return undefined
+    if (!nodes.ordersByParent.has(node)) nodes.ordersByParent.set(node, new ChildOrder(nodes, node))
+    return nodes.ordersByParent.get(node)
   }
 }

@@ -12,6 +12,7 @@ import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
+import { sliceNames } from '../../requests/child-indexer.ts'
 import {
   blockingReadsOf,
   blockingReadsPerPageMax,
@@ -31,6 +32,7 @@ export interface PageQuery extends StreamScope {
 
 /** Listing a node takes about as long as reading this much of the journal. */
 const listedNodeCostBytes = 1_024
+const indexedNameCostBytes = 512
 
 export class PageBuilder implements JournalPosition {
   zxid: Zxid
@@ -47,6 +49,9 @@ export class PageBuilder implements JournalPosition {
   readonly #access: ReaderAccess
   readonly #out: PageWriter
   readonly #readsMax: number
+  readonly #indexBudget = { names: sliceNames }
+  /** Whether the listing has reached children that are still being indexed. The next page continues with them. */
+  #awaitsIndex = false
   #index: number
   #listing: Listing | undefined
 
@@ -93,6 +98,7 @@ export class PageBuilder implements JournalPosition {
       this.flags = ChangePageFlag.caughtUp | ChangePageFlag.endsListing
       this.#listing = this.hiddenUntil = undefined
     }
+    this.costBytes += (sliceNames - this.#indexBudget.names) * indexedNameCostBytes
     return undefined
   }
 
@@ -162,7 +168,7 @@ export class PageBuilder implements JournalPosition {
     const after = comesAfter(passed, top, 0, top.length) ? undefined : passed
     let count = 0
     for (const node of tree.znodes.nodesAfter(top, after, this.#descends)) {
-      if (count === limits.listedNodes || this.#isFull()) return false
+      if (this.#awaitsIndex || count === limits.listedNodes || this.#isFull()) return false
       if (count++ > 0 && this.#hasBlockedEnough()) return false
       this.costBytes += listedNodeCostBytes
       const path = tree.znodes.pathCopy(node)
@@ -174,7 +180,7 @@ export class PageBuilder implements JournalPosition {
       this.#out.addExisting(tree, path, this.#access.mayRead(node) ? node : undefined, this.zxid)
       this.#out.addCursor(this, 0, this.#listing)
     }
-    return true
+    return !this.#awaitsIndex
   }
 
   readonly #descends = (path: Uint8Array): boolean => {
@@ -182,8 +188,11 @@ export class PageBuilder implements JournalPosition {
     if (scope === ChangeScope.node) return false
     if (scope === ChangeScope.children && path.length > top.length) return false
     if (view?.lists?.(path) === 'skip') return false
-    const node = this.#source.tree.znodes.find(path, 0, path.length)
-    return node !== absent && this.#access.mayRead(node)
+    const { znodes } = this.#source.tree
+    const node = znodes.find(path, 0, path.length)
+    if (node === absent || !this.#access.mayRead(node)) return false
+    this.#awaitsIndex ||= !znodes.indexChildren(node, this.#indexBudget)
+    return !this.#awaitsIndex
   }
 
   #moveTo({ zxid, digestHigh, digestLow }: JournalPosition): void {

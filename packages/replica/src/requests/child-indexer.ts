@@ -1,0 +1,70 @@
+/**
+ * Delays a getChildrenPage until the children are indexed, which takes one slice in each event-loop iteration. The connection's later
+ * requests wait too, and the page is read from the tree as it is afterwards.
+ *
+ * 1. Only a client that may list a node causes its index to be built.
+ * 2. Arriving requests have their own slice, so a small index does not wait for a large one.
+ */
+import { OpCode, readInt32 } from '@quorate/protocol'
+import { absent, type Identity, type Tree } from '@quorate/tree'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { RequestView } from '../front/request-view.ts'
+
+/** Indexing this many names takes about 10 ms. */
+export const sliceNames = 8_192
+
+export interface IndexerHost {
+  readonly tree: Tree
+  readonly input: { considerParked(connection: ClientConnection): void }
+  mayRead(aclId: number, identities: readonly Identity[]): boolean
+  requestTurnEnd(): void
+}
+
+export class ChildIndexer {
+  readonly #host: IndexerHost
+  readonly #view = new RequestView()
+  readonly #budget = { names: sliceNames }
+  /** Oldest first. */
+  readonly #waiting = new Set<ClientConnection>()
+
+  constructor(host: IndexerHost) {
+    this.#host = host
+  }
+
+  /** @returns whether the caller must park the request in this frame */
+  delays(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
+    const type = readInt32(bytes, start + 4)
+    if (type !== OpCode.getChildrenPage && type !== OpCode.linearizableRead) return false
+    if (this.#host.tree.storage !== undefined) return false
+    if (!this.#index(connection, bytes, start, end)) this.#waiting.add(connection)
+    if (this.#budget.names < sliceNames) this.#host.requestTurnEnd()
+    return this.isWaiting(connection)
+  }
+
+  isWaiting(connection: ClientConnection): boolean {
+    return this.#waiting.has(connection)
+  }
+
+  turnEnded(): void {
+    this.#budget.names = sliceNames
+    if (this.#waiting.size === 0) return
+    for (const connection of this.#waiting) {
+      const request = connection.flow.parkedRequest!
+      if (!connection.isClosed && !this.#index(connection, request, 0, request.length)) break
+      this.#waiting.delete(connection)
+      if (!connection.isClosed) this.#host.input.considerParked(connection)
+    }
+    this.#budget.names = sliceNames
+    this.#host.requestTurnEnd()
+  }
+
+  /** @returns whether the request can be answered without further indexing */
+  #index(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
+    const view = this.#view.openFrame(bytes, start, end)
+    if (view.type !== OpCode.getChildrenPage || !view.next()) return true
+    const { znodes } = this.#host.tree
+    const node = znodes.find(bytes, view.start, view.end)
+    const mayList = node !== absent && this.#host.mayRead(znodes.aclId(node), connection.identities)
+    return !mayList || znodes.indexChildren(node, this.#budget)
+  }
+}
