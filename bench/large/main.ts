@@ -49,10 +49,12 @@ function runScenario(name: string, systemName: string, report: Report): Promise<
   })
 }
 
-/** Copies the newest results of the loads and systems that this run leaves out, with the date on which they were measured. */
+/** Copies the newest results of the loads and systems that this run leaves out, with their machine and date. */
 function keepOthers(reporter: Reporter): void {
-  const { environment, measurements } = new Medians(newestResults(resolve(plan.results, 'large')))
-  const measuredOn = environment!.startedAt.slice(0, 10)
+  const { environment, machine, measurements } = new Medians(
+    newestResults(resolve(plan.results, 'large')),
+  )
+  const measuredOn = `${machine}, ${environment!.startedAt.slice(0, 10)}`
   for (const { server, case: name, figures } of measurements)
     if (!plan.only.includes(name.split(':')[0]!) || !plan.systems.some((it) => it === server))
       reporter(server)(name, { measuredOn, ...figures })

@@ -35,7 +35,6 @@ export class ChildIndexer {
   delays(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
     const type = readInt32(bytes, start + 4)
     if (type !== OpCode.getChildrenPage && type !== OpCode.linearizableRead) return false
-    if (this.#host.tree.storage !== undefined) return false
     if (!this.#index(connection, bytes, start, end)) this.#waiting.add(connection)
     if (this.#budget.names < sliceNames) this.#host.requestTurnEnd()
     return this.isWaiting(connection)
@@ -65,6 +64,8 @@ export class ChildIndexer {
     const { znodes } = this.#host.tree
     const node = znodes.find(bytes, view.start, view.end)
     const mayList = node !== absent && this.#host.mayRead(znodes.aclId(node), connection.identities)
-    return !mayList || znodes.indexChildren(node, this.#budget)
+    const afterAt = view.end + 4
+    const after = bytes.subarray(afterAt, end).subarray(0, Math.max(0, readInt32(bytes, view.end)))
+    return !mayList || znodes.indexChildren(node, this.#budget, after)
   }
 }

@@ -13,7 +13,7 @@ import type { Tree } from '@quorate/tree'
 export const childrenPageBytesMax: number = 512 * 1024
 /** A name in a page is sorted and copied, which costs as much as visiting this many nodes. */
 export const visitsPerName = 16
-/** Names are fetched in groups, so that long ones are not copied far beyond the end of the page. */
+/** Names are fetched in growing groups, so that long ones are not copied far beyond the end of the page. */
 const groupNames = 1024
 
 /**
@@ -35,7 +35,7 @@ export function writeChildrenPage(
   let hasMore = false
   do {
     // One name beyond the limit shows whether there are more.
-    const wanted = Math.min(limit + 1 - count, groupNames)
+    const wanted = Math.min(limit + 1 - count, groupNames + count)
     const names = tree.znodes.childNames(node, after?.length === 0 ? undefined : after, wanted)
     for (const name of names) {
       hasMore = count === limit || out.position - start > childrenPageBytesMax

@@ -115,6 +115,26 @@ function numbered(parent: string, count: number): string[] {
 
 const anyone = (perms: number) => ({ acl: [{ perms, id: { scheme: 'world', id: 'anyone' } }] })
 
+it('passes the unflushed deletes at the head of a stored queue in slices, and only once', (t) => {
+  const world = new World(true)
+  const paths = numbered('/p', 8000).toSorted()
+  world.create(['/p', ...paths])
+  world.multi(paths.slice(0, -100).map((path) => ({ type: OpCode.delete, path, version: -1 })))
+  const { storage, znodes } = world.replica.tree
+  const slices = t.mock.method(znodes, 'indexChildren').mock
+  const readsOfPage = (first: string): number => {
+    const before = storage!.blockingReads
+    assert.equal(`/p/${world.page('/p', '', 1).children[0]}`, first)
+    return storage!.blockingReads - before
+  }
+  assert.ok(readsOfPage(paths[7900]) > 3 * readsOfPage(paths[7900]))
+  assert.ok(slices.calls.filter(({ result }) => !result).length >= 3)
+  create(world.client, paths[4000])
+  readsOfPage(paths[4000])
+  world.flush()
+  readsOfPage(paths[4000])
+})
+
 for (const isStored of [false, true]) {
   describe(isStored ? 'a stored tree' : 'a tree in memory', () => {
     it('lists lasting children exactly once while others come and go', () => {

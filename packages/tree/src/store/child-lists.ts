@@ -17,7 +17,7 @@ export interface ChildLists {
   /** Copies of the first `limit` names that sort after `after`, in ascending order. */
   names(node: number, after: Uint8Array | undefined, limit: number): Uint8Array[]
   /** Continues to build the index that {@link names} needs, and returns whether it is complete. */
-  index?(node: number, budget: IndexBudget): boolean
+  index?(node: number, budget: IndexBudget, after?: Uint8Array): boolean
   /** The children, in no particular order. The tree may not change meanwhile. */
   children(node: number): Iterable<number>
 }
@@ -87,17 +87,18 @@ export class LinkedChildLists implements ChildLists {
     return this.namesAmong(node, this.children(node), after, limit)
   }
 
-  /** Like {@link names}, for some of the children. One pass, which holds at most twice `limit` names. */
+  /** Like {@link names}, for some of the children, up to the name `last`. One pass, which holds at most twice `limit` names. */
   namesAmong(
     node: number,
     children: Iterable<number>,
     after: Uint8Array | undefined,
     limit: number,
+    last?: Uint8Array,
   ): Uint8Array[] {
     const nodes = this.#nodes
     const nameAt = nameOffset(nodes.int(node, IntField.pathLength))
     let names: Uint8Array[] = []
-    let bound: Uint8Array | undefined
+    let bound = last
     for (const child of children) {
       const chunk = nodes.pathChunk(child)
       const start = nodes.pathOffset(child) + nameAt

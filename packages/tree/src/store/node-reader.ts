@@ -160,10 +160,11 @@ export class NodeReader {
   /**
    * Builds a slice of the index that {@link childNames} would otherwise build at once. The tree may change between two slices.
    * @param budget reduced by the number of names that are indexed, of which long ones count several times
+   * @param after the start of the page, without which a stored tree does nothing
    * @returns whether the index is complete or unnecessary
    */
-  indexChildren(node: number, budget: { names: number }): boolean {
-    return this.#lists.index?.(node, budget) ?? true
+  indexChildren(node: number, budget: { names: number }, after?: Uint8Array): boolean {
+    return this.#lists.index?.(node, budget, after) ?? true
   }
 
   /** The children, in no particular order. A stored tree keeps them all in memory until the event-loop iteration ends. */

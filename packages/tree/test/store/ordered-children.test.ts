@@ -19,7 +19,7 @@ class Parent {
   readonly nodesByName = new Map<string, number>()
   readonly #lists = new OrderedChildLists(this.nodes)
   readonly #root = this.#add(absent, '/')
-  readonly #node = this.#add(this.#root, '/p')
+  #node = this.#add(this.#root, '/p')
 
   toggle(name: string): void {
     const node = this.nodesByName.get(name)
@@ -33,6 +33,16 @@ class Parent {
   /** Takes the number of the node that was deleted last. */
   addElsewhere(name: string): void {
     this.#add(this.#root, `/${name}`)
+  }
+
+  index(names: number): boolean {
+    return this.#lists.index(this.#node, { names })
+  }
+
+  renumberAll(): void {
+    this.#node = this.nodes.renumber(this.#node)
+    for (const [name, node] of this.nodesByName)
+      this.nodesByName.set(name, this.nodes.renumber(node))
   }
 
   page(after: string, limit: number): string[] {
@@ -67,6 +77,28 @@ it('lists pages like a sorted list while children come and go', () => {
       for (let i = below(300); i > 0; i--) parent.toggle(name())
       parent.addElsewhere(`other-${round}`)
     }
+  }
+})
+
+it('builds the order in bounded slices while children come, go and are renumbered', () => {
+  const below = seeded(5)
+  const parent = new Parent()
+  const name = (): string => `node-${below(8000).toString(3)}`
+  for (let i = 0; i < 12_000; i++) parent.toggle(name())
+  const next = [...parent.nodesByName.keys()][200]!
+  assert.equal(parent.index(200), false)
+  parent.toggle(next)
+  for (let isComplete = false; !isComplete;) {
+    for (let i = 0; i < 100; i++) parent.toggle(name())
+    parent.renumberAll()
+    parent.nodes.pathReads = 0
+    isComplete = parent.index(200)
+    assert.ok(parent.nodes.pathReads < 3000)
+  }
+  while (parent.nodesByName.size > 0) {
+    assert.ok(parent.index(0))
+    assert.deepEqual(parent.page('', 8000), [...parent.nodesByName.keys()].toSorted())
+    for (const oldest of [...parent.nodesByName.keys()].slice(0, 300)) parent.toggle(oldest)
   }
 })
 

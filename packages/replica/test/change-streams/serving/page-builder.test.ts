@@ -153,6 +153,19 @@ describe('a listing', () => {
     assert.deepEqual(paths(ChangeScope.children, '/'), ['/', '/app', '/apple', '/zookeeper'])
   })
 
+  test('ends its pages before children that are still being indexed, and skips none', () => {
+    const { owner, writer } = scene()
+    const children = Array.from({ length: 600 }, (_, i) => `/app/a/${i}`.padEnd(1_000, '.'))
+    const paths = ['/app/a', ...children, '/app/b']
+    multi(
+      writer,
+      paths.map((path) => createOp(path)),
+    )
+    const pages = owner.pages({ flags: lists }).map(({ changes }) => changes.map((it) => it.path))
+    assert.deepEqual(pages.slice(0, 2), [['/app', '/app/a'], []])
+    assert.deepEqual(pages.flat(), ['/app', ...paths.toSorted()])
+  })
+
   test('always marks its end, also if it is empty or resumed after its last entry', () => {
     const { owner } = scene()
     assert.equal(owner.page({ flags: lists, path: '/missing' }).flags, caughtUp | endsListing)

@@ -4,6 +4,7 @@ import {
   type ChildLists,
   childPath,
   compareBytes,
+  type IndexBudget,
   LinkedChildLists,
   nameOffset,
 } from '../../store/child-lists.ts'
@@ -23,6 +24,9 @@ const orderedNameBytes = 255
 /** The memory of a kept list besides its bytes. */
 const listOverheadBytes = 256
 const assumedNameBytes = 24
+const gapCountMax = 1_024
+/** Reading an entry of the store takes as long as indexing this many names. */
+const namesPerEntry = 4
 
 export class MergedChildLists implements ChildLists {
   /** The memory of the kept lists. */
@@ -36,6 +40,9 @@ export class MergedChildLists implements ChildLists {
   readonly #vectors = new Map<number, Uint8Array>()
   readonly #vectorBytesMax: number
   readonly #oversized: number[] = []
+  /** Long ranges of keys whose nodes are all deleted or replaced, which the store does not know until its next write. Scans skip them. */
+  #gaps: { readonly start: Uint8Array; end: Uint8Array }[] = []
+  #gapsGeneration = 0
 
   constructor(cache: NodeCache, store: GuardedStore, vectorBytesMax: number) {
     this.#cache = cache
@@ -112,8 +119,16 @@ export class MergedChildLists implements ChildLists {
       if (names.length >= limit && !sharesOrderedPart(name, names.at(-1))) break
       if (after === undefined || compareBytes(name, after) > 0) names.push(new Uint8Array(name))
     }
-    const unstored = this.#linked.namesAmong(node, this.#unstoredChildren(node), after, limit)
+    const last = names.toSorted(compareBytes)[limit - 1]
+    const unstored = this.#linked.namesAmong(node, this.#unstoredChildren(node), after, limit, last)
     return names.concat(unstored).toSorted(compareBytes).slice(0, limit)
+  }
+
+  /** Finds the end of the gap that follows `after`, such as the consumed head of a queue. */
+  index(node: number, budget: IndexBudget, after?: Uint8Array): boolean {
+    if (after === undefined || !this.#cache.isUnstored(node, SlotField.changedIn)) return true
+    this.#storedNames(node, after.subarray(0, orderedNameBytes), 1, budget).next()
+    return budget.names > 0
   }
 
   children(node: number): Iterable<number> {
@@ -142,38 +157,58 @@ export class MergedChildLists implements ChildLists {
     if (count !== this.#childCount(node)) throw this.#corruption(node)
   }
 
-  /** The store's children in key order, except those that were deleted or created since its last complete write. */
+  /** The store's children in key order, except those that were deleted or created since its last complete write. It stops when the budget is spent. */
   *#storedNames(
     node: number,
     after: Uint8Array | undefined,
     pageEntries: number,
+    budget: IndexBudget = { names: Infinity },
   ): IterableIterator<Uint8Array> {
     const cache = this.#cache
     const store = this.#store
     const nameAt = nameOffset(cache.int(node, IntField.pathLength))
-    let range = childRange(pathView(cache, node), after)
+    const range = childRange(pathView(cache, node), after)
     this.scans++
-    for (let limit = pageEntries; ; limit = Math.min(2 * limit, scanEntriesMax)) {
-      const page = store.scan(range, limit)
+    if (this.#gapsGeneration !== cache.storedGeneration || this.#gaps.length > gapCountMax)
+      this.#gaps = []
+    this.#gapsGeneration = cache.storedGeneration
+    for (
+      let limit = pageEntries, { start } = range;
+      budget.names > 0;
+      limit = Math.min(2 * limit, scanEntriesMax)
+    ) {
+      const gap = this.#gaps.find(
+        (it) => compareBytes(it.start, start) <= 0 && compareBytes(start, it.end) <= 0,
+      )
+      const page = store.scan({ start: gap?.end ?? start, end: range.end }, limit)
+      let replacedCount = 0
       for (const path of store.guard(() => page.map(({ key, value }) => pathOfNode(key, value)))) {
         const slot = cache.peek(path, 0, path.length)
         const isReplaced =
           slot !== absent && (cache.isMissing(slot) || cache.isUnstored(slot, SlotField.createdIn))
-        if (!isReplaced) yield path.subarray(nameAt)
+        if (isReplaced) replacedCount++
+        else yield path.subarray(nameAt)
       }
       if (page.length < limit) return
-      range = { start: keyAfter(page.at(-1)!.key), end: range.end }
+      const end = keyAfter(page.at(-1)!.key)
+      if (gap !== undefined && replacedCount === limit) gap.end = end
+      else if (replacedCount === scanEntriesMax) this.#gaps.push({ start, end })
+      budget.names -= namesPerEntry * replacedCount
+      start = end
     }
   }
 
-  *#unstoredChildren(node: number): IterableIterator<number> {
+  /** Oldest first, because selecting the lowest names is slowest in descending order. */
+  #unstoredChildren(node: number): number[] {
     const cache = this.#cache
+    const children: number[] = []
     for (
       let child = cache.int(node, IntField.lastChild);
       child !== absent && cache.isUnstored(child, SlotField.createdIn);
       child = cache.int(child, IntField.previousSibling)
     )
-      yield child
+      children.push(child)
+    return children.toReversed()
   }
 
   #childCount(node: number): number {
