@@ -6,10 +6,14 @@ import { memoryLimitBytes } from './memory-limit.ts'
 import { heapBytesMax } from './process-memory.ts'
 
 const mebibyte = 1_048_576
+/** What a full server still needs: its mapped code, the admin application, and garbage or a child process. */
+const workingBytes = 128 * mebibyte
 
 /** The shares are upper bounds, not reservations. `MemoryMonitor` watches their sum. */
 export interface MemoryBudget {
   readonly totalBytes: number
+  /** The usage from which new load is refused. The rest is headroom for the remedies. */
+  readonly loadBytes: number
   /** Output that the clients have not read. */
   readonly outputBytes: number
   /** HTTP replies and streams that their readers have not read. */
@@ -37,10 +41,14 @@ export function memoryBudgetOf({
   const replicaCount = 1 + (groups === 'auto' ? partitions!.groupsMax : groups)
   const share = (divisor: number, mebibytesMax = Infinity): number =>
     Math.floor(Math.min(totalBytes / divisor, mebibytesMax * mebibyte))
+  // A small budget gets less headroom, because it would otherwise have no space for a tree.
+  const headroomBytes = Math.min(workingBytes, (totalBytes - workingBytes) / 2)
+  const loadBytes = totalBytes - Math.max(totalBytes / 10, headroomBytes)
   // Full caches must leave the rest of the server enough memory to stay below the warning level.
-  const storageBytes = Math.max(share(4), 0.8 * totalBytes - 256 * mebibyte)
+  const storageBytes = Math.max(share(4), (8 / 9) * loadBytes - 256 * mebibyte)
   return {
     totalBytes,
+    loadBytes,
     outputBytes: Math.max(share(4, 1_024), 4 * juteMaxBuffer),
     httpBytes: Math.min(share(4, 1_024), heapBytesMax / 2),
     childListBytes: Math.min(share(16, 128), heapBytesMax / 8),

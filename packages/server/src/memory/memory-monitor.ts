@@ -13,6 +13,7 @@ import { refreshMemoryLimit } from './memory-limit.ts'
 import { type MemoryGauge, processMemory } from './process-memory.ts'
 import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
 
+/** Shares of the heap limit. Resident memory is scaled so that `MemoryBudget.loadBytes` is `fullShare`. */
 const [lowShare, fullShare, urgentShare] = [0.8, 0.9, 0.95]
 const hysteresisShare = 0.05
 /** The next sample is taken before this rate of growth could fill the memory. */
@@ -114,13 +115,13 @@ export class MemoryMonitor {
   }
 
   #sample(isReclaimed: boolean): { readonly share: number; readonly freeBytes: number } {
-    const { budgetBytes } = this
+    const { totalBytes: budgetBytes, loadBytes } = this.pressure.budget
     const { residentBytes, doubtfulBytes, heapBytes, heapBytesMax } = this.#gauge.read()
     // Free memory that the allocator keeps must not make the server refuse load for ever.
     const usedBytes = (this.usedBytes =
       residentBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
     const heapShare = heapBytes / heapBytesMax
-    const share = Math.max(usedBytes / budgetBytes, heapShare)
+    const share = Math.max((fullShare * usedBytes) / loadBytes, heapShare)
     const isHeap = this.#isGroup || share === heapShare
     const level = nextLevel(this.#level, isHeap ? heapShare : share, isReclaimed)
     if (level !== this.#level) {
@@ -130,10 +131,7 @@ export class MemoryMonitor {
       this.#report(level, usage, isHeap)
       this.#setLevel(level)
     }
-    const freeBytes = Math.min(
-      fullShare * budgetBytes - usedBytes,
-      fullShare * heapBytesMax - heapBytes,
-    )
+    const freeBytes = Math.min(loadBytes - usedBytes, fullShare * heapBytesMax - heapBytes)
     return { share, freeBytes }
   }
 
@@ -148,7 +146,8 @@ export class MemoryMonitor {
       const message = `${usage}, so new sessions, watches, streams and data are refused. ${remedy}`
       this.#log.write({ level: 'error', code: 'MEMORY_FULL', message })
     } else if (this.#level === 'ok') {
-      const message = `${usage}. At ${100 * fullShare}%, new load is refused. ${remedy}`
+      const limit = isHeap ? `${100 * fullShare}%` : inMebibytes(this.pressure.budget.loadBytes)
+      const message = `${usage}. At ${limit}, new load is refused. ${remedy}`
       this.#log.write({ level: 'warn', code: 'MEMORY_LOW', message })
     } else {
       const message = `${usage}, which leaves enough for new load.`

@@ -38,8 +38,9 @@ const noUnit = 0xffff
 const freePage = 0xff
 const largePage = 0xfe
 const chunkBytes = pagesPerChunk * pageBytes
-/** Less unused memory is not worth a compaction. */
-const spareBytesMin = 3 * chunkBytes
+/** A compaction leaves this much unused, for partly filled pages. */
+const slackBytes = chunkBytes / 4
+const noFailure = { usedBytes: 0, spareBytes: 0 }
 
 export class ByteSlab {
   /** Dropped chunks are undefined; their numbers are used again. */
@@ -55,6 +56,8 @@ export class ByteSlab {
   #usedBytes = 0
   /** The chunks that {@link compact} is emptying. */
   readonly #retiring = new Set<number>()
+  /** The last compaction that freed nothing, because the blocks fit no more tightly. It is repeated only after the slab has changed much. */
+  #failed = noFailure
   readonly #chunksMax: number
 
   constructor(chunksMax: number = addressableChunks) {
@@ -115,15 +118,23 @@ export class ByteSlab {
   }
 
   /**
-   * Drops the chunks that are mostly unused, if at least a quarter of the slab is.
+   * Moves the blocks of the emptiest chunks into the gaps of the others, if at least an eighth of the slab is unused.
    * @param evacuation calls {@link move} for every block that {@link mustMove}
    */
   *compact(evacuation: Reclamation): Reclamation {
-    const chunks = this.#sparseChunks()
+    const { reservedBytes, usedBytes } = this
+    const spareBytes = reservedBytes - usedBytes
+    if (usedBytes < (7 / 8) * this.#failed.usedBytes) this.#failed = noFailure
+    const chunks = this.#sparseChunks(spareBytes - this.#failed.spareBytes)
+    if (chunks.length === 0) return
     for (const chunk of chunks) this.#retire(chunk)
     for (const chunk of chunks) if (this.#usedBytesOf(chunk) === 0) yield this.#drop(chunk)
     if (this.#retiring.size > 0) yield* evacuation
     for (const chunk of this.#retiring) yield this.#drop(chunk)
+    // Blocks that were added meanwhile do not make the pass a failure.
+    const addedBytes = Math.max(0, this.#usedBytes - usedBytes)
+    if (reservedBytes + addedBytes - this.reservedBytes < chunkBytes)
+      this.#failed = { usedBytes, spareBytes }
   }
 
   mustMove(ref: number): boolean {
@@ -139,24 +150,24 @@ export class ByteSlab {
     return to
   }
 
-  #sparseChunks(): number[] {
+  #sparseChunks(spareBytes: number): number[] {
     const { reservedBytes } = this
-    if (reservedBytes - this.#usedBytes < Math.max(spareBytesMin, reservedBytes / 4)) return []
+    if (spareBytes < Math.max(chunkBytes + slackBytes, reservedBytes / 8)) return []
     // Moved blocks may need new chunks before their old ones are dropped, so one pass moves only a part of a large slab.
     const openCount = this.#chunksMax - this.#chunks.filter((it) => it !== undefined).length
-    let movableBytes = Math.min(4 * chunkBytes + reservedBytes / 16, (openCount >>> 3) * chunkBytes)
-    let spareBytes = 0
-    const sparse: number[] = []
+    let movableBytes = Math.min(2 * chunkBytes + reservedBytes / 32, (openCount >>> 3) * chunkBytes)
+    const sparse: { readonly chunk: number; readonly usedBytes: number }[] = []
     // Chunk 0 stays, because it has the ref 0.
     for (let chunk = this.#chunks.length - 1; chunk > 0; chunk--) {
       if (this.#chunks[chunk]?.length !== chunkBytes) continue
       const usedBytes = this.#usedBytesOf(chunk)
-      if (usedBytes > Math.min(chunkBytes / 2, movableBytes)) continue
-      movableBytes -= usedBytes
-      spareBytes += chunkBytes - usedBytes
-      sparse.push(chunk)
+      if (usedBytes < (7 / 8) * chunkBytes) sparse.push({ chunk, usedBytes })
     }
-    return spareBytes < spareBytesMin ? [] : sparse
+    return sparse
+      .toSorted((a, b) => a.usedBytes - b.usedBytes)
+      .slice(0, Math.floor((spareBytes - slackBytes) / chunkBytes))
+      .filter(({ usedBytes }) => (movableBytes -= usedBytes) >= 0)
+      .map(({ chunk }) => chunk)
   }
 
   #usedBytesOf(chunk: number): number {

@@ -14,6 +14,8 @@ export class Reclaimer {
   readonly #begin: () => Reclamation
   readonly #platform: Platform
   #pass: Reclamation | undefined
+  /** A pass moves a bounded amount, so one that has freed memory is followed by another. */
+  #hasFreed = false
   #runCount = 0
 
   /** @param begin starts a pass, which ends without a yield if there is little to free */
@@ -30,7 +32,8 @@ export class Reclaimer {
       const { done, value } = (this.#pass ??= this.#begin()).next()
       if (value !== undefined) this.#platform.discard?.(value)
       if (done === true) this.#pass = undefined
-      else timers.after(1, slice)
+      if (done !== true || this.#hasFreed) timers.after(1, slice)
+      this.#hasFreed = done !== true && (this.#hasFreed || value !== undefined)
     }
     slice()
   }

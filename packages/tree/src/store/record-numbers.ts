@@ -80,12 +80,12 @@ export class RecordNumbers {
   }
 
   /**
-   * Empties and drops the last pages, if at least a quarter of all records are unused.
+   * Empties and drops the last pages, if at least an eighth of all records are unused.
    * @param move gives the record a new number, if it can, and returns how many records it has changed
    */
   *compact(move: (record: number) => number): Reclamation {
     const spareCount = this.#capacity - this.#count
-    if (this.#awaitedFreeCount > 0 || spareCount < Math.max(spareCountMin, this.#capacity / 4))
+    if (this.#awaitedFreeCount > 0 || spareCount < Math.max(spareCountMin, this.#capacity / 8))
       return
     let work = 0
     let fixedCount = 0
