@@ -62,11 +62,12 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
   closeEndedLogins(app, context)
   app.decorate('authenticator', new Authenticator(context))
   app.addHook('onRequest', checkRouteAccess)
-  const unread = new UnreadReplies(
-    () =>
-      (context.operations()?.memory?.pressure.budget ?? memoryBudgetOf(context.config)).httpBytes,
-    context.log,
-  )
+  const unread = new UnreadReplies(() => {
+    const pressure = context.operations()?.memory?.pressure
+    const { httpBytes } = pressure?.budget ?? memoryBudgetOf(context.config)
+    // The whole share would not fit into the headroom of a full server.
+    return pressure?.isFull === true ? httpBytes / 8 : httpBytes
+  }, context.log)
   app.decorate('unreadReplies', unread)
   app.addHook('onSend', (request, reply, payload, done) => {
     // The socket keeps both the text and its encoded copy.

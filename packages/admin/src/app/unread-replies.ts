@@ -4,6 +4,7 @@
  * 1. Above the bound, connections are closed at once, beginning with the one that has waited longest.
  * 2. Above a lower bound, those that have waited for `stalledMs` are closed.
  * 3. The last connection is spared, so a single reply of any size can be read.
+ * 4. An array that several readers wait for counts once.
  */
 import type { Socket } from 'node:net'
 import type { LogCode, LogSink } from '@quorate/server'
@@ -14,7 +15,7 @@ const stalledBytesMax = 64 * 1_048_576
 type Reader = Pick<Socket, 'destroy' | 'destroyed' | 'once' | 'remoteAddress'>
 
 interface Backlog {
-  bytes: number
+  readonly holds: Set<{ readonly held: number | Uint8Array }>
   readonly stall: NodeJS.Timeout
 }
 
@@ -24,6 +25,7 @@ export class UnreadReplies {
   /** The reader that has waited longest comes first. */
   readonly #backlogsByReader = new Map<Reader, Backlog>()
   readonly #known = new WeakSet<Reader>()
+  readonly #holdCountByArray = new Map<Uint8Array, number>()
   #bytes = 0
 
   constructor(bytesMax: () => number, log: LogSink<LogCode>) {
@@ -36,19 +38,32 @@ export class UnreadReplies {
     return this.#exceeds(Math.min(this.#bytesMax() / 2, stalledBytesMax))
   }
 
-  /** Counts `bytes` until the returned function is called, once, or the connection closes. */
-  hold(reader: Reader, bytes: number): () => void {
-    if (reader.destroyed || bytes === 0) return () => {}
+  /** Counts a number of bytes, or an array, until the returned function is called, once, or the connection closes. */
+  hold(reader: Reader, held: number | Uint8Array): () => void {
+    if (reader.destroyed || held === 0) return () => {}
     const backlog = this.#backlogsByReader.get(reader) ?? this.#add(reader)
-    backlog.bytes += bytes
-    this.#bytes += bytes
+    const hold = { held }
+    backlog.holds.add(hold)
+    this.#count(held, 1)
     while (this.#exceeds(this.#bytesMax())) this.#close(this.#backlogsByReader.keys().next().value!)
     return () => {
       if (this.#backlogsByReader.get(reader) !== backlog) return
-      backlog.bytes -= bytes
-      this.#bytes -= bytes
-      if (backlog.bytes === 0) this.#forget(reader)
+      backlog.holds.delete(hold)
+      this.#count(held, -1)
+      if (backlog.holds.size === 0) this.#forget(reader)
     }
+  }
+
+  #count(held: number | Uint8Array, change: 1 | -1): void {
+    if (typeof held === 'number') {
+      this.#bytes += change * held
+      return
+    }
+    const before = this.#holdCountByArray.get(held) ?? 0
+    const after = before + change
+    if (after === 0) this.#holdCountByArray.delete(held)
+    else this.#holdCountByArray.set(held, after)
+    if (before === 0 || after === 0) this.#bytes += change * held.length
   }
 
   #exceeds(bytesMax: number): boolean {
@@ -59,7 +74,7 @@ export class UnreadReplies {
     if (!this.#known.has(reader)) reader.once('close', () => this.#forget(reader))
     this.#known.add(reader)
     const stall = setInterval(() => this.isCrowded && this.#close(reader), stalledMs).unref()
-    const backlog = { bytes: 0, stall }
+    const backlog: Backlog = { holds: new Set(), stall }
     this.#backlogsByReader.set(reader, backlog)
     return backlog
   }
@@ -74,7 +89,7 @@ export class UnreadReplies {
   #forget(reader: Reader): void {
     const backlog = this.#backlogsByReader.get(reader)
     clearInterval(backlog?.stall)
-    this.#bytes -= backlog?.bytes ?? 0
+    for (const { held } of backlog?.holds ?? []) this.#count(held, -1)
     this.#backlogsByReader.delete(reader)
   }
 }

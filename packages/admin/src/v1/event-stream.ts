@@ -11,7 +11,6 @@ import { translateError, treeError } from './tree/tree-error.ts'
 /** Shorter than the idle timeout of the admin port and of common proxies. */
 const heartbeatMs = 15_000
 const accessCheckMs = 500
-const pieceLength = 32_768
 
 /** Describes such a reply in the OpenAPI document. */
 export function eventResponse(schema: z.ZodType): object {
@@ -28,20 +27,6 @@ export function checkStreamMemory(app: AdminApp, context: AdminContext): void {
     'BUSY',
     'This server has no memory for another stream. Retry later, or use another server.',
   )
-}
-
-/** The text of an event. Escapes can make a `value` six times as long, so a long one is encoded piece by piece, as the reader takes it. */
-export function* eventPieces(event: { readonly value?: unknown }, id: string): Generator<string> {
-  const { value } = event
-  if (typeof value !== 'string' || value.length <= pieceLength) {
-    yield `id: ${id}\ndata: ${JSON.stringify(event)}\n\n`
-    return
-  }
-  yield `id: ${id}\ndata: ${JSON.stringify({ ...event, value: undefined }).slice(0, -1)},"value":"`
-  // The halves of a divided surrogate pair become two adjacent escapes, which is JSON's notation for that character.
-  for (let at = 0; at < value.length; at += pieceLength)
-    yield JSON.stringify(value.slice(at, at + pieceLength)).slice(1, -1)
-  yield '"}\n\n'
 }
 
 export class EventStream {
@@ -92,7 +77,7 @@ export class EventStream {
   send(event: object): void {
     if (this.signal.aborted) return
     const text = `data: ${JSON.stringify(event)}\n\n`
-    this.#response.write(text, this.#hold(text.length))
+    this.#response.write(text, this.hold(text.length))
   }
 
   /** @returns false if the reader is behind; wait for {@link drained} then */
@@ -105,8 +90,14 @@ export class EventStream {
    * @throws AbortError if the stream ends first
    */
   async drained(heldBytes: number): Promise<void> {
-    const release = this.#hold(heldBytes + this.#response.writableLength)
+    const release = this.hold(heldBytes + this.#response.writableLength)
     await once(this.#response, 'drain', { signal: this.signal }).finally(release)
+  }
+
+  /** See `UnreadReplies.hold`. */
+  hold(held: number | Uint8Array): () => void {
+    const { server, request } = this.#reply
+    return server.unreadReplies.hold(request.raw.socket, held)
   }
 
   /** Sends the last event, which has the code and the message of `cause`. */
@@ -126,11 +117,6 @@ export class EventStream {
     } catch (error) {
       return error
     }
-  }
-
-  #hold(bytes: number): () => void {
-    const { server, request } = this.#reply
-    return server.unreadReplies.hold(request.raw.socket, bytes)
   }
 
   #stop(): void {

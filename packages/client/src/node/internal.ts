@@ -2,4 +2,4 @@
 export { readSubtreePage, tryMulti } from '../changes/undo-calls.ts'
 export { chrootWarning } from '../connection/connect-string.ts'
 export { HostResolver, hostResolver, type NameService, plainAddress } from './host-resolver.ts'
-export { changeFields, dataFields, hex, historyFields, statFields } from './json-fields.ts'
+export { changeFields, dataFields, hex, historyFields, isText, statFields } from './json-fields.ts'

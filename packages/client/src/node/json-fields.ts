@@ -4,12 +4,17 @@ import type { Stat } from '@quorate/protocol'
 import type { StreamedChange } from '../changes/change-stream.ts'
 import type { HistoryEntry } from '../changes/node-history.ts'
 
+export function isText(bytes: Buffer): boolean {
+  return isUtf8(bytes) && !bytes.includes(0)
+}
+
 /** Text goes in the field `name`, and anything else in `nameBase64`. */
 export function dataFields(data: Uint8Array | null, name: string): object {
   if (data === null) return { [name]: data }
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
-  const isText = isUtf8(bytes) && !bytes.includes(0)
-  return isText ? { [name]: bytes.toString() } : { [`${name}Base64`]: bytes.toString('base64') }
+  return isText(bytes)
+    ? { [name]: bytes.toString() }
+    : { [`${name}Base64`]: bytes.toString('base64') }
 }
 
 /** The names are those of `quorate snapshot --json`. 64-bit numbers are strings, since many JSON parsers would round them. */

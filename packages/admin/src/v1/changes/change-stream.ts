@@ -1,16 +1,21 @@
 /** Sends a change stream as server-sent events. It takes the next page only when the reader has taken the last one. */
-import { changeFields } from '@quorate/client/internal'
+import { StringDecoder } from 'node:string_decoder'
+import type { StreamedChange } from '@quorate/client'
+import { changeFields, isText } from '@quorate/client/internal'
 import type { ChangesQuery } from '../contract/changes.ts'
-import { eventPieces, type EventStream } from '../event-stream.ts'
+import type { EventStream } from '../event-stream.ts'
+import { bufferOf } from '../tree/node-json.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
+import { UnsentValues } from './unsent-values.ts'
 
 /** A serving server reports progress every few seconds. The client would wait forever for one that has lost its quorum. */
 const silenceMaxMs = 20_000
 /** The memory of a decoded change, besides its path and value. */
 const changeBytes = 256
-/** A waiting stream holds its batch, the text of the current value, and the next batch, which is assumed to be as large. */
-const batchCopies = 3
+/** A waiting stream holds its batch and the next one, which is assumed to have as many changes. */
+const batchCount = 2
+const pieceBytes = 32_768
 
 /**
  * Resolves when the stream has ended.
@@ -22,21 +27,32 @@ export async function streamChanges(
   events: EventStream,
 ): Promise<void> {
   const { signal } = events
-  const changes = zk.changes(path, { recursive, initial, from, progress: true, signal })
+  const values = new UnsentValues(events)
+  const changes = zk.changes(path, {
+    recursive,
+    initial,
+    from,
+    progress: true,
+    signal,
+    codec: values,
+  })
+  // In a loop, the variable would keep each batch in memory until the next one arrives.
+  const sendBatch = async (): Promise<boolean> => {
+    const batch = await unlessSilent(changes.nextBatch())
+    if (batch === undefined) return false
+    const bytes = batch.reduce((sum, it) => sum + changeBytes + it.path.length, 0)
+    for (const change of batch)
+      for (const piece of eventPieces(change))
+        if (!events.write(piece)) await values.drained(batchCount * bytes)
+    for (const { value } of batch) if (value) values.sent(value)
+    return true
+  }
   let isStarted = false
   try {
     await unlessSilent(changes.opened())
     events.start(path)
     isStarted = true
-    for (let batch; (batch = await unlessSilent(changes.nextBatch()));) {
-      const bytes = batch.reduce(
-        (sum, it) => sum + changeBytes + it.path.length + (it.value?.length ?? 0),
-        0,
-      )
-      for (const change of batch)
-        for (const piece of eventPieces(changeFields(change), change.cursor))
-          if (!events.write(piece)) await events.drained(batchCopies * bytes)
-    }
+    while (await sendBatch());
     throw treeError(
       'UNAVAILABLE',
       'The session of this stream has ended. Resume from the last cursor.',
@@ -46,7 +62,25 @@ export async function streamChanges(
     events.end(cause)
   } finally {
     await changes.return()
+    values.clear()
   }
+}
+
+/** The text of an event. A long value is encoded piece by piece, as the reader takes it, so that the stream needs no copy of it. */
+function* eventPieces(change: StreamedChange<Uint8Array | null>): Generator<string> {
+  const { value, cursor } = change
+  if (!value || value.length <= pieceBytes) {
+    yield `id: ${cursor}\ndata: ${JSON.stringify(changeFields(change))}\n\n`
+    return
+  }
+  const bytes = bufferOf(value)
+  const name = isText(bytes) ? 'value' : 'valueBase64'
+  const fields = { ...changeFields({ ...change, cursor, value: null }), value: undefined }
+  yield `id: ${cursor}\ndata: ${JSON.stringify(fields).slice(0, -1)},"${name}":"`
+  const decoder = new StringDecoder(name === 'value' ? 'utf8' : 'base64')
+  for (let at = 0; at < bytes.length; at += pieceBytes)
+    yield JSON.stringify(decoder.write(bytes.subarray(at, at + pieceBytes))).slice(1, -1)
+  yield `${decoder.end()}"}\n\n`
 }
 
 async function unlessSilent<T>(answer: Promise<T>): Promise<T> {
