@@ -23,6 +23,9 @@ export interface InProcessConnection {
   close(): void
 }
 
+/** A larger reply buffer is not pooled, so a copy would only double the garbage. */
+const copiedBytesMax = 131_072
+
 export class InProcessSocket implements ClientSocket {
   readonly peer: SocketPeer
   readonly certificateName: string | undefined
@@ -60,11 +63,13 @@ export class InProcessSocket implements ClientSocket {
 
   keepAlive(): void {}
 
-  write(bytes: Uint8Array, start: number, end: number): boolean {
-    this.#output.push(new Uint8Array(bytes.subarray(start, end)))
+  write(bytes: Uint8Array, start: number, end: number, isShared = false): boolean {
+    const view = new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start)
+    const isCopied = isShared || view.length <= copiedBytesMax
+    this.#output.push(isCopied ? view.slice() : view)
     this.queuedBytes += end - start
     this.#schedule()
-    return true
+    return isCopied
   }
 
   writeText(text: string, sent: () => void): void {
