@@ -120,6 +120,18 @@ describe('the change stream', () => {
     assert.equal(await ended, 'end UNAVAILABLE')
   })
 
+  it('sends a long binary value as Base64', async () => {
+    const path = await zk.create('/long-binary')
+    const { stream, socket } = await stalledStream(api, path)
+    socket.uncork()
+    const value = '\0bytes!'.repeat(10_000)
+    await zk.set(path, value)
+    let event = (await stream.next()).value!
+    while (event.type !== 'changed') event = (await stream.next()).value!
+    assert.deepEqual([event.value, event.valueBase64], [undefined, btoa(value)])
+    await stream.return(undefined)
+  })
+
   it('buffers a piece of one event for a slow reader, which then misses nothing', async () => {
     const path = await zk.create('/slow')
     const { stream, socket } = await stalledStream(api, path)

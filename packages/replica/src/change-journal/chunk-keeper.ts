@@ -91,6 +91,7 @@ export class ChunkKeeper {
       get unwrittenBytesMax() {
         return Math.min(Math.max(settings.bytesMax / 4, unwrittenBytesMin), unwrittenBytesMax)
       },
+      deletionBytesMax: settings.deletionBytesMax,
       lost: (chunk, reason) => {
         this.isGapOpen = true
         this.#reportDropped(chunk, reason)

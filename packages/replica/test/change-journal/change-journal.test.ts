@@ -451,3 +451,16 @@ test('a segment of format version 1 is read whole', () => {
     ['moved'],
   )
 })
+
+test('a burst of deleted values stays within its share of the memory', () => {
+  const machine = new StoredMachine()
+  const server = new JournalServer(
+    { keepsDeletedValues: true, deletionBytesMax: 0 },
+    { ...machine.options(), disk: machine.disk },
+  )
+  const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
+  const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
+  server.test.history.close(() => server.start())
+  server.commit(...paths.map((path) => remove(path)))
+  assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
+})

@@ -20,6 +20,8 @@ export interface MemoryBudget {
   readonly httpBytes: number
   /** The admin server's cache of child lists. */
   readonly childListBytes: number
+  /** Deleted values that the change journal has yet to write. */
+  readonly deletionBytes: number
   /** What may be queued for one learner. */
   readonly learnerQueueBytes: number
   /** For each replica: its committed proposals. */
@@ -52,6 +54,7 @@ export function memoryBudgetOf({
     outputBytes: Math.max(share(4, 1_024), 4 * juteMaxBuffer),
     httpBytes: Math.min(share(4, 1_024), heapBytesMax / 2),
     childListBytes: Math.min(share(16, 128), heapBytesMax / 8),
+    deletionBytes: share(16),
     learnerQueueBytes: share(2),
     commitLogBytes: share(8 * replicaCount, 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,

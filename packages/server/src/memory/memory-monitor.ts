@@ -15,7 +15,8 @@ import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
 
 /** Shares of the heap limit. Resident memory is scaled so that `MemoryBudget.loadBytes` is `fullShare`. */
 const [lowShare, fullShare, urgentShare] = [0.8, 0.9, 0.95]
-const hysteresisShare = 0.05
+/** The levels end below these. The remedies load the admin application, which takes a part of what they free. */
+const [lowEndShare, fullEndShare] = [0.75, 0.88]
 /** The next sample is taken before this rate of growth could fill the memory. */
 const growthBytesPerMs = 500_000
 const [sampleMsMin, sampleMsMax] = [20, 1_000]
@@ -158,7 +159,7 @@ export class MemoryMonitor {
 
 function nextLevel(level: MemoryLevel, share: number, isReclaimed: boolean): MemoryLevel {
   if (share >= (isReclaimed ? fullShare : urgentShare)) return 'full'
-  if (level === 'full' && share >= fullShare - hysteresisShare) return 'full'
+  if (level === 'full' && share >= fullEndShare) return 'full'
   if (level === 'ok') return isReclaimed && share >= lowShare ? 'low' : 'ok'
-  return share >= lowShare - hysteresisShare ? 'low' : 'ok'
+  return share >= lowEndShare ? 'low' : 'ok'
 }

@@ -11,6 +11,7 @@ import { storageOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
+import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
 import { FileCheck } from './file-check/file-check.ts'
@@ -73,6 +74,7 @@ export class ReplicaFiles {
       backgroundDisk: this.snapshots.disk,
       store: this.stores?.options,
       journal: {
+        deletionBytesMax: memoryBudgetOf(config).deletionBytes,
         ...config.history,
         allowedBytes: () => space.historyBytesMax,
         isDiskFull,

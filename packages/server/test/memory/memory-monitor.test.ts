@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { it, type TestContext } from 'node:test'
+import { memoryBudgetOf } from '../../src/memory/memory-budget.ts'
 import { MemoryMonitor } from '../../src/memory/memory-monitor.ts'
 import { budgetBytes, FakeGauge } from './fake-gauge.ts'
 
@@ -26,7 +27,7 @@ for (const measure of ['live', 'heap'])
   it(`warns, refuses and recovers without flapping as ${measure} memory changes`, async (t) => {
     const { levelAfter, codes } = monitored(t)
     const levels = []
-    for (const percent of [79, 81, 89, 91, 86, 84, 76, 74])
+    for (const percent of [79, 81, 89, 91, 89, 87, 76, 74])
       levels.push(await levelAfter({ [measure]: percent }))
     assert.equal(levels.join(' '), 'ok low low full full low low ok')
     assert.deepEqual(codes.slice(0, 3), ['MEMORY_LOW', 'MEMORY_FULL', 'MEMORY_RECOVERED'])
@@ -41,6 +42,21 @@ it('reclaims only near the budget, and does not mistake free memory for load', a
   assert.deepEqual(codes, [])
   assert.equal(await levelAfter({ live: 92, doubtful: 0 }), 'full')
   assert.equal(await levelAfter({ live: 10, garbage: 82 }), 'ok')
+})
+
+it('keeps up to 128 MiB, and at least a tenth of the budget, for the remedies', async (t) => {
+  const { monitor, levelAfter } = monitored(t)
+  for (const [budget, load] of [
+    [256, 192],
+    [384, 256],
+    [1_024, 896],
+    [4_000, 3_600],
+  ]) {
+    monitor.pressure.budget = memoryBudgetOf({ ...config, memoryBytesMax: budget * 2 ** 20 })
+    const live = (100 * load * 2 ** 20) / budgetBytes
+    assert.equal(await levelAfter({ live: 0.96 * live }), 'low')
+    assert.equal(await levelAfter({ live: 1.01 * live }), 'full')
+  }
 })
 
 it("is full while a group's heap is full, until the group stops", (t) => {

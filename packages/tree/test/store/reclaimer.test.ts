@@ -70,3 +70,36 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
   )
   assertSameTree(tree, twin)
 })
+
+function filledTree(valueBytes: number) {
+  const tree = new Tree({ platform: purePlatform })
+  tree.createSystemNodes()
+  const { nodes } = tree
+  const value = new Uint8Array(valueBytes)
+  const added = Array.from({ length: 80e6 / valueBytes }, (_, i) => {
+    const path = utf8Encode(`/${i}`)
+    const node = nodes.add(0, path, 0, path.length)
+    nodes.setData(node, value, 0, valueBytes)
+    return node
+  })
+  /** Returns the number of slices. */
+  const tick = (): number => {
+    const timers: (() => void)[] = []
+    tree.reclaimer.run({ after: (_, run) => timers.push(run) })
+    for (let i = 0; i < 1_000; i++) timers[i]?.()
+    return timers.length
+  }
+  return { nodes, added, tick }
+}
+
+for (const valueBytes of [3_000, 24_000, 100_000, 900_000, 1_400_000])
+  test(`one tick frees the gaps between values of ${valueBytes} bytes, and compaction then ends`, () => {
+    const { nodes, added, tick } = filledTree(valueBytes)
+    tick()
+    const { reservedBytes } = nodes.slab
+    for (const node of added) if (node % 5 < 2) nodes.remove(node)
+    tick()
+    const share = nodes.slab.reservedBytes / reservedBytes
+    assert.ok(share < 0.7, `${share} of the memory is left`)
+    assert.equal(tick(), 0)
+  })

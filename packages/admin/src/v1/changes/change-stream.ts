@@ -15,7 +15,7 @@ const silenceMaxMs = 20_000
 const changeBytes = 256
 /** A waiting stream holds its batch and the next one, which is assumed to have as many changes. */
 const batchCount = 2
-const pieceBytes = 32_768
+const pieceBytes = 16_384
 
 /**
  * Resolves when the stream has ended.
