@@ -19,5 +19,5 @@ it('sends long lists of watches completely, and counts them as unread replies', 
   )
   assert.deepEqual(Object.values(bySession['session_id_to_watched_paths'] as object), [paths])
   assert.deepEqual(Object.keys(byPath['path_to_session_ids'] as object), paths)
-  assert.equal(hold.mock.calls.filter((call) => call.arguments[1] > 300 * 900).length, 2)
+  assert.equal(hold.mock.calls.filter((call) => Number(call.arguments[1]) > 300 * 900).length, 2)
 })

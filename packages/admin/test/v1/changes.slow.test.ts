@@ -4,6 +4,8 @@ import type { IncomingMessage } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { after, describe, it } from 'node:test'
 import { until } from '../../../../harness/wait.ts'
+import { processMemory } from '../../../server/src/memory/process-memory.ts'
+import { budgetBytes, FakeGauge } from '../../../server/test/memory/fake-gauge.ts'
 import type * as v1 from '../../src/v1/contract/index.ts'
 import { administratorLogin, send, startAdminServer } from '../admin-fixture.ts'
 import { alice, aliceOnly, text, TreeClient } from './tree/tree-client.ts'
@@ -175,16 +177,37 @@ describe('the change stream', () => {
     assert.equal(await user.failure('GET changes', { path, from }), '410 CURSOR_EXPIRED')
   })
 
-  it('refuses new streams while slow readers hold too much memory', async () => {
-    const path = await zk.create('/crowded')
-    const readers = []
-    for (let i = 0; i < 24; i++) readers.push(await stalledStream(api, path))
-    await zk.set(path, 'x'.repeat(1_000_000))
-    for (const { socket } of readers) await until(() => socket.writableNeedDrain)
-    const probe = (): Promise<string> => api.failure('GET changes', { path, from: '' })
-    assert.equal(await probe(), '429 BUSY')
-    await Promise.all(readers.map(({ stream }) => stream.return(undefined)))
-    for (const { socket } of readers) socket.destroy()
+  it('counts equal values once, and refuses or closes streams while slow readers hold too much memory', async (t) => {
+    const gauge = new FakeGauge()
+    t.mock.method(processMemory, 'read', () => gauge.read())
+    await using small = await startAdminServer({
+      'quorate.memoryBytesMax': budgetBytes,
+      'admin.idleTimeout': 600_000,
+    })
+    const [user, writer] = [new TreeClient(small), await small.client()]
+    // No reader is closed merely because this test is slow.
+    using timers = t.mock.timers
+    timers.enable({ apis: ['setInterval'] })
+    const sockets: Socket[] = []
+    const streams: Stream[] = []
+    const stall = async (mark: number): Promise<void> => {
+      const path = await writer.create(`/${sockets.length}`)
+      const { socket, stream } = await stalledStream(user, path)
+      sockets.push(socket)
+      streams.push(stream)
+      await writer.set(path, `${mark}`.padEnd(1_000_000))
+      await until(() => socket.writableNeedDrain)
+    }
+    const probe = (): Promise<string> => user.failure('GET changes', { path: '/', from: '' })
+    for (let i = 0; i < 14; i++) await stall(0)
+    assert.equal(await probe(), '400 CURSOR_INVALID')
+    for (let i = 1; (await probe()) !== '429 BUSY'; i++) await stall(i)
+    assert.ok(sockets.length <= 26 && sockets.every((socket) => !socket.destroyed))
+    gauge.live = 99
+    await until(() => probe().then(() => sockets.filter((one) => !one.destroyed).length <= 3))
+    gauge.live = 70
+    await Promise.allSettled(streams.map((stream) => stream.return(undefined)))
+    for (const socket of sockets) socket.destroy()
     await until(async () => (await probe()) === '400 CURSOR_INVALID')
   })
 

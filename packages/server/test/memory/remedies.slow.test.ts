@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { get, type IncomingMessage } from 'node:http'
 import { it } from 'node:test'
 import { ZooKeeper, type ZooKeeperError } from '@quorate/client'
 import { adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
@@ -39,29 +37,5 @@ it('stays within the budget during du and scattered deletes, and then accepts wr
   await adminRequest(server, '/v1/usage')
   for (let i = 0; i < count; i++) if (i % 5 < 2) await zk.delete(`/${i}`)
   await until(grow)
-  assertWithinBudget(server)
-})
-
-it('keeps 200 stalled HTTP streams of one large value open, within the budget', async () => {
-  await using server = await ServerProcess.start(quorate, { configuration })
-  await using zk = new ZooKeeper(server.address, { timeout: 40_000 })
-  const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
-  await zk.create('/map')
-  const open = async (_: unknown, i: number): Promise<IncomingMessage> => {
-    const request = get(`${origin}/v1/changes?path=/map`, {
-      localAddress: `127.0.0.${1 + (i % 8)}`,
-    })
-    const [response] = (await once(
-      request.on('error', () => {}),
-      'response',
-    )) as [IncomingMessage]
-    assert.equal(response.statusCode, 200)
-    return response
-  }
-  const streams = await Promise.all(Array.from({ length: 200 }, open))
-  // With its escapes, this value exceeds the kernel's buffers.
-  await zk.set('/map', '\u0001'.repeat(900_000))
-  await until(() => streams.every((one) => one.readableLength > 10_000), { timeoutMs: 120_000 })
-  assert.doesNotMatch(server.log(), /ADMIN_READER_SLOW/)
   assertWithinBudget(server)
 })

@@ -72,7 +72,7 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
 })
 
 function filledTree(valueBytes: number) {
-  const tree = new Tree({ platform: purePlatform })
+  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
   tree.createSystemNodes()
   const { nodes } = tree
   const value = new Uint8Array(valueBytes)
