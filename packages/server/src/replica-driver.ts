@@ -41,6 +41,7 @@ export interface ReplicaDriverOptions {
   readonly eventEnded?: () => void
   readonly writeSnapshot: (image: SnapshotImage, ended: () => void) => void
   readonly abortSnapshot: () => void
+  readonly space?: { readonly isShort: boolean }
   /** Absent for a data group, which has no client port. */
   readonly answerWord?: ClientPortHandler<ClientConnection>['answer']
   /** The replica cannot continue. Called at most once. */
@@ -78,6 +79,10 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
 
   get isServing(): boolean {
     return !this.#isOver && this.replica.isServing
+  }
+
+  get isShortOfSpace(): boolean {
+    return this.#options.space?.isShort === true
   }
 
   get admitsClients(): boolean {

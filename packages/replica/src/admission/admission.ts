@@ -85,7 +85,7 @@ const heartbeatsPerTimeout = 6
 export class Admission implements AdmissionView {
   /** How often a client had to wait because the server had too many requests in flight, or a store was behind. */
   fullCount = 0
-  /** Whether the store of this server, of its leader or of a follower that the quorum needs is behind with its writes. */
+  /** Whether the store of this server, of its leader or of a follower that the quorum needs is behind with its writes, or short of space. */
   isStoreBehind = false
   /** The `replyCost` of all reads so far. */
   spentCost = 0
@@ -195,7 +195,12 @@ export class Admission implements AdmissionView {
       if (!isLogged && client.peer.replyAccount.delaysRead(outstandingCount))
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
-    if (this.#hasStore && !isRefused && this.#awaitsStore(client, type, end - start)) return 'waits'
+    if (
+      (this.#hasStore || this.isStoreBehind) &&
+      !isRefused &&
+      this.#awaitsStore(client, type, end - start)
+    )
+      return 'waits'
     // A read that will be deferred would show its cost too late.
     const isEstimated =
       this.#estimatesLeft > 0 ||

@@ -54,6 +54,8 @@ export interface ServerDriver<Code extends string = string> {
   after(delayMs: number, run: () => void): Appointment
   /** Calls `run` once pending input has been handled. A load pauses this way between slices. Default: `after(0, run)`. */
   yieldToInput?(run: () => void): void
+  /** Whether heavy writers should wait while disk space is being freed. It is read at the end of each turn. Default false. */
+  readonly isShortOfSpace?: boolean
   /** Runs the completion of a standalone server's fsync as a separate event, with a fresh clock reading. Default: calls it directly. */
   runSyncCompletion?(run: () => void): void
   /** Asks for one call of `ServerReplica.turnEnded` after all available input has been handled. */

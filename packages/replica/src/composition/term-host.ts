@@ -81,7 +81,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   /** With a tree kept on disk, delays the consensus engine's events until the nodes that they need are loaded. */
   #coldHost: ColdLeaderHost | ColdLearnerHost | undefined
   #term: Term | undefined
-  /** Whether this server's store was behind at the last {@link shareBacklog}. */
+  /** Whether this server's store was behind, or its disk short of space, at the last {@link shareBacklog}. */
   #isBehind = false
   #isTurnEndRequested = false
   #areTimersStopped = false
@@ -243,9 +243,11 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
    * @param hasTimePassed whether a heavy writer may have waited long enough
    */
   shareBacklog(hasTimePassed: boolean): void {
-    if (this.#service?.coldRequests === undefined) return
+    if (this.#service === undefined) return
     const { admission } = this.#service.front
-    const isBehind = this.#term !== undefined && this.tree.storage!.isFlushDue
+    const isBehind =
+      this.#term !== undefined &&
+      (this.tree.storage?.isFlushDue === true || this.driver.isShortOfSpace === true)
     const isBacklogged = this.#term?.shareBacklog?.(isBehind) === true || isBehind
     const hasChanged = isBehind !== this.#isBehind || isBacklogged !== admission.isStoreBehind
     this.#isBehind = isBehind

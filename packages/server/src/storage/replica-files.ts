@@ -86,7 +86,7 @@ export class ReplicaFiles {
   /** @param log receives the replica's reports */
   driverOptions(
     log: LogSink<LogCode>,
-  ): Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot'> {
+  ): Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot' | 'space'> {
     const { snapshots, space } = this
     return {
       log: {
@@ -96,6 +96,7 @@ export class ReplicaFiles {
           log.write(line)
         },
       },
+      space,
       writeSnapshot: (image, ended) => snapshots.take(image, ended),
       abortSnapshot: () => snapshots.abort(),
     }
