@@ -31,7 +31,7 @@ import {
   setData,
   takeEvents,
   type TestClient,
-  type TestReplica,
+  TestReplica,
 } from '../replica-fixture.ts'
 import { coldServer, createAll, flush, numbered } from './held-store.ts'
 
@@ -449,6 +449,17 @@ test('one large write that waits for its node does not also wait as a heavy writ
   assert.equal(store.heldCount, 1)
   release()
   assert.deepEqual([heavy.takeErrors(), light.takeErrors()], [[0], [0]])
+})
+
+test('without a store, only heavy writers wait while disk space is short', () => {
+  const world = Object.assign(new TestReplica(), { isShortOfSpace: true })
+  const [heavy, light] = [world.connectedClient(), world.connectedClient()]
+  heavy.sendRaw(joined(set(heavy, '/', 'x'.repeat(100_000)), set(heavy, '/', 'x')))
+  light.sendRaw(set(light, '/', 'y'))
+  assert.deepEqual([heavy.takeErrors(), light.takeErrors()], [[0], [0]])
+  world.isShortOfSpace = false
+  light.sendRaw(set(light, '/', 'y'))
+  assert.deepEqual(heavy.takeErrors(), [0])
 })
 
 test('the value of a node that is cached without it is loaded without blocking', () => {

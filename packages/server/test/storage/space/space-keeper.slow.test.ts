@@ -28,7 +28,7 @@ class Volume {
       (path) => statSync(path, { throwIfNoEntry: false }) ?? [],
     )
     const sizes = new Map(stats.map(({ ino, size }) => [ino, size]))
-    return sizes.values().reduce((sum, size) => sum + size, 0) / mebibyte
+    return [...sizes.values()].reduce((sum, size) => sum + size, 0) / mebibyte
   }
 
   get snapshots(): string[] {
