@@ -48,6 +48,7 @@ import { PastRules } from './watches/past-rules.ts'
 import type { WatchBudgetHost } from './watches/watch-budget.ts'
 import { WithheldEvents } from './watches/withheld-events.ts'
 import { isClientTxn, type OrderedRequest } from './requests/write.ts'
+import { isEnding } from './sessions/ending-mark.ts'
 
 /** What a service needs from the replica that hosts it. */
 export interface ServicePorts extends ChangePorts {
@@ -463,7 +464,9 @@ export class ClientService
   }
 
   refuse(connection: ClientConnection, id: SessionId): void {
-    this.#handshakes.refuse(connection, id)
+    // A client that learns of its expiry creates its ephemerals again, so it must retry until they are gone.
+    if (isEnding(this.tree, id)) connection.close()
+    else this.#handshakes.refuse(connection, id)
   }
 
   // Calls from the hold.
@@ -534,7 +537,8 @@ export class ClientService
 
   #newColdReads(): ColdReads | undefined {
     const { tree } = this
-    return tree.storage && new ColdReads(tree, tree.storage, this.platform, this.#ports)
+    const isSliced = (id: SessionId): boolean => this.authority.endsInSlices?.(id) === true
+    return tree.storage && new ColdReads(tree, tree.storage, this.platform, this.#ports, isSliced)
   }
 
   #writeAnswered(request: OrderedRequest): void {

@@ -295,8 +295,9 @@ export class Tree extends DeprecatedTreeMembers {
     if (trackers !== undefined) for (const tracker of trackers) tracker.txnApplied()
     this.result.end()
     // cxid 0 skips the table: no client asks for these outcomes, and closing a session that has only read must leave no entry.
+    const isOfSession = type === OpCode.closeSession || type === OpCode.createSession
     this.outcomes.record(
-      type === OpCode.closeSession || type === OpCode.partition ? { ...moment, cxid: 0 } : moment,
+      isOfSession || type === OpCode.partition ? { ...moment, cxid: 0 } : moment,
       this.result,
     )
     this.#state.lastZxid = zxid

@@ -14,7 +14,7 @@ import {
   txnSession,
   txnType,
 } from '@quorate/protocol'
-import { absent, type Identity, type Tree } from '@quorate/tree'
+import { absent, type Identity, Tree } from '@quorate/tree'
 import { shownIdentities, userScheme } from '@quorate/tree/internal'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import type { Frame } from '../front/request-view.ts'
@@ -28,6 +28,7 @@ import {
   readAuditedRequest,
   requestTextLengthMax,
 } from './audited-request.ts'
+import { isSlice } from '../sessions/ending-mark.ts'
 
 type Change = Omit<AuditEvent, 'session' | 'users' | 'ip'>
 
@@ -57,10 +58,11 @@ export class Auditor {
   /** Delivers the proposal, and reports the ephemeral nodes that it deleted by closing a session. */
   deliver(proposal: Proposal, host: { deliver(proposal: Proposal): void }): void {
     const { bytes } = proposal
-    if (txnType(bytes) !== OpCode.closeSession) return host.deliver(proposal)
+    const isClose = txnType(bytes) === OpCode.closeSession
+    if (!isClose && !isSlice(bytes)) return host.deliver(proposal)
     const id = txnSession(bytes)
     const { znodes } = this.#tree
-    const paths = znodes.ephemeralPaths(id)
+    const paths = isClose ? znodes.ephemeralPaths(id) : Tree.pathsOf(bytes, 0, bytes.length)
     host.deliver(proposal)
     const session = formatSessionId(id)
     const events = paths

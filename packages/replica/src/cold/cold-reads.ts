@@ -48,6 +48,7 @@ export class ColdReads {
   readonly storage: TreeStorage
   readonly platform: Platform
   readonly #ports: ColdPorts
+  readonly #endsInSlices: ((id: SessionId) => boolean) | undefined
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
   readonly #writePaths: RequestPaths
@@ -55,7 +56,14 @@ export class ColdReads {
   #readsAtTurnStart: number
   #isStopped = false
 
-  constructor(tree: Tree, storage: TreeStorage, platform: Platform, ports: ColdPorts) {
+  constructor(
+    tree: Tree,
+    storage: TreeStorage,
+    platform: Platform,
+    ports: ColdPorts,
+    endsInSlices?: (id: SessionId) => boolean,
+  ) {
+    this.#endsInSlices = endsInSlices
     this.tree = tree
     this.#writePaths = new RequestPaths(tree)
     this.storage = storage
@@ -94,6 +102,11 @@ export class ColdReads {
       : listed
   }
 
+  /** The paths that a leader loads before it closes a session. Slices load their own. */
+  pathsToClose(id: SessionId): Uint8Array[] {
+    return this.#endsInSlices?.(id) === true ? [] : this.tree.znodes.ephemeralPaths(id)
+  }
+
   /** Keeps the nodes that the leader has read to prepare a transaction cached, until the matching call of {@link delivered}. */
   proposed(txn: Uint8Array): void {
     if (!this.#isStopped) this.#proposalPins.push(this.storage.pin(this.pathsOf(txn)))
@@ -110,7 +123,7 @@ export class ColdReads {
     let readsData = false
     for (const { request, body } of writes) {
       if (request.type === OpCode.closeSession)
-        for (const path of this.tree.znodes.ephemeralPaths(request.session.id)) paths.push(path)
+        for (const path of this.pathsToClose(request.session.id)) paths.push(path)
       this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end, use) => {
         readsData ||= use === 'data'
         paths.push(bytes.subarray(start, end))

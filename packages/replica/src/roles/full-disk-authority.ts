@@ -13,6 +13,7 @@ import type { OrderedRequest } from '../requests/write.ts'
 import { isWrite } from '../front/operations.ts'
 import { WritelessAuthority } from './writeless-authority.ts'
 import type { AuthorityParts } from './authority.ts'
+import { isEnding } from '../sessions/ending-mark.ts'
 
 export class FullDiskAuthority extends WritelessAuthority {
   /** Accepts all clients, so that those that did not ask for a read-only server can read too. */
@@ -40,7 +41,7 @@ export class FullDiskAuthority extends WritelessAuthority {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     if (this.locals.reattach(connection, id, timeoutMs)) return
     const session = this.#sessions.get(id)
-    if (session === undefined) return this.host.refuse(connection, id)
+    if (session === undefined || isEnding(this.tree, id)) return this.host.refuse(connection, id)
     // A longer timeout cannot be logged, so it would not outlast the full disk.
     session.timeoutMs = Math.min(timeoutMs, this.tree.timeoutMsBySession.get(id)!)
     this.host.welcome(connection, session)

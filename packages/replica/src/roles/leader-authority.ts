@@ -49,6 +49,8 @@ import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from './leader-sessions.ts'
 import { globalError, hasMoved, isLogged, ownerError, SessionChecks } from './session-checks.ts'
 import { isWrite, isServerWrite } from '../front/operations.ts'
+import { isEndingMark } from '../sessions/ending-mark.ts'
+import { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
 
 const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 
@@ -74,6 +76,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   readonly #globals: LeaderSessions
   readonly #locals: LocalSessions
   readonly #cleanup: LeaderCleanup
+  readonly #slicer: EphemeralSlicer
   readonly #pipeline: WritePipeline
   readonly #checks: SessionChecks
   readonly #reader: JuteReader
@@ -98,13 +101,14 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#sessions = new SessionTracker(options.tickTimeMs, graceMs)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
+    const mayClean = (path: Uint8Array): boolean => this.#gate?.rules.mayClean(path) ?? true
     this.#cleanup = new LeaderCleanup({
       host,
       tree,
       options,
       closeSession: (id) =>
         this.#pipeline.closeSession(this.#serverWrite(OpCode.closeSession, new Session(id, 0))),
-      mayClean: (path) => this.#gate?.rules.mayClean(path) ?? true,
+      mayClean,
       deleteContainer: (path) =>
         this.#pipeline.deleteContainer(this.#serverWrite(OpCode.deleteContainer, noSession), path),
     })
@@ -125,7 +129,9 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
       platform: options.platform,
       lengthMax: 2 * options.juteMaxBuffer,
     })
-    const shared = { ...parts, pipeline: this.#pipeline, sessions: this.#sessions }
+    const pipeline = this.#pipeline
+    this.#slicer = new EphemeralSlicer({ ...parts, pipeline, mayClean })
+    const shared = { ...parts, pipeline, sessions: this.#sessions, slicer: this.#slicer }
     this.#globals = new LeaderSessions({
       ...shared,
       mayExpire: (id) => this.#gate?.mayExpire(id) ?? true,
@@ -168,6 +174,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   /** Deletes the ephemerals whose owner is not in the session table, and starts the cleaner. Call it once, after the election. */
   expireOrphans(): void {
     this.#cleanup.start()
+    this.#globals.finishEnds()
     if (this.isTurnEndNeeded) this.#host.requestTurnEnd()
   }
 
@@ -218,6 +225,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
 
   endSession(id: SessionId): boolean {
     return this.#locals.requestEnd(id) || this.#sessions.requestEnd(id)
+  }
+
+  endsInSlices(id: SessionId): boolean {
+    return this.#globals.endsInSlices(id)
   }
 
   touch(session: Session): void {
@@ -279,9 +290,11 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#globals.ticked()
     this.#locals.ticked()
     this.#cleanup.ticked()
+    this.#slicer.advance()
   }
 
   turnEnded(): void {
+    this.#slicer.advance()
     // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
     const isExpiring = this.#globals.expiry.isUnfinished
     if (isExpiring) this.#globals.expiry.resume(this.#host.nowMs)
@@ -291,7 +304,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   // Calls from the engine.
 
   deliver(proposal: Proposal): void {
-    if (txnType(proposal.bytes) === OpCode.closeSession)
+    if (txnType(proposal.bytes) === OpCode.closeSession || isEndingMark(proposal.bytes))
       this.#globals.ending(txnSession(proposal.bytes))
     this.#pipeline.deliver(proposal)
     this.#gate?.rules.applied(proposal.zxid)
@@ -448,8 +461,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   #closeGlobal(write: Write, session: Session, owner: object, claim: LaneClaim | undefined): void {
     const err = this.#gate?.closeError(session.id, claim) ?? ownerError(session, owner)
     if (err !== ErrorCode.Ok) return this.#pipeline.submitError(write, err)
-    this.#pipeline.closeSession(write)
-    this.#sessions.setClosing(session)
+    this.#globals.close(session, write)
   }
 
   #submitForwarded(

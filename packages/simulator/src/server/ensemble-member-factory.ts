@@ -50,6 +50,7 @@ export function memberOptions(
       maxSessionTimeoutMs: 50 * tickTimeMs,
       snapCount: settings.snapCount,
       expirySliceCost: settings.expirySliceCost,
+      atomicEphemeralsMax: settings.atomicEphemeralsMax,
       reconfigEnabled: true,
       superDigest,
       enforceQuota: true,

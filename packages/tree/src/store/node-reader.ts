@@ -203,6 +203,11 @@ export class NodeReader {
     return this.#owners.ephemeralPaths(session)
   }
 
+  /** Like {@link ephemeralPaths}, but lazy. If the tree changes meanwhile, a path may be outdated, repeated or missing. */
+  walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
+    return this.#owners.walkEphemerals(session)
+  }
+
   cleanableCount(kind: CleanableKind): number {
     return this.#owners.cleanableCount(kind)
   }

@@ -19,6 +19,7 @@ import type { Server } from '../protocol.ts'
 import type { Peer } from './peer.ts'
 import type { Peers } from './peers.ts'
 import type { ReadIndex } from './read-index.ts'
+import { allowsSlicedEnds } from '../../parts/peers/sliced-ends.ts'
 
 export interface LeadingTermParts {
   readonly epoch: number
@@ -81,6 +82,16 @@ export class LeadingTerm implements LeaderTerm {
     if (this.#parts.life.isOver) return
     this.#parts.reads.ask(confirmed, -1)
     this.#server.ports.host.requestTurnEnd()
+  }
+
+  allowsSlicedEnds(): boolean {
+    const { options, configurations } = this.#server
+    if (configurations.isChanging) return false
+    const learners = this.#parts.peers.all.map(({ serverId, channel }) => ({
+      serverId,
+      capabilities: channel.capabilities,
+    }))
+    return allowsSlicedEnds(options.serverId, configurations.committed, learners)
   }
 
   answerSync(learner: Learner): void {

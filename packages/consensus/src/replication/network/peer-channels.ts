@@ -1,4 +1,5 @@
 /** Opens and accepts this server's connections, checks each peer's identity, and flushes output once per event-loop iteration. */
+import { PeerCapability } from '@quorate/protocol'
 import type { PeerPort } from '../../engine/engine.ts'
 import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { EnginePorts } from '../../engine/engine-ports.ts'
@@ -124,7 +125,7 @@ export class PeerChannels implements ChannelManager {
     return {
       serverId: this.#options.serverId,
       ...this.#state.identity,
-      capabilities: this.grants.capability,
+      capabilities: this.grants.capability | PeerCapability.slicedEnds,
     }
   }
 

@@ -18,6 +18,7 @@ import type { LeadershipConfirmation } from './leadership-confirmation.ts'
 import type { LearnerHandler } from './learner-handler.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
+import { allowsSlicedEnds } from '../../parts/peers/sliced-ends.ts'
 
 export interface LeadingTermParts {
   readonly epoch: number
@@ -85,6 +86,13 @@ export class LeadingTerm implements LeaderTerm {
     if (this.#parts.life.isOver) return
     this.#parts.confirmation.ask(confirmed, -1)
     this.#role.ports.host.requestTurnEnd()
+  }
+
+  allowsSlicedEnds(): boolean {
+    const { options, ports } = this.#role
+    const { broadcast, handlers } = this.#parts
+    if (broadcast.hasPendingReconfiguration) return false
+    return allowsSlicedEnds(options.serverId, ports.memberships.committed, [...handlers])
   }
 
   answerSync(learner: Learner): void {

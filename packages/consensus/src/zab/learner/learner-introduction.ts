@@ -34,6 +34,7 @@ export function introduceLearner(
     capabilities:
       capabilities |
       grants.capability |
+      (options.hasObserverMasters ? 0 : PeerCapability.slicedEnds) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
       (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),

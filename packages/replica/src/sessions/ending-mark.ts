@@ -1,0 +1,25 @@
+/**
+ * How the log shows a session that ends in slices (ADR 70): a createSession with the timeout 0 (the mark), then multis that delete its
+ * ephemerals (the slices), and then its closeSession. The session table carries the mark into snapshots and stores.
+ */
+import { OpCode, readInt32, type SessionId, txnHeaderLength, txnType } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
+
+export const endingTimeoutMs = 0
+/** The cxid of a slice. No client or fence uses it. */
+export const sliceCxid = -599
+
+export function isEndingMark(txn: Uint8Array): boolean {
+  return (
+    txnType(txn) === OpCode.createSession && readInt32(txn, txnHeaderLength) === endingTimeoutMs
+  )
+}
+
+export function isSlice(txn: Uint8Array): boolean {
+  return txnType(txn) === OpCode.multi && readInt32(txn, 8) === sliceCxid
+}
+
+/** Whether the session's mark has been applied, and its closeSession has not. */
+export function isEnding(tree: Tree, id: SessionId): boolean {
+  return tree.timeoutMsBySession.get(id) === endingTimeoutMs
+}
