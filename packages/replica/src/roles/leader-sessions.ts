@@ -120,6 +120,7 @@ export class LeaderSessions implements SessionExpiryHost {
     const write = this.#closesBySession.get(id)
     if (write === undefined) return
     this.#closesBySession.delete(id)
+    this.#parts.slicer.stop(id)
     this.#parts.pipeline.closeSession(write)
   }
 

@@ -72,6 +72,15 @@ export class EphemeralSlicer {
     return true
   }
 
+  /** Proposes no more slices for the session. */
+  stop(id: SessionId): void {
+    if (this.#deletionsBySession.keys().next().value === id) {
+      this.#slice?.load?.release()
+      this.#slice = undefined
+    }
+    this.#deletionsBySession.delete(id)
+  }
+
   /** Call it at each tick, and at the end of each event-loop iteration. */
   advance(): void {
     if (this.#deletionsBySession.size === 0 || this.#isInFlight) return

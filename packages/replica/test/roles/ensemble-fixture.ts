@@ -159,6 +159,10 @@ class TestLeaderTerm implements LeaderTerm {
     this.confirmations.push({ after: 0, confirmed })
   }
 
+  allowsSlicedEnds(): boolean {
+    return this.#world.allowsSlicedEnds
+  }
+
   answerSync(learner: Learner): void {
     const server = learner as TestServer
     server.fromLeader.push(() => server.learner!.syncAnswered())
@@ -220,6 +224,7 @@ export class TestEnsemble {
   isLeaderHeard = true
   /** If false, no quorum answers the leader: confirmations of its leadership and of sessions are held. */
   isConfirming = true
+  allowsSlicedEnds = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
   readonly forwarded: ForwardedRequest[] = []
@@ -289,6 +294,12 @@ export class TestEnsemble {
     this.#isSettling = true
     while (this.#step() || this.servers.some((server) => server.runTimer()));
     this.#isSettling = false
+  }
+
+  /** Commits only what has been submitted so far, while `isCommitting` is false. */
+  commitOnce(): void {
+    this.#commit()
+    this.settle()
   }
 
   #step(): boolean {

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  CreateMode,
+  ErrorCode,
+  OpCode,
+  pathVersionRequest,
+  type SessionId,
+  sessionPassword,
+} from '@quorate/protocol'
+import type { ReplicaOptions } from '@quorate/replica'
+import {
+  closeSession,
+  create,
+  exists,
+  noRecord,
+  sendCreate,
+  takeEvents,
+  type TestClient,
+  TestReplica,
+} from '../replica-fixture.ts'
+import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
+
+const paths = ['/f', '/b', '/e', '/a', '/d', '/c']
+const ephemeral = { flags: CreateMode.ephemeral }
+
+/** Nothing commits until `step`, which returns how many ephemerals the owner then has. */
+function largeSession(at: number, options: Partial<ReplicaOptions> = {}) {
+  const world = new TestEnsemble({ atomicEphemeralsMax: 4, ...options })
+  const owner = world.servers[at].connectedClient()
+  const other = world.servers[at].connectedClient()
+  const id = owner.connection.sessionId
+  for (const path of paths) create(owner, path, ephemeral)
+  world.isCommitting = false
+  const step = (): number => {
+    world.commitOnce()
+    return world.servers[at].tree.znodes.ephemeralCountOf(id)
+  }
+  const close = (): number => owner.send(OpCode.closeSession, noRecord, {})
+  const finish = (): void => {
+    world.isCommitting = true
+    world.settle()
+    for (const { tree } of world.servers) assert.ok(!tree.timeoutMsBySession.has(id))
+  }
+  return { world, owner, other, id, step, close, finish }
+}
+
+function comeBack(server: TestServer, sessionId: SessionId): TestClient {
+  const client = server.client()
+  client.sendConnect({ sessionId, passwd: sessionPassword(sessionId) })
+  return client
+}
+
+for (const [at, role] of ['leader', 'follower'].entries()) {
+  test(`a ${role} serves others between slices, and answers the close after the last`, () => {
+    const { owner, other, step, close, finish } = largeSession(at)
+    const xid = close()
+    sendCreate(owner, '/late')
+    sendCreate(other, '/other')
+    assert.equal(step(), 6)
+    assert.deepEqual(other.takeErrors(), [ErrorCode.Ok])
+    for (const path of paths) exists(other, path, true)
+    assert.deepEqual([step(), step(), step()], [4, 2, 0])
+    assert.deepEqual(owner.takeReplies(), [])
+    finish()
+    assert.deepEqual(owner.takeXidsAndErrors(), [[xid, ErrorCode.Ok]])
+    assert.ok(owner.isClosed)
+    assert.deepEqual(
+      takeEvents(other).map((event) => event.slice(-2)),
+      paths,
+    )
+    assert.equal(exists(other, '/late').err, ErrorCode.NoNode)
+  })
+
+  test(`a ${role} disconnects an expired owner before the first slice`, () => {
+    const { world, owner, id, step, finish } = largeSession(at)
+    world.leading.leader!.endSession(id)
+    world.advance(1)
+    assert.equal(step(), 6)
+    assert.ok(owner.isClosed)
+    finish()
+    assert.equal(world.servers[at].tree.endOf(id), 'expired')
+  })
+
+  test(`after an election, a ${role} neither resumes nor refuses a session between its slices`, () => {
+    const { world, id, step, close, finish } = largeSession(at, { atomicEphemeralsMax: 3 })
+    close()
+    assert.deepEqual([step(), step()], [6, 4])
+    world.elect(world.servers[2])
+    const early = comeBack(world.servers[2 - at], id)
+    assert.equal(step(), 2)
+    assert.ok(early.isClosed)
+    assert.deepEqual(early.takeFrames(), [])
+    finish()
+    const late = world.servers[2 - at].client()
+    assert.equal(late.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
+  })
+
+  test(`a second close through a ${role} ends the session, and the first is answered`, () => {
+    const { world, owner, step, close, finish } = largeSession(at)
+    const xid = close()
+    step()
+    close()
+    assert.equal(step(), 0)
+    const { lastZxid } = world.leading.tree
+    finish()
+    assert.equal(world.leading.tree.lastZxid, lastZxid, 'no slice follows the close')
+    assert.deepEqual(owner.takeXidsAndErrors(), [[xid, ErrorCode.Ok]])
+  })
+}
+
+test('a slice spares a node that another session has created at the same path', () => {
+  const { other, step, close, finish } = largeSession(0)
+  close()
+  step()
+  other.send(OpCode.delete, pathVersionRequest, { path: '/e', version: -1 })
+  sendCreate(other, '/e', ephemeral)
+  finish()
+  assert.deepEqual(other.takeErrors(), [ErrorCode.Ok, ErrorCode.Ok])
+  assert.equal(exists(other, '/e').err, ErrorCode.Ok)
+})
+
+test('a session at the limit ends in one transaction', () => {
+  const { step, close } = largeSession(1, { atomicEphemeralsMax: 6 })
+  close()
+  assert.equal(step(), 0)
+})
+
+test('a large session ends in one transaction if a member may not know the mark', () => {
+  const { world, step, close } = largeSession(1)
+  world.allowsSlicedEnds = false
+  close()
+  assert.equal(step(), 0)
+})
+
+test('the slices of long paths fit in jute.maxbuffer, and are audited', () => {
+  const operations: string[] = []
+  const server = new TestReplica({
+    atomicEphemeralsMax: 20,
+    juteMaxBuffer: 1_000,
+    audit: (events) => void operations.push(...events.map(({ operation }) => operation)),
+  })
+  const owner = server.connectedClient()
+  for (let i = 0; i < 30; i++) create(owner, `/${i}`.padEnd(200, 'x'), ephemeral)
+  assert.equal(closeSession(owner).err, ErrorCode.Ok)
+  assert.equal(server.tree.ephemeralCount, 0)
+  assert.ok(server.txns.every(({ length }) => length < 1_000))
+  assert.equal(operations.filter((it) => it.startsWith('ephemeralZNodeDeletion')).length, 30)
+})
