@@ -18,6 +18,7 @@ import { sliceCxid } from './ending-mark.ts'
 import { Session } from './session-tracker.ts'
 
 const usualAtomicCountMax = 5_000
+const sliceCountMax = 1_000
 const sliceBytesMax = 512 * 1_024
 /** What a delete adds to a multi, besides its path. */
 const deleteBytes = 12
@@ -112,10 +113,11 @@ export class EphemeralSlicer {
 
   #take(deletion: Deletion): Uint8Array[] {
     const paths: Uint8Array[] = []
+    const countMax = Math.min(sliceCountMax, this.#atomicCountMax / 2)
     let bytesLeft = Math.min(sliceBytesMax, this.#parts.options.juteMaxBuffer / 2)
     for (; deletion.next !== undefined; deletion.next = deletion.paths.next().value) {
       bytesLeft -= deleteBytes + deletion.next.length
-      if (paths.length > 0 && (bytesLeft < 0 || 2 * paths.length >= this.#atomicCountMax)) break
+      if (paths.length > 0 && (bytesLeft < 0 || paths.length >= countMax)) break
       paths.push(deletion.next)
     }
     return paths
