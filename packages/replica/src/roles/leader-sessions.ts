@@ -62,8 +62,8 @@ export class LeaderSessions implements SessionExpiryHost {
       ephemeralCountOf: ({ id }) => tree.znodes.ephemeralCountOf(id),
     })
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
-      const session = this.#sessions.add(id, timeoutMs, host.nowMs)
-      if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(session)
+      this.#sessions.add(id, timeoutMs, host.nowMs)
+      if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)
       parts.options.platform.progressed?.()
     }
   }
@@ -71,8 +71,8 @@ export class LeaderSessions implements SessionExpiryHost {
   /** Continues with the sessions that an earlier leader has marked. Call it once, after the election. */
   finishEnds(): void {
     const { tree, mayExpire } = this.#parts
-    for (const [id, timeoutMs] of tree.timeoutMsBySession) {
-      if (timeoutMs !== endingTimeoutMs || !mayExpire(id)) continue
+    for (const id of tree.timeoutMsBySession.keys()) {
+      if (!isEnding(tree, id) || !mayExpire(id)) continue
       const write = serverWrite(OpCode.closeSession, this.#sessions.get(id)!, this.#host.wallMs)
       this.#closesBySession.set(id, write)
       this.#slice(id)

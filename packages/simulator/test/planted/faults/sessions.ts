@@ -33,10 +33,12 @@ export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'mark-forgotten',
     explanation: 'A new leader resumes a session that has lost some of its ephemerals.',
+    scenario: 'election-between-slices',
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: 'if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(session)',
+        original:
+          'if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)',
         planted: '',
       },
       {
@@ -49,6 +51,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'refused-before-slices-end',
     explanation: 'A client learns that its session has expired while its ephemerals still exist.',
+    scenario: 'election-between-slices',
     edits: [
       {
         file: 'replica/src/client-service.ts',
@@ -134,8 +137,8 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: 'isAlive && this.#sessions.get(id) !== undefined',
-        planted: '!isAlive || this.#sessions.get(id) !== undefined',
+        original: 'isAlive && this.#unended(id) !== undefined',
+        planted: '!isAlive || this.#unended(id) !== undefined',
       },
     ],
   },
