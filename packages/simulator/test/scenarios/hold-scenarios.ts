@@ -218,6 +218,7 @@ export function playHoldScenario(name: HoldScenario, options: PlayOptions): Play
     commitLogCount: 500,
     leaderDiskLagMs: 0,
     forceSnapshotSync: name === 'snapshot-during-hold',
+    ...(isSliced && { hasObserverMasters: false }),
   }
   const createMember: typeof createEnsembleMember = (driver, member) =>
     createEnsembleMember(driver, {
