@@ -14,7 +14,7 @@ import { JoinedCluster, promptAutopilot } from '../harness/joined-cluster.ts'
 import { quorate, type QuorateProgram } from '../harness/quorate-server.ts'
 import { scratchDirectory } from '../harness/scratch.ts'
 import type { ServerGroup } from '../harness/server-group.ts'
-import type { ServerOptions, ServerProcess } from '../harness/server-process.ts'
+import { type ServerOptions, type ServerProcess, withDefaults } from '../harness/server-process.ts'
 import { type MirrorMode, mirrorMode } from './changes/mirror-mode.ts'
 
 export class ModeServers implements AsyncDisposable {
@@ -46,10 +46,9 @@ export class ModeServers implements AsyncDisposable {
         (line) => !/^(?:tickTime|snap|autopurge|quorate\.storage\.)/.test(line),
       ),
       `quorate.backup.dir=${this.backups}`,
-      'quorate.backup.interval=1m',
       ...Object.entries(adminSettings).map((setting) => setting.join('=')),
       ...(this.has('joined') ? promptAutopilot : []),
-      ...lines,
+      ...withDefaults(['quorate.backup.interval=1m'], lines),
     ]
     const options = { configuration, wrapper: await this.#conditions.wrapper('libc') }
     await (this.has('joined')

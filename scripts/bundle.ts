@@ -4,7 +4,7 @@
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { build } from 'esbuild'
+import { build, type BuildOptions } from 'esbuild'
 import { assembleLibraries } from './assemble-libraries.ts'
 import { buildConsole } from './build-console.ts'
 import { oneCoreChunk, restoreConstants } from './bundle-speed.ts'
@@ -21,12 +21,29 @@ writeFileSync(join(rootDirectory, 'packages/server/dist/monitoring/build-commit.
 // Names carry hashes: without this, bundles of earlier builds would stay.
 rmSync(outdir, { recursive: true, force: true })
 
+const common: BuildOptions = {
+  outdir,
+  bundle: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node22',
+  conditions: ['source'],
+  sourcemap: true,
+  logLevel: 'warning',
+}
+
+// This process counts against the server's memory budget, and the shared chunks would double its size.
+await build({
+  ...common,
+  entryPoints: [join(rootDirectory, 'packages/server/src/backup/backup-worker.ts')],
+})
+
 const { metafile } = await build({
+  ...common,
   entryPoints: {
     main: join(source, 'main.ts'),
     // The admin server finds this chunk by its name, to load its imports in slices.
     'create-app': join(rootDirectory, 'packages/admin/src/app/create-app.ts'),
-    'backup-worker': join(rootDirectory, 'packages/server/src/backup/backup-worker.ts'),
     'config-worker': join(rootDirectory, 'packages/config/src/reload/config-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
@@ -34,13 +51,7 @@ const { metafile } = await build({
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },
-  outdir,
-  bundle: true,
   splitting: true,
-  format: 'esm',
-  platform: 'node',
-  target: 'node22',
-  conditions: ['source'],
   external: [
     '@peculiar/x509',
     'reflect-metadata',
@@ -60,9 +71,7 @@ const { metafile } = await build({
         bundle.onLoad({ filter: /[\\/]build-commit\.ts$/ }, () => ({ contents: commitModule })),
     },
   ],
-  sourcemap: true,
   metafile: true,
-  logLevel: 'warning',
 })
 restoreConstants(metafile)
 // Commander is bundled, because it loads faster that way. Its licence must accompany it.

@@ -47,6 +47,8 @@ export interface DirectorySettings {
   readonly serverId: number
   /** The server's `dataDir` and `dataLogDir`. */
   readonly dataDirectories: readonly string[]
+  /** That of the server, which this process shares. Default: none. */
+  readonly memoryBudgetBytes?: number
 }
 
 /** A backup whose logs can be continued. */
@@ -64,6 +66,7 @@ const chunkBytes = 1_048_576
 const chunksPerSync = 16
 /** The memory for finding duplicate nodes and missing parents. Checksums and the digest are verified for any size. */
 const structureBytesMax = 32 * 1_048_576
+const structureBudgetShare = 1 / 64
 const reserveBytesMax = 2 * 2 ** 30
 /** Another member's incomplete backup is removed after this long without a change. */
 const abandonedAfterMs = 86_400_000
@@ -121,7 +124,8 @@ export class BackupDirectory {
     const { zxid } = source
     const partial = this.#partialIn(path)
     const bytes = await this.#copy(source.path, partial)
-    const check = new SnapshotCheck(platform, structureBytesMax)
+    const shareBytes = structureBudgetShare * (this.#settings.memoryBudgetBytes ?? Infinity)
+    const check = new SnapshotCheck(platform, Math.min(structureBytesMax, shareBytes))
     const copy = {
       disk: this.#disk,
       path: partial,
@@ -142,14 +146,14 @@ export class BackupDirectory {
   append(path: string, group: number, pages: readonly Uint8Array[]): void {
     const header = new Uint8Array(logHeaderLength)
     writeLogHeader(header, 0)
-    const bytes = Buffer.concat([header, ...pages])
+    const parts = [header, ...pages]
     // This also fails if the backup has been removed.
-    this.#checkSpace(path, bytes.length)
+    this.#checkSpace(path, parts.reduce((sum, { length }) => sum + length, 0))
     const directory = archivedLogDirectory(path, group)
-    const first = txnZxid(bytes, logHeaderLength + frameStartLength, bytes.length)
+    const first = txnZxid(pages[0]!, frameStartLength, pages[0]!.length)
     const file = join(directory, logName(first))
     this.#disk.makeDirectory(directory)
-    this.#publish(directory, bytes, (partial) => {
+    this.#publish(directory, parts, (partial) => {
       try {
         fs.linkSync(partial, file)
       } catch (error) {
@@ -162,7 +166,7 @@ export class BackupDirectory {
 
   writeManifest({ path, manifest }: StoredBackup): void {
     const text = `${JSON.stringify(manifest)}\n`
-    this.#publish(path, text, (partial) => fs.renameSync(partial, join(path, manifestName)))
+    this.#publish(path, [text], (partial) => fs.renameSync(partial, join(path, manifestName)))
   }
 
   /** Removes the history's oldest backups, except those in `keptPaths`. */
@@ -232,12 +236,18 @@ export class BackupDirectory {
     }
   }
 
-  #publish(directory: string, content: Uint8Array | string, name: (partial: string) => void): void {
+  #publish(directory: string, parts: readonly (Uint8Array | string)[], name: (partial: string) => void): void {
     const partial = this.#partialIn(directory)
     // After a crash, the old file may still be a second link to a published one.
     fs.rmSync(partial, { force: true })
     try {
-      fs.writeFileSync(partial, content, { flag: 'wx', flush: true })
+      const output = fs.openSync(partial, 'wx')
+      try {
+        for (const part of parts) fs.writeFileSync(output, part)
+        fs.fsyncSync(output)
+      } finally {
+        fs.closeSync(output)
+      }
       name(partial)
     } finally {
       fs.rmSync(partial, { force: true })

@@ -1,9 +1,10 @@
 /** Holds the server's backup schedule. A reload may create it, end it, or replace it with one for another directory. */
 import type { ServerConfig } from '@quorate/config'
+import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import type { BackupSchedule, ScheduleParts } from './backup-schedule.ts'
 import type { BackupStatus } from './backup-status.ts'
 
-type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir'>
+type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir' | 'memoryBudgetBytes'>
 
 let Schedule: typeof BackupSchedule | undefined
 
@@ -56,6 +57,7 @@ export class BackupSwitch {
 
   #newSchedule(): BackupSchedule | undefined {
     const { backup: settings, dataDir, dataLogDir } = this.#config
-    return settings && new Schedule!({ ...this.#parts, settings, dataDir, dataLogDir })
+    const own = { dataDir, dataLogDir, memoryBudgetBytes: memoryBudgetOf(this.#config).totalBytes }
+    return settings && new Schedule!({ ...this.#parts, ...own, settings })
   }
 }

@@ -3,6 +3,7 @@ import { describeDiskError } from '../disk/disk-full.ts'
 import { BackupDirectory, type DirectorySettings } from './backup-directory.ts'
 import type { DirectoryCall, DirectoryReply } from './directory-process.ts'
 
+const bufferBytesMax = 4 * 1_048_576
 const directory = new BackupDirectory(JSON.parse(process.argv[2]!) as DirectorySettings)
 
 function send(reply: DirectoryReply): void {
@@ -16,6 +17,12 @@ async function answer({ id, name, args }: DirectoryCall): Promise<void> {
   } catch (error) {
     send({ id, problem: describeDiskError(error) })
   }
+  setImmediate(freeBuffers)
+}
+
+/** V8 would let 64 MiB of dead buffers accumulate. */
+function freeBuffers(): void {
+  if (process.memoryUsage().arrayBuffers > bufferBytesMax) globalThis.gc?.()
 }
 
 // Backups contain every value and the password hashes in ACLs.

@@ -26,6 +26,9 @@ export class DirectoryError extends Error {
 }
 
 const workerFiles = ['./backup-worker.ts', './backup-worker.js'] as const
+const sourceFlags = ['--conditions=source', '--experimental-strip-types']
+/** The child shares the server's memory budget. It has no clients, so it can stop to collect its garbage. */
+const memoryFlags = ['--max-semi-space-size=1', '--single-threaded', '--expose-gc']
 /** Silence is counted in checks and not in time, so that a pause of this process is not mistaken for a hang. */
 const silentChecksMax = 30
 
@@ -75,8 +78,9 @@ export class DirectoryProcess {
     const file = new URL(workerFiles[isSource ? 0 : 1], import.meta.url)
     const child = fork(file, [JSON.stringify(this.#settings)], {
       // The server's own options, such as a debugger port or a heap size, are not meant for this process.
-      execArgv: isSource ? ['--conditions=source', '--experimental-strip-types'] : [],
-      env: { ...process.env, NODE_OPTIONS: '' },
+      execArgv: [...memoryFlags, ...(isSource ? sourceFlags : [])],
+      // With a fixed threshold, glibc returns each large buffer to the kernel when it is freed.
+      env: { ...process.env, NODE_OPTIONS: '', MALLOC_MMAP_THRESHOLD_: '65536' },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     })

@@ -1,0 +1,152 @@
+/**
+ * Three servers whose memory is full stay within their budget, children included, through everything that an operator or a failure asks
+ * of them. `INTEROP_MEMORY` selects other modes: the words of `ModeServers`, and `large` for large values, as in `paxos,tls,large`.
+ */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { readdirSync, statSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { it } from 'node:test'
+import type { ZooKeeper } from '@quorate/client'
+import { adminLogin, adminRequest } from '../../harness/admin-api.ts'
+import { peakMebibytes } from '../../harness/memory-meter.ts'
+import { quorate, QuorateProgram } from '../../harness/quorate-server.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { until } from '../../harness/wait.ts'
+import { ModeServers } from '../mode-servers.ts'
+
+const budgetMebibytes = Number(process.env['MB'] ?? 384)
+const modes = process.env['INTEROP_MEMORY']?.split(' ') ?? ['zab', 'raft,large']
+const units = ['a', 'b', 'c', 'd'].map((name) => `/tenants/${name}`)
+const prog = process.env['PREV'] ? new QuorateProgram(['/tmp/wt/prev/node_modules/.bin/quorate']) : quorate
+
+for (const mode of modes)
+  it(`stays within a full memory budget at every stage: ${mode}`, async (t) => {
+    await using servers = new ModeServers(mode, ['large'])
+    const group = await servers.start([
+      `quorate.memoryBytesMax=${budgetMebibytes * 2 ** 20}`,
+      'quorate.backup.interval=1h',
+      ...(servers.has('rocksdb') ? ['quorate.storage=rocksdb'] : []),
+    ], [prog, prog, prog])
+    const leader = await group.awaitLeader()
+    const follower = group.members.find((member) => member !== leader)!
+    const exceeded: string[] = []
+    for (const [stage, work] of Object.entries(stagesOf(servers, { leader, follower }))) {
+      if (process.env['ONLY'] && !new RegExp('fill|' + process.env['ONLY']).test(stage)) continue
+      const t0 = Date.now()
+      const peaks = await peakMebibytes(group.members, work)
+      console.log(mode, stage, peaks, 'end', await peakMebibytes(group.members, async () => {}), Date.now() - t0, follower.log().match(/SYNCHRONISING.*/g)?.at(-1)?.slice(-60))
+      if (Math.max(...peaks) > budgetMebibytes) exceeded.push(`${stage}: ${peaks.join(', ')} MiB`)
+    }
+    assert.deepEqual(exceeded, [])
+  })
+
+function stagesOf(
+  servers: ModeServers,
+  { leader, follower }: Readonly<Record<'leader' | 'follower', ServerProcess>>,
+): Readonly<Record<string, () => Promise<unknown>>> {
+  const load = new Load(servers, servers.connect({}, leader.address))
+  const command = async (...args: string[]): Promise<void> => {
+    const [user, password] = adminLogin.split(':')
+    const login = ['--server', leader.address, '--digest-user', user!, ...servers.mode.commandFlags]
+    const environment = { QUORATE_DIGEST_PASSWORD: password! }
+    const result = await quorate.run([...args, ...login], { environment, timeoutMs: 300_000 })
+    assert.equal(result.status, 0, result.errors)
+  }
+  const restart = async (meanwhile?: () => unknown): Promise<void> => {
+    await follower.kill()
+    await meanwhile?.()
+    await follower.restart()
+    await servers.awaitSettled()
+  }
+  return {
+    fill: () => load.fill(),
+    'scheduled backup': () => adminRequest(leader, '/v1/backups', {}),
+    'quorate backup': () => command('backup', join(servers.group.directory, 'backup')),
+    'catch-up by log': () => restart(() => load.rewrite()),
+    'snapshot load and log replay': () => restart(),
+    async 'restart of the majority'() {
+      await follower.suspend()
+      const others = servers.group.members.filter((member) => member !== follower)
+      for (const member of others) member.configure('snapshotSizeFactor', '-1')
+      await Promise.all(others.map((member) => member.kill()))
+      await Promise.all(others.map((member) => member.restart()))
+    },
+    async 'catch-up by snapshot, with the old tree'() {
+      await load.rewrite()
+      follower.resume()
+      await follower.program.awaitOutput(/using SNAP/)
+      await follower.awaitServing()
+      await servers.awaitSettled()
+    },
+    async repair() {
+      await restart(() => damage(follower))
+      await follower.program.awaitOutput(/(?:DATA|STORE)_REPAIRED/)
+    },
+    async runbook() {
+      await command('du', '/')
+      for (const unit of units.slice(2)) await command('delete', '--recursive', unit)
+      await until(() => load.grow())
+    },
+  }
+}
+
+class Load {
+  readonly #zk: ZooKeeper
+  readonly #isStored: boolean
+  readonly #value: string
+  readonly #batchNodes: number
+  readonly #rewritten = randomBytes(50_000).toString('hex')
+  #batchCount = 0
+  #snapshotBytes = 0
+
+  constructor(servers: ModeServers, zk: ZooKeeper) {
+    this.#zk = zk
+    this.#isStored = servers.has('rocksdb')
+    this.#value = randomBytes(servers.has('large') ? 450_000 : 50).toString('hex')
+    this.#batchNodes = servers.has('large') ? 1 : 1_000
+  }
+
+  /** Until the refusals outlast a garbage collection. A stored tree is never refused, and only has to exceed its cache. */
+  async fill(): Promise<void> {
+    for (const path of ['/tenants', ...units]) await this.#zk.create(path, this.#rewritten)
+    const bytesMax = this.#isStored ? budgetMebibytes * 2 ** 19 : Infinity
+    let grownAtMs = 0
+    const isFull = async (): Promise<boolean> => {
+      while (this.#snapshotBytes < bytesMax && (await this.grow())) grownAtMs = performance.now()
+      return performance.now() - grownAtMs > 2_000
+    }
+    await until(isFull, { timeoutMs: 300_000 })
+    console.log('snapshot MB', this.#snapshotBytes >> 20)
+  }
+
+  /** @returns false if the server refuses new nodes */
+  async grow(): Promise<boolean> {
+    const parent = `${units[this.#batchCount % units.length]}/${this.#batchCount++}`
+    const batch = this.#zk.transaction().create(parent)
+    for (let i = 0; i < this.#batchNodes; i++) batch.create(`${parent}/${i}`, this.#value)
+    try {
+      await batch.commit()
+    } catch (error) {
+      assert.match(String((error as { code: unknown }).code), /SystemError|NoNode/)
+      return false
+    }
+    this.#snapshotBytes += this.#batchNodes * (this.#value.length + 95)
+    return true
+  }
+
+  /** Adds more to the log than a leader keeps in memory, and nothing to the tree. */
+  async rewrite(): Promise<void> {
+    const value = this.#rewritten
+    for (let bytes = 0; bytes < 64 * 2 ** 20; bytes += units.length * value.length)
+      await Promise.all(units.map((unit) => this.#zk.set(unit, value)))
+  }
+}
+
+/** Cuts the end off each snapshot and table, so that the server loads most of its data before it finds the damage. */
+function damage({ dataDirectory }: ServerProcess): void {
+  for (const name of readdirSync(dataDirectory, { recursive: true, encoding: 'utf8' })) {
+    const path = join(dataDirectory, name)
+    if (/\/snapshot\.\w+$|\.sst$/.test(name)) truncateSync(path, Math.floor(0.95 * statSync(path).size))
+  }
+}
