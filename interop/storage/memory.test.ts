@@ -18,16 +18,21 @@ import { ModeServers } from '../mode-servers.ts'
 const budgetMebibytes = Number(process.env['MB'] ?? 384)
 const modes = process.env['INTEROP_MEMORY']?.split(' ') ?? ['zab', 'raft,large']
 const units = ['a', 'b', 'c', 'd'].map((name) => `/tenants/${name}`)
-const prog = process.env['PREV'] ? new QuorateProgram(['/tmp/wt/prev/node_modules/.bin/quorate']) : quorate
+const prog = process.env['PREV']
+  ? new QuorateProgram(['/tmp/wt/prev/node_modules/.bin/quorate'])
+  : quorate
 
 for (const mode of modes)
   it(`stays within a full memory budget at every stage: ${mode}`, async (t) => {
     await using servers = new ModeServers(mode, ['large'])
-    const group = await servers.start([
-      `quorate.memoryBytesMax=${budgetMebibytes * 2 ** 20}`,
-      'quorate.backup.interval=1h',
-      ...(servers.has('rocksdb') ? ['quorate.storage=rocksdb'] : []),
-    ], [prog, prog, prog])
+    const group = await servers.start(
+      [
+        `quorate.memoryBytesMax=${budgetMebibytes * 2 ** 20}`,
+        'quorate.backup.interval=1h',
+        ...(servers.has('rocksdb') ? ['quorate.storage=rocksdb'] : []),
+      ],
+      [prog, prog, prog],
+    )
     const leader = await group.awaitLeader()
     const follower = group.members.find((member) => member !== leader)!
     const exceeded: string[] = []
@@ -35,7 +40,19 @@ for (const mode of modes)
       if (process.env['ONLY'] && !new RegExp('fill|' + process.env['ONLY']).test(stage)) continue
       const t0 = Date.now()
       const peaks = await peakMebibytes(group.members, work)
-      console.log(mode, stage, peaks, 'end', await peakMebibytes(group.members, async () => {}), Date.now() - t0, follower.log().match(/SYNCHRONISING.*/g)?.at(-1)?.slice(-60))
+      console.log(
+        mode,
+        stage,
+        peaks,
+        'end',
+        await peakMebibytes(group.members, async () => {}),
+        Date.now() - t0,
+        follower
+          .log()
+          .match(/SYNCHRONISING.*/g)
+          ?.at(-1)
+          ?.slice(-60),
+      )
       if (Math.max(...peaks) > budgetMebibytes) exceeded.push(`${stage}: ${peaks.join(', ')} MiB`)
     }
     assert.deepEqual(exceeded, [])
@@ -53,6 +70,7 @@ function stagesOf(
     const result = await quorate.run([...args, ...login], { environment, timeoutMs: 300_000 })
     assert.equal(result.status, 0, result.errors)
   }
+  const backUp = (): Promise<void> => command('backup', servers.group.directory)
   const restart = async (meanwhile?: () => unknown): Promise<void> => {
     await follower.kill()
     await meanwhile?.()
@@ -62,18 +80,21 @@ function stagesOf(
   return {
     fill: () => load.fill(),
     'scheduled backup': () => adminRequest(leader, '/v1/backups', {}),
-    'quorate backup': () => command('backup', join(servers.group.directory, 'backup')),
-    'catch-up by log': () => restart(() => load.rewrite()),
+    'quorate backup': backUp,
+    'catch-up from memory': () => restart(() => load.rewrite(28)),
+    'catch-up by log': () => restart(() => load.rewrite(48)),
     'snapshot load and log replay': () => restart(),
-    async 'restart of the majority'() {
+    async 'stalled follower'() {
       await follower.suspend()
+      await load.rewrite(128)
+    },
+    async 'restart of the majority'() {
       const others = servers.group.members.filter((member) => member !== follower)
       for (const member of others) member.configure('snapshotSizeFactor', '-1')
       await Promise.all(others.map((member) => member.kill()))
       await Promise.all(others.map((member) => member.restart()))
     },
     async 'catch-up by snapshot, with the old tree'() {
-      await load.rewrite()
       follower.resume()
       await follower.program.awaitOutput(/using SNAP/)
       await follower.awaitServing()
@@ -83,9 +104,10 @@ function stagesOf(
       await restart(() => damage(follower))
       await follower.program.awaitOutput(/(?:DATA|STORE)_REPAIRED/)
     },
-    async runbook() {
+    async 'runbook during a backup'() {
       await command('du', '/')
-      for (const unit of units.slice(2)) await command('delete', '--recursive', unit)
+      const deletes = units.slice(2).map((unit) => command('delete', '--recursive', unit))
+      await Promise.all([backUp(), ...deletes])
       await until(() => load.grow())
     },
   }
@@ -96,14 +118,14 @@ class Load {
   readonly #isStored: boolean
   readonly #value: string
   readonly #batchNodes: number
-  readonly #rewritten = randomBytes(50_000).toString('hex')
+  readonly #rewritten = randomBytes(250_000).toString('hex')
   #batchCount = 0
   #snapshotBytes = 0
 
   constructor(servers: ModeServers, zk: ZooKeeper) {
     this.#zk = zk
     this.#isStored = servers.has('rocksdb')
-    this.#value = randomBytes(servers.has('large') ? 450_000 : 50).toString('hex')
+    this.#value = randomBytes(servers.has('large') ? 450_000 : 150).toString('hex')
     this.#batchNodes = servers.has('large') ? 1 : 1_000
   }
 
@@ -135,10 +157,10 @@ class Load {
     return true
   }
 
-  /** Adds more to the log than a leader keeps in memory, and nothing to the tree. */
-  async rewrite(): Promise<void> {
+  /** Adds only to the log. A leader keeps up to 32 MiB of it in memory. */
+  async rewrite(mebibytes: number): Promise<void> {
     const value = this.#rewritten
-    for (let bytes = 0; bytes < 64 * 2 ** 20; bytes += units.length * value.length)
+    for (let bytes = 0; bytes < mebibytes * 2 ** 20; bytes += units.length * value.length)
       await Promise.all(units.map((unit) => this.#zk.set(unit, value)))
   }
 }
@@ -147,6 +169,7 @@ class Load {
 function damage({ dataDirectory }: ServerProcess): void {
   for (const name of readdirSync(dataDirectory, { recursive: true, encoding: 'utf8' })) {
     const path = join(dataDirectory, name)
-    if (/\/snapshot\.\w+$|\.sst$/.test(name)) truncateSync(path, Math.floor(0.95 * statSync(path).size))
+    if (/\/snapshot\.\w+$|\.sst$/.test(name))
+      truncateSync(path, Math.floor(0.95 * statSync(path).size))
   }
 }

@@ -3,6 +3,7 @@ import { backupPorts, showLoad } from '@quorate/data-tools/files'
 import { type BackupSummary, loadAtOnce, readBackup } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
+import { memoryBudgetOf } from '@quorate/server/internal'
 import { SnapshotCheck } from '@quorate/tree'
 import { startProgress } from '../terminal/progress.ts'
 
@@ -14,7 +15,9 @@ export function verifyBackup(
   path: string,
   zxid: Zxid | undefined,
 ): BackupSummary & { readonly nodeCount: number } {
-  const check = new SnapshotCheck(nativePlatform)
+  // The command may run in the container of a server whose memory is full.
+  const { structureBytes } = memoryBudgetOf({ juteMaxBuffer: 0 })
+  const check = new SnapshotCheck(nativePlatform, structureBytes)
   const progress = startProgress('Verifying the snapshot')
   try {
     const summary = loadAtOnce(readBackup({ ...backupPorts, path, zxid }, check, check), (now) =>

@@ -189,6 +189,8 @@ export interface LearnerHost {
 
 /** Is notified when this server starts and stops serving as a leader, follower or observer. */
 export interface ConsensusHost {
+  /** Set while memory is short: the most that may be queued for a learner that the last commit did not need. */
+  readonly backlogBytesMax?: number | undefined
   /** This server leads. It has every transaction that was ever delivered, and serves clients from now on. */
   leadingStarted(term: LeaderTerm): LeaderHost
   /** This server is in sync with its leader, and serves clients from now on. */

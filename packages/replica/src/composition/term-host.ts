@@ -297,6 +297,11 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
 
   // Calls from the engine.
 
+  get backlogBytesMax(): number | undefined {
+    const { memory } = this.options
+    return memory?.isFull === true ? memory.backlogBytes : undefined
+  }
+
   leadingStarted(term: LeaderTerm): LeaderHost {
     this.changeJournal?.termStarting(this.tree)
     const isStandalone = this.deployment.isStandalone

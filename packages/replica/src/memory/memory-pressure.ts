@@ -8,6 +8,8 @@ export interface MemoryPressure {
   readonly watchReserveBytes: number
   /** The current share for unread output. It replaces the option `queuedBytesTotalMax`. */
   readonly outputBytes?: number
+  /** What may be queued for a learner that is behind while the memory is full. */
+  readonly backlogBytes?: number
   /** Counts a refusal. */
   refused(): void
 }

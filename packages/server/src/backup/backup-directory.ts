@@ -47,8 +47,8 @@ export interface DirectorySettings {
   readonly serverId: number
   /** The server's `dataDir` and `dataLogDir`. */
   readonly dataDirectories: readonly string[]
-  /** That of the server, which this process shares. Default: none. */
-  readonly memoryBudgetBytes?: number
+  /** See `MemoryBudget.structureBytes`. */
+  readonly structureBytes?: number
 }
 
 /** A backup whose logs can be continued. */
@@ -66,7 +66,6 @@ const chunkBytes = 1_048_576
 const chunksPerSync = 16
 /** The memory for finding duplicate nodes and missing parents. Checksums and the digest are verified for any size. */
 const structureBytesMax = 32 * 1_048_576
-const structureBudgetShare = 1 / 64
 const reserveBytesMax = 2 * 2 ** 30
 /** Another member's incomplete backup is removed after this long without a change. */
 const abandonedAfterMs = 86_400_000
@@ -124,8 +123,8 @@ export class BackupDirectory {
     const { zxid } = source
     const partial = this.#partialIn(path)
     const bytes = await this.#copy(source.path, partial)
-    const shareBytes = structureBudgetShare * (this.#settings.memoryBudgetBytes ?? Infinity)
-    const check = new SnapshotCheck(platform, Math.min(structureBytesMax, shareBytes))
+    const { structureBytes = Infinity } = this.#settings
+    const check = new SnapshotCheck(platform, Math.min(structureBytesMax, structureBytes))
     const copy = {
       disk: this.#disk,
       path: partial,
@@ -148,7 +147,10 @@ export class BackupDirectory {
     writeLogHeader(header, 0)
     const parts = [header, ...pages]
     // This also fails if the backup has been removed.
-    this.#checkSpace(path, parts.reduce((sum, { length }) => sum + length, 0))
+    this.#checkSpace(
+      path,
+      parts.reduce((sum, { length }) => sum + length, 0),
+    )
     const directory = archivedLogDirectory(path, group)
     const first = txnZxid(pages[0]!, frameStartLength, pages[0]!.length)
     const file = join(directory, logName(first))
@@ -236,7 +238,11 @@ export class BackupDirectory {
     }
   }
 
-  #publish(directory: string, parts: readonly (Uint8Array | string)[], name: (partial: string) => void): void {
+  #publish(
+    directory: string,
+    parts: readonly (Uint8Array | string)[],
+    name: (partial: string) => void,
+  ): void {
     const partial = this.#partialIn(directory)
     // After a crash, the old file may still be a second link to a published one.
     fs.rmSync(partial, { force: true })

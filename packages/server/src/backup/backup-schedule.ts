@@ -27,7 +27,7 @@ import { DirectoryProcess } from './directory-process.ts'
 export interface ScheduleParts extends SourceParts {
   readonly settings: BackupConfig
   readonly dataLogDir: string
-  readonly memoryBudgetBytes: number
+  readonly structureBytes: number
   /** Undefined on a standalone server. */
   readonly ensemble: Ensemble | undefined
   readonly health: Pick<ServerHealth, 'canBackUp'>
@@ -89,7 +89,7 @@ export class BackupSchedule implements ScheduledBackups {
       directory: settings.directory,
       serverId: this.#serverId,
       dataDirectories: [dataDir, dataLogDir],
-      memoryBudgetBytes: parts.memoryBudgetBytes,
+      structureBytes: parts.structureBytes,
     })
     this.#record = new BackupRecord(parts.snapshots.disk, dataDir)
     this.#peers = new BackupPeers(ensemble, () => driver.replica.inspection.apacheLeaderId)

@@ -4,7 +4,7 @@ import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import type { BackupSchedule, ScheduleParts } from './backup-schedule.ts'
 import type { BackupStatus } from './backup-status.ts'
 
-type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir' | 'memoryBudgetBytes'>
+type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir' | 'structureBytes'>
 
 let Schedule: typeof BackupSchedule | undefined
 
@@ -57,7 +57,9 @@ export class BackupSwitch {
 
   #newSchedule(): BackupSchedule | undefined {
     const { backup: settings, dataDir, dataLogDir } = this.#config
-    const own = { dataDir, dataLogDir, memoryBudgetBytes: memoryBudgetOf(this.#config).totalBytes }
-    return settings && new Schedule!({ ...this.#parts, ...own, settings })
+    const { structureBytes } = memoryBudgetOf(this.#config)
+    return (
+      settings && new Schedule!({ ...this.#parts, settings, dataDir, dataLogDir, structureBytes })
+    )
   }
 }

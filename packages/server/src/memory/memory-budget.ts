@@ -24,6 +24,10 @@ export interface MemoryBudget {
   readonly deletionBytes: number
   /** What may be queued for one learner. */
   readonly learnerQueueBytes: number
+  /** For each replica: see `MemoryPressure.backlogBytes`. */
+  readonly backlogBytes: number
+  /** For finding duplicate nodes and missing parents in a backup. */
+  readonly structureBytes: number
   /** For each replica: its committed proposals. */
   readonly commitLogBytes: number
   /** For each replica: the most that `quorate.storage.cacheMb` can be. */
@@ -56,6 +60,8 @@ export function memoryBudgetOf({
     childListBytes: Math.min(share(16, 128), heapBytesMax / 8),
     deletionBytes: share(16),
     learnerQueueBytes: share(2),
+    backlogBytes: Math.max(share(24 * replicaCount), 8 * mebibyte, 4 * juteMaxBuffer),
+    structureBytes: share(64, 256),
     commitLogBytes: share(8 * replicaCount, 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
     watchReserveBytes: Math.min(totalBytes, heapBytesMax) / 32 / replicaCount,

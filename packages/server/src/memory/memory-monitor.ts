@@ -6,6 +6,7 @@
  * 3. Far from its limits, the monitor takes one sample per second and reclaims nothing.
  * 4. Unless the budget is configured, it follows the process's memory limit, which is read in the background.
  */
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import type { LogSink } from '../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf } from './memory-budget.ts'
@@ -24,9 +25,11 @@ const [sampleMsMin, sampleMsMax] = [20, 1_000]
 const reclaimPauseFactors = { low: 200, full: 10 }
 const reclaimGrowthShare = 0.025
 const limitIntervalMs = 1_000
+/** The child process of scheduled backups. Every member counts it, because one that is full may have to take them over. */
+const backupBytes = 32 * 1_048_576
 
 export interface MonitorParts {
-  readonly config: Parameters<typeof memoryBudgetOf>[0]
+  readonly config: Parameters<typeof memoryBudgetOf>[0] & Pick<ServerConfig, 'backup'>
   /** For a data group: those of the server's {@link SharedPressure}. The group frees its garbage near the budget, but its level is that of its heap. */
   readonly slots?: Uint32Array
   readonly log: LogSink<LogCode>
@@ -118,9 +121,10 @@ export class MemoryMonitor {
   #sample(isReclaimed: boolean): { readonly share: number; readonly freeBytes: number } {
     const { totalBytes: budgetBytes, loadBytes } = this.pressure.budget
     const { residentBytes, doubtfulBytes, heapBytes, heapBytesMax } = this.#gauge.read()
+    const childBytes = this.#config.backup === undefined ? 0 : backupBytes
     // Free memory that the allocator keeps must not make the server refuse load for ever.
     const usedBytes = (this.usedBytes =
-      residentBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
+      residentBytes + childBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
     const heapShare = heapBytes / heapBytesMax
     const share = Math.max((fullShare * usedBytes) / loadBytes, heapShare)
     const isHeap = this.#isGroup || share === heapShare

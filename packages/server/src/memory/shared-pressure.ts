@@ -29,6 +29,10 @@ export class SharedPressure implements MemoryPressure {
     return this.budget.outputBytes
   }
 
+  get backlogBytes(): number {
+    return this.budget.backlogBytes
+  }
+
   get isFull(): boolean {
     return this.slots[Slot.full] !== 0
   }

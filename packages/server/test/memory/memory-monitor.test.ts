@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { it, type TestContext } from 'node:test'
 import { memoryBudgetOf } from '../../src/memory/memory-budget.ts'
 import { MemoryMonitor } from '../../src/memory/memory-monitor.ts'
+import { standaloneConfig } from '../server-fixture.ts'
 import { budgetBytes, FakeGauge } from './fake-gauge.ts'
 
 const config = { memoryBytesMax: budgetBytes, juteMaxBuffer: 1_024 }
@@ -75,4 +76,13 @@ it("frees a group's garbage when the process nears the budget", (t) => {
   const group = new MemoryMonitor({ config, gauge, slots: pressure.slots, log: { write() {} } })
   group.start()
   assert.deepEqual([gauge.garbage, pressure.level], [0, 'ok'])
+})
+
+it('counts the child process of scheduled backups before it runs', () => {
+  const { backup } = standaloneConfig('data', 'quorate.backup.dir=/backups')
+  const gauge = new FakeGauge()
+  const monitor = new MemoryMonitor({ config: { ...config, backup }, gauge, log: { write() {} } })
+  monitor.start()
+  monitor.stop()
+  assert.equal(monitor.usedBytes - gauge.read().residentBytes, 32 * 2 ** 20)
 })

@@ -18,6 +18,10 @@ import type { ChangeListener, TreeState } from '../store/tree-state.ts'
 
 /** The initial size of the buffer for nodes that are serialised early. It suffices for a small or quiet tree, and grows as needed. */
 const aheadBytesMin = 4_096
+/** One transaction can delete most of a tree. A single buffer for those nodes would double as it grows, and be copied as a whole. */
+const blockBytes = 2 * 1_048_576
+/** A smaller value has few whole pages. */
+const discardedBytesMin = 16_384
 
 export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly zxid: Zxid
@@ -27,6 +31,9 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly #number: number
   /** Bytes that `writeNext` has not yet returned: the start of the snapshot, and nodes serialised early because they changed. */
   readonly #ahead: JuteWriter
+  /** What has overflowed from `#ahead`, and precedes it. */
+  readonly #blocks: Uint8Array[] = []
+  readonly #platform: Platform
   /** The node that comes next in pre-order. */
   #cursor: number = rootNode
   #unwrittenCount: number
@@ -36,6 +43,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   constructor(state: TreeState, outcomes: OutcomeTable, platform: Platform) {
     assertInvariant(state.walk === undefined, 'a tree has at most one open snapshot')
     this.#state = state
+    this.#platform = platform
     this.#unwrittenCount = state.nodes.count
     this.#number = ++state.walkNumber
     this.#ahead = new JuteWriter(aheadBytesMin, platform)
@@ -48,6 +56,12 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   }
 
   writeNext(writer: JuteWriter, lengthTarget: number): boolean {
+    const block = this.#blocks.shift()
+    if (block !== undefined) {
+      writer.writeBytes(block)
+      this.#platform.discard?.(block)
+      return true
+    }
     const start = writer.position
     const ahead = this.#ahead.written()
     writer.writeBytes(ahead, 0, ahead.length)
@@ -86,11 +100,19 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     )
       unwritten.push(at)
     for (const at of unwritten.toReversed()) this.#writeOnce(this.#ahead, at)
+    if (this.#ahead.position < blockBytes) return
+    this.#blocks.push(this.#ahead.copy())
+    this.#ahead.clear()
   }
 
-  /** Called by the tree before `node`, which has no children, goes away. */
+  /** Called by the tree before `node`, which has no children, goes away. Its value is lost, which pays for the copy in `#ahead`. */
   stepPast(node: number): void {
-    if (this.#cursor === node) this.#cursor = this.#state.nodes.next(node, rootNode)
+    const { nodes } = this.#state
+    if (this.#cursor === node) this.#cursor = nodes.next(node, rootNode)
+    const length = nodes.int(node, IntField.dataLength)
+    if (length < discardedBytesMin) return
+    const at = nodes.dataOffset(node)
+    this.#platform.discard?.(nodes.dataChunk(node).subarray(at, at + length))
   }
 
   renumbered(from: number, to: number): void {

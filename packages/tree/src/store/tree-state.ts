@@ -22,7 +22,7 @@ const movedChildrenMax = 32_768
 /** Notified before a node changes. */
 export interface ChangeListener {
   writeAhead(node: number): void
-  /** Called before a node without children is deleted. */
+  /** Called before a node without children is deleted. Its data must not be read afterwards. */
   stepPast(node: number): void
   renumbered(from: number, to: number): void
 }

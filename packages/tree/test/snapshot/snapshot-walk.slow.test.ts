@@ -8,12 +8,13 @@ import {
   JuteWriter,
   OpCode,
   Perms,
+  purePlatform,
   type SessionId,
   txn,
   type TxnBody,
   utf8Encode,
 } from '@quorate/protocol'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import { type SnapshotImage, Tree } from '@quorate/tree'
 import * as fc from 'fast-check'
 import { parseImage } from '../image-parser.ts'
 import {
@@ -63,8 +64,12 @@ function written(
 
 /** A leader whose steps get the next zxid. */
 class Run {
-  readonly leader = new Leader()
+  readonly leader: Leader
   #zxid = 0
+
+  constructor(tree?: Tree) {
+    this.leader = new Leader(tree)
+  }
 
   take(one: Step): void {
     if (one.kind !== 'apply') this.#zxid++
@@ -237,4 +242,20 @@ test('a tree deeper than the stack can be changed during an image, and deleted b
   // Only a replay over a later snapshot deletes what has children.
   apply(3, { type: OpCode.delete, path: '/a' })
   assert.equal(tree.znodes.count, 1)
+})
+
+test('large values that are deleted ahead of the walk are held once, and written in bounded slices', () => {
+  let discardedBytes = 0
+  const discard = (array: Uint8Array): void => void (discardedBytes += array.fill(0xee).length)
+  const tree = new Tree({ platform: { ...purePlatform, discard }, extendedTypesEnabled: true })
+  tree.createSystemNodes()
+  const run = new Run(tree)
+  const paths = Array.from({ length: 300 }, (_, i) => `/${i}`)
+  for (const path of ['/first', ...paths, '/last']) run.create(path, path.padEnd(20_000, 'x'))
+  const image = tree.openImage()
+  for (const path of paths) run.delete(path)
+  assert.equal(discardedBytes, 6_000_000)
+  let pauseCount = 0
+  const loaded = written(image, Infinity, () => pauseCount++)
+  assert.deepEqual([digestOf(loaded.digest), pauseCount], [digestOf(image.digest), 2])
 })

@@ -9,8 +9,8 @@ test('a tree frees the memory of deleted nodes while it changes and a snapshot i
   let freedBytes = 0
   const platform = {
     ...purePlatform,
-    discard: ({ buffer }: ArrayBufferView) =>
-      void (freedBytes += new Uint8Array(buffer).fill(0xee).length),
+    discard: ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
+      void (freedBytes += new Uint8Array(buffer, byteOffset, byteLength).fill(0xee).length),
   }
   const trees = [0, 1].map(() => new Tree({ platform, extendedTypesEnabled: true }))
   const [tree, twin] = trees

@@ -27,8 +27,12 @@ export type BulkTransfer =
 
 /** The approximate heap overhead of a queued packet, besides its data. */
 const entryBytes = 128
+/** More of the window is not copied to the link at once. */
+const burstBytesMax = 4 * 1_048_576
 /** Follows the stream of a SNAP, so that the learner can verify that it has read all of it. */
 const signature = 'BenWasHere'
+
+export const backlogReason = 'it is behind, and this server has no memory left for its send queue'
 
 export interface FeedParts {
   readonly channel: PacketChannel
@@ -53,6 +57,7 @@ export class LearnerFeed {
   /** Where the rest of the queue begins. */
   #queueStart = 0
   #queuedBytes = 0
+  #windowBytes = 0
   #hadGap = false
   #isHandshakeQueued = false
   readonly #later: (run: () => void) => void
@@ -83,6 +88,11 @@ export class LearnerFeed {
     return this.#queuedBytes + this.#channel.queuedBytes > this.#queueBytesMax
   }
 
+  /** The queued bytes beyond those that the learner lacked when it connected, which the window held anyway. */
+  get backlogBytes(): number {
+    return Math.max(0, this.#queuedBytes - this.#windowBytes) + this.#channel.queuedBytes
+  }
+
   send(type: number, zxid: Zxid, data?: Uint8Array): void {
     if (this.isLive) return this.#channel.send(type, zxid, data)
     this.#queue.push({ type, zxid, data })
@@ -106,6 +116,18 @@ export class LearnerFeed {
   sendCommitted({ zxid, bytes }: Proposal): void {
     this.send(PacketType.proposal, zxid, bytes)
     this.send(PacketType.commit, zxid)
+  }
+
+  /** Sends the part of the window that the learner lacks. @param send calls this feed */
+  sendWindow(proposals: Iterable<Proposal>, send: (proposal: Proposal) => void): void {
+    const awaitsBulk = this.#isWaiting
+    for (const proposal of proposals) {
+      this.#isWaiting ||= this.#channel.queuedBytes > burstBytesMax
+      send(proposal)
+    }
+    this.#windowBytes = this.#queuedBytes
+    this.#isWaiting = awaitsBulk
+    this.drained()
   }
 
   /** Queues all further packets until {@link begin}. */

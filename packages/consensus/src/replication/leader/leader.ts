@@ -137,6 +137,7 @@ export class Leader implements Activity, PeerOwner {
     this.#admission.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
     this.#tryHandOver()
+    for (const peer of this.#peers.all) peer.limitBacklog()
   }
 
   dropRefusedPeers(): void {

@@ -123,7 +123,9 @@ export class LogSender {
     const { window } = this.#server.log
     this.#isMatching = false
     this.matchedZxid = matchedZxid
-    for (const { zxid, bytes } of window.after(after)) this.feed.send(Message.entry, zxid, bytes)
+    this.feed.sendWindow(window.after(after), ({ zxid, bytes }) =>
+      this.feed.send(Message.entry, zxid, bytes),
+    )
     this.feed.send(Message.commit, window.lastDelivered)
     this.#parts.streaming()
   }

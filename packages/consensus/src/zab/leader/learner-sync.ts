@@ -152,7 +152,7 @@ export class LearnerSync {
    */
   #sendRest(handler: LearnerHandler, after: Zxid): void {
     const { window, ports } = this.#parts
-    for (const proposal of window.deliveredAfter(after)) handler.feed.sendCommitted(proposal)
+    handler.feed.sendWindow(window.deliveredAfter(after), (it) => handler.feed.sendCommitted(it))
     handler.syncedTo = Math.max(after, window.lastDelivered)
     handler.beginPhase('syncing')
     if (handler.isQuorate) this.#sendOutstanding(handler)

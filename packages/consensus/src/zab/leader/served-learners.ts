@@ -18,18 +18,19 @@ import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { cannotEnforceReason } from '../../parts/peers/grant-gate.ts'
 import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
+import { backlogReason } from '../../parts/catch-up/learner-feed.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class ServedLearners {
-  readonly #parts: Pick<RoleParts, 'options' | 'ports' | 'grants'>
+  readonly #parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>
   readonly #owner: HandlerOwner
   readonly #handlers = new Set<LearnerHandler>()
   /** Handlers with unflushed output. */
   readonly #dirty = new Set<LearnerHandler>()
 
-  constructor(parts: Pick<RoleParts, 'options' | 'ports' | 'grants'>, owner: HandlerOwner) {
+  constructor(parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>, owner: HandlerOwner) {
     this.#owner = owner
     this.#parts = parts
   }
@@ -163,10 +164,16 @@ export class ServedLearners {
     this.#parts.ports.host.requestTurnEnd()
   }
 
-  /** Sends the buffered output at the end of the event-loop iteration. */
+  /** Sends the buffered output at the end of the event-loop iteration, and dismisses the learners whose rest does not fit in memory. */
   flush(): void {
     for (const handler of this.#dirty) handler.channel.flush()
     this.#dirty.clear()
+    const { backlogBytesMax } = this.#parts.ports.host
+    if (backlogBytesMax === undefined) return
+    const { lastDelivered } = this.#parts.window
+    for (const handler of this.#handlers)
+      if (handler.ackedZxid < lastDelivered && handler.feed.backlogBytes > backlogBytesMax)
+        handler.dismiss(backlogReason)
   }
 
   /** To be called when a handler has left. */

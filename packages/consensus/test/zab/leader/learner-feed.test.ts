@@ -110,6 +110,23 @@ function readerOf(
 const small = new Uint8Array(8)
 
 describe('a learner’s feed', () => {
+  test('sends a large window no faster than the learner reads it, and does not count it as a backlog', () => {
+    const link = new SlowLink()
+    const { feed, runUntilBlocked } = feedOf(link)
+    const bytes = new Uint8Array(500_000)
+    const window = Array.from({ length: 30 }, (_, i) => ({ zxid: makeZxid(1, i + 1), bytes }))
+    feed.sendWindow(window, (proposal) => feed.sendCommitted(proposal))
+    feed.send(PacketType.newLeader, makeZxid(2, 0))
+    assert.ok(feed.backlogBytes < 5_000_000)
+    while (link.queuedBytes > 0) {
+      link.queuedBytes = 0
+      feed.drained()
+      runUntilBlocked()
+    }
+    const sent = window.flatMap((_, i) => [`proposal 1:${i + 1}`, `commit 1:${i + 1}`])
+    assert.deepEqual(link.packets, [...sent, 'newLeader 2:0'])
+  })
+
   test('sends the log on disk before what was queued', () => {
     const link = new SlowLink()
     const { feed, channel } = feedOf(link)
