@@ -10,50 +10,31 @@ import { it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
 import { adminLogin, adminRequest } from '../../harness/admin-api.ts'
 import { peakMebibytes } from '../../harness/memory-meter.ts'
-import { quorate, QuorateProgram } from '../../harness/quorate-server.ts'
+import { quorate } from '../../harness/quorate-server.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { until } from '../../harness/wait.ts'
 import { ModeServers } from '../mode-servers.ts'
 
-const budgetMebibytes = Number(process.env['MB'] ?? 384)
-const modes = process.env['INTEROP_MEMORY']?.split(' ') ?? ['zab', 'raft,large']
+const budgetMebibytes = 384
+const modes = process.env['INTEROP_MEMORY']?.split(' ') ?? ['zab,large', 'raft']
 const units = ['a', 'b', 'c', 'd'].map((name) => `/tenants/${name}`)
-const prog = process.env['PREV']
-  ? new QuorateProgram(['/tmp/wt/prev/node_modules/.bin/quorate'])
-  : quorate
 
 for (const mode of modes)
   it(`stays within a full memory budget at every stage: ${mode}`, async (t) => {
     await using servers = new ModeServers(mode, ['large'])
-    const group = await servers.start(
-      [
-        `quorate.memoryBytesMax=${budgetMebibytes * 2 ** 20}`,
-        'quorate.backup.interval=1h',
-        ...(servers.has('rocksdb') ? ['quorate.storage=rocksdb'] : []),
-      ],
-      [prog, prog, prog],
-    )
+    const group = await servers.start([
+      `quorate.memoryBytesMax=${budgetMebibytes * 2 ** 20}`,
+      'quorate.backup.interval=1h',
+      ...(servers.has('rocksdb') ? ['quorate.storage=rocksdb'] : []),
+    ])
     const leader = await group.awaitLeader()
     const follower = group.members.find((member) => member !== leader)!
     const exceeded: string[] = []
     for (const [stage, work] of Object.entries(stagesOf(servers, { leader, follower }))) {
-      if (process.env['ONLY'] && !new RegExp('fill|' + process.env['ONLY']).test(stage)) continue
-      const t0 = Date.now()
       const peaks = await peakMebibytes(group.members, work)
-      console.log(
-        mode,
-        stage,
-        peaks,
-        'end',
-        await peakMebibytes(group.members, async () => {}),
-        Date.now() - t0,
-        follower
-          .log()
-          .match(/SYNCHRONISING.*/g)
-          ?.at(-1)
-          ?.slice(-60),
-      )
-      if (Math.max(...peaks) > budgetMebibytes) exceeded.push(`${stage}: ${peaks.join(', ')} MiB`)
+      const line = `${stage}: ${peaks.join(', ')} MiB`
+      t.diagnostic(line)
+      if (Math.max(...peaks) > budgetMebibytes) exceeded.push(line)
     }
     assert.deepEqual(exceeded, [])
   })
@@ -139,7 +120,6 @@ class Load {
       return performance.now() - grownAtMs > 2_000
     }
     await until(isFull, { timeoutMs: 300_000 })
-    console.log('snapshot MB', this.#snapshotBytes >> 20)
   }
 
   /** @returns false if the server refuses new nodes */

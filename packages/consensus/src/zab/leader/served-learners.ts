@@ -30,7 +30,10 @@ export class ServedLearners {
   /** Handlers with unflushed output. */
   readonly #dirty = new Set<LearnerHandler>()
 
-  constructor(parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>, owner: HandlerOwner) {
+  constructor(
+    parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>,
+    owner: HandlerOwner,
+  ) {
     this.#owner = owner
     this.#parts = parts
   }
