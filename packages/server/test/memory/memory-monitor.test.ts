@@ -79,7 +79,7 @@ it("frees a group's garbage when the process nears the budget", (t) => {
 })
 
 it('counts the child process of scheduled backups before it runs', () => {
-  const { backup } = standaloneConfig('data', 'quorate.backup.dir=/backups')
+  const backup = standaloneConfig('data', 'quorate.backup.dir=/backups').backup!
   const gauge = new FakeGauge()
   const monitor = new MemoryMonitor({ config: { ...config, backup }, gauge, log: { write() {} } })
   monitor.start()
