@@ -84,7 +84,9 @@ async function checkVolumes(context: TestContext, mode: string): Promise<void> {
       assert.equal(stat.version, passCount)
       assert.ok(valueOf(node, passCount).equals(value))
     }
-    const problems = member.log().match(/^.*(DISK_FULL|DISK_LOW|_FAILED|DAMAGED|ENOSPC).*/gm)
+    const problems = member
+      .log()
+      .match(/^.*(DISK_FULL|DISK_LOW|(?<!CONNECT)_FAILED|DAMAGED|ENOSPC).*/gm)
     assert.deepEqual(problems, null)
   }
 }

@@ -195,12 +195,7 @@ export class Admission implements AdmissionView {
       if (!isLogged && client.peer.replyAccount.delaysRead(outstandingCount))
         return this.#awaitReplies(client, 'replies', outstandingCount)
     }
-    if (
-      (this.#hasStore || this.isStoreBehind) &&
-      !isRefused &&
-      this.#awaitsStore(client, type, end - start)
-    )
-      return 'waits'
+    if (!isRefused && this.#awaitsStore(client, type, end - start)) return 'waits'
     // A read that will be deferred would show its cost too late.
     const isEstimated =
       this.#estimatesLeft > 0 ||
@@ -410,6 +405,7 @@ export class Admission implements AdmissionView {
 
   /** A change waits at most once, and never because of its own size. */
   #awaitsStore(client: AdmittedClient, type: number, lengthBytes: number): boolean {
+    if (!this.#hasStore && !this.isStoreBehind) return false
     if (client.isWriteCharged || !changesTree(type)) return false
     const waits = this.#isTooHeavy(client)
     chargeStoredWrite(client, lengthBytes, this.#ports.clock.nowMs)

@@ -243,8 +243,8 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
    * @param hasTimePassed whether a heavy writer may have waited long enough
    */
   shareBacklog(hasTimePassed: boolean): void {
-    if (this.#service === undefined) return
-    const { admission } = this.#service.front
+    const admission = this.#service?.front.admission
+    if (admission === undefined) return
     const isBehind =
       this.#term !== undefined &&
       (this.tree.storage?.isFlushDue === true || this.driver.isShortOfSpace === true)

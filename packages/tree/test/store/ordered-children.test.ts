@@ -85,7 +85,7 @@ it('builds the order in bounded slices while children come, go and are renumbere
   const parent = new Parent()
   const name = (): string => `node-${below(8000).toString(3)}`
   for (let i = 0; i < 12_000; i++) parent.toggle(name())
-  const next = [...parent.nodesByName.keys()][200]!
+  const next = [...parent.nodesByName.keys()][200]
   assert.equal(parent.index(200), false)
   parent.toggle(next)
   for (let isComplete = false; !isComplete;) {

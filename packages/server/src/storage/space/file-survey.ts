@@ -107,7 +107,7 @@ export class FileSurvey {
   }
 
   async #measure(): Promise<
-    Listing & { sum(files: readonly { readonly path: string }[]): number }
+    Listing & { readonly sum: (files: readonly { readonly path: string }[]) => number }
   > {
     const listing = await readInBackground(this.#disk, (disk) => listFiles(disk, this.#config))
     for (const { path } of [
