@@ -82,7 +82,7 @@ async function checkVolumes(context: TestContext, mode: string): Promise<void> {
     for (const node of nodes) {
       const { value, stat } = await zk.getWithStat(pathOf(node), { codec: 'bytes' })
       assert.equal(stat.version, passCount)
-      assert.ok(valueOf(node, passCount).equals(value))
+      assert.ok(valueOf(node, passCount).equals(value!))
     }
     const problems = member
       .log()
