@@ -464,8 +464,8 @@ export class ClientService
   }
 
   refuse(connection: ClientConnection, id: SessionId): void {
-    // A client that learns of its expiry creates its ephemerals again, so it must retry until they are gone.
-    if (isEnding(this.tree, id)) connection.close()
+    // A client that learns of its expiry creates its ephemerals again, so it must retry until they are gone, if they can go.
+    if (isEnding(this.tree, id) && this.authority.isDiskFull !== true) connection.close()
     else this.#handshakes.refuse(connection, id)
   }
 

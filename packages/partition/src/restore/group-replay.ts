@@ -7,13 +7,13 @@
  */
 import { type Disk, LogError, TxnLogReader } from '@quorate/log'
 import {
+  encode,
   JuteReader,
   OpCode,
   type PartitionTxn,
   type Platform,
   type Txn,
   txn as txnCodec,
-  type TxnBody,
   type Zxid,
 } from '@quorate/protocol'
 import type { DigestHalves, Tree } from '@quorate/tree'
@@ -131,8 +131,17 @@ export class GroupReplay {
       return session === 0n
     }
     if (plan.group !== rootGroup) {
-      const path = pathOf(body)
-      if (path === undefined || !isHeld(path)) return path === undefined
+      // A multi spans units if it deletes a slice of a session's ephemerals.
+      const operations = (body.type === OpCode.multi ? body.txns : [body]).filter(
+        (it) => 'path' in it,
+      )
+      const txns = operations.filter(({ path }) => isHeld(path))
+      if (txns.length === 0) return operations.length === 0
+      if (txns.length < operations.length) {
+        const held: Txn = { header, body: { type: OpCode.multi, txns }, digest: undefined }
+        this.#merger.apply(encode(txnCodec, held), position)
+        return false
+      }
     }
     this.#merger.apply(bytes, position)
     return true
@@ -174,12 +183,6 @@ export class GroupReplay {
     const { group, span } = this.#parts.plan
     return logGap(group, span, { zxid: this.#zxid, timeMs: this.lastTimeMs }, problem)
   }
-}
-
-/** All operations of a multi are in one unit. Undefined if the transaction changes no node. */
-function pathOf(body: TxnBody): string | undefined {
-  if (body.type === OpCode.multi) return body.txns.map(pathOf).find((path) => path !== undefined)
-  return 'path' in body ? body.path : undefined
 }
 
 function bitsOf({ high, low }: DigestHalves): bigint {

@@ -90,14 +90,17 @@ export class ColdReads {
 
   readonly requestTurnEnd = (): void => this.#ports.requestTurnEnd()
 
-  /** The paths that a transaction changes. They may be views of it. */
-  pathsOf(txn: Uint8Array): Uint8Array[] {
+  /**
+   * The paths that a transaction changes. They may be views of it.
+   * @param slicing the sessions whose ephemerals are still in the tree, but will be deleted by earlier transactions
+   */
+  pathsOf(txn: Uint8Array, slicing?: ReadonlyMap<SessionId, unknown>): Uint8Array[] {
     const listed = Tree.pathsOf(txn, 0, txn.length)
     if (txnType(txn) !== OpCode.closeSession) return listed
     // The end of a large session lists only some of its ephemerals.
     const { znodes } = this.tree
     const session = txnSession(txn)
-    return znodes.ephemeralCountOf(session) > listed.length
+    return slicing?.has(session) !== true && znodes.ephemeralCountOf(session) > listed.length
       ? znodes.ephemeralPaths(session)
       : listed
   }

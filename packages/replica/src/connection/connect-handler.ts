@@ -20,6 +20,7 @@ import { SessionReserve } from '../memory/session-reserve.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority } from '../roles/authority.ts'
 import { computedPasswords, type SessionPasswords } from '../sessions/session-passwords.ts'
+import { liveTimeoutMs } from '../sessions/ending-mark.ts'
 
 export type ConnectOutcome =
   /** Create a session with this timeout. */
@@ -121,7 +122,8 @@ export class ConnectHandler {
       }
     }
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.#options
-    const timeoutMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs)
+    const boundedMs = Math.min(Math.max(request.timeOut, minSessionTimeoutMs), maxSessionTimeoutMs)
+    const timeoutMs = liveTimeoutMs(boundedMs)
     if (request.sessionId === 0n) return this.#create(connection, timeoutMs)
     // Compatibility: Apache ZooKeeper closes the session's current connection before it checks the password, so anyone can disconnect a
     // healthy client. Quorate checks the password first.

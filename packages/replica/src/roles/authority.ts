@@ -19,6 +19,7 @@ import type { SessionIds } from '../sessions/session-ids.ts'
 export interface Authority {
   /** Whether the server serves only reads, and only to clients that accept a read-only server. */
   readonly isReadOnly: boolean
+  readonly isDiskFull?: boolean
   /** Whether {@link write} reads the nodes that a request names. Default false. */
   readonly preparesWrites?: boolean
   /** Whether this server leads, and would delete the session's ephemerals in several transactions. */

@@ -49,7 +49,7 @@ import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from './leader-sessions.ts'
 import { globalError, hasMoved, isLogged, ownerError, SessionChecks } from './session-checks.ts'
 import { isWrite, isServerWrite } from '../front/operations.ts'
-import { isEndingMark } from '../sessions/ending-mark.ts'
+import { isEndingMark, liveTimeoutMs } from '../sessions/ending-mark.ts'
 import { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
 
 const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
@@ -327,7 +327,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     try {
       if (this.#gate !== undefined && isControl(write.identities)) this.control(write, request.body)
       else if (type === OpCode.createSession) {
-        const timeoutMs = reader.readInt()
+        const timeoutMs = liveTimeoutMs(reader.readInt())
         // Track the session now, because a write of the session may arrive before its createSession is committed.
         const created = this.#sessions.add(request.session, timeoutMs, this.#host.nowMs)
         created.owner = learner

@@ -11,7 +11,7 @@
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -82,24 +82,26 @@ export class LeaderSessions implements SessionExpiryHost {
   /** A group needs no mark, and so no capability of its members: the root group has its own record of a closing session. */
   endsInSlices(id: SessionId): boolean {
     const { slicer, isStandalone, options } = this.#parts
+    if (this.#closesBySession.has(id)) return true
     if (!slicer.isLarge(id)) return false
     return isStandalone || options.group !== undefined || this.#term.allowsSlicedEnds?.() === true
   }
 
   /**
-   * Proposes one transaction with the write's cxid at once: its closeSession, or the mark of a large session.
+   * Proposes one transaction with the write's cxid at once: its closeSession, the mark of a large session, or an error after a mark.
    * @param applied called when that transaction has been applied
    */
   close(session: Session, write: Write, applied?: () => void): void {
     const { pipeline, options } = this.#parts
     const { id } = session
+    const observed = applied === undefined ? write : { ...write, applied }
+    if (this.#closesBySession.has(id))
+      return pipeline.submitError(observed, ErrorCode.SessionExpired)
     // A mark after a closeSession would create the session again.
     const isOpen = this.#sessions.get(id)?.isClosing === false
     this.#sessions.setClosing(session)
-    if (!isOpen || options.group !== undefined || !this.endsInSlices(id)) {
-      this.#finish(id)
-      return pipeline.closeSession(applied === undefined ? write : { ...write, applied })
-    }
+    if (!isOpen || options.group !== undefined || !this.endsInSlices(id))
+      return pipeline.closeSession(observed)
     const marked = (): void => {
       const connection = this.#host.connectionOf(id)
       if (!isOrdered(write) || connection !== write.connection) connection?.close()
@@ -112,15 +114,12 @@ export class LeaderSessions implements SessionExpiryHost {
   }
 
   #slice(id: SessionId): void {
-    if (!this.#closesBySession.has(id)) return
     if (!this.#parts.slicer.start(id, () => this.#finish(id))) this.#finish(id)
   }
 
   #finish(id: SessionId): void {
-    const write = this.#closesBySession.get(id)
-    if (write === undefined) return
+    const write = this.#closesBySession.get(id)!
     this.#closesBySession.delete(id)
-    this.#parts.slicer.stop(id)
     this.#parts.pipeline.closeSession(write)
   }
 

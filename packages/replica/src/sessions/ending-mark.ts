@@ -9,6 +9,11 @@ export const endingTimeoutMs = 0
 /** The cxid of a slice. No client or fence uses it. */
 export const sliceCxid = -599
 
+/** Compatibility: Apache ZooKeeper grants the timeout 0 if its bounds allow that. Quorate grants 1 ms, because 0 is the mark. */
+export function liveTimeoutMs(timeoutMs: number): number {
+  return timeoutMs === endingTimeoutMs ? 1 : timeoutMs
+}
+
 export function isEndingMark(txn: Uint8Array): boolean {
   return (
     txnType(txn) === OpCode.createSession && readInt32(txn, txnHeaderLength) === endingTimeoutMs

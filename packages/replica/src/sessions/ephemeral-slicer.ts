@@ -38,6 +38,9 @@ interface Deletion {
   /** The first path of the next slice. */
   next: Uint8Array | undefined
   readonly done: (() => void) | undefined
+  readonly countAtStart: number
+  /** A sample of the paths that `mayClean` has refused. */
+  readonly skipped: Uint8Array[]
 }
 
 export class EphemeralSlicer {
@@ -45,6 +48,8 @@ export class EphemeralSlicer {
   readonly #atomicCountMax: number
   /** The first entry has its turn. */
   readonly #deletionsBySession = new Map<SessionId, Deletion>()
+  /** For sessions whose last pass has deleted nothing. A group repeats `start` until it fails, so the next one must. */
+  readonly #skippedBySession = new Map<SessionId, readonly Uint8Array[]>()
   #slice: { readonly paths: Uint8Array[]; readonly load: Load | undefined } | undefined
   #isInFlight = false
 
@@ -64,22 +69,17 @@ export class EphemeralSlicer {
    */
   start(id: SessionId, done?: () => void): boolean {
     if (this.#deletionsBySession.has(id)) return true
-    if (!this.isLarge(id)) return false
-    const paths = this.#parts.tree.znodes.walkEphemerals(id)
+    const { tree, mayClean } = this.#parts
+    const isStuck = this.#skippedBySession.get(id)?.some(mayClean) === false
+    this.#skippedBySession.delete(id)
+    if (isStuck || !this.isLarge(id)) return false
+    const paths = tree.znodes.walkEphemerals(id)
     const next = paths.next().value
-    if (!this.#canStartWith(next)) return false
-    this.#deletionsBySession.set(id, { session: new Session(id, 0), paths, next, done })
+    const countAtStart = tree.znodes.ephemeralCountOf(id)
+    const session = new Session(id, 0)
+    this.#deletionsBySession.set(id, { session, paths, next, done, countAtStart, skipped: [] })
     this.#parts.host.requestTurnEnd()
     return true
-  }
-
-  /** Proposes no more slices for the session. */
-  stop(id: SessionId): void {
-    if (this.#deletionsBySession.keys().next().value === id) {
-      this.#slice?.load?.release()
-      this.#slice = undefined
-    }
-    this.#deletionsBySession.delete(id)
   }
 
   /** Call it at each tick, and at the end of each event-loop iteration. */
@@ -90,25 +90,28 @@ export class EphemeralSlicer {
     const deletion = this.#deletionsBySession.values().next().value!
     if (this.#slice === undefined) {
       const paths = this.#take(deletion)
-      this.#slice = { paths, load: host.cold?.load(paths, host.cold.requestTurnEnd) }
+      this.#slice = {
+        paths,
+        load: host.cold?.load(paths.filter(mayClean), host.cold.requestTurnEnd),
+      }
     }
     const { paths, load } = this.#slice
     if (load?.isDone === false) return
     this.#slice = undefined
     this.#deletionsBySession.delete(deletion.session.id)
     const allowed = paths.filter(mayClean)
+    if (allowed.length < paths.length) deletion.skipped.push(paths.find((it) => !mayClean(it))!)
+    if (paths.length > 0) this.#deletionsBySession.set(deletion.session.id, deletion)
+    else this.#finish(deletion)
     if (allowed.length > 0) this.#propose(deletion, allowed)
-    else deletion.done?.()
     load?.release()
     host.requestTurnEnd()
   }
 
-  /** Each start must delete something, because a group repeats it for as long as it succeeds. */
-  #canStartWith(path: Uint8Array | undefined): boolean {
-    const { pipeline, mayClean } = this.#parts
-    return (
-      path !== undefined && mayClean(path) && (pipeline.preparer.peek(path)?.childCount ?? 0) === 0
-    )
+  #finish({ session: { id }, done, countAtStart, skipped }: Deletion): void {
+    if (done !== undefined) done()
+    else if (this.#parts.tree.znodes.ephemeralCountOf(id) >= countAtStart)
+      this.#skippedBySession.set(id, skipped)
   }
 
   #take(deletion: Deletion): Uint8Array[] {
@@ -130,7 +133,6 @@ export class EphemeralSlicer {
       host.requestTurnEnd()
     }
     this.#isInFlight = true
-    this.#deletionsBySession.set(deletion.session.id, deletion)
     pipeline.submitPrepared(
       { ...serverWrite(OpCode.multi, deletion.session, host.wallMs), xid: sliceCxid, applied },
       (context, writer) => pipeline.preparer.prepareEphemeralDeletes(paths, context, writer),

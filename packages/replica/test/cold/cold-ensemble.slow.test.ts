@@ -96,11 +96,27 @@ test('every member loads the ephemerals of each slice ahead', () => {
   world.run(8_000)
   assert.ok(leader.member.lastZxid >= lastZxid + 8, 'a mark, six slices and a close')
   for (const { member } of world.machines) assert.equal(member.tree.ephemeralCount, 0)
-  // The leader inspects the first node, and so its parent, before it starts.
   assert.deepEqual(
     [leader, ...followers].map((it) => storeOf(it).blockingGetCount),
-    [2, 0, 0],
+    [0, 0, 0],
   )
+})
+
+test('a follower that is behind with the slices does not list the ephemerals for the close', (t) => {
+  const { world, leader, followers, storeOf } = coldEnsemble()
+  const owner = leader.connectedClient({ timeOut: 4_000 })
+  for (let i = 0; i < 6; i++)
+    createAll(owner, numbered(`/a/${i}-`, 900), { flags: CreateMode.ephemeral })
+  world.run(500)
+  const { tree } = followers[0].member
+  const listing = t.mock.method(tree.znodes, 'ephemeralPaths')
+  storeOf(followers[0]).isHeld = true
+  world.run(8_000)
+  assert.deepEqual([leader.member.tree.ephemeralCount, tree.ephemeralCount], [0, 5_400])
+  assert.equal(listing.mock.callCount(), 0)
+  storeOf(followers[0]).release()
+  world.run(500)
+  assert.deepEqual(tree.digest, leader.member.tree.digest)
 })
 
 test('transactions that are waiting are applied when the term ends', () => {

@@ -19,6 +19,8 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
+import type { GroupLeader } from '../../src/group/leader-rules.ts'
+import { testGroupMode } from '../group/test-group-mode.ts'
 import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
 
 const paths = ['/f', '/b', '/e', '/a', '/d', '/c']
@@ -82,6 +84,23 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
     assert.equal(world.servers[at].tree.endOf(id), 'expired')
   })
 
+  test(`a close through a ${role} that races with the expiry leaves the slices alone`, () => {
+    const { world, owner, id, step, close, finish } = largeSession(at)
+    world.leading.leader!.endSession(id)
+    world.advance(1)
+    close()
+    assert.deepEqual([step(), step(), step(), step()], [6, 4, 2, 0])
+    assert.ok(owner.isClosed)
+    assert.deepEqual(owner.takeReplies(), [])
+    finish()
+  })
+
+  test(`a ${role} does not grant the timeout of the mark`, () => {
+    const server = new TestEnsemble({ minSessionTimeoutMs: 0 }).servers[at]
+    const { sessionId, timeOut } = server.client().connect({ timeOut: 0 })
+    assert.deepEqual([timeOut, server.tree.timeoutMsBySession.get(sessionId)], [1, 1])
+  })
+
   test(`after an election, a ${role} neither resumes nor refuses a session between its slices`, () => {
     const { world, id, step, close, finish } = largeSession(at, { atomicEphemeralsMax: 3 })
     close()
@@ -96,15 +115,13 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
     assert.equal(late.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
   })
 
-  test(`a second close through a ${role} ends the session, and the first is answered`, () => {
+  test(`a second close through a ${role} leaves the slices alone, and the first is answered`, () => {
     const { world, owner, step, close, finish } = largeSession(at)
     const xid = close()
     step()
     close()
-    assert.equal(step(), 0)
-    const { lastZxid } = world.leading.tree
+    assert.deepEqual([step(), step(), step()], [4, 2, 0])
     finish()
-    assert.equal(world.leading.tree.lastZxid, lastZxid, 'no slice follows the close')
     assert.deepEqual(owner.takeXidsAndErrors(), [[xid, ErrorCode.Ok]])
   })
 }
@@ -146,4 +163,44 @@ test('the slices of long paths fit in jute.maxbuffer, and are audited', () => {
   assert.equal(server.tree.ephemeralCount, 0)
   assert.ok(server.txns.every(({ length }) => length < 1_000))
   assert.equal(operations.filter((it) => it.startsWith('ephemeralZNodeDeletion')).length, 30)
+})
+
+test('a forwarded session with the timeout 0 is not logged as a mark', () => {
+  const world = new TestEnsemble()
+  const session = 7n as SessionId
+  const request = { session, cxid: 0, type: OpCode.createSession, body: new Uint8Array(4) }
+  world.leading.leader!.requestForwarded(world.servers[1], { ...request, identities: [] })
+  world.settle()
+  assert.equal(world.leading.tree.timeoutMsBySession.get(session), 1)
+})
+
+test('a server whose disk is full refuses a session between its slices', () => {
+  const { world, id, step, close } = largeSession(0)
+  close()
+  step()
+  const client = new TestReplica({}, world.leading.tree, { isDiskless: true }).client()
+  assert.equal(client.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
+})
+
+test('a group slices past the nodes that it may not clean, and gives up only while they stay so', () => {
+  const before = new TestReplica()
+  const owner = before.connectedClient()
+  for (const path of [...paths, '/active1', '/active2']) create(owner, path, ephemeral)
+  const mode = testGroupMode()
+  let leader: GroupLeader
+  let isActive = false
+  const leadingStarted: typeof mode.leadingStarted = (started) => {
+    leader = started
+    return { ...mode.leadingStarted(started), mayClean: (path) => isActive || path.length > 2 }
+  }
+  const group = { ...mode, leadingStarted }
+  const server = new TestReplica({ atomicEphemeralsMax: 4, group }, before.tree)
+  const pass = (): number | false => {
+    if (!leader.deleteInSlices!(owner.connection.sessionId)) return false
+    server.endTurn()
+    return server.tree.ephemeralCount
+  }
+  assert.deepEqual([pass(), pass(), pass(), pass()], [6, 6, false, 6])
+  isActive = true
+  assert.deepEqual([pass(), pass()], [0, false])
 })

@@ -92,7 +92,9 @@ export class LeadingTerm implements LeaderTerm {
     const { options, ports } = this.#role
     const { broadcast, handlers } = this.#parts
     if (broadcast.hasPendingReconfiguration) return false
-    return allowsSlicedEnds(options.serverId, ports.memberships.committed, [...handlers])
+    // A connection that has not introduced itself may be a health check.
+    const learners = [...handlers].filter(({ phase }) => phase !== 'connected')
+    return allowsSlicedEnds(options.serverId, ports.memberships.committed, learners)
   }
 
   answerSync(learner: Learner): void {

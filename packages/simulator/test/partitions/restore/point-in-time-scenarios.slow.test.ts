@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { listLogs } from '@quorate/log'
+import { CreateMode } from '@quorate/protocol'
 import type { Commit } from '../../../src/partitions/model/combined-history.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'
 import type { Recording } from './recording.ts'
@@ -114,3 +115,17 @@ test("a data directory's own snapshots replace the backup", async () => {
   assert.ok(restoredCount > 4)
   await recording.check({})
 })
+
+for (const moved of [a, b])
+  test(`slices of ephemerals that span two units are restored after ${moved} has left`, async () => {
+    const settings = { atomicEphemeralsMax: 4 }
+    const recording = await record({ ...alone, settings }, async ({ bed }) => {
+      await bed.move(b, 1)
+      const owner = bed.connect()
+      for (let i = 0; i < 3; i++)
+        for (const unit of [a, b]) await owner.insist(create(`${unit}/e${i}`, CreateMode.ephemeral))
+      await owner.ask({ type: 'closeSession' })
+      await bed.move(moved, 0)
+    })
+    await recording.check({ backup: recording.backups[0].path })
+  })
