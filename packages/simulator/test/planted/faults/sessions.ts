@@ -55,7 +55,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/client-service.ts',
-        original: 'if (isEnding(this.tree, id))',
+        original: 'if (isEnding(this.tree, id) && this.authority.isDiskFull !== true)',
         planted: 'if (false)',
       },
     ],
