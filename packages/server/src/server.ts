@@ -203,7 +203,8 @@ export class Server implements RunningServer {
   #newBackups(): BackupSwitch {
     const [ensemble, driver, partitions] = [this.#ensemble, this.#driver, this.#partitions]
     const [snapshots, health, log] = [this.#snapshots, this.#health, this.#unlimitedLog]
-    return new BackupSwitch(this.#config, { ensemble, driver, partitions, snapshots, health, log })
+    const parts = { ensemble, driver, partitions, snapshots, health, log, memory: this.#memory }
+    return new BackupSwitch(this.#config, parts)
   }
 
   /** The parts that are not called here read the shared configuration whenever they need a value. */

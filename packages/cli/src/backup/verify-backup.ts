@@ -3,7 +3,7 @@ import { backupPorts, showLoad } from '@quorate/data-tools/files'
 import { type BackupSummary, loadAtOnce, readBackup } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { memoryBudgetOf } from '@quorate/server/internal'
+import { freeMemoryBytes, memoryBudgetOf, structureBytesOf } from '@quorate/server/internal'
 import { SnapshotCheck } from '@quorate/tree'
 import { startProgress } from '../terminal/progress.ts'
 
@@ -16,7 +16,8 @@ export function verifyBackup(
   zxid: Zxid | undefined,
 ): BackupSummary & { readonly nodeCount: number } {
   // The command may run in the container of a server whose memory is full.
-  const { structureBytes } = memoryBudgetOf({ juteMaxBuffer: 0 })
+  const budget = memoryBudgetOf({ juteMaxBuffer: 0 })
+  const structureBytes = structureBytesOf(budget, budget.totalBytes - freeMemoryBytes())
   const check = new SnapshotCheck(nativePlatform, structureBytes)
   const progress = startProgress('Verifying the snapshot')
   try {

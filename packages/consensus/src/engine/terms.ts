@@ -99,7 +99,8 @@ export interface LeaderTerm extends ProposalSink {
   planReconfiguration(request: ReconfigurationRequest): string | number
   /**
    * Reports whether this server's store is behind with its writes. Call it at the end of each event-loop iteration.
-   * @returns whether it is, or so many followers' stores are that the others are no quorum. The learners are told the result.
+   * @returns whether it is, a catch-up is short of memory, or so many followers' stores are behind that the others are no quorum.
+   * The learners are told the result.
    */
   shareBacklog?(isBehind: boolean): boolean
 }
@@ -189,7 +190,7 @@ export interface LearnerHost {
 
 /** Is notified when this server starts and stops serving as a leader, follower or observer. */
 export interface ConsensusHost {
-  /** Set while memory is short: the most that may be queued for a learner that the last commit did not need. */
+  /** Set while memory is short: what may be queued for a learner that the quorum does not need. One that starts over gets up to four times as much. */
   readonly backlogBytesMax?: number | undefined
   /** This server leads. It has every transaction that was ever delivered, and serves clients from now on. */
   leadingStarted(term: LeaderTerm): LeaderHost

@@ -9,6 +9,7 @@ import { OpCode, readInt32 } from '@quorate/protocol'
 import { absent, type Identity, type Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { RequestView } from '../front/request-view.ts'
+import { groupNames } from './children-page-reply.ts'
 
 /** Indexing this many names takes about 10 ms. */
 export const sliceNames = 8_192
@@ -66,6 +67,10 @@ export class ChildIndexer {
     const mayList = node !== absent && this.#host.mayRead(znodes.aclId(node), connection.identities)
     const afterAt = view.end + 4
     const after = bytes.subarray(afterAt, end).subarray(0, Math.max(0, readInt32(bytes, view.end)))
-    return !mayList || znodes.indexChildren(node, this.#budget, after)
+    const limitAt = afterAt + after.length
+    const limit = limitAt + 4 <= end ? readInt32(bytes, limitAt) : 0
+    return (
+      !mayList || znodes.indexChildren(node, this.#budget, after, Math.min(limit + 1, groupNames))
+    )
   }
 }

@@ -14,7 +14,7 @@ export const childrenPageBytesMax: number = 512 * 1024
 /** A name in a page is sorted and copied, which costs as much as visiting this many nodes. */
 export const visitsPerName = 16
 /** Names are fetched in growing groups, so that long ones are not copied far beyond the end of the page. */
-const groupNames = 1024
+export const groupNames = 1024
 
 /**
  * @param reader positioned after the request's path

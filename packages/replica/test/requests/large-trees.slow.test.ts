@@ -135,6 +135,14 @@ it('passes the unflushed deletes at the head of a stored queue in slices, and on
   readsOfPage(paths[4000])
 })
 
+it('pages a small parent whose children are all cached without a scan of the store', () => {
+  const world = new World(true)
+  const paths = ['/p', ...numbered('/p', 100)]
+  world.multi(paths.map((path) => ({ type: OpCode.create, path, ...createDefaults })))
+  assert.equal(world.page('/p', '1', 10).children.length, 10)
+  assert.equal(world.replica.tree.storage!.counters.scans, 0)
+})
+
 for (const isStored of [false, true]) {
   describe(isStored ? 'a stored tree' : 'a tree in memory', () => {
     it('lists lasting children exactly once while others come and go', () => {

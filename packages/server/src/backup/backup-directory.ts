@@ -47,8 +47,6 @@ export interface DirectorySettings {
   readonly serverId: number
   /** The server's `dataDir` and `dataLogDir`. */
   readonly dataDirectories: readonly string[]
-  /** See `MemoryBudget.structureBytes`. */
-  readonly structureBytes?: number
 }
 
 /** A backup whose logs can be continued. */
@@ -119,11 +117,11 @@ export class BackupDirectory {
   async store(
     path: string,
     source: { readonly path: string; readonly zxid: Zxid },
+    structureBytes: number,
   ): Promise<number> {
     const { zxid } = source
     const partial = this.#partialIn(path)
     const bytes = await this.#copy(source.path, partial)
-    const { structureBytes = Infinity } = this.#settings
     const check = new SnapshotCheck(platform, Math.min(structureBytesMax, structureBytes))
     const copy = {
       disk: this.#disk,

@@ -15,6 +15,7 @@ import { describeDiskError } from '../disk/disk-full.ts'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerHealth } from '../monitoring/server-health.ts'
+import type { MemoryMonitor } from '../memory/memory-monitor.ts'
 import { BackupLineage } from './backup-lineage.ts'
 import { BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
 import { BackupRecord } from './backup-record.ts'
@@ -27,7 +28,7 @@ import { DirectoryProcess } from './directory-process.ts'
 export interface ScheduleParts extends SourceParts {
   readonly settings: BackupConfig
   readonly dataLogDir: string
-  readonly structureBytes: number
+  readonly memory: Pick<MemoryMonitor, 'structureBytes'>
   /** Undefined on a standalone server. */
   readonly ensemble: Ensemble | undefined
   readonly health: Pick<ServerHealth, 'canBackUp'>
@@ -89,7 +90,6 @@ export class BackupSchedule implements ScheduledBackups {
       directory: settings.directory,
       serverId: this.#serverId,
       dataDirectories: [dataDir, dataLogDir],
-      structureBytes: parts.structureBytes,
     })
     this.#record = new BackupRecord(parts.snapshots.disk, dataDir)
     this.#peers = new BackupPeers(ensemble, () => driver.replica.inspection.apacheLeaderId)
@@ -310,6 +310,7 @@ export class BackupSchedule implements ScheduledBackups {
       retainCount: this.#parts.settings.retainCount,
       source: this.#source,
       directory: this.#directory,
+      memory: this.#parts.memory,
       volume: this.#volume,
       lineage: this.#lineage,
       ended: (backup) => this.#archiveEnded(backup),

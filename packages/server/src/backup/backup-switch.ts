@@ -1,10 +1,9 @@
 /** Holds the server's backup schedule. A reload may create it, end it, or replace it with one for another directory. */
 import type { ServerConfig } from '@quorate/config'
-import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import type { BackupSchedule, ScheduleParts } from './backup-schedule.ts'
 import type { BackupStatus } from './backup-status.ts'
 
-type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir' | 'structureBytes'>
+type SwitchParts = Omit<ScheduleParts, 'settings' | 'dataDir' | 'dataLogDir'>
 
 let Schedule: typeof BackupSchedule | undefined
 
@@ -57,9 +56,6 @@ export class BackupSwitch {
 
   #newSchedule(): BackupSchedule | undefined {
     const { backup: settings, dataDir, dataLogDir } = this.#config
-    const { structureBytes } = memoryBudgetOf(this.#config)
-    return (
-      settings && new Schedule!({ ...this.#parts, settings, dataDir, dataLogDir, structureBytes })
-    )
+    return settings && new Schedule!({ ...this.#parts, settings, dataDir, dataLogDir })
   }
 }

@@ -11,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { restoreEpochMargin } from '@quorate/log'
 import type { BackupManifest, StoredBackup } from '@quorate/log/internal'
 import { epochOf, type Zxid } from '@quorate/protocol'
+import type { MemoryMonitor } from '../memory/memory-monitor.ts'
 import type { NewestBackup, OpenBackup } from './backup-directory.ts'
 import type { BackupLineage } from './backup-lineage.ts'
 import type { BackupSource } from './backup-source.ts'
@@ -26,6 +27,7 @@ export interface WriterParts {
     'isPartitioned' | 'dataGroups' | 'readLog' | 'cursorAt' | 'takeSnapshot'
   >
   readonly directory: Pick<DirectoryProcess, 'call'>
+  readonly memory: Pick<MemoryMonitor, 'structureBytes'>
   readonly volume: Pick<BackupVolume, 'check'>
   readonly lineage: Pick<BackupLineage, 'proven' | 'continues' | 'extended'>
   /** The transactions that follow the logs of this backup have been purged. */
@@ -120,7 +122,8 @@ export class BackupWriter {
         const { checksum } = await source.cursorAt(group, starts[group])
         if (checksum !== undefined) checksums[group] = checksum
       }
-      const bytes = await this.#call('store', path, { path: snapshot.path, zxid })
+      const { structureBytes } = this.#parts.memory
+      const bytes = await this.#call('store', path, { path: snapshot.path, zxid }, structureBytes)
       const { isPartitioned } = source
       const taken = { history, serverId, isPartitioned, zxid, bytes }
       return { format: 1, ...taken, fromMs, untilMs, starts, ends: starts, checksums }

@@ -14,13 +14,20 @@ interface Hierarchy {
 }
 
 const usualMountPoints = { cgroup: '/sys/fs/cgroup/memory', cgroup2: '/sys/fs/cgroup' }
+const usedPatterns = {
+  cgroup: /^total_(?:rss|shmem) (\d+)$/gm,
+  cgroup2: /^(?:anon|shmem) (\d+)$/gm,
+}
 
 export class CgroupLimit {
   #memberships = ''
   #hierarchy: Hierarchy | undefined;
 
-  /** @returns bytes. Without a limit, that is Infinity or nearly 2^63. */
-  *read(): FileReads<number> {
+  /**
+   * @param figure `free` subtracts what each group uses. Unlike `process.availableMemory()`, it counts cached files as free.
+   * @returns bytes. Without a limit, that is Infinity or nearly 2^63.
+   */
+  *read(figure: 'limit' | 'free' = 'limit'): FileReads<number> {
     const memberships = yield '/proc/self/cgroup'
     // A host can have thousands of mounts, so they are read again only if the process has been moved.
     if (memberships !== this.#memberships) {
@@ -28,8 +35,9 @@ export class CgroupLimit {
       this.#memberships = memberships
     }
     const { type, groups = [] } = this.#hierarchy ?? {}
-    const limits: (string | undefined)[] = []
+    let lowest = Infinity
     for (const { directory, isOwn } of groups) {
+      const limits: (string | undefined)[] = []
       const prefix = `${directory}/memory`
       // Above memory.high, the kernel stalls a process until it has freed memory.
       if (type === 'cgroup2') limits.push(yield `${prefix}.max`, yield `${prefix}.high`)
@@ -38,8 +46,12 @@ export class CgroupLimit {
       // This figure includes the ancestors that a container cannot see.
       if (type === 'cgroup' && isOwn)
         limits.push(/^hierarchical_memory_limit (\d+)$/m.exec(yield `${prefix}.stat`)?.[1])
+      let bytes = Math.min(...limits.map(Number).filter((limit) => limit > 0))
+      const stat = figure === 'free' ? yield `${prefix}.stat` : ''
+      for (const [, used] of stat.matchAll(usedPatterns[type!])) bytes -= Number(used)
+      lowest = Math.min(lowest, bytes)
     }
-    return Math.min(...limits.map(Number).filter((bytes) => bytes > 0))
+    return lowest
   }
 }
 

@@ -26,8 +26,6 @@ export interface MemoryBudget {
   readonly learnerQueueBytes: number
   /** For each replica: see `MemoryPressure.backlogBytes`. */
   readonly backlogBytes: number
-  /** For finding duplicate nodes and missing parents in a backup. */
-  readonly structureBytes: number
   /** For each replica: its committed proposals. */
   readonly commitLogBytes: number
   /** For each replica: the most that `quorate.storage.cacheMb` can be. */
@@ -52,6 +50,7 @@ export function memoryBudgetOf({
   const loadBytes = totalBytes - Math.max(totalBytes / 10, headroomBytes)
   // Full caches must leave the rest of the server enough memory to stay below the warning level.
   const storageBytes = Math.max(share(4), (8 / 9) * loadBytes - 256 * mebibyte)
+  const backlogBytes = Math.min(share(24), (totalBytes - loadBytes) / 4) / replicaCount
   return {
     totalBytes,
     loadBytes,
@@ -60,12 +59,17 @@ export function memoryBudgetOf({
     childListBytes: Math.min(share(16, 128), heapBytesMax / 8),
     deletionBytes: share(16),
     learnerQueueBytes: share(2),
-    backlogBytes: Math.max(share(24 * replicaCount), 8 * mebibyte, 4 * juteMaxBuffer),
-    structureBytes: share(64, 256),
+    backlogBytes: Math.max(backlogBytes, 8 * mebibyte, 4 * juteMaxBuffer),
     commitLogBytes: share(8 * replicaCount, 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
     watchReserveBytes: Math.min(totalBytes, heapBytesMax) / 32 / replicaCount,
   }
+}
+
+/** The memory for finding duplicate nodes and missing parents in a backup. Growing tables briefly take twice as much. */
+export function structureBytesOf(budget: MemoryBudget, usedBytes: number): number {
+  const spareBytes = budget.loadBytes - usedBytes
+  return Math.min(Math.max(budget.totalBytes / 64, spareBytes / 2), 256 * mebibyte)
 }
 
 /** Lowers the cache of a stored tree to its share. */

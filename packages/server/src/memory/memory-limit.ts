@@ -1,7 +1,7 @@
 /** The most memory that the kernel lets this process use: the machine's, or its control group's limit. All threads share the figure. */
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { totalmem } from 'node:os'
+import { freemem, totalmem } from 'node:os'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { CgroupLimit, type FileReads } from './cgroup-limit.ts'
 
@@ -19,11 +19,15 @@ let refreshing: Promise<void> | undefined
 
 /** Only the first call in a process reads files. A server makes it before it opens its ports. */
 export function memoryLimitBytes(): number {
-  if (Atomics.load(limit, 0) === 0n) {
-    const reads = updateLimit()
-    for (let step = reads.next(); step.done !== true;) step = reads.next(textOrEmpty(step.value))
-  }
+  if (Atomics.load(limit, 0) === 0n) readAtOnce(updateLimit())
   return Number(Atomics.load(limit, 0))
+}
+
+/** The part of the limit that no process uses. It blocks, so it is for commands. */
+export function freeMemoryBytes(): number {
+  // Other systems count cached files as used.
+  if (process.platform !== 'linux') return memoryLimitBytes()
+  return Math.min(freemem(), readAtOnce(cgroup.read('free')))
 }
 
 /** Reads the limit again, on one thread of the pool at a time. Never rejects. */
@@ -49,6 +53,12 @@ function* updateLimit(): FileReads<void> {
     bytes = Math.min(1_024 * kibibytes || bytes, yield* cgroup.read())
   }
   Atomics.store(limit, 0, BigInt(Math.ceil(bytes)))
+}
+
+function readAtOnce<T>(reads: FileReads<T>): T {
+  let step = reads.next()
+  while (step.done !== true) step = reads.next(textOrEmpty(step.value))
+  return step.value
 }
 
 function textOrEmpty(path: string): string {

@@ -9,7 +9,7 @@
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import type { LogSink } from '../logging/server-log.ts'
-import { inMebibytes, memoryBudgetOf } from './memory-budget.ts'
+import { inMebibytes, memoryBudgetOf, structureBytesOf } from './memory-budget.ts'
 import { refreshMemoryLimit } from './memory-limit.ts'
 import { type MemoryGauge, processMemory } from './process-memory.ts'
 import { type MemoryLevel, SharedPressure } from './shared-pressure.ts'
@@ -66,6 +66,10 @@ export class MemoryMonitor {
 
   get budgetBytes(): number {
     return this.pressure.budget.totalBytes
+  }
+
+  get structureBytes(): number {
+    return structureBytesOf(this.pressure.budget, this.usedBytes)
   }
 
   start(): void {

@@ -41,6 +41,7 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
       takeSnapshot: () => Promise.resolve({ path: '/s', zxid: 5, starts, release }),
     },
     directory: { call } as WriterParts['directory'],
+    memory: { structureBytes: 0 },
     volume: { check: () => Promise.resolve() },
     lineage: {
       proven: starts,

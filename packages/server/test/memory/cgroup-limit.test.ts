@@ -9,7 +9,7 @@ function limitOf(
   memberships: string,
   mounts: string,
   files: Files,
-  limit = new CgroupLimit(),
+  limit: Pick<CgroupLimit, 'read'> = new CgroupLimit(),
 ): number {
   const all: Files = { ...files, '/proc/self/cgroup': memberships, '/proc/self/mountinfo': mounts }
   const reads = limit.read()
@@ -109,4 +109,18 @@ it('finds a positive limit or none in any text', () => {
       assert.ok(limitOf(lines, mounts, { '/sys/fs/cgroup/memory.max': text }) > 0)
     }),
   )
+})
+
+it('finds the free memory of the fullest group, and counts cached files as free', () => {
+  const free = { read: () => new CgroupLimit().read('free') }
+  const files = {
+    '/one/memory.limit_in_bytes': 500,
+    '/one/memory.stat': 'rss 7\ntotal_cache 400\ntotal_rss 90\ntotal_rss_huge 8\ntotal_shmem 10',
+    '/two/a/memory.max': 500,
+    '/two/a/memory.stat': 'anon 50',
+    '/two/memory.max': 900,
+    '/two/memory.stat': 'anon 600\nfile 300\nshmem 20\nactive_anon 600',
+  }
+  assert.equal(limitOf('4:memory:/', v1(), files, free), 400)
+  assert.equal(limitOf('0::/a', v2(), files, free), 280)
 })

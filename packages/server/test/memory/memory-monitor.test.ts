@@ -60,6 +60,17 @@ it('keeps up to 128 MiB, and at least a tenth of the budget, for the remedies', 
   }
 })
 
+it('shrinks the check of a backup only as the memory fills', async (t) => {
+  const { monitor, levelAfter } = monitored(t)
+  monitor.pressure.budget = memoryBudgetOf({ ...config, memoryBytesMax: 2 ** 30 })
+  const sizes = []
+  for (const used of [60, 696, 900]) {
+    await levelAfter({ live: (100 * used * 2 ** 20) / budgetBytes })
+    sizes.push(Math.round(monitor.structureBytes / 2 ** 20))
+  }
+  assert.deepEqual(sizes, [256, 100, 16])
+})
+
 it("is full while a group's heap is full, until the group stops", (t) => {
   const { pressure } = monitored(t).monitor
   const gauge = Object.assign(new FakeGauge(), { heap: 99 })

@@ -17,7 +17,7 @@ export interface ChildLists {
   /** Copies of the first `limit` names that sort after `after`, in ascending order. */
   names(node: number, after: Uint8Array | undefined, limit: number): Uint8Array[]
   /** Continues to build the index that {@link names} needs, and returns whether it is complete. */
-  index?(node: number, budget: IndexBudget, after?: Uint8Array): boolean
+  index?(node: number, budget: IndexBudget, after?: Uint8Array, limit?: number): boolean
   /** The children, in no particular order. The tree may not change meanwhile. */
   children(node: number): Iterable<number>
 }

@@ -163,8 +163,13 @@ export class NodeReader {
    * @param after the start of the page, without which a stored tree does nothing
    * @returns whether the index is complete or unnecessary
    */
-  indexChildren(node: number, budget: { names: number }, after?: Uint8Array): boolean {
-    return this.#lists.index?.(node, budget, after) ?? true
+  indexChildren(
+    node: number,
+    budget: { names: number },
+    after?: Uint8Array,
+    limit?: number,
+  ): boolean {
+    return this.#lists.index?.(node, budget, after, limit) ?? true
   }
 
   /** The children, in no particular order. A stored tree keeps them all in memory until the event-loop iteration ends. */

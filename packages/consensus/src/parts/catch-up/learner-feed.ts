@@ -32,8 +32,6 @@ const burstBytesMax = 4 * 1_048_576
 /** Follows the stream of a SNAP, so that the learner can verify that it has read all of it. */
 const signature = 'BenWasHere'
 
-export const backlogReason = 'it is behind, and this server has no memory left for its send queue'
-
 export interface FeedParts {
   readonly channel: PacketChannel
   readonly queueBytesMax: number

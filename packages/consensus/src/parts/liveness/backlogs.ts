@@ -1,6 +1,7 @@
 /**
  * Tells all servers when the writes should slow down because a store is behind: the leader's, or those of followers without which there
- * is no quorum. It is advice, and no guarantee depends on it. Each side of a connection sends its state when that changes.
+ * is no quorum. They also slow down once a catch-up has used half of the memory for its queue, so that it can finish.
+ * It is advice, and no guarantee depends on it. Each side of a connection sends its state when that changes.
  */
 import { PacketType, type Zxid } from '@quorate/protocol'
 
@@ -30,7 +31,7 @@ export class BacklogExchange {
 
 export interface BacklogLearner {
   readonly phase: string
-  readonly feed: Sender
+  readonly feed: Sender & { readonly isLive: boolean; readonly backlogBytes: number }
   readonly backlog: BacklogExchange
 }
 
@@ -42,10 +43,15 @@ export function shareBacklogWith(
   learners: Iterable<BacklogLearner>,
   isBehind: boolean,
   hasPromptQuorum: () => boolean,
+  backlogBytesMax: number = Infinity,
 ): boolean {
   let isReported = false
-  for (const { backlog } of learners) isReported ||= backlog.isReported
-  const isSlow = isBehind || (isReported && !hasPromptQuorum())
+  let isQueueLong = false
+  for (const { backlog, feed } of learners) {
+    isReported ||= backlog.isReported
+    isQueueLong ||= !feed.isLive && feed.backlogBytes > backlogBytesMax / 2
+  }
+  const isSlow = isBehind || isQueueLong || (isReported && !hasPromptQuorum())
   for (const { phase, feed, backlog } of learners)
     if (phase === 'serving') backlog.send(feed, isSlow)
   return isSlow

@@ -9,6 +9,7 @@
 import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
+import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
 import { DiskLag } from '../../parts/liveness/disk-lag.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import { QuorumContact, reconnectGraceMs } from '../../parts/liveness/quorum-contact.ts'
@@ -47,6 +48,7 @@ export class Leader implements Activity, PeerOwner {
   readonly #admission: Admission
   readonly #diskLag: DiskLag
   readonly #contact: QuorumContact
+  readonly #queueLimit = new QueueLimit((serverId) => this.#needs(serverId))
   readonly #startedMs: number
   #progressedMs: number
   #isDelivering = false
@@ -137,7 +139,7 @@ export class Leader implements Activity, PeerOwner {
     this.#admission.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
     this.#tryHandOver()
-    for (const peer of this.#peers.all) peer.limitBacklog()
+    this.#queueLimit.enforce(this.#peers.all, ports.host, log.window.lastDelivered)
   }
 
   dropRefusedPeers(): void {
@@ -361,6 +363,12 @@ export class Leader implements Activity, PeerOwner {
         quorums.isVoter(serverId) &&
         !this.#contact.isSilent(serverId),
     )
+  }
+
+  #needs(id: number): boolean {
+    const remains = ({ serverId, isInSync }: Peer): boolean =>
+      serverId !== id && isInSync && !this.#contact.isSilent(serverId)
+    return this.#server.configurations.latest.quorums.isVoter(id) && !this.#peers.isQuorum(remains)
   }
 
   #haveOthersQuorum(): boolean {

@@ -104,7 +104,8 @@ export class LeadingTerm implements LeaderTerm {
 
   shareBacklog(isBehind: boolean): boolean {
     const { life, peers } = this.#parts
-    return !life.isOver && shareBacklogWith(peers.all, isBehind, this.#hasPromptQuorum)
+    const bytesMax = this.#server.ports.host.backlogBytesMax
+    return !life.isOver && shareBacklogWith(peers.all, isBehind, this.#hasPromptQuorum, bytesMax)
   }
 
   readonly #hasPromptQuorum = (): boolean =>

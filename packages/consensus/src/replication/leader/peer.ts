@@ -11,7 +11,7 @@ import { AckLag } from '../../parts/liveness/ack-lag.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import { disklessIdOf } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
-import { backlogReason, type LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
+import type { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { includesBacklogs, includesHeartbeats } from '../network/features.ts'
 import { dataOf, hex, type Join, Message } from '../network/messages.ts'
@@ -147,12 +147,8 @@ export class Peer implements Learner, ChannelHandler {
     else if (this.feed.isOverfull) this.channel.fail('its send queue is full')
   }
 
-  /** Disconnects a peer whose queue does not fit in memory. */
-  limitBacklog(): void {
-    const { ports, log } = this.#server
-    const { backlogBytesMax } = ports.host
-    if (backlogBytesMax === undefined || this.ackedZxid >= log.window.lastDelivered) return
-    if (this.feed.backlogBytes > backlogBytesMax) this.channel.fail(backlogReason)
+  dismiss(reason: string): void {
+    this.channel.fail(reason)
   }
 
   packetReceived(packet: ReceivedPacket): void {

@@ -80,7 +80,7 @@ export class Leader implements HandlerOwner {
     this.#life = new RoleLife(ports.clock)
     this.#reports = new ReportLimiter(ports)
     this.#startedAtMs = ports.clock.nowMs
-    this.#learners = new ServedLearners(parts, this)
+    this.#learners = new ServedLearners(parts, this, (serverId) => this.#needs(serverId))
     this.#departures = new Departures(parts)
     this.#handover = new Handover(parts, {
       handlers: this.#learners.handlers,
@@ -549,6 +549,12 @@ export class Leader implements HandlerOwner {
     const connected = new Set([this.#parts.options.serverId])
     for (const { serverId } of this.#learners.handlers) connected.add(serverId)
     return this.#quorums.isQuorum((serverId) => connected.has(serverId))
+  }
+
+  #needs(serverId: number): boolean {
+    const remains = (id: number): boolean =>
+      id !== serverId && this.#isInSync(id) && !this.#contact.isSilent(id)
+    return this.#quorums.isVoter(serverId) && !this.#quorums.isQuorum(remains)
   }
 
   #isInSync(serverId: number): boolean {

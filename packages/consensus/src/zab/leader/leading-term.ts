@@ -108,7 +108,8 @@ export class LeadingTerm implements LeaderTerm {
 
   shareBacklog(isBehind: boolean): boolean {
     const { life, handlers } = this.#parts
-    return !life.isOver && shareBacklogWith(handlers, isBehind, this.#hasPromptQuorum)
+    const bytesMax = this.#role.ports.host.backlogBytesMax
+    return !life.isOver && shareBacklogWith(handlers, isBehind, this.#hasPromptQuorum, bytesMax)
   }
 
   readonly #hasPromptQuorum = (): boolean => {

@@ -18,7 +18,7 @@ import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { cannotEnforceReason } from '../../parts/peers/grant-gate.ts'
 import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
-import { backlogReason } from '../../parts/catch-up/learner-feed.ts'
+import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -26,6 +26,7 @@ import type { RoleParts } from '../role-parts.ts'
 export class ServedLearners {
   readonly #parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>
   readonly #owner: HandlerOwner
+  readonly #queueLimit: QueueLimit
   readonly #handlers = new Set<LearnerHandler>()
   /** Handlers with unflushed output. */
   readonly #dirty = new Set<LearnerHandler>()
@@ -33,7 +34,9 @@ export class ServedLearners {
   constructor(
     parts: Pick<RoleParts, 'options' | 'ports' | 'window' | 'grants'>,
     owner: HandlerOwner,
+    isNeeded: (serverId: number) => boolean = () => false,
   ) {
+    this.#queueLimit = new QueueLimit(isNeeded)
     this.#owner = owner
     this.#parts = parts
   }
@@ -171,12 +174,8 @@ export class ServedLearners {
   flush(): void {
     for (const handler of this.#dirty) handler.channel.flush()
     this.#dirty.clear()
-    const { backlogBytesMax } = this.#parts.ports.host
-    if (backlogBytesMax === undefined) return
-    const { lastDelivered } = this.#parts.window
-    for (const handler of this.#handlers)
-      if (handler.ackedZxid < lastDelivered && handler.feed.backlogBytes > backlogBytesMax)
-        handler.dismiss(backlogReason)
+    const { ports, window } = this.#parts
+    this.#queueLimit.enforce(this.#handlers, ports.host, window.lastDelivered)
   }
 
   /** To be called when a handler has left. */

@@ -111,8 +111,7 @@ export class MergedChildLists implements ChildLists {
   }
 
   names(node: number, after: Uint8Array | undefined, limit: number): Uint8Array[] {
-    if (this.#cache.hasAllChildren(node) && this.#childCount(node) <= 16 * limit)
-      return this.#linked.names(node, after, limit)
+    if (this.#pagesFromCache(node, limit)) return this.#linked.names(node, after, limit)
     const names: Uint8Array[] = []
     const pageEntries = Math.min(limit + 1, scanEntriesMax)
     for (const name of this.#storedNames(node, after?.subarray(0, orderedNameBytes), pageEntries)) {
@@ -125,7 +124,8 @@ export class MergedChildLists implements ChildLists {
   }
 
   /** Finds the end of the gap that follows `after`, such as the consumed head of a queue. */
-  index(node: number, budget: IndexBudget, after?: Uint8Array): boolean {
+  index(node: number, budget: IndexBudget, after?: Uint8Array, limit: number = 1): boolean {
+    if (this.#pagesFromCache(node, limit)) return true
     if (after === undefined || !this.#cache.isUnstored(node, SlotField.changedIn)) return true
     this.#storedNames(node, after.subarray(0, orderedNameBytes), 1, budget).next()
     return budget.names > 0
@@ -209,6 +209,10 @@ export class MergedChildLists implements ChildLists {
     )
       children.push(child)
     return children.toReversed()
+  }
+
+  #pagesFromCache(node: number, limit: number): boolean {
+    return this.#cache.hasAllChildren(node) && this.#childCount(node) <= 16 * limit
   }
 
   #childCount(node: number): number {
