@@ -177,13 +177,14 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/shadow', 230, 'heavy', interop('shadow/*')],
   ['interop/stalls', 135, 'alone', interop('stalls/stalls')],
   ['interop/health', 170, 'light', interop('stalls/health')],
-  ['interop/storage', 130, 'light', interop('storage/!(bulk-history)')],
+  ['interop/storage', 130, 'light', interop('storage/!(bulk-history|memory)')],
   ['interop/bulk-history', 170, 'light', interop('storage/bulk-history')],
   ['interop/terminal', 5, 'light', interop('install/terminal')],
   ['interop/testkit', 90, 'heavy', interop('testkit/*')],
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
   ['interop/undo', 230, 'heavy', { ...interop('undo/*'), ...interopPart('undo/*', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/*', 'partitions')],
+  ['interop/memory', 200, 'heavy', interop('storage/memory')],
   ['interop/volumes', 180, 'alone', interop('volumes/*')],
 ]
 

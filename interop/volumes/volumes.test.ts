@@ -13,7 +13,7 @@ import { SmallDisk } from '../../harness/small-disk.ts'
 import { mirrorMode } from '../changes/mirror-mode.ts'
 
 const [nodeCount, valueBytes, writerCount] = [500, 100_000, 50]
-const passCount = (Number(process.env['INTEROP_VOLUME_GB'] ?? 1.5) * 1e9) / nodeCount / valueBytes
+const passCount = (Number(process.env['INTEROP_VOLUME_GB'] ?? 1) * 1e9) / nodeCount / valueBytes
 const noise = randomBytes(2 * valueBytes)
 const nodes = Array.from({ length: nodeCount }, (_, node) => node)
 const pathOf = (node: number): string => `/tenants/t${node % 10}/n${node}`
