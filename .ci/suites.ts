@@ -184,8 +184,8 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
   ['interop/undo', 230, 'heavy', { ...interop('undo/*'), ...interopPart('undo/*', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/*', 'partitions')],
-  ['interop/memory', 200, 'heavy', interop('storage/memory')],
-  ['interop/volumes', 180, 'alone', interop('volumes/*')],
+  ['interop/memory', 110, 'heavy', interop('storage/memory')],
+  ['interop/volumes', 200, 'heavy', interop('volumes/*')],
 ]
 
 export function allSuites(rotation: Rotation): readonly Suite[] {

@@ -62,7 +62,7 @@ function stagesOf(
     fill: () => load.fill(),
     'scheduled backup': () => adminRequest(leader, '/v1/backups', {}),
     'quorate backup': backUp,
-    'catch-up from memory': () => restart(() => load.rewrite(28)),
+    'catch-up from memory': () => restart(() => load.rewrite(14)),
     'catch-up by log': () => restart(() => load.rewrite(48)),
     'snapshot load and log replay': () => restart(),
     async 'stalled follower'() {
@@ -137,7 +137,7 @@ class Load {
     return true
   }
 
-  /** Adds only to the log. A leader keeps up to 32 MiB of it in memory. */
+  /** Adds only to the log. A leader keeps up to 16 MiB of it in memory. */
   async rewrite(mebibytes: number): Promise<void> {
     const value = this.#rewritten
     for (let bytes = 0; bytes < mebibytes * 2 ** 20; bytes += units.length * value.length)

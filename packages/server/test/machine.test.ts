@@ -7,9 +7,11 @@ import { it, type TestContext } from 'node:test'
 import { canWrite, thisMachine } from '../src/machine.ts'
 import { exposeMocks } from './server-fixture.ts'
 
-type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number>
+type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number> & { blocks?: number }
 
 async function freeBytesOf(t: TestContext, stats: Stats): Promise<number> {
+  // A mock of a mock would outlive the test.
+  t.mock.restoreAll()
   t.mock.method(fs, 'statfs', async () => stats)
   exposeMocks(t)
   return await thisMachine.freeBytes('/data')
@@ -23,6 +25,13 @@ it('a disk without free inodes has no free space', async (t) => {
 
 it('a disk that reports no inode count has free space', async (t) => {
   assert.equal(await freeBytesOf(t, { bavail: 1_000, bsize: 4_096, files: 0, ffree: 0 }), 4_096_000)
+})
+
+it('a file system that reports no size is not taken to be full', async (t) => {
+  assert.equal(
+    await freeBytesOf(t, { blocks: 0, bavail: 0, bsize: 512, files: 0, ffree: 0 }),
+    Infinity,
+  )
 })
 
 it('canWrite reports whether a file can be written, and leaves none behind', async (context) => {

@@ -116,7 +116,7 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
   })
 
   test(`a second close through a ${role} leaves the slices alone, and the first is answered`, () => {
-    const { world, owner, step, close, finish } = largeSession(at)
+    const { owner, step, close, finish } = largeSession(at)
     const xid = close()
     step()
     close()

@@ -60,7 +60,7 @@ export function memoryBudgetOf({
     deletionBytes: share(16),
     learnerQueueBytes: share(2),
     backlogBytes: Math.max(backlogBytes, 8 * mebibyte, 4 * juteMaxBuffer),
-    commitLogBytes: share(8 * replicaCount, 32),
+    commitLogBytes: share(Math.max(8 * replicaCount, 24), 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
     watchReserveBytes: Math.min(totalBytes, heapBytesMax) / 32 / replicaCount,
   }

@@ -24,6 +24,8 @@ const [sampleMsMin, sampleMsMax] = [20, 1_000]
 /** Unless the memory has grown by `reclaimGrowthShare`, a reclaim waits this many times as long as the last one took. */
 const reclaimPauseFactors = { low: 200, full: 10 }
 const reclaimGrowthShare = 0.025
+/** A full collection of such a heap takes tens of milliseconds. */
+const smallHeapBytes = 96 * 1_048_576
 const limitIntervalMs = 1_000
 /** The child process of scheduled backups. Every member counts it, because one that is full may have to take them over. */
 const backupBytes = 32 * 1_048_576
@@ -54,6 +56,8 @@ export class MemoryMonitor {
   /** The sum of the sampling intervals, which is all the clock that the monitor needs. */
   #elapsedMs = 0
   #limitReadAtMs = 0
+  /** The least use since the last blocking collection. */
+  #collectedBytes = 0
   #reclaimed = { share: 0, atMs: 0, durationMs: 0 }
 
   constructor({ config, slots, log, gauge = processMemory }: MonitorParts) {
@@ -129,6 +133,7 @@ export class MemoryMonitor {
     // Free memory that the allocator keeps must not make the server refuse load for ever.
     const usedBytes = (this.usedBytes =
       residentBytes + childBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))
+    if (heapBytes <= smallHeapBytes && !this.#isGroup) this.#collectIfUrgent()
     const heapShare = heapBytes / heapBytesMax
     const share = Math.max((fullShare * usedBytes) / loadBytes, heapShare)
     const isHeap = this.#isGroup || share === heapShare
@@ -142,6 +147,17 @@ export class MemoryMonitor {
     }
     const freeBytes = Math.min(loadBytes - usedBytes, fullShare * heapBytesMax - heapBytes)
     return { share, freeBytes }
+  }
+
+  /** On a busy machine, garbage can fill the headroom before an incremental collection ends. */
+  #collectIfUrgent(): void {
+    const { totalBytes, loadBytes } = this.pressure.budget
+    const stepBytes = (totalBytes - loadBytes) / 8
+    this.#collectedBytes = Math.min(this.#collectedBytes, this.usedBytes)
+    if (this.usedBytes < Math.max(loadBytes + 3 * stepBytes, this.#collectedBytes + stepBytes))
+      return
+    this.#collectedBytes = this.usedBytes
+    this.#gauge.collect?.()
   }
 
   #setLevel(level: MemoryLevel): void {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 import { loadLibc } from '../platform/libc.ts'
 
@@ -20,6 +21,8 @@ export interface MemoryGauge {
   read(): MemoryUsage
   /** Frees garbage, without a long pause. Never rejects. */
   reclaim(): Promise<void>
+  /** Collects garbage at once, and stops the thread meanwhile. */
+  collect?(): void
 }
 
 interface Trim {
@@ -43,6 +46,7 @@ class ProcessMemory implements MemoryGauge {
   #residentBytes = 0
   /** Undefined until it is first needed, and null if it is unavailable. */
   #trim: Trim | null | undefined
+  #collect: (() => void) | undefined
   #reclaiming: Promise<void> | undefined
 
   read(): MemoryUsage {
@@ -61,6 +65,11 @@ class ProcessMemory implements MemoryGauge {
   /** All servers of a thread share one run. */
   reclaim(): Promise<void> {
     return (this.#reclaiming ??= this.#reclaim().finally(() => (this.#reclaiming = undefined)))
+  }
+
+  collect(): void {
+    this.#collect ??= globalThis.gc ?? exposeCollector()
+    this.#collect()
   }
 
   async #reclaim(): Promise<void> {
@@ -116,6 +125,11 @@ async function collectIncrementally(): Promise<void> {
   await ended.promise
   clearTimeout(timer)
   observer.disconnect()
+}
+
+function exposeCollector(): () => void {
+  setFlagsFromString('--expose-gc')
+  return runInNewContext('gc') as () => void
 }
 
 /** glibc keeps freed memory until `malloc_trim` is called. */

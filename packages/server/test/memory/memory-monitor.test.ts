@@ -60,6 +60,18 @@ it('keeps up to 128 MiB, and at least a tenth of the budget, for the remedies', 
   }
 })
 
+it('stops for a collection only deep in the headroom, and again only after growth', async (t) => {
+  const { gauge, levelAfter } = monitored(t)
+  const collect = t.mock.fn()
+  Object.assign(gauge, { collect })
+  const counts = []
+  for (const live of [93, 94, 94, 96]) {
+    await levelAfter({ live })
+    counts.push(collect.mock.callCount())
+  }
+  assert.deepEqual(counts, [0, 1, 1, 2])
+})
+
 it('shrinks the check of a backup only as the memory fills', async (t) => {
   const { monitor, levelAfter } = monitored(t)
   monitor.pressure.budget = memoryBudgetOf({ ...config, memoryBytesMax: 2 ** 30 })

@@ -80,7 +80,7 @@ export class Leader implements HandlerOwner {
     this.#life = new RoleLife(ports.clock)
     this.#reports = new ReportLimiter(ports)
     this.#startedAtMs = ports.clock.nowMs
-    this.#learners = new ServedLearners(parts, this, (serverId) => this.#needs(serverId))
+    this.#learners = new ServedLearners(parts, this, (id) => this.#needs(id))
     this.#departures = new Departures(parts)
     this.#handover = new Handover(parts, {
       handlers: this.#learners.handlers,
