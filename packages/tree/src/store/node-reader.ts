@@ -210,7 +210,7 @@ export class NodeReader {
 
   /** Like {@link ephemeralPaths}, but lazy. If the tree changes meanwhile, a path may be outdated, repeated or missing. */
   walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
-    return this.#owners.walkEphemerals(session)
+    return this.#owners.walkEphemerals?.(session) ?? this.ephemeralPaths(session).values()
   }
 
   cleanableCount(kind: CleanableKind): number {

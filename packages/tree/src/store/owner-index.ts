@@ -27,7 +27,7 @@ export interface OwnerIndex {
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
   /** See `NodeReader.walkEphemerals`. */
-  walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined>
+  walkEphemerals?(session: SessionId): Iterator<Uint8Array, undefined>
   cleanableCount(kind: CleanableKind): number
   /** See `NodeReader.cleanablePage`. */
   cleanablePage(kind: CleanableKind, cursor: Uint8Array | undefined, limit: number): PathPage
