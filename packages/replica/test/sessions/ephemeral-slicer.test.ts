@@ -64,6 +64,7 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
     for (const path of paths) exists(other, path, true)
     assert.deepEqual([step(), step(), step()], [4, 2, 0])
     assert.deepEqual(owner.takeReplies(), [])
+    assert.ok(!owner.connection.isSuperseded, 'a slice is not a write of another connection')
     finish()
     assert.deepEqual(owner.takeXidsAndErrors(), [[xid, ErrorCode.Ok]])
     assert.ok(owner.isClosed)
