@@ -22,7 +22,7 @@ import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
 import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../sessions/service-observer.ts'
-import { endingTimeoutMs, isEnding } from '../sessions/ending-mark.ts'
+import { closingTimeoutMs, endingTimeoutMs, isEnding, sliceCxid } from '../sessions/ending-mark.ts'
 import type { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
 
 export interface LeaderSessionsParts {
@@ -63,7 +63,7 @@ export class LeaderSessions implements SessionExpiryHost {
     })
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
       this.#sessions.add(id, timeoutMs, host.nowMs)
-      if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)
+      if (timeoutMs <= endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)
       parts.options.platform.progressed?.()
     }
   }
@@ -71,10 +71,13 @@ export class LeaderSessions implements SessionExpiryHost {
   /** Continues with the sessions that an earlier leader has marked. Call it once, after the election. */
   finishEnds(): void {
     const { tree, mayExpire } = this.#parts
-    for (const id of tree.timeoutMsBySession.keys()) {
+    for (const [id, mark] of tree.timeoutMsBySession) {
       if (!isEnding(tree, id) || !mayExpire(id)) continue
       const write = serverWrite(OpCode.closeSession, this.#sessions.get(id)!, this.#host.wallMs)
-      this.#closesBySession.set(id, write)
+      this.#closesBySession.set(
+        id,
+        mark === closingTimeoutMs ? { ...write, xid: sliceCxid } : write,
+      )
       this.#slice(id)
     }
   }
@@ -110,7 +113,8 @@ export class LeaderSessions implements SessionExpiryHost {
     }
     const mark = serverWrite(OpCode.createSession, session, write.timeMs)
     this.#closesBySession.set(id, write)
-    pipeline.createSession({ ...mark, xid: write.xid, applied: marked }, endingTimeoutMs)
+    const timeoutMs = write.xid === 0 ? endingTimeoutMs : closingTimeoutMs
+    pipeline.createSession({ ...mark, xid: write.xid, applied: marked }, timeoutMs)
   }
 
   #slice(id: SessionId): void {

@@ -502,7 +502,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   #sessionEnding(txn: Uint8Array, isOwn: boolean): void {
     const id = txnSession(txn)
     const timeoutMs = this.#tree.timeoutMsBySession.get(id)
-    if (timeoutMs === undefined || timeoutMs === endingTimeoutMs) return
+    if (timeoutMs === undefined || timeoutMs <= endingTimeoutMs) return
     const isExpired = !isOwn && readInt32(txn, 8) === 0
     this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired })
   }

@@ -1,23 +1,23 @@
 /**
- * How the log shows a session that ends in slices (ADR 70): a createSession with the timeout 0 (the mark), then multis that delete its
+ * How the log shows a session that ends in slices (ADR 70): a createSession with the timeout 0 or −1 (the mark), then multis that delete its
  * ephemerals (the slices), and then its closeSession. The session table carries the mark into snapshots and stores.
  */
 import { OpCode, readInt32, type SessionId, txnHeaderLength, txnType } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 
+/** The timeouts of the marks of an expiry, and of a close that the client has requested. */
 export const endingTimeoutMs = 0
-/** The cxid of a slice. No client or fence uses it. */
+export const closingTimeoutMs: number = -1
+/** The cxid of a slice, and of a requested close that a later leader finishes. No client or fence uses it. */
 export const sliceCxid = -599
 
 /** Compatibility: Apache ZooKeeper grants the timeout 0 if its bounds allow that. Quorate grants 1 ms, because 0 is the mark. */
 export function liveTimeoutMs(timeoutMs: number): number {
-  return timeoutMs === endingTimeoutMs ? 1 : timeoutMs
+  return timeoutMs <= endingTimeoutMs ? 1 : timeoutMs
 }
 
 export function isEndingMark(txn: Uint8Array): boolean {
-  return (
-    txnType(txn) === OpCode.createSession && readInt32(txn, txnHeaderLength) === endingTimeoutMs
-  )
+  return txnType(txn) === OpCode.createSession && readInt32(txn, txnHeaderLength) <= endingTimeoutMs
 }
 
 export function isSlice(txn: Uint8Array): boolean {
@@ -26,5 +26,5 @@ export function isSlice(txn: Uint8Array): boolean {
 
 /** Whether the session's mark has been applied, and its closeSession has not. */
 export function isEnding(tree: Tree, id: SessionId): boolean {
-  return tree.timeoutMsBySession.get(id) === endingTimeoutMs
+  return (tree.timeoutMsBySession.get(id) ?? Infinity) <= endingTimeoutMs
 }

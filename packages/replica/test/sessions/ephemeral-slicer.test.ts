@@ -112,6 +112,7 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
     assert.ok(early.isClosed)
     assert.deepEqual(early.takeFrames(), [])
     finish()
+    assert.equal(world.servers[at].tree.endOf(id), 'closed')
     const late = world.servers[2 - at].client()
     assert.equal(late.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
   })

@@ -54,7 +54,7 @@ export function parentOf(path: string): string {
 /** Whether it is a closeSession, or the mark that precedes the slices and the closeSession of a large session (ADR 70). */
 export function endsSession({ body }: Txn): boolean {
   return body.type === OpCode.createSession
-    ? body.timeOut === endingTimeoutMs
+    ? body.timeOut <= endingTimeoutMs
     : body.type === OpCode.closeSession
 }
 

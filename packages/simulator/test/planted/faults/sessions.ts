@@ -25,7 +25,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: 'applied: marked }, endingTimeoutMs)',
+        original: 'applied: marked }, timeoutMs)',
         planted: 'applied: marked }, session.timeoutMs)',
       },
     ],
@@ -38,7 +38,7 @@ export const sessionFaults: readonly PlantedFault[] = [
       {
         file: 'replica/src/roles/leader-sessions.ts',
         original:
-          'if (timeoutMs === endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)',
+          'if (timeoutMs <= endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)',
         planted: '',
       },
       {
