@@ -285,7 +285,8 @@ export class DiskFullSupervisor implements RunningServer {
     try {
       const groups = new GroupDirectories(disk, config, machine.directoryTree)
       const replicas = [config, ...groups.stored().map((id) => ({ ...config, ...groups.of(id) }))]
-      const isDone = async (): Promise<boolean> => this.#isStopped || (await this.#hasFreeSpace())
+      const isDone = async (): Promise<boolean> =>
+        this.#isStopped || (await this.#hasFreeSpace()) !== false
       if (isTrusted && disk instanceof NodeDisk)
         await purgeStopped(disk, replicas, { log: this.#log, isDone }).catch(() => {})
       const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)
@@ -335,7 +336,7 @@ export class DiskFullSupervisor implements RunningServer {
           resolve()
         }
       })
-      if ((await this.#hasFreeSpace()) && (await this.#canWrite())) return
+      if ((await this.#hasFreeSpace()) === true && (await this.#canWrite())) return
       // The check itself found too little space, so it will also see when space is freed. No back-off is needed.
       this.#checkIntervalMs = checkIntervalMs
     }
@@ -359,7 +360,8 @@ export class DiskFullSupervisor implements RunningServer {
     this.#checkIntervalMs = Math.min(2 * this.#checkIntervalMs, checkIntervalMsMax)
   }
 
-  async #hasFreeSpace(): Promise<boolean> {
+  /** Undefined if it cannot be determined. The server then neither resumes nor purges. */
+  async #hasFreeSpace(): Promise<boolean | undefined> {
     const { dataDir, dataLogDir, preAllocBytes } = this.#options.config
     const machine = machineOf(this.#options)
     try {
@@ -368,8 +370,7 @@ export class DiskFullSupervisor implements RunningServer {
         (await machine.freeBytes(dataDir)) >= freeBytesMin
       )
     } catch {
-      // If free space cannot be determined, assume that there is none.
-      return false
+      return undefined
     }
   }
 

@@ -95,7 +95,8 @@ it('a server stays diskless while its free space cannot be determined', async ()
     machine: {
       ...machine,
       async freeBytes() {
-        asked.resolve()
+        // The purge asks too, before the diskless start.
+        if (starts.length > 1) asked.resolve()
         throw new Error('EIO')
       },
     },
