@@ -91,3 +91,4 @@ export {
 } from './access/refusals.ts'
 export { accessPolicyOf, readAccessPolicy } from './access/stored-access.ts'
 export { LargeNodes } from './monitoring/large-nodes.ts'
+export type { FoundValues, ValueArchive, WantedValue } from './change-journal/value-archive.ts'

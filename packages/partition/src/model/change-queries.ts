@@ -1,5 +1,5 @@
 /** The queries from which a gateway assembles change streams and histories. A replica without a journal refuses them as `invalid`. */
-import type { Acl, SubtreePage } from '@quorate/protocol'
+import type { Acl, SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { GroupId, StatZxid } from './records.ts'
 
@@ -119,7 +119,10 @@ export interface ChangeQueries {
   }
   /** The payload is a `SubtreePage` without its `groups`, which are those from which a part of the subtree has arrived since. */
   readSubtreeHistory: {
-    args: ReaderArgs & { before: readonly number[] | null; sinceMs: number }
+    args: ReaderArgs & { before: readonly number[] | null } & Pick<
+        SubtreeHistoryRequest,
+        'sinceMs' | 'wanted'
+      >
     result: { departed: readonly DepartedNodes[]; groups: SubtreePage['groups'] }
   }
   /**

@@ -1,11 +1,10 @@
 /**
- * The records of {@link OpCode.readChanges}, {@link OpCode.getHistory} and {@link OpCode.getSubtreeHistory}. Cursors are opaque to clients.
+ * The records of {@link OpCode.readChanges} and {@link OpCode.getHistory}. Cursors are opaque to clients.
  *
  * A stream is a series of requests, each of which continues at the cursor of the previous page. The server keeps nothing between them,
  * except for a request that waits. Errors that concern the cursor are a page's `status`; all others are in the reply header.
  */
 import {
-  boolean,
   buffer,
   byte,
   type Codec,
@@ -18,8 +17,6 @@ import {
   zxid,
 } from '../jute/codec.ts'
 import type { SessionId, Zxid } from '../txn/zxid.ts'
-import { type Acl, acl } from './acl.ts'
-import { type GetNodeTypeResponse, getNodeTypeResponse } from './node-type.ts'
 import { type Stat, stat } from './stat.ts'
 
 /** The nodes that a stream covers. `children` and `subtree` include the node itself. */
@@ -217,80 +214,3 @@ export const historyPage: Codec<HistoryPage> = record({
   next: buffer,
   records: vector(historyRecord),
 })
-
-/** string path · buffer before · int group · long sinceMs */
-export interface SubtreeHistoryRequest {
-  readonly path: string
-  /** The `next` of the group's previous page, or null to start with the newest change. */
-  readonly before: Uint8Array | null
-  /** 0, or one of a page's `groups`. */
-  readonly group: number
-  /** Asks for the state before each change after this time. −1 asks for the state after each write instead. */
-  readonly sinceMs: number
-}
-
-export const subtreeHistoryRequest: Codec<SubtreeHistoryRequest> = record({
-  path: string,
-  before: buffer,
-  group: int,
-  sinceMs: long,
-})
-
-/** byte type · byte flags · long zxid · string path · buffer value · Stat · vector<ACL> · int nodeType · long ttl */
-export interface SubtreeRecord extends Pick<
-  ChangeRecord,
-  'type' | 'flags' | 'zxid' | 'path' | 'stat'
-> {
-  /** These two are of the requested state. */
-  readonly value: Uint8Array | null
-  readonly acl: readonly Acl[]
-  /** Known only for a deletion, and otherwise of type −1. */
-  readonly nodeType: GetNodeTypeResponse
-}
-
-/** byte status · long beginsAtMs · long nowMs · boolean isComplete · boolean isDenied · buffer next · vector<int · long> · vector<record> */
-export interface SubtreePage {
-  /** A {@link ChangeStatus}. */
-  readonly status: number
-  /** All changes after this time are retained. 0 if it is unknown. */
-  readonly beginsAtMs: number
-  /** The time of the last transaction, by the leader's clock. */
-  readonly nowMs: number
-  /** Whether the page reaches the requested time. */
-  readonly isComplete: boolean
-  /** Whether the page lacks a change that the client may not learn of. */
-  readonly isDenied: boolean
-  /** Null at the beginning of the retained history. */
-  readonly next: Uint8Array | null
-  /** In a first page, the partition groups that also have a part of the history, and when a unit last left each, or 0. */
-  readonly groups: readonly { readonly id: number; readonly leftAtMs: number }[]
-  /** Newest first, without ephemeral nodes and `/zookeeper`. */
-  readonly records: readonly SubtreeRecord[]
-}
-
-export const subtreePage: Codec<SubtreePage> = record({
-  status: byte,
-  beginsAtMs: long,
-  nowMs: long,
-  isComplete: boolean,
-  isDenied: boolean,
-  next: buffer,
-  groups: vector(record({ id: int, leftAtMs: long })),
-  records: vector(
-    record({
-      type: byte,
-      flags: byte,
-      zxid,
-      path: string,
-      value: buffer,
-      stat,
-      acl: vector(acl),
-      nodeType: getNodeTypeResponse,
-    }),
-  ),
-})
-
-export function emptySubtreePage(status: number, beginsAtMs = 0): SubtreePage {
-  const flags = { isComplete: false, isDenied: false }
-  return { status, beginsAtMs, nowMs: 0, ...flags, next: null, groups: [], records: [] }
-}

@@ -36,6 +36,8 @@ export interface JournalStatus {
   readonly diskBytes: number
   /** The time of the oldest retained change, if there is one. */
   readonly oldestMs: number | undefined
+  /** The earliest time to which this replica can undo any change. */
+  readonly undoFromMs?: number
   /** Totals since the start. */
   readonly readChunkCount: number
   readonly removedSegmentCount: number
@@ -153,6 +155,7 @@ export class ChangeJournal extends JournalQueries {
       memoryBytes: cachedBytes + index.bytes + this.#writer.content.bytes.length,
       diskBytes: files?.bytes ?? 0,
       oldestMs: live.find(hasEntries)?.firstMs,
+      undoFromMs: Math.max(this.beginMs, this.archive?.fromMs ?? 0),
       readChunkCount: readCount,
       removedSegmentCount: files?.removedCount ?? 0,
     }

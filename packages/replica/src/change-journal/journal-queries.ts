@@ -13,6 +13,7 @@ import {
 import type { ChunkKeeper, ChunkKeeperParts } from './chunk-keeper.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { JournalReader, type PathTest } from './journal-reader.ts'
+import type { ValueArchive } from './value-archive.ts'
 
 /** `gap`: the changes after the position are missing, but may still be copied from another server. */
 export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
@@ -23,6 +24,8 @@ export abstract class JournalQueries {
   protected abstract readonly chunks: ChunkList
   /** Whether someone fills or closes each {@link gap}. If not, the changes before a gap are dropped at the next tick. */
   keepsGaps = false
+  /** Undefined unless the replica has real files. */
+  archive: ValueArchive | undefined
   /** The tree's position. It is updated in place, and is the open chunk's `to`. */
   protected readonly position = { zxid: 0, digestHigh: 0, digestLow: 0 }
   /** Undefined unless the journal records. */
@@ -163,6 +166,14 @@ export abstract class JournalQueries {
     if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
       return { zxid: open.lastZxid, timeMs: open.lastMs }
     return this.chunks.lastEntry(Math.min(zxid, this.position.zxid), this.sealedEntry)
+  }
+
+  /** The latest time that the heads of the chunks show up to the zxid. */
+  peakMs(zxid: Zxid): number {
+    let peakMs = 0
+    for (const { from, firstMs, lastMs, lastZxid } of this.chunks.live)
+      if (from.zxid < zxid) peakMs = Math.max(peakMs, firstMs, lastZxid <= zxid ? lastMs : 0)
+    return peakMs
   }
 
   /** The entries after a zxid that {@link check} has accepted, oldest first. */

@@ -7,6 +7,7 @@ import {
   ErrorCode,
   type SubtreeHistoryRequest,
   subtreePage,
+  wantedCountMax,
 } from '@quorate/protocol'
 import { overlaps } from '../../model/owners.ts'
 import { rootGroup } from '../../model/records.ts'
@@ -19,19 +20,24 @@ import { subjectOf } from './subject.ts'
 /** @returns the reply */
 export function* answerSubtreeHistory(
   session: ClientSession,
-  { path, before, group, sinceMs }: SubtreeHistoryRequest,
+  { path, before, group, sinceMs, wanted }: SubtreeHistoryRequest,
 ): Task<Uint8Array> {
   const { shared, lanes } = session
   if (subjectOf(shared.patterns, path, ChangeScope.subtree) === undefined)
     return emptyReply(ErrorCode.BadArguments)
-  const isFirst = before === null && group === rootGroup
+  const isFirst = before === null && group === rootGroup && !wanted?.length
   if (isFirst && !(yield* lanes.barrier(group)))
     return replyFrame(subtreePage, emptySubtreePage(ChangeStatus.later))
   const owners = new Set<number>()
   if (isFirst)
     for (const [unit, { group: owner, move }] of shared.placement.units)
       if (overlaps(unit, path)) owners.add(owner).add(move?.from ?? owner)
-  const args = { path, before: before && [...before], sinceMs }
+  const args = {
+    path,
+    before: before && [...before],
+    sinceMs,
+    wanted: wanted?.slice(0, wantedCountMax),
+  }
   const result = yield* new GroupJournals(session).read(group, 'readSubtreeHistory', args)
   if (result === unsupported) return emptyReply(ErrorCode.Unimplemented)
   if (typeof result === 'number') return replyFrame(subtreePage, emptySubtreePage(result))

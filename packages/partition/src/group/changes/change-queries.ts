@@ -84,7 +84,7 @@ export function changeQueries(
     readSubtreeHistory: {
       takes: { ...readerArgs, before: 'object', sinceMs: 'number' },
       run: (args, answer) => {
-        if (args.before === null) service.barrier(() => readSubtreeHistory(parts, args, answer))
+        if (isFirstPage(args)) service.barrier(() => readSubtreeHistory(parts, args, answer))
         else readSubtreeHistory(parts, args, answer)
         return undefined
       },
@@ -151,7 +151,7 @@ function readSubtreeHistory(
   args: ChangeQueries['readSubtreeHistory']['args'],
   answer: Answer<'readSubtreeHistory'>,
 ): void {
-  const { identities, sinceMs, before } = args
+  const { identities, sinceMs, before, wanted } = args
   const view = new HistoryView(parts, args, undefined)
   const query = {
     reader: { identities },
@@ -159,10 +159,10 @@ function readSubtreeHistory(
     before: before && Uint8Array.from(before),
     beginsEmpty: parts.options.group?.isRoot === false,
   }
-  parts.changes.subtreeHistory({ ...query, sinceMs, view }, (page) => {
+  parts.changes.subtreeHistory({ ...query, sinceMs, wanted, view }, (page) => {
     const leftAtMsByGroup = new Map<number, number>()
     let payload = page
-    for (const marker of before === null ? markersAfter(parts.journal.markers, 0) : []) {
+    for (const marker of isFirstPage(args) ? markersAfter(parts.journal.markers, 0) : []) {
       if (marker.timeMs <= sinceMs) continue
       if (marker.type === 'recovery')
         payload = encode(subtreePage, emptySubtreePage(ChangeStatus.expired, marker.timeMs))
@@ -172,6 +172,10 @@ function readSubtreeHistory(
     const groups = Array.from(leftAtMsByGroup, ([id, leftAtMs]) => ({ id, leftAtMs }))
     answer({ ...succeeded({ departed: view.departed, groups }), payload })
   })
+}
+
+function isFirstPage({ before, wanted }: ChangeQueries['readSubtreeHistory']['args']): boolean {
+  return before === null && !wanted?.length
 }
 
 function trace(

@@ -14,6 +14,7 @@ import {
   type JuteReader,
   type JuteWriter,
   OpCode,
+  subtreeHistoryRequest,
   Xid,
   type Zxid,
 } from '@quorate/protocol'
@@ -163,7 +164,7 @@ export class ChangeRequests {
   #prepareHistory(connection: ClientConnection, type: number, reader: JuteReader): PreparedHistory {
     const fields = readOrUndefined(reader, () => readHistoryRequest(type, reader))
     if (fields === undefined) return { reply: ErrorCode.MarshallingError, isParked: false }
-    const { path, before, limit, sinceMs } = fields
+    const { path, before, limit, subtree } = fields
     if (!isPath(path) || limit < 1) return { reply: ErrorCode.BadArguments, isParked: false }
     const history: PreparedHistory = { reply: undefined, isParked: false }
     let withoutWriters: Uint8Array | undefined
@@ -174,8 +175,8 @@ export class ChangeRequests {
       if (history.isParked) this.#prepared(connection)
     }
     const query = { reader: this.#readerOf(connection), path, before, limit }
-    if (sinceMs !== undefined) {
-      history.cancel = this.#service.subtreeHistory({ ...query, sinceMs }, finish)
+    if (subtree !== undefined) {
+      history.cancel = this.#service.subtreeHistory({ ...subtree, ...query }, finish)
       return history
     }
     history.cancel = this.#service.history(query, finish, (page) => {
@@ -233,9 +234,11 @@ function readChangesRequest(reader: JuteReader) {
 }
 
 function readHistoryRequest(type: number, reader: JuteReader) {
+  const start = reader.position
   const head = { path: copyOfBuffer(reader), before: copyOfBuffer(reader) }
-  if (type === OpCode.getHistory) return { ...head, limit: reader.readInt(), sinceMs: undefined }
-  return { ...head, limit: Infinity, group: reader.readInt(), sinceMs: reader.readLong() }
+  if (type === OpCode.getHistory) return { ...head, limit: reader.readInt(), subtree: undefined }
+  const subtree = subtreeHistoryRequest.decode(reader.reset(reader.bytes, start, reader.end))
+  return { ...head, limit: Infinity, subtree }
 }
 
 function copyOfBuffer(reader: JuteReader): Uint8Array | null {

@@ -13,9 +13,11 @@ import {
   historyPage,
   type SubtreePage,
   subtreePage,
+  utf8Decode,
 } from '@quorate/protocol'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { ChangePeers } from '../peers/change-peers.ts'
+import { addArchivedValues } from './archived-values.ts'
 import type { ChangeReader, ChangeSource } from './change-source.ts'
 import {
   type Cursor,
@@ -184,12 +186,22 @@ export class ChangeService {
 
   /** Like {@link history}, for an encoded SubtreePage. */
   subtreeHistory(query: SubtreeQuery, done: (page: Uint8Array) => void): () => void {
-    const answer = (page: SubtreePage): void => done(encode(subtreePage, page))
-    return this.#readBackwards(query, {
+    const { journal } = this.#source
+    let isCancelled = false
+    const answer = (page: SubtreePage): void => {
+      if (!isCancelled) done(encode(subtreePage, page))
+    }
+    const archive = query.wanted?.length ? journal.archive : undefined
+    const cancel = this.#readBackwards<SubtreePage>(query, {
       newBuilder: () => new SubtreeHistory(this.#source, query),
-      built: answer,
-      refused: (status) => answer(emptySubtreePage(status, this.#source.journal.beginMs)),
+      built: (page) =>
+        archive ? addArchivedValues(archive, utf8Decode(query.path), page, answer) : answer(page),
+      refused: (status) => answer(emptySubtreePage(status, journal.beginMs)),
     })
+    return () => {
+      isCancelled = true
+      cancel()
+    }
   }
 
   #readBackwards<Page extends object>(

@@ -13,11 +13,14 @@ import {
   decode,
   emptySubtreePage,
   Perms,
+  type SessionId,
   stat,
   statLength,
+  type SubtreeHistoryRequest,
   type SubtreePage,
   type SubtreeRecord,
   utf8Encode,
+  wantedCountMax,
 } from '@quorate/protocol'
 import { maskDigests } from '@quorate/tree'
 import { isWithin } from '@quorate/tree/internal'
@@ -34,12 +37,14 @@ import { covers } from './stream-scope.ts'
 export interface SubtreeQuery extends Omit<HistoryQuery, 'limit'> {
   /** See `SubtreeHistoryRequest`. */
   readonly sinceMs: number
+  readonly wanted?: SubtreeHistoryRequest['wanted']
   /** Whether this is a data group, which has no nodes before its first transaction. */
   readonly beginsEmpty?: boolean
 }
 
 const systemPath = utf8Encode('/zookeeper')
 const unreadable = { flags: ChangeFlag.unreadable, value: null, stat: noStat, acl: [] }
+const hiddenSession = -1n as SessionId
 
 export class SubtreeHistory {
   /** The work of reading, as for `ChangeLimits.turnBytes`. */
@@ -55,65 +60,144 @@ export class SubtreeHistory {
   constructor(source: ChangeSource, query: SubtreeQuery) {
     this.#source = source
     this.#query = query
-    this.#showsWrites = query.sinceMs < 0
+    this.#showsWrites = query.sinceMs < 0 && query.wanted === undefined
     this.#access = new ReaderAccess(source, query.reader.identities, query.view)
   }
 
   /** The values are views of the journal, so encode the page at once. */
   build(before: HistoryCursor | undefined): SubtreePage | CursorProblem {
     const { journal } = this.#source
-    const { sinceMs, beginsEmpty = false } = this.#query
+    const { wanted, beginsEmpty = false } = this.#query
+    const sinceMs = wanted === undefined ? this.#query.sinceMs : -1
     const beginsAtMs = beginsEmpty && journal.begin.zxid === 0 ? 0 : journal.beginMs
-    if (!this.#showsWrites && sinceMs < beginsAtMs) return journal.missing
+    if (sinceMs >= 0 && sinceMs < beginsAtMs) return journal.missing
+    const page = {
+      ...emptySubtreePage(ChangeStatus.ok, beginsAtMs),
+      nowMs: journal.lastTxnMs,
+      records: this.#records,
+    }
+    const lastZxid = journal.end.zxid
+    if (wanted?.length)
+      return (
+        this.#addWanted(wanted.slice(0, wantedCountMax)) ?? {
+          ...page,
+          extent: { zxid: lastZxid, peakMs: page.nowMs, lastZxid },
+        }
+      )
     const needsValue = this.#showsWrites ? this.#covers : undefined
     const entries = journal.readBefore((before?.zxid ?? Infinity) + 1, needsValue)
-    const index = this.#addChanges(entries, before)
+    const index = this.#addChanges(entries, before, sinceMs)
     this.costBytes += entries.scannedBytes
     if (entries.isBroken) return journal.missing
     const next = index === undefined ? null : { ...stampedAfter(entries), index, oldestZxid: 0 }
+    const { zxid, timeMs } = next === null ? { ...journal.begin, timeMs: beginsAtMs } : entries
     return {
-      ...emptySubtreePage(ChangeStatus.ok, beginsAtMs),
-      nowMs: journal.lastTxnMs,
+      ...page,
       isComplete: next === null || entries.timeMs <= sinceMs,
       isDenied: this.#isDenied,
       next: next && encodeHistoryCursor(next),
-      records: this.#records,
+      ...(wanted && { extent: { zxid, peakMs: Math.max(timeMs, journal.peakMs(zxid)), lastZxid } }),
     }
   }
 
+  /** A change that does not exist is answered like one that the reader may not see. */
+  #addWanted(wanted: NonNullable<SubtreeQuery['wanted']>): CursorProblem | undefined {
+    const { journal, tree, limits } = this.#source
+    const readsMax = blockingReadsOf(tree) + blockingReadsPerPageMax
+    const offsetByPath = new Map<string, number>()
+    let entry: JournalReader | undefined
+    let scannedBytes = 0
+    for (const [index, { zxid, path }] of wanted.entries()) {
+      if (this.costBytes >= limits.pageBytes || blockingReadsOf(tree) >= readsMax) break
+      if (entry === undefined || wanted[index - 1]!.zxid !== zxid) {
+        if (scannedBytes >= limits.scanBytes) break
+        const place = zxid <= journal.begin.zxid ? journal.missing : journal.locate(zxid)
+        if (place !== 'ok') return place
+        const bytesBefore = entry?.bytes
+        entry = journal.readAfter(zxid - 1)
+        if (!entry.nextEntry() && entry.isBroken) return journal.missing
+        scannedBytes += entry.bytes === bytesBefore ? entry.scannedBytes : entry.bytes.length
+        offsetByPath.clear()
+      }
+      for (
+        let at = entry.nextChangeAt;
+        !offsetByPath.has(path) && entry.nextChange();
+        at = entry.nextChangeAt
+      ) {
+        if (entry.zxid !== zxid || !this.#covers(entry.bytes, entry.pathStart, entry.pathEnd))
+          continue
+        const found = this.#pathOf(entry)
+        if (!offsetByPath.has(found)) offsetByPath.set(found, at)
+      }
+      if (offsetByPath.has(path)) {
+        const resumeAt = entry.nextChangeAt
+        this.#add(entry, offsetByPath.get(path)!)
+        entry.nextChangeAt = resumeAt
+      }
+      const { flags, stat: last } = (this.#records[index] ??= {
+        ...unreadable,
+        type: ChangeType.changed,
+        zxid,
+        path,
+        nodeType: unknownType,
+        timeMs: 0,
+        session: hiddenSession,
+      })
+      if (flags === ChangeFlag.valueMissing) this.costBytes += last.dataLength >> 2
+    }
+    this.costBytes += scannedBytes
+    return undefined
+  }
+
   /** @returns how many changes of the current entry have been passed, or undefined at the journal's beginning */
-  #addChanges(entries: JournalReader, before: HistoryCursor | undefined): number | undefined {
+  #addChanges(
+    entries: JournalReader,
+    before: HistoryCursor | undefined,
+    sinceMs: number,
+  ): number | undefined {
     const { tree, limits } = this.#source
     const { scanBytes, pageBytes } = limits
     const readsMax = blockingReadsOf(tree) + blockingReadsPerPageMax
     for (let isFirst = true; entries.nextEntry(); isFirst = false) {
       let index = entries.zxid === before?.zxid ? before.index : 0
-      if (entries.timeMs <= this.#query.sinceMs) return index
+      if (entries.timeMs <= sinceMs) return index
       if (!isFirst && entries.scannedBytes >= scanBytes) return index
       const offsets: number[] = []
       for (let at = entries.nextChangeAt; entries.nextChange(); at = entries.nextChangeAt)
         if (this.#covers(entries.bytes, entries.pathStart, entries.pathEnd)) offsets.push(at)
       for (; index < offsets.length; index++) {
         if (this.costBytes >= pageBytes || blockingReadsOf(tree) >= readsMax) return index
-        entries.nextChangeAt = offsets.at(-1 - index)!
-        entries.nextChange()
-        this.costBytes += recordBytes + entries.pathEnd - entries.pathStart
-        this.#add(entries)
+        this.#add(entries, offsets.at(-1 - index)!)
       }
     }
     return undefined
   }
 
-  #add(change: JournalReader): void {
-    const { type, zxid, bytes, statAt } = change
+  #add(change: JournalReader, at: number): void {
+    change.nextChangeAt = at
+    change.nextChange()
+    this.costBytes += recordBytes + change.pathEnd - change.pathStart
+    const { type, zxid, timeMs, session, bytes, statAt } = change
     const after = decode(stat, bytes.subarray(statAt, statAt + statLength))
-    if (after.ephemeralOwner !== 0n || (this.#showsWrites && type === ChangeType.deleted)) return
+    const isEphemeral = after.ephemeralOwner !== 0n
+    const isTaken =
+      type === ChangeType.deleted && session !== 0n && session !== after.ephemeralOwner
+    if (isEphemeral && !(isTaken && this.#query.wanted?.length === 0)) return
+    if (this.#showsWrites && type === ChangeType.deleted) return
     const access = this.#access
-    const path = this.#source.options.platform.utf8Decode(bytes, change.pathStart, change.pathEnd)
-    const head = { type, zxid, path, nodeType: unknownType }
+    const path = this.#pathOf(change)
+    const isKnown = session === 0n || access.allowsOn(change, Perms.admin)
+    const head = {
+      type,
+      zxid,
+      path,
+      nodeType: unknownType,
+      timeMs,
+      session: isKnown ? session : hiddenSession,
+    }
     const exact = type === ChangeType.acl && !this.#showsWrites ? change.otherAcl : change.acl
     if (!access.allowsOn(change, Perms.read, exact)) {
-      if (this.#showsWrites) return
+      if (this.#showsWrites || isEphemeral) return
       if (access.visibilityOf(change) === 'hidden') this.#isDenied = true
       else this.#records.push({ ...head, ...unreadable })
       return
@@ -125,7 +209,7 @@ export class SubtreeHistory {
       if (this.#types?.notes !== change.notes) this.#types = new DeletedTypes(change.notes)
       head.nodeType = this.#types.of(after.czxid, head)
     }
-    const value = this.#valueOf(change)
+    const value = isEphemeral ? undefined : this.#valueOf(change)
     const flags = value === undefined ? ChangeFlag.valueMissing : 0
     this.#records.push({
       ...head,
@@ -135,6 +219,10 @@ export class SubtreeHistory {
       acl: access.shown(acl),
     })
     this.costBytes += acl.reduce((sum, { id }) => sum + 20 + id.id.length, value?.length ?? 0)
+  }
+
+  #pathOf({ bytes, pathStart, pathEnd }: JournalReader): string {
+    return this.#source.options.platform.utf8Decode(bytes, pathStart, pathEnd)
   }
 
   #valueOf(change: JournalReader): Uint8Array | null | undefined {

@@ -100,7 +100,10 @@ export class HistoryGuard {
     if (repair.damage === undefined && (this.#hasDiverged || this.#dropsCommitted(zxid)))
       repair.begin(leaderLacks(mark.committed))
     const lower: Step = (next) => mark.lowerZxid(repair.damage === undefined ? zxid : 0, next)
-    inSteps([repair.beforeInstallation, lower], this.#unlessFailed(ready))
+    const archive = this.#options.changeJournal?.archive
+    const trustedZxid = repair.damage === undefined ? Math.min(mark.committed, zxid) : undefined
+    const keep: Step = (next) => (archive ? archive.replacing(trustedZxid, next) : next())
+    inSteps([keep, repair.beforeInstallation, lower], this.#unlessFailed(ready))
   }
 
   endRepair(flush: Step): void {

@@ -1,0 +1,152 @@
+/** The records of {@link OpCode.getSubtreeHistory}. Release 0.6.0 ignores the optional end of a request, and sends none in its reply. */
+import {
+  boolean,
+  buffer,
+  byte,
+  type Codec,
+  int,
+  long,
+  record,
+  sessionId,
+  string,
+  vector,
+  zxid,
+} from '../jute/codec.ts'
+import type { SessionId, Zxid } from '../txn/zxid.ts'
+import { type Acl, acl } from './acl.ts'
+import type { ChangeRecord } from './change-records.ts'
+import { type GetNodeTypeResponse, getNodeTypeResponse } from './node-type.ts'
+import { stat } from './stat.ts'
+
+/** string path · buffer before · int group · long sinceMs [· vector<long zxid · string path> wanted] */
+export interface SubtreeHistoryRequest {
+  readonly path: string
+  /** The `next` of the group's previous page, or null to start with the newest change. */
+  readonly before: Uint8Array | null
+  /** 0, or one of a page's `groups`. */
+  readonly group: number
+  /** Asks for the state before each change after this time. −1 asks for the state after each write instead. */
+  readonly sinceMs: number
+  /**
+   * Asks for a page with an `extent`.
+   *
+   * If the list is empty, the pages go back to the beginning of the history, and `sinceMs` only selects the `groups`. They include the
+   * ephemeral nodes that other sessions than their owners have deleted, without values.
+   *
+   * Otherwise the page answers the first one or more of these changes, in their order, and takes missing values from the server's files.
+   * Each is the first change of its path in that transaction. List them oldest first, without `before`.
+   */
+  readonly wanted?: readonly { readonly zxid: Zxid; readonly path: string }[] | undefined
+}
+
+/** A page answers no more of a request's `wanted` changes. */
+export const wantedCountMax = 1_000
+
+const plainRequest = record({ path: string, before: buffer, group: int, sinceMs: long })
+const wantedChanges = vector(record({ zxid, path: string }))
+
+export const subtreeHistoryRequest: Codec<SubtreeHistoryRequest> = {
+  encode(writer, request) {
+    plainRequest.encode(writer, request)
+    if (request.wanted !== undefined) wantedChanges.encode(writer, request.wanted)
+  },
+  decode(reader) {
+    const plain = plainRequest.decode(reader)
+    return reader.remaining === 0 ? plain : { ...plain, wanted: wantedChanges.decode(reader) }
+  },
+}
+
+/** byte type · byte flags · long zxid · string path · buffer value · Stat · vector<ACL> · int nodeType · long ttl */
+export interface SubtreeRecord extends Pick<
+  ChangeRecord,
+  'type' | 'flags' | 'zxid' | 'path' | 'stat'
+> {
+  /** These two are of the requested state. */
+  readonly value: Uint8Array | null
+  readonly acl: readonly Acl[]
+  /** Known only for a deletion, and otherwise of type −1. */
+  readonly nodeType: GetNodeTypeResponse
+  /** These two are set in a page with an `extent`. */
+  readonly timeMs?: number
+  /** 0 if the servers made the change. Otherwise −1 if the client lacks the ADMIN permission on the node. */
+  readonly session?: SessionId
+}
+
+/**
+ * byte status · long beginsAtMs · long nowMs · boolean isComplete · boolean isDenied · buffer next · vector<int · long> · vector<record>
+ * [· long zxid · long peakMs · long lastZxid · for each record: long timeMs · long session]
+ */
+export interface SubtreePage {
+  /** A {@link ChangeStatus}. */
+  readonly status: number
+  /** All changes after this time are retained. 0 if it is unknown. */
+  readonly beginsAtMs: number
+  /** The time of the last transaction, by the leader's clock. */
+  readonly nowMs: number
+  /** Whether the page reaches the requested time. */
+  readonly isComplete: boolean
+  /** Whether the page lacks a change that the client may not learn of. */
+  readonly isDenied: boolean
+  /** Null at the beginning of the retained history. */
+  readonly next: Uint8Array | null
+  /** In a first page, the partition groups that also have a part of the history, and when a unit last left each, or 0. */
+  readonly groups: readonly { readonly id: number; readonly leftAtMs: number }[]
+  /** Newest first, without ephemeral nodes and `/zookeeper`. */
+  readonly records: readonly SubtreeRecord[]
+  readonly extent?:
+    | {
+        /** The pages so far have every change after this zxid. */
+        readonly zxid: Zxid
+        /** The latest time up to that zxid, as far as the journal's index shows it. A clock may have been set back since. */
+        readonly peakMs: number
+        /** The group's last transaction. */
+        readonly lastZxid: Zxid
+      }
+    | undefined
+}
+
+const plainPage: Codec<SubtreePage> = record({
+  status: byte,
+  beginsAtMs: long,
+  nowMs: long,
+  isComplete: boolean,
+  isDenied: boolean,
+  next: buffer,
+  groups: vector(record({ id: int, leftAtMs: long })),
+  records: vector(
+    record({
+      type: byte,
+      flags: byte,
+      zxid,
+      path: string,
+      value: buffer,
+      stat,
+      acl: vector(acl),
+      nodeType: getNodeTypeResponse,
+    }),
+  ),
+})
+
+const extent = record({ zxid, peakMs: long, lastZxid: zxid })
+const origin = record({ timeMs: long, session: sessionId })
+
+export const subtreePage: Codec<SubtreePage> = {
+  encode(writer, page) {
+    plainPage.encode(writer, page)
+    if (page.extent === undefined) return
+    extent.encode(writer, page.extent)
+    for (const each of page.records) origin.encode(writer, each as Required<SubtreeRecord>)
+  },
+  decode(reader) {
+    const plain = plainPage.decode(reader)
+    if (reader.remaining === 0) return plain
+    const page = { ...plain, extent: extent.decode(reader) }
+    for (const each of page.records) Object.assign(each, origin.decode(reader))
+    return page
+  },
+}
+
+export function emptySubtreePage(status: number, beginsAtMs = 0): SubtreePage {
+  const flags = { isComplete: false, isDenied: false }
+  return { status, beginsAtMs, nowMs: 0, ...flags, next: null, groups: [], records: [] }
+}
