@@ -45,9 +45,10 @@ const allow = {
     'recipes',
     'cluster',
     'partition',
+    'data-tools',
   ],
   console: ['admin'],
-  'data-tools': ['protocol', 'tree', 'log', 'replica', 'server', 'cluster', 'partition'],
+  'data-tools': ['client', 'protocol', 'tree', 'log', 'replica', 'server', 'cluster', 'partition'],
   cli: [
     'protocol',
     'tree',

@@ -31,11 +31,6 @@ export interface ExportedNode {
   readonly sequence?: number | undefined
 }
 
-/** The counter counts the creates of children. A Stat's `cversion` also counts their deletes, and overflows sooner. */
-export function sequenceOf({ cversion, numChildren }: Stat): number {
-  return (cversion + numChildren) >>> 1
-}
-
 const allPerms = 31
 const permBits = Array.from({ length: 5 }, (_, at) => 1 << at)
 

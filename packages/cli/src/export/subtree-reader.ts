@@ -1,8 +1,9 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
 import { reasonOf } from '@quorate/data-tools/reporting'
+import { sequenceOf } from '@quorate/data-tools/undo'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { type ExportedNode, sequenceOf } from './export-format.ts'
+import type { ExportedNode } from './export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
 
 export interface ReaderOptions {

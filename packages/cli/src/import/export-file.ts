@@ -2,6 +2,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { type Progress, reasonOf } from '@quorate/data-tools/reporting'
 import { nativeDecompressor } from '@quorate/server'
+import { parentOf } from '@quorate/data-tools/undo'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import {
   checkedPath,
@@ -150,10 +151,6 @@ function addPath(childCountByPath: Map<string, number>, path: string): void {
     childCountByPath.set(parent, childCountByPath.get(parent)! + 1)
   }
   childCountByPath.set(path, 0)
-}
-
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/'
 }
 
 function headOf(frame: unknown, runCount: number): Pick<Outline, 'root' | 'version'> {

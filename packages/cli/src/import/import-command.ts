@@ -1,16 +1,17 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
 import { counted, reasonOf } from '@quorate/data-tools/reporting'
+import { hasCode, nodeExists, parentOf } from '@quorate/data-tools/undo'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { type Client, isSystemPath, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { withInputFile } from '../backup/piped-input.ts'
 import type { ExportedNode } from '../export/export-format.ts'
-import { ExportFile, type Outline, parentOf } from './export-file.ts'
+import { ExportFile, type Outline } from './export-file.ts'
 import { type ImportArguments, importSyntax } from './import-arguments.ts'
 import { MissingSequences, sequenceAfter } from './missing-sequences.ts'
-import { hasCode, nodeExists, SubtreeWriter } from './subtree-writer.ts'
+import { SubtreeWriter } from './subtree-writer.ts'
 import { startProgress } from '../terminal/progress.ts'
 
 export const run: Command = defineCommand(importSyntax, (options, messages) =>

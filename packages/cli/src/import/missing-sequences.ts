@@ -6,8 +6,9 @@
  * 2. The number is just above the counter, so that passing it costs little, and a new node could soon collide with it.
  */
 import { sequenceMax } from '@quorate/tree/internal'
+import { parentOf } from '@quorate/data-tools/undo'
 import type { ExportedNode } from '../export/export-format.ts'
-import { type Outline, parentOf } from './export-file.ts'
+import type { Outline } from './export-file.ts'
 
 /** A two-thousandth of a counter's range. */
 const nearbyMax = 1_000_000

@@ -7,10 +7,15 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
+import {
+  type CounterLimits,
+  hasCode,
+  nodeExists,
+  parentOf,
+  raiseCounter,
+} from '@quorate/data-tools/undo'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
-import { parentOf } from './export-file.ts'
-import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]
@@ -158,15 +163,6 @@ export class SubtreeWriter {
     const address = (await this.#zk.whoAmI()).find(({ authScheme }) => authScheme === 'ip')
     return (this.#ownId = { scheme: 'ip', id: address?.user ?? '' })
   }
-}
-
-/** A node that the client may not read also counts as existing. */
-export async function nodeExists(zk: Client, path: string): Promise<boolean> {
-  return (await unlessDenied(zk.exists(path))) !== null
-}
-
-export function hasCode(error: unknown, code: ZooKeeperError['code']): boolean {
-  return error instanceof ZooKeeperError && error.code === code
 }
 
 async function unlessDenied<T>(read: Promise<T>): Promise<T | undefined> {

@@ -7,22 +7,23 @@ import { ScratchStore } from '@quorate/server'
 import { defaultBudgetBytes } from '@quorate/server/internal'
 import { absent, type Tree } from '@quorate/tree'
 import { nodeTypeOf } from '@quorate/tree/internal'
-import type { Client } from '../connection/tool-session.ts'
-import { sequenceOf } from '../export/export-format.ts'
-import type { Messages } from '../terminal/messages.ts'
-import { startProgress } from '../terminal/progress.ts'
-import { HistorySource, type Scope } from './history-source.ts'
 import {
   checkCount,
+  HistorySource,
   inParallel,
   kindOf,
   type LiveNodes,
   type PastNodes,
   readLive,
+  type Scope,
+  sequenceOf,
+  UndoError,
   unless,
-} from './node-states.ts'
+} from '@quorate/data-tools/undo'
+import type { Client } from '../connection/tool-session.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { startProgress } from '../terminal/progress.ts'
 import type { UndoArguments } from './undo-arguments.ts'
-import { UndoError } from './undo-error.ts'
 
 type Witness = readonly [path: string, stat: Stat]
 

@@ -1,33 +1,8 @@
 /** What `quorate undo` prints. It never shows a value. */
 import { counted } from '@quorate/data-tools/reporting'
-import type { Step } from './undo-plan.ts'
-
-export interface UndoReport {
-  readonly create: readonly string[]
-  readonly change: readonly { readonly path: string; readonly fields: readonly string[] }[]
-  readonly delete: readonly string[]
-  readonly keep: readonly string[]
-  readonly conflicts: readonly { readonly path: string; readonly reason: string }[]
-}
+import type { UndoReport } from '@quorate/data-tools/undo'
 
 const linesPerListMax = 20
-
-export function reportOf(steps: readonly Step[]): UndoReport {
-  const sound = steps.filter(({ problem }) => problem === undefined)
-  const paths = (test: (step: Step) => boolean): string[] =>
-    sound.filter(test).map(({ path }) => path)
-  return {
-    create: paths(({ creates }) => creates),
-    change: sound.flatMap(({ path, changes: fields }) =>
-      fields.length > 0 ? { path, fields } : [],
-    ),
-    delete: paths(({ deletes }) => deletes),
-    keep: paths(({ isKept }) => isKept),
-    conflicts: steps.flatMap(({ path, problem: reason }) =>
-      reason === undefined ? [] : { path, reason },
-    ),
-  }
-}
 
 export function planLines(report: UndoReport): readonly string[] {
   return [

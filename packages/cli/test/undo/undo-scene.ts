@@ -1,9 +1,8 @@
 /** What the tests of `quorate undo` share. */
 import assert from 'node:assert/strict'
 import type { ZooKeeper } from '@quorate/client'
+import { inParallel, type UndoReport, unless } from '@quorate/data-tools/undo'
 import { until } from '../../../../harness/wait.ts'
-import { inParallel, unless } from '../../src/undo/node-states.ts'
-import type { UndoReport } from '../../src/undo/undo-report.ts'
 
 export interface UndoResult extends UndoReport {
   readonly applied: boolean

@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/data-tools/reporting'
+import { CodedError } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */
 export type UndoErrorCode =

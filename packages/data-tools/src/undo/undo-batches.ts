@@ -2,8 +2,7 @@
 import { childPath, openAcl, type Stat } from '@quorate/client'
 import { CreateMode, type MultiOp, OpCode, type SessionId } from '@quorate/protocol'
 import { sequenceMarker } from '@quorate/tree/internal'
-import { sequenceOf } from '../export/export-format.ts'
-import { depthOf } from './node-states.ts'
+import { sequenceOf, depthOf } from './node-states.ts'
 import type { Step } from './undo-plan.ts'
 
 /** What a node must still have when it is written. */

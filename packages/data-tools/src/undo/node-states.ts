@@ -1,10 +1,9 @@
 /** The two states that an undo compares, and the reading of the present one. */
-import { type Acl, childPath, type Stat } from '@quorate/client'
+import { type Acl, childPath, type Stat, type ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
-import type { Client } from '../connection/tool-session.ts'
-import { parentOf } from '../import/export-file.ts'
-import { hasCode } from '../import/subtree-writer.ts'
 import { denied, UndoError } from './undo-error.ts'
+
+export type Client = ZooKeeper<'bytes'>
 
 export interface NodeState {
   readonly value: Uint8Array | null
@@ -38,6 +37,24 @@ export function checkCount({ size }: { readonly size: number }): void {
   if (size <= nodeCountMax) return
   const message = `An undo compares at most ${nodeCountMax} nodes. Undo the subtree in parts.`
   throw new UndoError('UNDO_TOO_LARGE', message)
+}
+
+/** The counter counts the creates of children. A Stat's `cversion` also counts their deletes, and overflows sooner. */
+export function sequenceOf({ cversion, numChildren }: Stat): number {
+  return (cversion + numChildren) >>> 1
+}
+
+export function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/'
+}
+
+export function hasCode(error: unknown, code: ZooKeeperError['code']): boolean {
+  return error instanceof ZooKeeperError && error.code === code
+}
+
+/** A node that the client may not read also counts as existing. */
+export async function nodeExists(zk: Client, path: string): Promise<boolean> {
+  return (await unless(zk.exists(path), 'NoAuth')) !== null
 }
 
 export function depthOf(path: string): number {

@@ -5,7 +5,15 @@
  * 2. If that change lacks the value, the value is that of the earlier write with the same czxid and version.
  */
 import { readSubtreePage } from '@quorate/client/internal'
-import { counted, formatTime } from '@quorate/data-tools/reporting'
+import {
+  type Client,
+  sequenceOf,
+  hasCode,
+  checkCount,
+  kindOf,
+  type PastNodes,
+} from './node-states.ts'
+import { counted, formatTime } from '../reporting.ts'
 import {
   ChangeFlag,
   ChangeStatus,
@@ -14,10 +22,6 @@ import {
   type SubtreePage,
   type SubtreeRecord,
 } from '@quorate/protocol'
-import type { Client } from '../connection/tool-session.ts'
-import { sequenceOf } from '../export/export-format.ts'
-import { hasCode } from '../import/subtree-writer.ts'
-import { checkCount, kindOf, type PastNodes } from './node-states.ts'
 import { denied, UndoError } from './undo-error.ts'
 
 /** The nodes to put back: a subtree, and its missing ancestors up to `top`. */

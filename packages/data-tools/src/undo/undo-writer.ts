@@ -9,12 +9,16 @@ import { type Acl, ZooKeeperError } from '@quorate/client'
 import { tryMulti } from '@quorate/client/internal'
 import { assertInvariant, type MultiOp } from '@quorate/protocol'
 import { maskDigests } from '@quorate/tree'
-import type { Client } from '../connection/tool-session.ts'
-import { raiseCounter } from '../import/sequence-counters.ts'
-import { hasCode } from '../import/subtree-writer.ts'
+import {
+  type Client,
+  hasCode,
+  inParallel,
+  type NodeState,
+  readNode,
+  unless,
+} from './node-states.ts'
+import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 import { isMasked } from './interim-acl.ts'
-import { inParallel, type NodeState, readNode, unless } from './node-states.ts'
-import type { UndoArguments } from './undo-arguments.ts'
 import {
   bytesOf,
   checkOf,
@@ -48,7 +52,7 @@ const refusals = new Set([
 
 export class UndoWriter {
   readonly #zk: Client
-  readonly #options: UndoArguments
+  readonly #options: CounterLimits
   readonly #progressed: (count: number) => void
   /** The existing nodes that have been written. */
   readonly #expectedByStep = new Map<Step, Expected>()
@@ -56,7 +60,7 @@ export class UndoWriter {
   readonly #missing = new Set<Step | undefined>()
   #checksStats = true
 
-  constructor(zk: Client, options: UndoArguments, progressed: (count: number) => void) {
+  constructor(zk: Client, options: CounterLimits, progressed: (count: number) => void) {
     this.#zk = zk
     this.#options = options
     this.#progressed = progressed

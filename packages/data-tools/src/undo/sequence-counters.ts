@@ -5,11 +5,11 @@
  */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
 import { sequenceMarker } from '@quorate/tree/internal'
-import type { Client } from '../connection/tool-session.ts'
-import { sequenceOf } from '../export/export-format.ts'
-import type { WriteLimits } from './write-limits.ts'
+import { type Client, sequenceOf } from './node-states.ts'
 
-export interface CounterLimits extends WriteLimits {
+export interface CounterLimits {
+  readonly requestBytesMax: number
+  readonly sequenceStepsMax: number
   readonly chroot: string
 }
 

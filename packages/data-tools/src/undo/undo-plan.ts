@@ -2,10 +2,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
 import { maskDigests } from '@quorate/tree'
-import { sequenceOf } from '../export/export-format.ts'
-import { parentOf } from '../import/export-file.ts'
+import {
+  sequenceOf,
+  parentOf,
+  type LiveNode,
+  type LiveNodes,
+  type NodeState,
+  type PastNode,
+  type PastNodes,
+} from './node-states.ts'
 import { forCommonReaders, isMasked, type UserRights } from './interim-acl.ts'
-import type { LiveNode, LiveNodes, NodeState, PastNode, PastNodes } from './node-states.ts'
 import { denied, UndoError } from './undo-error.ts'
 
 /** What happens to one node. A node that is deleted and created gets its earlier type back. */

@@ -1,0 +1,32 @@
+/** What the command and the admin server ask of an undo. */
+import type { Zxid } from '@quorate/protocol'
+import type { ProgressState } from '../reporting.ts'
+import type { Scope } from './history-source.ts'
+import type { Client, LiveNodes, PastNodes } from './node-states.ts'
+import type { CounterLimits } from './sequence-counters.ts'
+
+export interface UndoTarget {
+  /** Brings back one run of deletes: the latest, or the one that has the first delete after the time or the zxid. */
+  readonly deleted?: boolean | undefined
+  readonly toTimeMs?: number | undefined
+  readonly toZxid?: Zxid | undefined
+}
+
+export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
+  readonly root: string
+  /** Lists the nodes whose values are gone, instead of refusing. */
+  readonly partial?: boolean | undefined
+  /** More than this is refused with UNDO_TOO_LARGE. */
+  readonly limit?: { readonly nodeCount: number; readonly valueBytes: number }
+  /** Ends the reading of the history. */
+  readonly signal?: AbortSignal
+  readonly progressed?: (state: ProgressState) => void
+  /** Each calls `work` with a client of one server, unless that is unreachable. They are asked for missing values. */
+  readonly otherServers?: () => Promise<
+    readonly ((work: (zk: Client) => Promise<void>) => Promise<void>)[]
+  >
+  /** Replaces the history as the source. */
+  readonly backup?:
+    | ((scope: Scope) => Promise<{ readonly past: PastNodes; readonly live: LiveNodes }>)
+    | undefined
+}
