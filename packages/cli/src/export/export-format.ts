@@ -8,7 +8,7 @@
  *
  * Version 1 has no `sequence`.
  */
-import type { Acl, Stat } from '@quorate/client'
+import type { Acl } from '@quorate/client'
 import { dataFields } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
 import { pathProblem, ttlMax } from '@quorate/protocol'

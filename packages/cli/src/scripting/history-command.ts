@@ -6,13 +6,14 @@ import { printableJson } from '@quorate/log'
 import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
-import type { Client } from '../connection/tool-session.ts'
+import { type Client, sessionOptions } from '../connection/tool-session.ts'
 import { readZxid } from '../log/log-arguments.ts'
 import { aclOf, aclOption } from '../connection/acl-option.ts'
 import { dataText } from '../shell/data-text.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
+import { givenWords, undoCommandOf } from '../undo/undo-words.ts'
 import {
   defineScript,
   inSession,
@@ -24,6 +25,7 @@ import { exitCodesWith, ScriptError } from './script-error.ts'
 import { written } from './write-outcome.ts'
 
 interface HistoryArguments extends ScriptArguments {
+  readonly sessionWords: readonly string[]
   readonly limit: number
   readonly restored: Zxid | undefined
   readonly version: number | undefined
@@ -82,7 +84,15 @@ Apache ZooKeeper keeps no history.`,
         throw new Error('--acl is for a deleted node, so it cannot be combined with --if-version')
       if (restored !== undefined && given.has('limit'))
         throw new Error('--limit cannot be combined with --restore')
-      return { ...scriptArgumentsOf(values, operands, given), limit, restored, version, acl }
+      const sessionWords = givenWords(values, given, Object.keys(sessionOptions))
+      return {
+        ...scriptArgumentsOf(values, operands, given),
+        limit,
+        restored,
+        version,
+        acl,
+        sessionWords,
+      }
     },
   }),
   (options, messages, output) =>
@@ -138,6 +148,7 @@ async function listTable(
   { say }: Messages,
   output: TextOutput,
 ): Promise<boolean> {
+  let deletion: Entry | undefined
   const newest: Entry[] = []
   let last: Page | undefined
   for await (last of pagesOf(zk, options)) {
@@ -145,13 +156,23 @@ async function listTable(
     if (entries.length === 0) continue
     const lines = alignedLines([heading, ...entries.map(rowOf)])
     for (const line of lines.slice(newest.length === 0 ? 0 : 1)) output.line(line)
+    deletion ??= entries.find(
+      (it, at) => it.type === 'deleted' && !isEphemeral(it.stat ? it : (entries[at + 1] ?? it)),
+    )
     newest.push(...entries.slice(0, 2 - newest.length))
   }
   const more = last!.next === undefined ? '' : ' Raise --limit to look for older changes.'
   say(beginning(last!) + more)
+  if (deletion !== undefined) {
+    // The servers' own delete of an empty container belongs to no run.
+    const target = { deleted: true, toZxid: deletion.sessionId ? deletion.zxid - 1 : undefined }
+    say(
+      `To preview bringing back the deleted subtree: ${undoCommandOf(options.path, target, options.sessionWords)}`,
+    )
+  }
   const [latest, before] = newest
   if (latest?.type === 'deleted' && before?.value !== undefined && !isEphemeral(before)) {
-    say(`To undo the deletion, run this command with --restore ${hex(before.zxid)} --acl ACL.`)
+    say(`To create only this node, run this command with --restore ${hex(before.zxid)} --acl ACL.`)
     say(aclAdvice)
   }
   return latest === undefined

@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os'
 import { childPath, type Stat } from '@quorate/client'
 import { loadSource } from '@quorate/data-tools'
+import { formatTime } from '@quorate/data-tools/reporting'
 import { BackupError } from '@quorate/log'
 import { ScratchStore } from '@quorate/server'
 import { defaultBudgetBytes } from '@quorate/server/internal'
@@ -36,27 +37,40 @@ export async function compareWithBackup(
   options: UndoArguments,
   { warn }: Messages,
 ): Promise<{ readonly past: PastNodes; readonly live: LiveNodes }> {
-  const { from, timeMs, storage } = options
+  const { from, toTimeMs, toZxid, isFromFile, deleted, storage } = options
   const store = storage === 'rocksdb' ? new ScratchStore(tmpdir(), defaultBudgetBytes) : undefined
   try {
     const { state } = await loadSource(
-      { backup: from!, logs: [], toZxid: undefined, toTimeMs: timeMs },
+      { backup: from!, logs: [], toZxid, toTimeMs },
       { say() {}, warn, startProgress, scratch: store?.tree },
     )
     state.checkConsistent()
+    const { newestChangeMs } = state.summary
+    if (isFromFile && !deleted && (toTimeMs ?? toZxid) !== undefined) {
+      const only = `${from} has only one state, whose last write is of ${formatTime(newestChangeMs)}.`
+      if (newestChangeMs > (toTimeMs ?? Infinity) || state.tree.lastZxid > (toZxid ?? Infinity))
+        throw new UndoError(
+          'UNDO_NOT_COVERED',
+          `${only} That is after the requested point. Pass an earlier backup, or only --from.`,
+        )
+      warn(`${only} The undo goes back to that state.`)
+    }
+    const timeMs = isFromFile || toTimeMs === undefined ? newestChangeMs - 1 : toTimeMs
     const backup = new BackedUpTree(state.tree, options)
     const past = backup.read(scope)
+    // Each value is matched with its deleted node, which needs no other confirmation.
+    if (deleted) return { past, live: new Map() }
     const witnesses = [...(await topWitnesses(zk)), ...(await addHistory(zk, scope, timeMs, past))]
     const live = await readLive(zk, [scope.top], scope.has)
     for (const [path, { stat }] of live) {
       past.set(path, past.get(path))
       witnesses.push([path, stat])
     }
-    if (!backup.isConfirmedBy(witnesses))
+    if (!backup.isConfirmedBy(witnesses, timeMs))
       warn(`No remaining node confirms that ${from} belongs to this ensemble.`)
     return { past, live }
   } catch (error) {
-    // Unlike a restore, an undo always needs a time.
+    // Unlike a restore, an undo from a directory needs a time or a zxid.
     if (error instanceof BackupError) error.message = error.message.replace(/,? or omit [^.]*/, '')
     throw error
   } finally {
@@ -117,6 +131,7 @@ class BackedUpTree {
         sequence: Math.max(0, znodes.cversion(node)),
         czxid: znodes.czxid(node),
         ctime: znodes.ctime(node),
+        version: znodes.version(node),
         aversion: znodes.aversion(node),
       })
       checkCount(past)
@@ -127,9 +142,9 @@ class BackedUpTree {
   }
 
   /** Two ensembles do not create a path at the same zxid and millisecond. @throws UndoError if no node matches, and one contradicts */
-  isConfirmedBy(witnesses: readonly Witness[]): boolean {
+  isConfirmedBy(witnesses: readonly Witness[], timeMs: number): boolean {
     const { znodes } = this.#tree
-    const { from, timeMs } = this.#options
+    const { from } = this.#options
     let contradiction: string | undefined
     for (const [path, stat] of witnesses) {
       const { czxid, ctime } = stat

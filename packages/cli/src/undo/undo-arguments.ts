@@ -1,5 +1,6 @@
 /** The arguments of `quorate undo`. */
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
+import type { UndoTarget } from '@quorate/data-tools/undo'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import {
@@ -10,10 +11,13 @@ import {
 } from '../connection/tool-session.ts'
 import { checkedPath } from '../export/export-format.ts'
 import { writeLimitOptions, type WriteLimits, writeLimitsOf } from '../import/write-limits.ts'
+import { readZxid } from '../log/log-arguments.ts'
+import { givenWords } from './undo-words.ts'
 
-export interface UndoArguments extends SessionArguments, WriteLimits {
+export interface UndoArguments extends SessionArguments, WriteLimits, UndoTarget {
   readonly root: string
-  readonly timeMs: number
+  readonly partial: boolean
+  readonly isFromFile: boolean
   readonly from: string | undefined
   readonly storage: 'memory' | 'rocksdb' | undefined
   readonly writes: boolean
@@ -24,14 +28,25 @@ export interface UndoArguments extends SessionArguments, WriteLimits {
 
 export const undoSyntax: Syntax<UndoArguments> = defineSyntax({
   name: 'undo',
-  usage: ['PATH --to-time TIME [--from BACKUP_DIR] [--yes] [options]'],
-  description: `Puts a subtree's values, ACLs, node types and sequence counters back as they
-were, while the ensemble runs. Ephemeral nodes and concurrent changes are left
+  usage: [
+    'PATH --deleted [--yes] [options]',
+    'PATH --to-time TIME | --to-zxid ZXID | --from FILE [--yes] [options]',
+  ],
+  description: `Puts back values, ACLs, node types and sequence counters while the ensemble
+runs. --deleted brings back what the latest run of deletes removed, and keeps
+newer writes; a time or a zxid selects another run. Without --deleted, the whole
+subtree goes back to that point. Ephemeral nodes and concurrent changes are left
 alone. Without --yes, it only shows what it would do.`,
   operandsMax: 1,
   options: {
+    deleted: { help: 'find a delete at or below PATH, and undo only that' },
     'to-time': { value: 'TIME', read: readTime, help: 'such as 2026-03-01T14:30:00Z' },
-    from: { value: 'DIR', help: 'a backup or data directory (default: the retained history)' },
+    'to-zxid': { value: 'ZXID', read: readZxid, help: 'the last change to keep' },
+    from: {
+      value: 'PATH',
+      help: 'a backup file, or a backup or data directory (default: the servers)',
+    },
+    partial: { help: 'if some values are gone, list them and put back the rest' },
     yes: { help: 'make the changes' },
     json: { help: 'print one object that lists every path' },
     storage: {
@@ -42,30 +57,40 @@ alone. Without --yes, it only shows what it would do.`,
     ...writeLimitOptions,
     ...sessionOptions,
   },
-  examples: ['/app --to-time 2026-03-01T14:30:00Z --yes'],
+  examples: ['/app --deleted', '/app --to-time 2026-03-01T14:30:00Z --yes'],
   exitCodes: { 0: 'the preview or the undo is complete', 1: 'it was refused or is incomplete' },
   parse(values, [path], { given }): UndoArguments {
-    const { 'to-time': timeMs, from, storage } = values
+    const { 'to-time': toTimeMs, 'to-zxid': toZxid, deleted, partial, from, storage } = values
     const session = sessionArgumentsOf(values, given)
     if (path === undefined) throw new Error('Name one path to undo')
     if (isSystemPath(session, checkedPath('path', path)))
       throw new Error(`${path} belongs to the servers, and cannot be undone`)
-    if (timeMs === undefined) throw new Error('Pass --to-time with a time before the mistake')
-    if (from !== undefined && (from === '' || !existsSync(`${from}/.`)))
-      throw new Error(`Invalid --from "${from}": expected a readable backup or data directory`)
-    const sharedWords = Object.entries(values)
-      .filter(([name]) => given.has(name) && !/^(?:to-time|from|yes|json)$/.test(name))
-      .flatMap(([name, value]) => (value === true ? [`--${name}`] : [`--${name}`, String(value)]))
+    if (from !== undefined && !existsSync(from))
+      throw new Error(
+        `Invalid --from "${from}": expected a backup file, or a readable backup or data directory`,
+      )
+    const isFromFile = from !== undefined && !statSync(from).isDirectory()
+    if (!deleted && !isFromFile && (toTimeMs ?? toZxid) === undefined)
+      throw new Error('Pass --deleted, or --to-time with a time before the mistake')
+    if (!deleted && toTimeMs !== undefined && toZxid !== undefined)
+      throw new Error('Pass either --to-time or --to-zxid')
     return {
       ...session,
       ...writeLimitsOf(values),
       root: path,
-      timeMs,
+      toTimeMs,
+      toZxid,
+      deleted,
+      partial,
+      isFromFile,
       from,
       storage,
       writes: values.yes,
       isJson: values.json,
-      sharedWords,
+      sharedWords: givenWords(values, given, [
+        'storage',
+        ...Object.keys({ ...writeLimitOptions, ...sessionOptions }),
+      ]),
     }
   },
 })

@@ -1,66 +1,112 @@
 /** `quorate undo`: puts one subtree back as it was, while the ensemble runs (ADR 63). */
 import { counted, formatTime } from '@quorate/data-tools/reporting'
-import { nodeExists, prepareUndo, UndoError } from '@quorate/data-tools/undo'
+import {
+  nodeExists,
+  type PreparedUndo,
+  prepareUndo,
+  UndoError,
+  type UndoReport,
+} from '@quorate/data-tools/undo'
 import { printableJson } from '@quorate/log'
-import { shellWord } from '@quorate/log/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
-import { withSession } from '../connection/tool-session.ts'
+import type { ConnectionSecurity } from '../connection/security-options.ts'
+import { type Client, withSession } from '../connection/tool-session.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { printLines } from '../terminal/text-output.ts'
-import { undoSyntax } from './undo-arguments.ts'
-import { outcomeLines, planLines } from './undo-report.ts'
+import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
+import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
+import { undoCommandOf } from './undo-words.ts'
 
 export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
-  withSession(options, messages, async (zk) => {
-    const { root, isJson, writes } = options
-    const toTime = formatTime(options.timeMs)
-    const say = isJson ? () => {} : messages.say
-    const { from } = options
-    const undo = await prepareUndo(zk, {
-      ...options,
-      toTimeMs: options.timeMs,
-      backup:
-        from === undefined
-          ? undefined
-          : async (scope) =>
-              (await import('./backup-source.ts')).compareWithBackup(zk, scope, options, messages),
-    })
-    const { hasWork } = undo
-    const source = !undo.hasHistory && from !== undefined ? ['--from', from] : []
-    const words = [
-      root,
-      '--to-time',
-      formatTime(undo.reverseMs),
-      ...source,
-      ...options.sharedWords,
-      '--yes',
-    ]
-    const reverse = `quorate undo ${words.map(shellWord).join(' ')}`
-    for (const warning of undo.report().warnings) messages.warn(warning)
-    const applied = writes && hasWork
-    for (const line of planLines(undo.report())) say(line)
-    if (applied) {
+  withSession(
+    options,
+    messages,
+    async (zk, credentials) => {
+      const { root, isJson, writes, toTimeMs, deleted } = options
+      const toTime = toTimeMs === undefined ? null : formatTime(toTimeMs)
+      const say = isJson ? () => {} : messages.say
+      const tell = isJson ? messages.warn : messages.say
+      const undo = await prepare(zk, options, credentials, messages)
+      const plan = undo.report()
+      const applied = writes && undo.hasWork
+      const undoCommand = applied ? reverseOf(undo, options) : null
+      for (const warning of plan.warnings) messages.warn(warning)
+      for (const line of deletionLines(plan, options)) (deleted ? say : tell)(line)
+      for (const line of planLines(plan)) say(line)
       // It comes first, because the command may be killed.
-      messages[isJson ? 'warn' : 'say'](`To undo this undo: ${reverse}`)
-      const progress = startProgress('Undoing')
-      await undo
-        .apply((done) => progress.update({ done, unit: 'nodes' }))
-        .finally(() => progress.end())
-    }
-    const report = undo.report()
-    const { length } = report.conflicts
-    const result = { path: root, toTime, applied, ...report, undoCommand: applied ? reverse : null }
-    if (isJson) printLines(output, [printableJson(result)])
-    else if (hasWork || length > 0) for (const line of outcomeLines(report, writes)) say(line)
-    else if (await nodeExists(zk, root)) say(`Nothing to undo in ${root} since ${toTime}.`)
-    else
-      say(
-        `Nothing to undo: ${root} did not exist at ${toTime} either. Check the path and the time.`,
-      )
-    if (writes && length > 0)
-      throw new UndoError(
-        'UNDO_INCOMPLETE',
-        `Could not put back ${counted(length, 'node')}. Review the conflicts. Repeating the command also overwrites the changes that other clients have made so far.`,
-      )
-  }),
+      if (undoCommand !== null) tell(`To undo this undo: ${undoCommand}`)
+      if (applied) {
+        const progress = startProgress('Undoing')
+        await undo
+          .apply((done) => progress.update({ done, unit: 'nodes' }))
+          .finally(() => progress.end())
+      }
+      const report = undo.report()
+      if (isJson)
+        printLines(output, [printableJson({ path: root, toTime, applied, ...report, undoCommand })])
+      else if (undo.hasWork || report.conflicts.length + report.lost.length > 0)
+        for (const line of outcomeLines(report, writes)) say(line)
+      else if (deleted) say('Nothing of this delete is left to undo.')
+      else if (await nodeExists(zk, root))
+        say(`Nothing to undo in ${root} since ${toTime ?? 'that point'}.`)
+      else
+        say(
+          `Nothing to undo: ${root} is missing at ${toTime ?? 'that point'} too. Check the path, or search for its delete: ${undoCommandOf(root, { deleted: true }, options.sharedWords)}`,
+        )
+      if (writes) checkComplete(report, options)
+    },
+    { onExpired: 'renew' },
+  ),
 )
+
+function prepare(
+  zk: Client,
+  options: UndoArguments,
+  credentials: ConnectionSecurity,
+  messages: Messages,
+): Promise<PreparedUndo> {
+  const progress = startProgress('Reading the history')
+  return prepareUndo(zk, {
+    ...options,
+    progressed: (state) => progress.update(state),
+    otherServers: async () =>
+      (await import('./other-servers.ts')).otherServers(zk, options, credentials, messages),
+    backup:
+      options.from === undefined
+        ? undefined
+        : async (scope, { toTimeMs, toZxid }) => {
+            progress.end()
+            const { compareWithBackup } = await import('./backup-source.ts')
+            return await compareWithBackup(zk, scope, { ...options, toTimeMs, toZxid }, messages)
+          },
+  }).finally(() => progress.end())
+}
+
+function reverseOf(
+  { hasHistory, reverseMs }: PreparedUndo,
+  { root, from, isFromFile, sharedWords }: UndoArguments,
+): string | null {
+  if (!hasHistory && isFromFile) return null
+  const source = !hasHistory && from !== undefined ? ['--from', from] : []
+  return undoCommandOf(root, { toTimeMs: reverseMs }, [...source, ...sharedWords, '--yes'])
+}
+
+function checkComplete(
+  { conflicts, lost, deletion }: UndoReport,
+  { deleted }: UndoArguments,
+): void {
+  const repeat = deleted
+    ? 'brings back those whose names are free by then'
+    : 'also overwrites the changes that other clients have made so far'
+  const problems = [
+    conflicts.length > 0 &&
+      `Could not put back ${counted(conflicts.length, 'node')}. Review the conflicts. Repeating the command ${repeat}.`,
+    lost.length > 0 &&
+      `The value of ${counted(lost.length, 'node')} is lost. If you have a backup, pass --from.`,
+    !deleted &&
+      deletion !== undefined &&
+      'That point lies inside a delete, so only a part is back. For the rest, run the command with --deleted above.',
+  ].filter(Boolean)
+  if (problems.length > 0) throw new UndoError('UNDO_INCOMPLETE', problems.join(' '))
+}

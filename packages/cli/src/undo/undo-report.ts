@@ -1,8 +1,34 @@
 /** What `quorate undo` prints. It never shows a value. */
-import { counted } from '@quorate/data-tools/reporting'
-import type { UndoReport } from '@quorate/data-tools/undo'
+import { counted, formatTime } from '@quorate/data-tools/reporting'
+import type { Deletion, UndoReport } from '@quorate/data-tools/undo'
+import type { UndoArguments } from './undo-arguments.ts'
+import { undoCommandOf } from './undo-words.ts'
 
 const linesPerListMax = 20
+
+export function deletionLines(
+  { deletion, otherDeletions }: UndoReport,
+  { root, deleted, from, sharedWords }: UndoArguments,
+): readonly string[] {
+  if (deletion === undefined) return []
+  const command = ({ target }: Deletion): string =>
+    undoCommandOf(root, target, [...(from === undefined ? [] : ['--from', from]), ...sharedWords])
+  return [
+    `${deleted ? 'Found' : 'That point lies inside'} a delete of ${extentOf(deletion)}.`,
+    ...deletion.clients.map(
+      ({ session, address, identities }) =>
+        `Deleted by session ${session}${address ? ` from ${address}` : ''}${identities.length > 0 ? ` as ${identities.join(', ')}` : ''}.`,
+    ),
+    `${deleted ? 'To select exactly this delete' : 'To undo all of it'}: ${command(deletion)}`,
+    ...(deleted ? otherDeletions : []).map(
+      (it) => `Another delete, of ${extentOf(it)}: ${command(it)}`,
+    ),
+  ]
+}
+
+function extentOf({ nodeCount, valueBytes, startMs, endMs }: Deletion): string {
+  return `${counted(nodeCount, 'node')} (${counted(valueBytes, 'byte')}) from ${formatTime(startMs)} to ${formatTime(endMs)}`
+}
 
 export function planLines(report: UndoReport): readonly string[] {
   return [
@@ -15,6 +41,10 @@ export function planLines(report: UndoReport): readonly string[] {
     ...listed(
       'keep',
       report.keep.map((path) => `${path} (it holds ephemeral or new nodes)`),
+    ),
+    ...listed(
+      'ephemeral',
+      report.ephemerals.map(({ path, owner }) => `${path} (session ${owner} must register again)`),
     ),
   ]
 }
@@ -30,6 +60,7 @@ export function outcomeLines(report: UndoReport, isApplied: boolean): readonly s
       'conflict',
       report.conflicts.map(({ path, reason }) => `${path}: ${reason}`),
     ),
+    ...listed('lost', report.lost),
     isApplied
       ? `Created ${created}, changed ${changed} and deleted ${deleted}.`
       : `Would create ${created}, change ${changed} and delete ${deleted}. To do so, add --yes.`,

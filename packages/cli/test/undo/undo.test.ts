@@ -177,12 +177,12 @@ test('an ACL change or a delete during the comparison is reported and kept', asy
   const { mock } = t.mock.method(
     HistorySource.prototype,
     'read',
-    async function (this: HistorySource, timeMs: number) {
+    async function (this: HistorySource, point: never) {
       mock.restore()
       await mark()
       await zk.setAcl('/m/closed', [of('app')])
       await zk.delete('/m/deleted')
-      return await this.read(timeMs)
+      return await this.read(point)
     },
   )
   const { code, output } = await undo('/m', time, '--yes', '--json', ...as('app'))

@@ -11,19 +11,28 @@ import * as operations from '../calls/operations.ts'
 import { multiFailure } from '../nodes/transaction.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 
-/** Repeats the request while its status is `later`. */
+/** Repeats the request while its status is `later`. With `waiting`, which may throw, each such answer renews the deadline. */
 export async function readSubtreePage(
   client: object,
   request: SubtreeHistoryRequest,
+  waiting?: () => void,
 ): Promise<SubtreePage> {
   const caller = callerByClient.get(client)!
   const { chroot, shared } = caller
   const node = chroot.resolve(request.path)
-  const budget = new CallBudget(shared.world.clock, caller.limited({}))
+  const wanted = request.wanted?.map(({ zxid, path }) => ({
+    zxid,
+    path: chroot.resolve(path).server,
+  }))
+  let budget = new CallBudget(shared.world.clock, caller.limited({}))
   for (let count = 1; ; count++) {
-    const page = await caller.call(budget.limits, () => operations.getSubtreeHistory(node, request))
+    const page = await caller.call(budget.limits, () =>
+      operations.getSubtreeHistory(node, { ...request, wanted }),
+    )
     const records = page.records.map((it) => ({ ...it, path: chroot.toClient(it.path) }))
     if (page.status !== ChangeStatus.later) return { ...page, records }
+    waiting?.()
+    if (waiting) budget = new CallBudget(shared.world.clock, caller.limited({}))
     const call = { op: 'getSubtreeHistory', path: request.path }
     await budget.pause(backOffMs(shared.world.random, count), call)
   }

@@ -1,5 +1,5 @@
 /** Puts a subtree back through a client (ADR 63). `quorate import` shares the helpers. This entry does not load the server. */
-export { HistorySource, type Scope } from './history-source.ts'
+export { HistorySource } from './history-source.ts'
 export * from './node-states.ts'
 export { type PreparedUndo, prepareUndo } from './prepare-undo.ts'
 export { type CounterLimits, raiseCounter } from './sequence-counters.ts'

@@ -1,7 +1,8 @@
 /** The ACL that a node has while an undo works on it. It never lets anybody read a value who could not. */
+import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
 import type { ClientInfo } from '@quorate/protocol'
-import { isAllowed } from '@quorate/tree'
+import { isAllowed, maskDigests } from '@quorate/tree'
 import { identityName, isAuthenticated } from '@quorate/tree/internal'
 
 /** Estimates the user's permissions. The servers decide, so a wrong estimate only causes a refusal or a needless entry. */
@@ -27,6 +28,16 @@ export class UserRights {
     return [...acl, { perms, id: isAnonymous ? address : { scheme: 'auth', id: '' } }]
   }
 
+  /** Whether {@link granting} can have made this ACL from the past one. */
+  isInterim(acl: readonly Acl[], past: readonly Acl[]): boolean {
+    const isAdded = ({ perms, id }: Acl): boolean =>
+      (perms & Perms.admin) !== 0 &&
+      id.scheme !== 'world' &&
+      this.#matches(id) &&
+      !this.has(past, perms)
+    return isSameAcl(past, acl.slice(0, past.length)) && acl.slice(past.length).every(isAdded)
+  }
+
   #matches(id: Acl['id']): boolean {
     if (id.scheme === 'digest')
       return this.#identities.some((it) => it.scheme === 'digest' && it.id === identityName(id))
@@ -46,6 +57,10 @@ export function forCommonReaders(
     ({ id }) => letsRead(past, id) && letsRead(present, id) && !letsRead(narrowed, id),
   )
   return [...narrowed, ...readers.map(({ id }) => ({ perms: Perms.read, id }))]
+}
+
+export function isSameAcl(past: readonly Acl[], shown: readonly Acl[]): boolean {
+  return isDeepStrictEqual(isMasked(shown) ? maskDigests(past) : past, shown)
 }
 
 export function isMasked(acl: readonly Acl[]): boolean {

@@ -5,6 +5,17 @@ import { denied, UndoError } from './undo-error.ts'
 
 export type Client = ZooKeeper<'bytes'>
 
+/** The nodes to put back: a subtree, and its missing ancestors up to `top`. */
+export interface Scope {
+  readonly top: string
+  readonly has: (path: string) => boolean
+}
+
+export interface UndoLimit {
+  readonly nodeCount: number
+  readonly valueBytes: number
+}
+
 export interface NodeState {
   readonly value: Uint8Array | null
   readonly acl: readonly Acl[]
@@ -12,9 +23,12 @@ export interface NodeState {
   readonly kind: { readonly type: string; readonly ttl?: number } | undefined
 }
 
-export interface PastNode extends NodeState, Pick<Stat, 'czxid' | 'ctime' | 'aversion'> {
+export interface PastNode
+  extends NodeState, Pick<Stat, 'czxid' | 'ctime' | 'version' | 'aversion'> {
   /** The lowest number that its next sequential child may get. */
   sequence: number
+  /** No source has its value. */
+  readonly isLost?: boolean
 }
 
 export interface LiveNode extends NodeState {
@@ -33,10 +47,33 @@ export function kindOf({ type, ttl }: GetNodeTypeResponse): NodeState['kind'] {
   return name === 'ttl' ? { type: name, ttl } : name && { type: name }
 }
 
-export function checkCount({ size }: { readonly size: number }): void {
-  if (size <= nodeCountMax) return
-  const message = `An undo compares at most ${nodeCountMax} nodes. Undo the subtree in parts.`
-  throw new UndoError('UNDO_TOO_LARGE', message)
+export function checkCount(
+  { size }: { readonly size: number },
+  limit?: UndoLimit,
+  valueBytes = 0,
+): void {
+  const { nodeCount = nodeCountMax, valueBytes: bytesMax = Infinity } = limit ?? {}
+  if (size <= nodeCount && valueBytes <= bytesMax) return
+  const most = size > nodeCount ? `${nodeCount} nodes` : `${bytesMax} bytes of values`
+  const remedy = limit ? 'Use "quorate undo"' : 'Undo the subtree in parts'
+  throw new UndoError('UNDO_TOO_LARGE', `This undo compares at most ${most}. ${remedy}.`)
+}
+
+export function isAtOrBelow(path: string, top: string): boolean {
+  return path === top || top === '/' || path.startsWith(`${top}/`)
+}
+
+export function isUnwritten({ version, dataLength }: Stat): boolean {
+  return version === 0 && dataLength === 0
+}
+
+/** All ancestors of these paths within the scope. */
+export function ancestorsOf(paths: Iterable<string>, scope: Scope): Set<string> {
+  const ancestors = new Set<string>()
+  for (const path of paths)
+    for (let at = parentOf(path); !ancestors.has(at) && scope.has(at); at = parentOf(at))
+      ancestors.add(at)
+  return ancestors
 }
 
 /** The counter counts the creates of children. A Stat's `cversion` also counts their deletes, and overflows sooner. */
@@ -95,7 +132,9 @@ export async function readLive(
   zk: Client,
   paths: Iterable<string>,
   isFound?: (path: string) => boolean,
+  limit?: UndoLimit,
 ): Promise<LiveNodes> {
+  let bytes = 0
   const live: LiveNodes = new Map()
   const missing = new Set<string>()
   const pathsByDepth: (Set<string> | undefined)[] = []
@@ -103,7 +142,7 @@ export async function readLive(
   const read = async (path: string): Promise<void> => {
     const node = missing.has(parentOf(path)) ? undefined : await readNode(zk, path)
     if (node === undefined) return void missing.add(path)
-    checkCount(live.set(path, node))
+    checkCount(live.set(path, node), limit, (bytes += node.stat.dataLength))
     if (isFound === undefined || node.stat.numChildren === 0) return
     for (const name of (await unless(zk.children(path), 'NoNode')) ?? [])
       if (isFound(childPath(path, name))) add(childPath(path, name))

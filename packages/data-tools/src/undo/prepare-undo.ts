@@ -1,14 +1,28 @@
 /** Reads both states and plans an undo. Nothing is written before `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
+import { hex } from '@quorate/client/internal'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
-import { HistorySource, type Scope } from './history-source.ts'
+import { rankOf } from './delete-runs.ts'
+import { compareWithRun } from './deleted-source.ts'
+import type { Point } from './history-pages.ts'
+import { HistorySource } from './history-source.ts'
+import { clientsOf, deletionOf, type Survey, surveyHistory } from './history-survey.ts'
 import { UserRights } from './interim-acl.ts'
-import { type Client, nodeExists, parentOf, readLive, unless } from './node-states.ts'
+import {
+  ancestorsOf,
+  type Client,
+  inParallel,
+  nodeExists,
+  parentOf,
+  readLive,
+  type Scope,
+  unless,
+} from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'
-import { UndoError } from './undo-error.ts'
-import { type Comparison, planUndo, type Step } from './undo-plan.ts'
-import { reportOf, type UndoReport } from './undo-report.ts'
+import { notCovered, UndoError } from './undo-error.ts'
+import { hasOtherKind, isPlaceholder, planUndo, type States, type Step } from './undo-plan.ts'
+import { type Findings, reportOf, type UndoReport } from './undo-report.ts'
 import type { UndoRequest } from './undo-request.ts'
 import { UndoWriter } from './undo-writer.ts'
 
@@ -27,6 +41,7 @@ type Options = UndoRequest & CounterLimits
 
 /** A request without its path and value. */
 const setDataBytes = 20
+const otherCountMax = 3
 
 /** @throws UndoError, ZooKeeperError */
 export async function prepareUndo(zk: Client, request: UndoRequest): Promise<PreparedUndo> {
@@ -36,27 +51,40 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
     sequenceStepsMax: 1_000_000,
     ...request,
   }
-  const { root, toTimeMs = 0, backup } = options
+  const { root, toTimeMs = 0, backup, deleted } = options
   const scope = await scopeOf(zk, options)
-  const history = new HistorySource(zk, scope)
+  const history = new HistorySource(zk, scope, options)
   const startMs = (await history.period())?.untilMs ?? Date.now()
-  if (toTimeMs > Math.max(startMs, Date.now()))
+  const survey =
+    !deleted && (options.toTimeMs ?? options.toZxid) === undefined
+      ? undefined
+      : await surveyHistory(history, options).catch((error: unknown) => {
+          if (deleted || backup === undefined || !(error instanceof UndoError)) throw error
+          return undefined
+        })
+  const warnings = [...(survey?.warnings ?? [])]
+  // A survey of a time warns only of a clock that was set back.
+  if (!deleted && warnings.length === 0 && toTimeMs > Math.max(startMs, Date.now()))
     throw new UndoError(
       'UNDO_NOT_COVERED',
       `${formatTime(toTimeMs)} is in the future: it is now ${formatTime(startMs)}. Check the time zone.`,
     )
-  const states = await (backup?.(scope) ?? compareWithHistory(zk, history, scope, toTimeMs))
+  const rights = new UserRights((await unless(zk.whoAmI(), 'Unimplemented')) ?? [])
+  const states: States = deleted
+    ? await compareWithRun(history, survey!.run!, survey!.point, rights, warnings)
+    : await (backup?.(scope, options) ?? compareWithHistory(history, survey!.point))
   // Missing ancestors come back only for the sake of the subtree.
   if (scope.top !== root && states.past.get(root) === undefined) states.past.clear()
-  const rights = new UserRights((await unless(zk.whoAmI(), 'Unimplemented')) ?? [])
+  const lost = setLostAside(states, scope, options)
   const period = await history.period()
   const endMs = period?.untilMs ?? Date.now()
   const isConcurrent = (atMs: number): boolean => startMs < atMs && atMs <= endMs
-  const changedPaths = await new HistorySource(zk, scope).changedSince(startMs)
+  const changedPaths = deleted
+    ? new Set<string>()
+    : await new HistorySource(zk, scope).changedSince(startMs)
   const steps = planUndo({ ...states, root, rights, isConcurrent, changedPaths })
-  const warnings: string[] = []
   checkWrites(steps, options, warnings)
-  const findings = { deletion: undefined, otherDeletions: [], ephemerals: [], lost: [], warnings }
+  const findings = { ...(await describe(history, survey, warnings)), lost, warnings }
   return {
     hasWork: steps.some((it) => it.creates || it.deletes || it.changes.length > 0),
     reverseMs: endMs,
@@ -78,15 +106,67 @@ async function scopeOf(zk: Client, options: Options): Promise<Scope> {
   return { top: ancestors[0]!, has }
 }
 
-async function compareWithHistory(
-  zk: Client,
-  history: HistorySource,
+async function compareWithHistory(history: HistorySource, point: Point): Promise<States> {
+  const { zk, scope, options } = history
+  const past = await history.read(point)
+  const parents = [...past.keys()].map(parentOf).filter(scope.has)
+  return { past, live: await readLive(zk, [...past.keys(), ...parents], undefined, options.limit) }
+}
+
+/** A lost parent of other nodes comes back unwritten, with its ACL, so that a later undo from a backup can fill it. */
+function setLostAside(
+  { past, live }: States,
   scope: Scope,
-  timeMs: number,
-): Promise<Pick<Comparison, 'past' | 'live'>> {
-  const past = await history.read(timeMs)
-  const paths = [...past.keys()]
-  return { past, live: await readLive(zk, [...paths, ...paths.map(parentOf).filter(scope.has)]) }
+  { partial }: Options,
+): readonly string[] {
+  const lost = [...past.keys()].filter((path) => past.get(path)?.isLost).toSorted()
+  if (lost.length === 0) return lost
+  if (!partial)
+    throw notCovered(
+      `No server that was asked has the value of ${counted(lost.length, 'node')}, such as ${lost[0]}`,
+      'To use a backup, pass --from. To put back the rest, pass --partial',
+    )
+  const parents = ancestorsOf(
+    [...past.keys()].filter((path) => past.get(path)?.isLost === false),
+    scope,
+  )
+  for (const path of lost) {
+    const [node, now] = [past.get(path)!, live.get(path)]
+    if (now ? isPlaceholder(node, now) : parents.has(path))
+      past.set(path, { ...node, value: now?.value ?? null })
+    else past.delete(path)
+  }
+  return lost
+}
+
+async function describe(
+  { zk, options, ephemerals: taken }: HistorySource,
+  survey: Survey | undefined,
+  warnings: string[],
+): Promise<Omit<Findings, 'lost' | 'warnings'>> {
+  const ownerByPath = new Map(taken.map(({ path, stat }) => [path, hex(stat.ephemeralOwner)]))
+  await inParallel([...ownerByPath.keys()], async (path) => {
+    if (await nodeExists(zk, path)) ownerByPath.delete(path)
+  })
+  const ephemerals = Array.from(ownerByPath, ([path, owner]) => ({ path, owner }))
+  const none = { deletion: undefined, otherDeletions: [], ephemerals }
+  if (survey?.run === undefined) return none
+  const { run, runs } = survey
+  if (!options.deleted && run.isMixed) {
+    warnings.push(
+      'One session deleted nodes both before and after that point, among other writes. To bring back all of them, use --deleted.',
+    )
+    return none
+  }
+  const others = runs.filter((it) => it !== run && it.nodeCount > 0)
+  const shown = new Set([
+    ...others.slice(0, 1),
+    ...others
+      .toSorted((a, b) => rankOf(b) - rankOf(a) || b.nodeCount - a.nodeCount)
+      .slice(0, otherCountMax),
+  ])
+  const deletion = { ...deletionOf(run, survey), clients: await clientsOf(zk, run) }
+  return { deletion, otherDeletions: Array.from(shown, (it) => deletionOf(it, survey)), ephemerals }
 }
 
 function checkWrites(steps: readonly Step[], options: Options, warnings: string[]): void {
@@ -101,6 +181,13 @@ function checkWrites(steps: readonly Step[], options: Options, warnings: string[
         `${step.path} needs a request of ${bytes} bytes, and the limit is ${requestBytesMax}. If the server allows more, pass --jute-maxbuffer.`,
       )
   }
+  const retyped = steps.filter(
+    (it) => options.deleted && hasOtherKind(it) && !(it.problem ?? it.conflict),
+  )
+  if (retyped[0] !== undefined)
+    warnings.push(
+      `The type of ${counted(retyped.length, 're-created node')} cannot be put back: ${retyped[0].path} stays a ${retyped[0].live!.kind!.type} node. If the servers delete such a node once it is empty, repeat this undo.`,
+    )
   const { length } = steps.filter(({ creates, past }) => creates && past!.kind === undefined)
   if (length > 0)
     warnings.push(

@@ -2,7 +2,7 @@ import { CodedError } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */
 export type UndoErrorCode =
-  /** The source lacks that time, or a value from it. Pass a time that the message names, or `--from`. */
+  /** The source lacks that time, or a value from it. Pass a time that the message names, `--from` or `--partial`. */
   | 'UNDO_NOT_COVERED'
   /** The backups belong to another ensemble. */
   | 'UNDO_FOREIGN_BACKUP'
@@ -20,4 +20,11 @@ export class UndoError extends CodedError<UndoErrorCode> {
 export function denied(what: string): UndoError {
   const message = `You may not read ${what}. Nothing was changed. Log in as its owner or as an administrator.`
   return new UndoError('UNDO_DENIED', message)
+}
+
+export function notCovered(
+  problem: string,
+  remedy = 'To use backups, pass --from BACKUP_DIR',
+): UndoError {
+  return new UndoError('UNDO_NOT_COVERED', `${problem}. Nothing was changed. ${remedy}.`)
 }

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
 import { maskDigests } from '@quorate/tree'
 import {
+  isUnwritten,
   sequenceOf,
   parentOf,
   type LiveNode,
@@ -37,13 +38,23 @@ export interface Step {
   isKept: boolean
   /** Why the node is not put back. */
   problem: string | undefined
+  /** A conflict that does not stop the step's writes. */
+  conflict?: string | undefined
 }
 
-export interface Comparison {
-  readonly root: string
+export interface States {
   readonly past: PastNodes
   /** It also has the parents of those paths, within the subtree. */
   readonly live: LiveNodes
+  /** Set if nothing may be deleted. Only the nodes in `ownAcls` may get an interim ACL, because a repeat recognises no other. */
+  readonly additive?: {
+    readonly conflictByPath: ReadonlyMap<string, string>
+    readonly ownAcls: ReadonlySet<string>
+  }
+}
+
+export interface Comparison extends States {
+  readonly root: string
   readonly rights: UserRights
   /** Whether a write at this time happened while the states were read. */
   readonly isConcurrent: (timeMs: number) => boolean
@@ -55,7 +66,7 @@ export const concurrentChange = 'another client has changed it meanwhile'
 
 /** @returns the steps, depth first @throws UndoError */
 export function planUndo(comparison: Comparison): readonly Step[] {
-  const { past, live, isConcurrent, changedPaths } = comparison
+  const { past, live, isConcurrent, changedPaths, additive } = comparison
   const stepByPath = new Map<string, Step>()
   const keys = Array.from(new Set([...past.keys(), ...live.keys()]), (it) =>
     it.replaceAll('/', '\0'),
@@ -67,12 +78,19 @@ export function planUndo(comparison: Comparison): readonly Step[] {
       sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
     }
     stepByPath.set(path, step)
+    step.conflict = additive?.conflictByPath.get(path)
     if (!past.has(path)) continue
     if (changedPaths.has(path) && !isBack(step)) step.problem = concurrentChange
     if (step.live === undefined || step.problem !== undefined) continue
     const { ephemeralOwner, mtime } = step.live.stat
     if (ephemeralOwner !== 0n) step.problem = step.past && 'an ephemeral node has its path'
-    else if (isConcurrent(mtime) && !hasValue(step.past, step.live)) step.problem = concurrentChange
+    else if (additive !== undefined) continue
+    else if (
+      isConcurrent(mtime) &&
+      !isPlaceholder(step.past, step.live) &&
+      !hasValue(step.past, step.live)
+    )
+      step.problem = concurrentChange
     else
       step.deletes = step.past === undefined || hasOtherKind(step) || step.parent?.deletes === true
   }
@@ -83,7 +101,20 @@ export function planUndo(comparison: Comparison): readonly Step[] {
   return steps
 }
 
-export function hasValue(a: NodeState | undefined, { value }: NodeState): boolean {
+/** A parent that a client has created again only to create a node below it. */
+export function isPlaceholder(past: PastNode | undefined, { stat }: LiveNode): boolean {
+  return (
+    past !== undefined &&
+    past.czxid !== stat.czxid &&
+    isUnwritten(stat) &&
+    (past.sequence > 0 || stat.cversion !== 0)
+  )
+}
+
+export function hasValue(
+  a: Pick<NodeState, 'value'> | undefined,
+  { value }: Pick<NodeState, 'value'>,
+): boolean {
   return a?.value && value ? Buffer.compare(a.value, value) === 0 : a?.value === value
 }
 
@@ -92,7 +123,7 @@ function isBack({ past, live }: Step): boolean {
   return hasValue(past, live) && isDeepStrictEqual(past?.acl, live.acl)
 }
 
-function hasOtherKind({ past, live }: Step): boolean {
+export function hasOtherKind({ past, live }: Step): boolean {
   return (
     past?.kind !== undefined && live?.kind !== undefined && !isDeepStrictEqual(past.kind, live.kind)
   )
@@ -104,7 +135,7 @@ function keepIfOccupied(step: Step): void {
   if (step.deletes && step.parent !== undefined) step.parent.deletedCount++
   step.isKept = !step.deletes && step.past === undefined
   if (!step.deletes && hasOtherKind(step))
-    step.problem = 'its type has changed, and it holds ephemeral or new nodes'
+    step.conflict = 'its type cannot be put back while it holds ephemeral or new nodes'
 }
 
 function compare(step: Step): void {
@@ -132,7 +163,7 @@ function compare(step: Step): void {
 }
 
 /** Decides the counter and the interim ACL, which depend on the node's children. */
-function complete(step: Step, { root, rights }: Comparison): void {
+function complete(step: Step, { root, rights, additive }: Comparison): void {
   const { path, past, live, creates, changes, createdCount } = step
   const kept = creates ? undefined : live
   if (past !== undefined) {
@@ -148,16 +179,22 @@ function complete(step: Step, { root, rights }: Comparison): void {
       throw denied(`the password hashes in the ACL of ${path}, which need the ADMIN permission`)
   }
   const acl = creates ? past!.acl : live?.acl
-  if (acl === undefined) return
+  if (acl === undefined || additive?.ownAcls.has(path) === false) return
   if (creates && step.deletedCount > 0 && !rights.has(live!.acl, Perms.delete))
     step.replacedAcl = rights.granting(live!.acl, Perms.delete)
   let needed = createdCount > 0 ? Perms.create : 0
   if (step.sequence > 0) needed |= Perms.create | Perms.delete | Perms.admin
   if (step.deletedCount > 0 && !creates) needed |= Perms.delete
   if (changes.includes('value')) needed |= Perms.write | Perms.read
+  // An unwritten parent has no value to protect, so it gets its ACL before its children return.
+  const isEarly = changes.includes('acl') && isPlaceholder(past, live!)
   const isNarrowed = changes.includes('value') && changes.includes('acl')
   if (!creates && !isNarrowed && !rights.has(acl, Perms.admin)) return
-  const narrowed = isNarrowed ? forCommonReaders({ present: acl, past: past!.acl }) : acl
+  const narrowed = isEarly
+    ? past!.acl
+    : isNarrowed
+      ? forCommonReaders({ present: acl, past: past!.acl })
+      : acl
   const interim = rights.granting(narrowed, needed)
   if (interim !== narrowed && past !== undefined && !rights.has(past.acl, Perms.read))
     throw denied(`${path} under its earlier ACL`)

@@ -21,7 +21,7 @@ export interface Deletion {
 export interface Findings {
   /** The run that is undone. Without `deleted`, the run that the time or the zxid lies inside. */
   readonly deletion: Deletion | undefined
-  /** The largest of the other runs, without `clients`. */
+  /** The latest and the largest of the other runs, without `clients`. */
   readonly otherDeletions: readonly Deletion[]
   /** Deleted ephemeral nodes whose owners must register again. */
   readonly ephemerals: readonly { readonly path: string; readonly owner: string }[]
@@ -51,7 +51,7 @@ export function reportOf(steps: readonly Step[], findings: Findings): UndoReport
     ),
     delete: paths(({ deletes }) => deletes),
     keep: paths(({ isKept }) => isKept),
-    conflicts: steps.flatMap(({ path, problem: reason }) =>
+    conflicts: steps.flatMap(({ path, conflict, problem: reason = conflict }) =>
       reason === undefined ? [] : { path, reason },
     ),
     ...findings,

@@ -1,12 +1,11 @@
 /** What the command and the admin server ask of an undo. */
 import type { Zxid } from '@quorate/protocol'
 import type { ProgressState } from '../reporting.ts'
-import type { Scope } from './history-source.ts'
-import type { Client, LiveNodes, PastNodes } from './node-states.ts'
+import type { Client, LiveNodes, PastNodes, Scope, UndoLimit } from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'
 
 export interface UndoTarget {
-  /** Brings back one run of deletes: the latest, or the one that has the first delete after the time or the zxid. */
+  /** Brings back one run of deletes: the latest, or the first that ends after the time or the zxid. */
   readonly deleted?: boolean | undefined
   readonly toTimeMs?: number | undefined
   readonly toZxid?: Zxid | undefined
@@ -17,7 +16,7 @@ export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
   /** Lists the nodes whose values are gone, instead of refusing. */
   readonly partial?: boolean | undefined
   /** More than this is refused with UNDO_TOO_LARGE. */
-  readonly limit?: { readonly nodeCount: number; readonly valueBytes: number }
+  readonly limit?: UndoLimit
   /** Ends the reading of the history. */
   readonly signal?: AbortSignal
   readonly progressed?: (state: ProgressState) => void
@@ -25,8 +24,11 @@ export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
   readonly otherServers?: () => Promise<
     readonly ((work: (zk: Client) => Promise<void>) => Promise<void>)[]
   >
-  /** Replaces the history as the source. */
+  /** Replaces the history as the source. With `deleted`, it only supplies missing values. */
   readonly backup?:
-    | ((scope: Scope) => Promise<{ readonly past: PastNodes; readonly live: LiveNodes }>)
+    | ((
+        scope: Scope,
+        point: UndoTarget,
+      ) => Promise<{ readonly past: PastNodes; readonly live: LiveNodes }>)
     | undefined
 }

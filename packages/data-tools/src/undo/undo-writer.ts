@@ -8,7 +8,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Acl, ZooKeeperError } from '@quorate/client'
 import { tryMulti } from '@quorate/client/internal'
 import { assertInvariant, type MultiOp } from '@quorate/protocol'
-import { maskDigests } from '@quorate/tree'
 import {
   type Client,
   hasCode,
@@ -18,7 +17,7 @@ import {
   unless,
 } from './node-states.ts'
 import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
-import { isMasked } from './interim-acl.ts'
+import { isMasked, isSameAcl } from './interim-acl.ts'
 import {
   bytesOf,
   checkOf,
@@ -176,6 +175,7 @@ export class UndoWriter {
         : undefined
     if (low !== undefined && this.#options.sequenceStepsMax > 0)
       step.problem = `its sequence counter stays below ${step.sequence}. That needs the CREATE, DELETE and ADMIN permissions, and on Apache ZooKeeper a higher --sequence-steps`
+    if (past !== undefined && step.interimAcl === past.acl) return
     if (isWritten && step.changes.includes('acl') && (await this.#setAcl(step, past!.acl))) return
     if (!this.#interim.has(step)) return
     const failure = await attempt(async () => {
@@ -241,10 +241,7 @@ function openAclOf(step: Step): readonly Acl[] | undefined {
 
 function isAsCreated({ past, interimAcl }: Step, { acl, kind }: Omit<NodeState, 'value'>): boolean {
   const own = interimAcl === undefined ? acl : acl.slice(0, past!.acl.length)
-  const expected = isMasked(acl) ? maskDigests(past!.acl) : past!.acl
-  return (
-    isDeepStrictEqual(own, expected) && isDeepStrictEqual(kind ?? past!.kind, past!.kind ?? kind)
-  )
+  return isSameAcl(past!.acl, own) && isDeepStrictEqual(kind ?? past!.kind, past!.kind ?? kind)
 }
 
 /** Repeats a call after a lost connection. @returns its result, or the error with which the servers refused it */

@@ -1,0 +1,160 @@
+/** Reads a subtree's history backwards, from each partition group that has a part of it. */
+import { readSubtreePage } from '@quorate/client/internal'
+import {
+  ChangeStatus,
+  type SubtreeHistoryRequest,
+  type SubtreePage,
+  type SubtreeRecord,
+  type Zxid,
+} from '@quorate/protocol'
+import { formatTime } from '../reporting.ts'
+import { type Client, hasCode, type Scope } from './node-states.ts'
+import { denied, notCovered, type UndoError } from './undo-error.ts'
+import type { UndoRequest } from './undo-request.ts'
+
+/** A record, whose value can be filled in later. */
+export interface Change extends SubtreeRecord {
+  readonly group: number
+  flags: number
+  value: Uint8Array | null
+}
+
+/** A place in the history. The time applies to the groups without a zxid. */
+export interface Point {
+  readonly timeMs: number
+  readonly zxidByGroup?: ReadonlyMap<number, Zxid>
+}
+
+type Request = Omit<SubtreeHistoryRequest, 'path'>
+
+const attemptsMax = 10
+
+export class HistoryPages {
+  readonly zk: Client
+  readonly scope: Scope
+  readonly options: Partial<UndoRequest>
+  /** For each group that has answered, the time after which it has all changes. */
+  readonly beginMsByGroup: Map<number, number> = new Map()
+  #readCount = 0
+
+  constructor(zk: Client, scope: Scope, options: Partial<UndoRequest> = {}) {
+    this.zk = zk
+    this.scope = scope
+    this.options = options
+  }
+
+  /** A request for `wanted` changes waits for as long as the server reads its files, and outlasts a lost connection. */
+  async page(request: Request, zk: Client = this.zk): Promise<SubtreePage> {
+    const path = this.scope.top
+    const waits = Boolean(request.wanted?.length)
+    const progressed = (): void => {
+      this.options.signal?.throwIfAborted()
+      this.options.progressed?.({
+        done: this.#readCount,
+        unit: waits ? "changes, now from the server's files" : 'changes',
+      })
+    }
+    for (let count = 1; ; count++)
+      try {
+        progressed()
+        const page = await readSubtreePage(zk, { ...request, path }, waits ? progressed : undefined)
+        this.#readCount += page.records.length
+        return page
+      } catch (error) {
+        if (hasCode(error, 'NoAuth')) throw denied(`${path} without a grant`)
+        if (hasCode(error, 'Unimplemented'))
+          throw notCovered(
+            'The server has its history turned off, or is Apache ZooKeeper or an earlier release',
+          )
+        const isLost =
+          hasCode(error, 'ConnectionLoss') ||
+          hasCode(error, 'SessionExpired') ||
+          (waits && hasCode(error, 'OperationTimeout'))
+        if (!isLost || zk !== this.zk || count === attemptsMax) throw error
+      }
+  }
+
+  /**
+   * @param visit returns whether it has seen enough of the group
+   * @returns the time from which the groups that gave no answer are not needed, or 0 if that is unknown. Undefined if all answered.
+   */
+  async walk(
+    request: Pick<Request, 'sinceMs' | 'wanted'>,
+    visit: (changes: readonly Change[], page: SubtreePage, group: number) => boolean,
+    groups: Iterable<number> = [],
+  ): Promise<number | undefined> {
+    const leftAtMsByGroup = new Map([0, ...groups].map((id) => [id, 0]))
+    const gaps: (readonly [number, number])[] = []
+    for (const group of leftAtMsByGroup.keys())
+      for (let before: Uint8Array | null = null; ;) {
+        const page = await this.page({ ...request, group, before })
+        for (const { id, leftAtMs } of page.groups)
+          leftAtMsByGroup.set(id, Math.max(leftAtMs, leftAtMsByGroup.get(id) ?? 0))
+        if (page.status !== ChangeStatus.ok) {
+          gaps.push([group, page.beginsAtMs])
+          break
+        }
+        this.beginMsByGroup.set(group, page.beginsAtMs)
+        const changes = page.records
+          .filter(({ path }) => this.scope.has(path))
+          .map((it) => Object.assign(it, { group }))
+        if (visit(changes, page, group) || page.isComplete || page.next === null) break
+        before = page.next
+      }
+    return gaps.length === 0
+      ? undefined
+      : Math.max(...gaps.map(([id, atMs]) => atMs || leftAtMsByGroup.get(id)!))
+  }
+
+  /** Visits the changes after the point. @returns whether some are hidden from the user @throws UndoError */
+  async after({ timeMs, zxidByGroup }: Point, visit: (change: Change) => void): Promise<boolean> {
+    let isDenied = false
+    let mayBeDenied = false
+    let earliestMs = timeMs
+    const gapMs = await this.walk(
+      { sinceMs: timeMs, wanted: zxidByGroup && [] },
+      (changes, page, group) => {
+        const { extent } = page
+        const zxid = zxidByGroup?.get(group)
+        if (zxidByGroup && !extent && (this.options.deleted || this.options.toZxid !== undefined))
+          throw earlierRelease()
+        for (const it of changes) {
+          if (zxid === undefined ? (it.timeMs ?? Infinity) <= timeMs : it.zxid <= zxid) continue
+          earliestMs = Math.min(earliestMs, (it.timeMs ?? Infinity) - 1)
+          visit(it)
+        }
+        const isLast =
+          extent !== undefined &&
+          (zxid === undefined ? extent.peakMs <= timeMs : extent.zxid <= zxid)
+        if (extent && page.next === null && extent.zxid > (zxid ?? Infinity))
+          throw gapError(page.beginsAtMs, timeMs)
+        if (extent && (isLast || page.next === null)) mayBeDenied ||= page.isDenied
+        else isDenied ||= page.isDenied
+        return isLast
+      },
+      zxidByGroup?.keys(),
+    )
+    if (gapMs !== undefined) throw gapError(gapMs, timeMs)
+    if (isDenied || !mayBeDenied) return isDenied
+    // The last page also has changes from before the point.
+    return await this.after(
+      { timeMs: Math.max(earliestMs, ...this.beginMsByGroup.values()) },
+      () => {},
+    )
+  }
+}
+
+export function gapError(fromMs: number, timeMs: number): UndoError {
+  return notCovered(
+    fromMs > timeMs
+      ? `The retained history covers only the times from ${formatTime(fromMs)} until now`
+      : 'A part of the retained history is unavailable on this server',
+  )
+}
+
+export function earlierRelease(): UndoError {
+  return notCovered(
+    'The server is of an earlier release, which supports neither --deleted nor --to-zxid',
+    'Pass only --to-time, or an upgraded --server',
+  )
+}

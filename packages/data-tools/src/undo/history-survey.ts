@@ -1,0 +1,272 @@
+/** A first reading of the history, which keeps no values. It turns the requested time into zxids, and finds the runs of deletes. */
+import { hex } from '@quorate/client/internal'
+import type { SubtreePage, Zxid } from '@quorate/protocol'
+import {
+  BurstFinder,
+  hiddenSession,
+  isSweep,
+  joinBursts,
+  rankOf,
+  retryMsMax,
+  type Run,
+} from './delete-runs.ts'
+import {
+  type Change,
+  earlierRelease,
+  gapError,
+  type HistoryPages,
+  type Point,
+} from './history-pages.ts'
+import { type Client, unless } from './node-states.ts'
+import { denied, notCovered } from './undo-error.ts'
+import type { Deletion } from './undo-report.ts'
+import type { UndoRequest } from './undo-request.ts'
+
+export interface Survey {
+  /** Newest first. */
+  readonly runs: readonly Run[]
+  /** The run to undo. Without `deleted`, the run that the point lies inside. */
+  readonly run: Run | undefined
+  readonly point: Point
+  readonly isPartitioned: boolean
+  readonly warnings: readonly string[]
+}
+
+/** For this long, single deletes do not hide a recursive one. */
+const precedenceMs = 86_400_000
+/** Once it has its run, the search for other candidates ends after this many changes. */
+const extraCountMax = 50_000
+
+class GroupSurvey {
+  readonly finder: BurstFinder
+  /** The last change before the requested point. */
+  before: Change | undefined
+  oldest: Change | undefined
+  page: SubtreePage
+  /** How far the clock was set back after the oldest change. */
+  stepMs = 0
+  isStepped = false
+  readonly #request: UndoRequest
+  readonly #lastZxid: Zxid
+  /** The earliest time that is known to matter. */
+  #neededMs: number | undefined
+  #extraCount = 0
+
+  constructor(request: UndoRequest, page: SubtreePage) {
+    this.page = page
+    this.#lastZxid = page.extent!.lastZxid
+    this.#request = request
+    this.finder = new BurstFinder(request.root)
+    this.#neededMs = request.toTimeMs
+  }
+
+  /** @returns whether older pages are needless */
+  add(changes: readonly Change[], page: SubtreePage): boolean {
+    const { toTimeMs, toZxid, deleted } = this.#request
+    const isLatest = (toTimeMs ?? toZxid) === undefined
+    this.page = page
+    for (const [at, change] of changes.entries()) {
+      const { zxid, timeMs = 0 } = change
+      this.stepMs += Math.max(0, timeMs - (this.oldest?.timeMs ?? Infinity))
+      if (this.before === undefined && this.#isAtPoint(change)) {
+        this.before = change
+        this.isStepped = this.stepMs > 1_000
+        this.#neededMs ??= timeMs
+      }
+      const run = this.finder.add(
+        change,
+        timeMs - this.stepMs,
+        this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid,
+      )
+      this.oldest = change
+      if (timeMs < (this.#neededMs ?? 0) - retryMsMax) this.#extraCount++
+      else if (run !== undefined) {
+        run.isPinned ||= zxid - 1 === toZxid && timeMs - 1 === (toTimeMs ?? timeMs - 1)
+        if (
+          run.isPinned ||
+          (this.#neededMs === undefined ? isLatest && rankOf(run) === 2 : isSweep(run))
+        )
+          this.#neededMs = Math.min(this.#neededMs ?? timeMs, timeMs)
+      }
+    }
+    if (deleted) return this.#extraCount > extraCountMax
+    const marginMs = this.finder.runs.some(isSweep) ? retryMsMax : 0
+    return (
+      page.extent!.peakMs <=
+      Math.min((this.#neededMs ?? -1) - marginMs, this.oldest?.timeMs ?? Infinity)
+    )
+  }
+
+  /** The zxid of the requested point. */
+  get zxid(): Zxid {
+    const { toZxid, toTimeMs = 0 } = this.#request
+    const { before, oldest } = this
+    if (before !== undefined) return before.zxid
+    return oldest !== undefined && (toZxid !== undefined || oldest.timeMs! > toTimeMs)
+      ? oldest.zxid - 1
+      : this.#lastZxid
+  }
+
+  /** A clock that was set back between two changes has also shown the times shortly after the first and before the second. */
+  #isAtPoint({ zxid, timeMs = 0 }: Change): boolean {
+    const { toZxid, toTimeMs = -Infinity } = this.#request
+    if (toZxid !== undefined) return zxid <= toZxid
+    const nextMs = this.oldest?.timeMs ?? timeMs
+    const stepMs = timeMs - nextMs
+    if (stepMs <= 0) return timeMs <= toTimeMs && toTimeMs < nextMs
+    return toTimeMs < nextMs
+      ? nextMs - toTimeMs <= stepMs
+      : timeMs <= toTimeMs && toTimeMs - timeMs <= stepMs
+  }
+}
+
+/** @throws UndoError */
+export async function surveyHistory(
+  pages: HistoryPages,
+  request: UndoRequest,
+  fromMs = 0,
+): Promise<Survey> {
+  const { root, deleted, toTimeMs, toZxid } = request
+  const isByTime = !deleted && toZxid === undefined
+  const sinceMs = isByTime ? toTimeMs! : fromMs
+  const byGroup = new Map<number, GroupSurvey>()
+  let [isEarlierRelease, isDenied] = [false, false]
+  const gapMs = await pages.walk({ sinceMs, wanted: [] }, (changes, page, id) => {
+    if (page.extent === undefined) return (isEarlierRelease = true)
+    isDenied ||= page.isDenied
+    if (!byGroup.has(id)) byGroup.set(id, new GroupSurvey(request, page))
+    return byGroup.get(id)!.add(
+      changes.filter(({ timeMs }) => timeMs! > fromMs),
+      page,
+    )
+  })
+  const isPartitioned = byGroup.size > 1
+  if (isEarlierRelease && !isByTime) throw earlierRelease()
+  if (isEarlierRelease)
+    return { runs: [], run: undefined, point: { timeMs: sinceMs }, isPartitioned, warnings: [] }
+  if (gapMs !== undefined && (isByTime || gapMs <= sinceMs)) throw gapError(gapMs, sinceMs)
+  if (gapMs !== undefined) return await surveyHistory(pages, request, gapMs)
+  const groups = [...byGroup.values()]
+  const runs = joinBursts(groups.flatMap(({ finder }) => finder.runs))
+  const pinned = deleted ? runs.filter(({ isPinned }) => isPinned) : []
+  if (pinned.length === 0) checkPoint(groups, request, fromMs)
+  const isAfter = ({ group, zxid }: Change): boolean => zxid > byGroup.get(group)!.zxid
+  const later = runs.filter(({ bursts }) => bursts.some(({ last }) => isAfter(last)))
+  if (!deleted) {
+    const run = later.find((it) => isSweep(it) && it.bursts.some(({ first }) => !isAfter(first)))
+    const timeMs =
+      toTimeMs ?? Math.max(fromMs, ...groups.map(({ before }) => (before?.timeMs ?? 0) - 1))
+    const warnings = groups
+      .filter(({ isStepped }) => isStepped && isByTime)
+      .map(
+        ({ zxid }) =>
+          `A clock was set back, so that time may have occurred twice. The undo goes back to zxid ${hex(zxid)}. To choose another point from "quorate history", pass --to-zxid.`,
+      )
+    const zxidByGroup = new Map(Array.from(byGroup, ([id, { zxid }]) => [id, zxid]))
+    return { runs, run, point: { timeMs, zxidByGroup }, isPartitioned, warnings }
+  }
+  const isLatest = (toTimeMs ?? toZxid) === undefined
+  const run = likeliest(isLatest ? runs : pinned.length > 0 ? pinned : later.toReversed())
+  if (run === undefined && isDenied) throw denied(`all changes in ${root}`)
+  if (run === undefined)
+    throw notCovered(
+      `The retained history has no ${isLatest ? '' : 'later '}delete by a client at or below ${root}`,
+      'Check the path. For an older delete, replace --deleted with --to-time TIME --from BACKUP_DIR',
+    )
+  const zxidByGroup = new Map<number, Zxid>()
+  for (const {
+    first: { group, zxid },
+  } of run.bursts)
+    zxidByGroup.set(group, Math.min(zxid - 1, zxidByGroup.get(group) ?? zxid))
+  const timeMs = firstOf(run).timeMs! - 1
+  const warnings: string[] = []
+  if (
+    groups.some(
+      ({ page, oldest }) =>
+        page.next === null &&
+        page.extent!.zxid > 0 &&
+        Math.abs((oldest?.timeMs ?? 0) - page.beginsAtMs) < 1_000 &&
+        run.bursts.some(({ first }) => first.zxid === oldest?.zxid),
+    )
+  )
+    warnings.push(
+      'The delete may have begun before the retained history. If nodes stay missing, use --to-time with --from BACKUP_DIR.',
+    )
+  if (run.bursts.some(({ first }) => first.session === hiddenSession))
+    warnings.push(
+      'Without the ADMIN permission, sessions are hidden, so the run may include what other clients deleted at about the same time.',
+    )
+  return { runs, run, point: { timeMs, zxidByGroup }, isPartitioned, warnings }
+}
+
+function checkPoint(
+  groups: readonly GroupSurvey[],
+  { root, toTimeMs, toZxid }: UndoRequest,
+  fromMs: number,
+): void {
+  const beginMs = Math.max(
+    fromMs,
+    ...groups.map(({ before, page }) => (before ? 0 : page.beginsAtMs)),
+  )
+  if (toTimeMs !== undefined && toTimeMs < beginMs) throw gapError(beginMs, toTimeMs)
+  if (toZxid === undefined) return
+  if (toTimeMs !== undefined)
+    throw notCovered(
+      `No delete in ${root} directly follows that zxid and that time`,
+      'Pass only one of them',
+    )
+  const [{ page, before } = groups.at(-1)!, other] = groups.filter(({ oldest }) => oldest)
+  if (other !== undefined)
+    throw notCovered(
+      `${root} has changes in several partition groups, whose zxids are not comparable`,
+      'Pass --to-time or --deleted instead',
+    )
+  const { zxid, lastZxid } = page.extent!
+  if (toZxid > lastZxid) throw notCovered(`The latest zxid is ${hex(lastZxid)}`, 'Check --to-zxid')
+  if (before === undefined && (toZxid < zxid || fromMs > 0))
+    throw notCovered(`The retained history begins after zxid ${hex(toZxid)}`)
+}
+
+/** The first of the runs, passing over those that look like an application's routine. */
+function likeliest(runs: readonly Run[]): Run | undefined {
+  const first = runs.find((it) => rankOf(it) > 0) ?? runs[0]
+  return (
+    runs.find((it) => rankOf(it) === 2 && Math.abs(it.endMs - first!.endMs) <= precedenceMs) ??
+    first
+  )
+}
+
+function firstOf({ bursts }: Run): Change {
+  return bursts.map(({ first }) => first).reduce((a, b) => (a.timeMs! < b.timeMs! ? a : b))
+}
+
+export function deletionOf(run: Run, { isPartitioned }: Survey): Deletion {
+  const { zxid, timeMs: startMs = 0 } = firstOf(run)
+  const target = {
+    deleted: true,
+    toZxid: zxid - 1,
+    ...(isPartitioned && { toTimeMs: startMs - 1 }),
+  }
+  const { nodeCount, valueBytes, bursts } = run
+  return { target, startMs, endMs: bursts[0]!.last.timeMs!, nodeCount, valueBytes, clients: [] }
+}
+
+export function clientsOf(zk: Client, { bursts }: Run): Promise<Deletion['clients']> {
+  const changeBySession = new Map<bigint, Change>(bursts.map(({ last }) => [last.session!, last]))
+  changeBySession.delete(hiddenSession)
+  return Promise.all(
+    Array.from(changeBySession, async ([session, { path, zxid }]) => {
+      for (let before: string | undefined; ;) {
+        const page = await unless(zk.history(path, { before }), 'NoAuth', 'CursorExpired')
+        const entry = page?.entries.find((it) => it.zxid === zxid)
+        before = page?.next
+        if (entry !== undefined || before === undefined)
+          return {
+            session: hex(session),
+            address: entry?.address,
+            identities: entry?.identities ?? [],
+          }
+      }
+    }),
+  )
+}

@@ -1,0 +1,115 @@
+/** Fills in the values that changes lack: from earlier writes in the history, then from this server's files, then from the others'. */
+import { ChangeFlag, ChangeType, wantedCountMax } from '@quorate/protocol'
+import type { Change, HistoryPages } from './history-pages.ts'
+import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts'
+import { denied } from './undo-error.ts'
+
+const wantedBytesMax = 64 * 1_024
+
+export function isMissing({ flags }: Change): boolean {
+  return flags === ChangeFlag.valueMissing
+}
+
+export function versionBefore({ type, stat }: Change): number {
+  return type === ChangeType.changed ? (stat.version - 1) | 0 : stat.version
+}
+
+export function stateBefore(
+  change: Change,
+  deletion: Change | undefined,
+  sequence: number,
+): PastNode {
+  const {
+    type,
+    value,
+    acl,
+    stat: { czxid, ctime, aversion },
+  } = change
+  // prettier-ignore
+  return {
+    value, acl, sequence, czxid, ctime, kind: deletion && kindOf(deletion.nodeType), isLost: isMissing(change),
+    version: versionBefore(change), aversion: type === ChangeType.acl ? aversion - 1 : aversion,
+  }
+}
+
+/** @throws UndoError */
+export async function fillValues(pages: HistoryPages, changes: readonly Change[]): Promise<void> {
+  const { limit, otherServers, requestBytesMax = Infinity, chroot = '' } = pages.options
+  // The Stat of an overwrite does not have the earlier length.
+  const lengthOf = (it: Change): number =>
+    it.value?.length ?? (it.type === ChangeType.changed ? 0 : it.stat.dataLength)
+  let bytes = changes.reduce((sum, it) => sum + lengthOf(it), 0)
+  checkCount({ size: 0 }, limit, bytes)
+  const fill = (change: Change, value: Uint8Array | null): void => {
+    checkCount({ size: 0 }, limit, (bytes += (value?.length ?? 0) - lengthOf(change)))
+    Object.assign(change, { flags: 0, value })
+  }
+  const askFiles = async (zk: Client): Promise<void> => {
+    const missing = changes
+      .filter((it) => isMissing(it) && it.timeMs !== undefined)
+      .toReversed()
+      .toSorted((a, b) => a.zxid - b.zxid)
+    for (const [group, all] of Map.groupBy(missing, (it) => it.group))
+      for (let at = 0; at < all.length;) {
+        let room = Math.min(wantedBytesMax, requestBytesMax / 2)
+        const wanted = all
+          .slice(at, at + wantedCountMax)
+          .filter(
+            ({ path }, index) => (room -= 12 + Buffer.byteLength(chroot + path)) > 0 || index === 0,
+          )
+        const { records, extent } = await pages.page(
+          { group, sinceMs: Number.MAX_SAFE_INTEGER, before: null, wanted },
+          zk,
+        )
+        if (extent === undefined || records.length === 0) break
+        for (const { type, flags, stat, value } of records) {
+          const change = all[at++]!
+          if (
+            flags === 0 &&
+            type === change.type &&
+            stat.czxid === change.stat.czxid &&
+            stat.version === change.stat.version
+          )
+            fill(change, value)
+        }
+      }
+  }
+  const hidden = changes.find(({ flags }) => flags === ChangeFlag.unreadable)
+  if (hidden !== undefined) throw denied(`the earlier state of ${hidden.path}`)
+  await searchWrites(pages, changes.filter(isMissing), fill)
+  await askFiles(pages.zk)
+  if (!changes.some(isMissing)) return
+  for (const withServer of (await otherServers?.()) ?? [])
+    if (changes.some(isMissing)) await withServer(askFiles)
+}
+
+/** A value is that of the write with the same czxid and version. An ACL change records the value too. */
+async function searchWrites(
+  pages: HistoryPages,
+  missing: readonly Change[],
+  fill: (change: Change, value: Uint8Array | null) => void,
+): Promise<void> {
+  const beginMs = Math.min(...pages.beginMsByGroup.values())
+  const changesByWrite = Map.groupBy(
+    missing.filter(
+      (it) =>
+        it.stat.aversion !== 0 ||
+        (versionBefore(it) === 0 ? it.stat.ctime : it.stat.mtime) >= beginMs,
+    ),
+    (it) => `${it.stat.czxid} ${versionBefore(it)} ${it.path}`,
+  )
+  if (changesByWrite.size === 0) return
+  await pages.walk(
+    { sinceMs: -1 },
+    (writes) => {
+      for (const { path, stat, value, flags } of writes) {
+        if (flags !== 0) continue
+        const key = `${stat.czxid} ${stat.version} ${path}`
+        for (const change of changesByWrite.get(key) ?? []) fill(change, value)
+        changesByWrite.delete(key)
+      }
+      return changesByWrite.size === 0
+    },
+    pages.beginMsByGroup.keys(),
+  )
+}
