@@ -21,6 +21,7 @@ export function assembleLibraries(): void {
   modules.add('packages/config/dist/reload/config-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')
   modules.add('packages/server/dist/storage/file-check/scan-worker.js')
+  modules.add('packages/server/dist/storage/undo/search-worker.js')
   for (const [file, text] of relocatedFiles(modules, ['.js', '.d.ts'])) {
     const target = join(rootDirectory, file)
     mkdirSync(dirname(target), { recursive: true })

@@ -48,6 +48,7 @@ const { metafile } = await build({
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
     'scan-worker': join(rootDirectory, 'packages/server/src/storage/file-check/scan-worker.ts'),
+    'search-worker': join(rootDirectory, 'packages/server/src/storage/undo/search-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },

@@ -51,6 +51,8 @@ export interface ReadSnapshotOptions {
   readonly decompressor?: Decompressor | undefined
   /** Uncompressed bytes in a slice; see {@link readSnapshotInSlices}. */
   readonly loadSliceBytes?: number | undefined
+  /** Before each node is added, it is set to the node's offset in the uncompressed file. */
+  readonly position?: { nodeOffset: number }
 }
 
 /** The snapshot's metadata sections, which follow the tree. */
@@ -128,12 +130,14 @@ class SnapshotParser {
   readonly #path: string
   readonly #loader: TreeLoader
   readonly #platform: Platform
+  readonly #position: ReadSnapshotOptions['position']
 
   constructor(chunks: ChunkReader, options: ReadSnapshotOptions) {
     this.#platform = options.platform ?? purePlatform
     this.#chunks = chunks
     this.#path = options.snapshot.path
     this.#loader = options.loader
+    this.#position = options.position
   }
 
   /** Reads everything before the nodes. */
@@ -195,6 +199,7 @@ class SnapshotParser {
       const pathStart = chunks.position + 4
       const dataStart = pathStart + pathLength + 4
       const dataEnd = dataStart + Math.max(dataLength, 0)
+      if (this.#position !== undefined) this.#position.nodeOffset = chunks.offset
       this.#loader.addNode(
         chunks.bytes,
         pathStart,

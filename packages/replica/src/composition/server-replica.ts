@@ -204,7 +204,7 @@ export class ServerReplica {
     return (this.terms.isInTerm && this.#deployment.snapshots?.state) || 'idle'
   }
 
-  /** Takes the next snapshot or checkpoint now, unless one is under way or there is no leader. It is unsupported, and may change. */
+  /** Takes the next snapshot or checkpoint now, unless one is in progress or there is no leader. It is unsupported, and may change. */
   saveTree(): void {
     if (!this.isServing || !this.terms.isInTerm || this.saveState !== 'idle') return
     this.#deployment.snapshots?.advance()

@@ -27,6 +27,7 @@ import { withAbsolutePaths, openDirectories } from '../storage/open-directories.
 import { claimDirectory } from '../storage/engine-check.ts'
 import { GroupDirectories } from '../storage/group-directories.ts'
 import { purgeStopped, removeJournals } from '../storage/space/stopped-replicas.ts'
+import { KeptFiles } from '../storage/undo/kept-files.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -287,6 +288,8 @@ export class DiskFullSupervisor implements RunningServer {
       const replicas = [config, ...groups.stored().map((id) => ({ ...config, ...groups.of(id) }))]
       const isDone = async (): Promise<boolean> =>
         this.#isStopped || (await this.#hasFreeSpace()) !== false
+      for (const replica of disk instanceof NodeDisk ? replicas : [])
+        if (!(await isDone())) await new KeptFiles(replica).clear()
       if (isTrusted && disk instanceof NodeDisk)
         await purgeStopped(disk, replicas, { log: this.#log, isDone }).catch(() => {})
       const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)

@@ -32,6 +32,8 @@ export interface MemoryBudget {
   readonly storageBytes: number
   /** For each replica: see `MemoryPressure.watchReserveBytes`. */
   readonly watchReserveBytes: number
+  /** How many replicas may search their files for an undo at once. */
+  readonly searchThreadCount: number
 }
 
 /** Without `memoryBytesMax`, the result changes with the process's memory limit. */
@@ -63,6 +65,7 @@ export function memoryBudgetOf({
     commitLogBytes: share(Math.max(8 * replicaCount, 24), 32),
     storageBytes: Math.ceil(storageBytes / replicaCount / mebibyte) * mebibyte,
     watchReserveBytes: Math.min(totalBytes, heapBytesMax) / 32 / replicaCount,
+    searchThreadCount: Math.ceil(totalBytes / (1_024 * mebibyte)),
   }
 }
 

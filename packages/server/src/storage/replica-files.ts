@@ -65,7 +65,9 @@ export class ReplicaFiles {
       chooseSyncMode: parts.chooseSyncMode,
       onSynced: parts.synced,
     })
-    this.stores = parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk)
+    const keep = (path: string): void => space.purger.kept?.takeCheckpoint(path)
+    this.stores =
+      parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk, keep)
     this.storage = {
       ...storageOf(config, this.disk, {
         digestMismatched: (mismatch) => reports.digestMismatched(mismatch),

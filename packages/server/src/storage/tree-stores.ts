@@ -63,6 +63,7 @@ export function treeStoresOf(
   config: ServerConfig,
   machine: { readonly openStores?: OpenStores },
   disk: Disk,
+  superseded?: RocksDirectoryOptions['superseded'],
 ): TreeStores | undefined {
   const budgetBytes = config.storage?.cacheBytes ?? defaultBudgetBytes
   const { dataDir } = config
@@ -71,6 +72,7 @@ export function treeStoresOf(
     openRocksStores({
       dataDir,
       budgetBytes,
+      superseded,
       openFilesMax: descriptorSharesOf(config).storeFilesMax,
       repairNumber: () => readRepairNote(disk, versionDirectory(dataDir))?.number,
     })

@@ -24,6 +24,8 @@ export interface RocksDirectoryOptions {
   readonly isReadOnly?: boolean | undefined
   /** The number of the repair in progress, if any. A store that a repair replaces is kept. */
   readonly repairNumber?: (() => number | undefined) | undefined
+  /** Called before the removal of a checkpoint that newer ones have replaced. It may move the directory away. */
+  readonly superseded?: ((path: string) => void) | undefined
 }
 
 export class RocksDirectory implements StoreDirectory {
@@ -34,6 +36,7 @@ export class RocksDirectory implements StoreDirectory {
   readonly #isReadOnly: boolean
   readonly #openFilesMax: number | undefined
   readonly #repairNumber: RocksDirectoryOptions['repairNumber']
+  readonly #superseded: RocksDirectoryOptions['superseded']
   readonly #openStoreByNumber = new Map<number, RocksStore>()
   /** The stores whose files are arriving. */
   readonly #importByNumber = new Map<number, ImportedFiles>()
@@ -47,7 +50,9 @@ export class RocksDirectory implements StoreDirectory {
     openFilesMax,
     isReadOnly = false,
     repairNumber,
+    superseded,
   }: RocksDirectoryOptions) {
+    this.#superseded = superseded
     this.#repairNumber = repairNumber
     this.#files = new StoreFiles(dataDir)
     this.#shares = memorySharesOf(budgetBytes ?? defaultBudgetBytes)
@@ -186,7 +191,11 @@ export class RocksDirectory implements StoreDirectory {
 
   removeCheckpoint(zxid: Zxid): void {
     this.#requireWritable()
-    if (this.listCheckpoints().includes(zxid)) this.#files.discard(this.#checkpointPath(zxid))
+    const newerCount = this.listCheckpoints().indexOf(zxid)
+    if (newerCount < 0) return
+    const path = this.#checkpointPath(zxid)
+    if (newerCount > 1) this.#superseded?.(path)
+    this.#files.discard(path)
   }
 
   /** Frees the space of overwritten and deleted values in the current store, if it is open. */

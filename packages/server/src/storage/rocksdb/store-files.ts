@@ -105,9 +105,14 @@ export class StoreFiles {
     return currentOf(await findNames(this.#root)) ?? 0
   }
 
+  /** The directory with the current store's checkpoints. */
+  async findCurrentPath(): Promise<string> {
+    return this.#path(await this.findCurrent())
+  }
+
   /** The checkpoints of the current store, newest first, without blocking. */
   async findCheckpoints(): Promise<Zxid[]> {
-    return checkpointsIn(await findNames(this.#path(await this.findCurrent())))
+    return checkpointsIn(await findNames(await this.findCurrentPath()))
   }
 
   /** Removes the current store's checkpoints before this one. Their markers must be gone. */
@@ -286,7 +291,7 @@ function namesIn(directory: string): string[] {
   }
 }
 
-async function findNames(directory: string): Promise<string[]> {
+export async function findNames(directory: string): Promise<string[]> {
   try {
     return await inPoolShare(() => readdir(directory))
   } catch (error) {

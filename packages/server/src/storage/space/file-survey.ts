@@ -13,6 +13,7 @@ import type { ServerReplica } from '@quorate/replica'
 import { readInBackground } from '../../disk/background-files.ts'
 import { StoreFiles } from '../rocksdb/store-files.ts'
 import { isStoredMode } from '../tree-stores.ts'
+import type { KeptUsage } from '../undo/kept-files.ts'
 import type { SpaceUsage } from './space-ledger.ts'
 
 /** A file or store that no recovery reads. */
@@ -66,7 +67,7 @@ export class FileSurvey {
     this.#storeFiles = isStoredMode(config) ? new StoreFiles(config.dataDir) : undefined
   }
 
-  async take(replica: ServerReplica): Promise<ReplicaSurvey> {
+  async take(replica: ServerReplica, kept: KeptUsage): Promise<ReplicaSurvey> {
     const config = this.#config
     const { sum, logs, snapshots, exports, unfinished, setAside } = await this.#measure()
     const storeFiles = this.#storeFiles
@@ -86,8 +87,10 @@ export class FileSurvey {
     return {
       usage: {
         replicaCount: 1,
-        logBytes: sum(logs) + asideLogBytes,
-        dataBytes: otherBytes + storedBytes + historyBytes,
+        logBytes: sum(logs) + asideLogBytes + kept.logBytes,
+        dataBytes: otherBytes + storedBytes + historyBytes + kept.dataBytes,
+        keptDataBytes: kept.dataBytes,
+        keptLogBytes: kept.logBytes,
         recentLogBytes: sum(logs.filter(({ zxid }) => zxid > (newest?.zxid ?? 0))),
         baseBytes: storeFiles
           ? Math.min(storeBytes, treeBytes)

@@ -15,6 +15,7 @@ import {
 import { filesBefore, inBackground, whenRead } from '@quorate/log/internal'
 import { replyOf } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
+import type { KeptFiles } from '../undo/kept-files.ts'
 
 /** How a purge differs from the configured one. */
 export interface PurgeRequest {
@@ -31,6 +32,9 @@ export interface PurgeRequest {
 export class Purger {
   /** While the data is damaged, an old file may be the last good copy. */
   isDamaged: () => boolean = () => false
+  /** If it is set, files are moved there, and `purged` must remove those that no undo needs. */
+  kept: KeptFiles | undefined
+  purged: () => void = () => {}
   readonly #disk: Disk
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
@@ -161,7 +165,7 @@ export class Purger {
   #remove(files: readonly DataFile[], index: number, done: Done): void {
     if (this.isDamaged()) return done()
     if (index < files.length)
-      return inBackground(this.#disk, ['remove', files[index]!.path], (error) =>
+      return this.#removeOne(files[index]!, (error) =>
         error === undefined || isMissing(error)
           ? this.#remove(files, index + 1, done)
           : done(error),
@@ -170,6 +174,17 @@ export class Purger {
     const fields = { files: files.map(({ name }) => name) }
     if (files.length > 0) this.#log.write({ level: 'info', code: 'PURGED', message, fields })
     done()
+    if (files.length > 0) this.purged()
+  }
+
+  /** The removal follows in any case, because a rename may fail, and does nothing if the target is a link to the same file. */
+  #removeOne({ name, path }: DataFile, done: Done): void {
+    const directory = this.isSkipped(path) ? undefined : this.kept?.directoryFor(name)
+    const remove = (): void => inBackground(this.#disk, ['remove', path], done)
+    if (directory === undefined) return remove()
+    inBackground(this.#disk, ['makeDirectory', directory], () =>
+      inBackground(this.#disk, ['rename', path, `${directory}/${name}`], remove),
+    )
   }
 
   #ended(error: Error | undefined): void {

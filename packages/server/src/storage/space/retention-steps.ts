@@ -16,6 +16,7 @@ import { scanMarker } from '../file-check/small-files.ts'
 import { scanSnapshot } from '../file-check/snapshot-scan.ts'
 import { StoreFiles } from '../rocksdb/store-files.ts'
 import { isStoredMode } from '../tree-stores.ts'
+import type { UndoArchive } from '../undo/undo-archive.ts'
 import type { Leftover } from './file-survey.ts'
 import type { Purger } from './purger.ts'
 
@@ -71,6 +72,14 @@ export class RetentionSteps {
       return true
     }
     return false
+  }
+
+  /** Removes files that only an undo needs. */
+  async dropKept(archive: UndoArchive, which: 'oldest' | 'newest'): Promise<boolean> {
+    const isRemoved = await archive.shrink(which)
+    if (isRemoved)
+      this.#report('keeps fewer old files for an undo ("quorate status" shows how far one reaches)')
+    return isRemoved
   }
 
   /** Removes the logs that only the change history needs. */

@@ -3,7 +3,7 @@
  * change history may be, and how fast the log may grow.
  *
  * 1. One round of measuring and removing runs at a time. It never waits for a snapshot, a checkpoint or a compaction.
- * 2. Only the history gives way while purging is off, or while the data is damaged or disputed.
+ * 2. Only the history and the files for an undo give way while purging is off, or while the data is damaged or disputed.
  *
  * Compatibility: Apache ZooKeeper keeps its schedule and `autopurge.snapRetainCount` until the disk is full.
  */
@@ -17,6 +17,7 @@ import type { Machine } from '../../machine.ts'
 import { dataStateOf } from '../../monitoring/data-problems.ts'
 import type { ReplicaDriver } from '../../replica-driver.ts'
 import { isStoredMode } from '../tree-stores.ts'
+import { UndoArchive } from '../undo/undo-archive.ts'
 import {
   compressesSnapshots,
   FileSurvey,
@@ -58,6 +59,8 @@ interface Measurement extends ReplicaSurvey {
 const pollIntervalMs = 1_000
 const pollsPerRound = 30
 const retryMs = 10_000
+/** Twice the default of `snapSizeLimitInKb`. */
+const keptLogBytesMax = 8_192 * mebibyte
 /** Time for a download or a backup to open an exported snapshot. */
 const exportGraceMs = 10_000
 /** A smaller share of garbage is not worth a compaction. */
@@ -78,6 +81,7 @@ export class SpaceKeeper {
   readonly #parts: SpaceKeeperParts
   readonly #survey: FileSurvey
   readonly #steps: RetentionSteps
+  readonly #archive: UndoArchive
   readonly #hasOneVolume: boolean
   readonly #stopping = new AbortController()
   /** Keeps the members of an ensemble from taking their snapshots at the same time. */
@@ -112,6 +116,8 @@ export class SpaceKeeper {
     })
     this.#hasOneVolume = isSameFileSystem(config.dataDir, config.dataLogDir)
     this.ledger = new SpaceLedger(parts.spaceSums)
+    this.#archive = new UndoArchive(config, log, this.ledger.threadCount)
+    purger.purged = () => void this.review()
     this.warning = new SpaceWarning(config, log)
     this.gate = new LogGate({
       grown: () => void this.review(),
@@ -122,6 +128,8 @@ export class SpaceKeeper {
   /** Call this when the replica has loaded its data. Files that are not on a real disk are only purged. */
   start(driver: ReplicaDriver, { hasRealFiles }: { readonly hasRealFiles: boolean }): void {
     this.purger.isDamaged = () => driver.replica.damage !== undefined
+    if (hasRealFiles && this.#parts.isDiskless !== true)
+      this.purger.kept = this.#archive.start(driver)
     this.purger.start(driver.replica.changeJournal)
     if (!hasRealFiles) return
     this.#driver = driver
@@ -133,7 +141,7 @@ export class SpaceKeeper {
     this.#stopping.abort()
     this.purger.stop()
     clearTimeout(this.#timer)
-    await this.#rounds
+    await Promise.all([this.#rounds, this.#archive.stop()])
     this.ledger.publish(noUsage)
   }
 
@@ -195,7 +203,7 @@ export class SpaceKeeper {
     return this.#driver!.replica.upkeep?.revision
   }
 
-  /** Whether work is under way that will free space, and does not need the log. */
+  /** Whether work is in progress that will free space, and does not need the log. */
   get #isFreeingSpace(): boolean {
     const state = this.#driver!.replica.saveState
     return (
@@ -223,7 +231,8 @@ export class SpaceKeeper {
   async #round(): Promise<void> {
     try {
       let measured = await this.#measure()
-      while (await this.#remove(measured)) measured = await this.#measure()
+      while ((await this.#remove(measured)) || (await this.#limitKept(measured)))
+        measured = await this.#measure()
       if (!this.#stopping.signal.aborted) this.#conclude(measured)
     } catch (error) {
       if (error instanceof InvariantError) throw error
@@ -248,7 +257,8 @@ export class SpaceKeeper {
 
   async #measure(): Promise<Measurement> {
     this.#isSurveyStale = false
-    const survey = await this.#survey.take(this.#driver!.replica)
+    const kept = await this.#archive.prune()
+    const survey = await this.#survey.take(this.#driver!.replica, kept)
     const total = this.ledger.publish(survey.usage)
     const plan = (this.#plan = planSpace(await this.#measureVolumes(), total))
     this.isSnapshotUrgent = plan.hasDeficit || total.recentLogBytes > 1.25 * plan.intervalBytes
@@ -275,7 +285,7 @@ export class SpaceKeeper {
     // The last fallback goes only when the next snapshot or checkpoint would come too late.
     const isCritical = Math.min(plan.data.slackBytes, plan.log.slackBytes) < plan.intervalBytes / 2
     try {
-      if (await steps.purgeExpired(snapshots)) return true
+      if ((await steps.purgeExpired(snapshots)) || (await this.#limitKept(measured))) return true
       if (!isCritical && !isLargeUser(measured)) return false
       return (
         (await steps.dropOldest(snapshots, 2)) ||
@@ -289,6 +299,31 @@ export class SpaceKeeper {
       if (!this.#stopping.signal.aborted) this.purger.reportFailure(error as Error)
       return false
     }
+  }
+
+  /** The files for an undo may take half of the spare space, while nothing else needs it. */
+  async #limitKept({ plan, usage, total }: Measurement): Promise<boolean> {
+    const isOver = (
+      bytesOf: (usage: SpaceUsage) => number,
+      { deficitBytes, spareBytes }: VolumePlan,
+    ): boolean =>
+      bytesOf(usage) > 0 &&
+      (deficitBytes > 0 ||
+        Math.min(bytesOf(total), bytesOf(usage) * total.replicaCount) > spareBytes / 2)
+    const logShare = this.#hasOneVolume ? 1 : 0
+    const isExcessive =
+      isOver((it) => it.keptDataBytes + logShare * it.keptLogBytes, plan.data) ||
+      isOver((it) => it.keptLogBytes, plan.log)
+    // Sessions and failed writes lengthen the log, but not the history.
+    if (usage.keptLogBytes > Math.max(keptLogBytesMax, 4 * usage.historyBytes))
+      return await this.#archive.shrink('oldest')
+    return (
+      isExcessive &&
+      (await this.#steps.dropKept(
+        this.#archive,
+        usage.keptDataBytes > usage.keptLogBytes ? 'newest' : 'oldest',
+      ))
+    )
   }
 
   #conclude(measured: Measurement): void {

@@ -14,6 +14,9 @@ export interface SpaceUsage {
   /** What has been written of unfinished snapshots. */
   readonly unfinishedBytes: number
   readonly historyBytes: number
+  /** The parts of `dataBytes` and `logBytes` that only an undo needs. */
+  readonly keptDataBytes: number
+  readonly keptLogBytes: number
 }
 
 export const noUsage: SpaceUsage = {
@@ -25,6 +28,8 @@ export const noUsage: SpaceUsage = {
   copyBytes: 0,
   unfinishedBytes: 0,
   historyBytes: 0,
+  keptDataBytes: 0,
+  keptLogBytes: 0,
 }
 
 const names = Object.keys(noUsage) as (keyof SpaceUsage)[]
@@ -35,7 +40,12 @@ export class SpaceLedger {
 
   /** @param sums those of another replica of the same server */
   constructor(sums?: BigInt64Array) {
-    this.sums = sums ?? new BigInt64Array(new SharedArrayBuffer(8 * names.length))
+    this.sums = sums ?? new BigInt64Array(new SharedArrayBuffer(8 * (names.length + 1)))
+  }
+
+  /** One shared element, which counts the threads that search the kept files. */
+  get threadCount(): BigInt64Array {
+    return this.sums.subarray(names.length)
   }
 
   /** Replaces this replica's entry. @returns the total of all replicas */
