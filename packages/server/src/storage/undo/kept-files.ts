@@ -1,5 +1,5 @@
 /**
- * The snapshots, checkpoints and logs that only an undo needs (ADR 71). They are moved to `undo/version-1` instead of being removed.
+ * The snapshots, checkpoints and logs that only an undo needs (ADR 71). They are moved to `undo-1` instead of being removed.
  *
  * 1. No recovery reads them, and no failure here affects the replica.
  * 2. A log that another member's state has replaced is named `log.FIRST-LAST`, because its later records may be uncommitted.
@@ -137,7 +137,7 @@ export function filesFrom(files: readonly SourceFile[], zxid: Zxid): readonly So
 }
 
 function keptDirectory(directory: string): string {
-  return `${directory}/undo/version-1`
+  return `${directory}/undo-1`
 }
 
 /** Other errors may be transient, and a partial listing could make needed files look needless. */

@@ -8,6 +8,7 @@ import {
   ChangeFlag,
   ChangeStatus,
   OpCode,
+  pathVersionRequest,
   subtreeHistoryRequest,
   subtreePage,
   utf8Decode,
@@ -66,18 +67,20 @@ async function start(t: TestContext, lines: string, dataDir = temporaryDirectory
 /** The nodes are written in the journal's current segment, so it records no previous values. A restart purges. */
 async function afterMistake(t: TestContext, lines = '') {
   const { client, advance, server, dataDir } = await start(t, lines)
+  const remove = (path: string) =>
+    client.call(OpCode.delete, pathVersionRequest, { path, version: -1 })
   await client.create('/app')
   for (const [index, path] of paths.entries()) {
     // An earlier node with the same path and versions.
     await client.create(path, 'other')
     await client.setData(path, 'other')
-    await client.delete(path)
+    await remove(path)
     await client.create(path, index % 3 === 0 ? values[index] : 'older')
     if (index % 3 !== 0) await client.setData(path, values[index]!)
   }
   const wanted = []
   for (const [index, path] of paths.entries()) {
-    const { zxid } = await (index % 2 === 0 ? client.delete(path) : client.setData(path, 'mistake'))
+    const { zxid } = await (index % 2 === 0 ? remove(path) : client.setData(path, 'mistake'))
     wanted.push({ zxid, path })
   }
   await advance(5)
@@ -86,7 +89,7 @@ async function afterMistake(t: TestContext, lines = '') {
 }
 
 const all = (verdict: string) => paths.map(() => verdict)
-const keptBases = 'undo/version-1/{snapshot,checkpoint}.*'
+const keptBases = 'undo-1/{snapshot,checkpoint}.*'
 
 for (const lines of [
   '',
@@ -122,7 +125,7 @@ test('the kept files give way first, and their values are then missing', limits,
   await log.until('PURGED')
   volume.freeBytes = 0
   assert.match((await log.until('RETENTION_SHORTENED')).message, /undo/)
-  await until(() => files('undo/version-1/*').length === 0, { what: 'no kept files' })
+  await until(() => files('undo-1/*').length === 0, { what: 'no kept files' })
   assert.deepEqual(await read(wanted), all('missing'))
 })
 
@@ -140,5 +143,5 @@ for (const [cause, lines] of [
     if (lines === '') rmSync(`${dataDir}/version-2`, { recursive: true })
     const { files, advance } = await start(t, lines!, dataDir)
     if (lines !== '') await advance(2, values[0])
-    await until(() => files('undo/version-1/*').length === 0, { what: 'no kept files' })
+    await until(() => files('undo-1/*').length === 0, { what: 'no kept files' })
   })
