@@ -266,7 +266,7 @@ step('backup.md takes backups and undoes a mistake', async () => {
   const typed = `{ ${block('backup', 'POST')} } <<< "$(cat ~/quorate/admin-password)"`
   assert.ok(Number(/"timeMs":(\d+)/.exec(await site.run(typed))?.[1]) >= time.getTime())
   await administer('quorate delete --recursive /app')
-  await site.run(atTime(block('backup', 'quorate undo'), time))
+  await site.run(block('backup', 'quorate undo'))
   assert.match(await administer('quorate get /app/value'), /^kept/)
 })
 

@@ -101,7 +101,7 @@ function checkComplete(
     : 'also overwrites the changes that other clients have made so far'
   const problems = [
     conflicts.length > 0 &&
-      `Could not put back ${counted(conflicts.length, 'node')}. Review the conflicts. Repeating the command ${repeat}.`,
+      `Could not fully put back ${counted(conflicts.length, 'node')}. Review the conflicts. Repeating the command ${repeat}.`,
     lost.length > 0 &&
       `The value of ${counted(lost.length, 'node')} is lost. If you have a backup, pass --from.`,
     !deleted &&

@@ -77,6 +77,10 @@ export class BackedUpServer {
     t.after(() => this.stop().finally(() => (Date.now = now)))
   }
 
+  get address(): string {
+    return `127.0.0.1:${this.#server!.port}`
+  }
+
   get status(): BackupStatus {
     return this.#server!.operations!.backups!.status
   }

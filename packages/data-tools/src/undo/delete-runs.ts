@@ -16,6 +16,7 @@ const traits = [
   'hasNames',
   'isOngoing',
   'isMixed',
+  'isOverlapped',
   'isPinned',
 ] as const
 
@@ -24,6 +25,7 @@ const traits = [
  * - `isUnordered`: it took siblings neither by name nor by age.
  * - `hasNames`: it deleted more than queue items and ephemeral nodes.
  * - `isOngoing`: it deleted nodes that were created after it began.
+ * - `isOverlapped`: nodes were created while it ran.
  * - `isMixed`: the session made other writes in between.
  */
 export interface Run extends Partial<Record<(typeof traits)[number], boolean>> {
@@ -40,6 +42,8 @@ export interface Run extends Partial<Record<(typeof traits)[number], boolean>> {
   oldestCtime: number
   /** The first of its deleted nodes that have had children, and whether each was unwritten. */
   readonly parents: Map<string, boolean>
+  /** The creation time of the oldest deleted child, for the first parents. */
+  readonly ctimeByParent: Map<string, number>
   /** The session consumed queue items just before a batched delete. */
   readonly precedesBatch: boolean
 }
@@ -57,6 +61,7 @@ export const hiddenSession: bigint = -1n
 export const retryMsMax = 600_000
 const pauseMsMax = 10_000
 const electionMsMax = 60_000
+const listingMsMax = 500
 const bulkCountMin = 10
 const parentCountMax = 1_000
 const burstCountMax = 20_000
@@ -67,6 +72,7 @@ const markerPrefix = `/${sequenceMarker(0).slice(0, -10)}`
 export class BurstFinder {
   runs: Run[] = []
   readonly #root: string
+  #createdZxid = Infinity
   readonly #openBySession = new Map<bigint, OpenBurst>()
   readonly #writeBySession = new Map<bigint, { readonly zxid: number; readonly atMs: number }>()
 
@@ -79,6 +85,7 @@ export class BurstFinder {
     const { path, zxid, stat, session = 0n } = change
     if (session === 0n || !isAtOrBelow(path, this.#root) || isMarker(path)) return undefined
     if (this.#writeBySession.size > burstCountMax) this.#writeBySession.clear()
+    if (change.type === ChangeType.created) this.#createdZxid = zxid
     if (change.type !== ChangeType.deleted)
       return void this.#writeBySession.set(session, { zxid, atMs })
     const open = this.#burstOf(change, atMs, isAlone)
@@ -101,6 +108,9 @@ export class BurstFinder {
       run.parents.set(path, isUnwritten(stat))
     run.isRecursive ||= (path === this.#root && !isReplaced) || run.parents.has(parent)
     run.isMixed ||= write !== undefined && write.zxid < next.zxid
+    run.isOverlapped ||= this.#createdZxid < next.zxid
+    if (run.ctimeByParent.has(parent) || run.ctimeByParent.size < parentCountMax)
+      run.ctimeByParent.set(parent, Math.min(stat.ctime, run.ctimeByParent.get(parent) ?? Infinity))
     run.isOngoing ||= open.czxidMax > zxid
     open.isAtBatch = next !== change && next.zxid === zxid
     if (stat.ephemeralOwner === 0n) {
@@ -145,7 +155,7 @@ export class BurstFinder {
     // prettier-ignore
     const run: Run = {
       bursts: [{ first: change, last: { ...change, value: null } }], startMs: atMs, endMs: atMs, nodeCount: 0, valueBytes: 0,
-      top: path, isTopDeleted: true, oldestCtime: stat.ctime, parents: new Map(), precedesBatch,
+      top: path, isTopDeleted: true, oldestCtime: stat.ctime, parents: new Map(), ctimeByParent: new Map(), precedesBatch,
     }
     open = { run, czxidMin: Infinity, czxidMax: 0, itemCzxidMin: Infinity, isAtBatch: false }
     this.runs.push(run)
@@ -185,7 +195,9 @@ export function joinBursts(bursts: readonly Run[]): readonly Run[] {
       // Each node's ACL decides whether the session is shown.
       return (
         known === session ||
-        ([known, session].includes(hiddenSession) && rankOf(run) > 0 && rankOf(earlier) > 0)
+        ([known, session].includes(hiddenSession) &&
+          rankOf(run) > 0 &&
+          (rankOf(earlier) > 0 || !earlier.isOngoing))
       )
     },
   )
@@ -196,7 +208,7 @@ export function joinBursts(bursts: readonly Run[]): readonly Run[] {
     runs,
     (run) => rankOf(run) === 2 || run.parents.has(run.top),
     (run, earlier) =>
-      isSweep(earlier) &&
+      (isSweep(earlier) || leftOnlyNewNodes(earlier, run)) &&
       run.startMs - earlier.endMs <= retryMsMax &&
       isAtOrBelow(earlier.top, run.top) &&
       (!earlier.isTopDeleted || run.parents.get(earlier.top) === true) &&
@@ -218,6 +230,12 @@ export function isSweep(run: Run): boolean {
   return Boolean(run.isRecursive || (run.isUnordered && (run.isBatched || !run.isOngoing)))
 }
 
+/** Whether the run is a single action, so that undoing only its end is hardly intended. */
+export function isIndivisible(run: Run): boolean {
+  if (run.isOngoing && !run.isTopDeleted) return false
+  return isSweep(run) || (run.hasNames === true && run.nodeCount >= bulkCountMin)
+}
+
 export function isInRun({ bursts }: Run, { type, path, group, session, zxid }: Change): boolean {
   return (
     type === ChangeType.deleted &&
@@ -230,6 +248,12 @@ export function isInRun({ bursts }: Run, { type, path, group, session, zxid }: C
         zxid <= last.zxid,
     )
   )
+}
+
+/** A recursive delete may take a queue's items in a consumer's order. It takes exactly those that it has listed, and then stops. */
+function leftOnlyNewNodes({ isOverlapped, isOngoing, top, bursts }: Run, later: Run): boolean {
+  const listedMs = bursts.at(-1)!.first.timeMs! - listingMsMax
+  return isOverlapped === true && !isOngoing && (later.ctimeByParent.get(top) ?? 0) >= listedMs
 }
 
 function isMarker(path: string): boolean {
@@ -263,6 +287,7 @@ function joined(
     run.nodeCount += part.nodeCount
     run.valueBytes += part.valueBytes
     for (const trait of traits) if (part[trait]) run[trait] = true
+    for (const entry of part.ctimeByParent) run.ctimeByParent.set(...entry)
     for (const entry of part.parents) run.parents.set(...entry)
     return false
   })

@@ -4,6 +4,7 @@ import type { SubtreePage, Zxid } from '@quorate/protocol'
 import {
   BurstFinder,
   hiddenSession,
+  isIndivisible,
   isSweep,
   joinBursts,
   rankOf,
@@ -41,6 +42,8 @@ class GroupSurvey {
   readonly finder: BurstFinder
   /** The last change before the requested point. */
   before: Change | undefined
+  /** The time of the first change after it. */
+  afterMs: number = Infinity
   oldest: Change | undefined
   page: SubtreePage
   /** How far the clock was set back after the oldest change. */
@@ -79,6 +82,7 @@ class GroupSurvey {
         this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid,
       )
       this.oldest = change
+      if (this.before === undefined) this.afterMs = timeMs
       if (timeMs < (this.#neededMs ?? 0) - retryMsMax) this.#extraCount++
       else if (run !== undefined) {
         run.isPinned ||= zxid - 1 === toZxid && timeMs - 1 === (toTimeMs ?? timeMs - 1)
@@ -90,7 +94,7 @@ class GroupSurvey {
       }
     }
     if (deleted) return this.#extraCount > extraCountMax
-    const marginMs = this.finder.runs.some(isSweep) ? retryMsMax : 0
+    const marginMs = this.finder.runs.some((it) => rankOf(it) > 0) ? retryMsMax : 0
     return (
       page.extent!.peakMs <=
       Math.min((this.#neededMs ?? -1) - marginMs, this.oldest?.timeMs ?? Infinity)
@@ -153,7 +157,9 @@ export async function surveyHistory(
   const isAfter = ({ group, zxid }: Change): boolean => zxid > byGroup.get(group)!.zxid
   const later = runs.filter(({ bursts }) => bursts.some(({ last }) => isAfter(last)))
   if (!deleted) {
-    const run = later.find((it) => isSweep(it) && it.bursts.some(({ first }) => !isAfter(first)))
+    const run = later.find(
+      (it) => isIndivisible(it) && it.bursts.some(({ first }) => !isAfter(first)),
+    )
     const timeMs =
       toTimeMs ?? Math.max(fromMs, ...groups.map(({ before }) => (before?.timeMs ?? 0) - 1))
     const warnings = groups
@@ -215,16 +221,17 @@ function checkPoint(
       `No delete in ${root} directly follows that zxid and that time`,
       'Pass only one of them',
     )
-  const [{ page, before } = groups.at(-1)!, other] = groups.filter(({ oldest }) => oldest)
-  if (other !== undefined)
+  const lastZxid = Math.max(...groups.map(({ page }) => page.extent!.lastZxid))
+  if (toZxid > lastZxid) throw notCovered(`The latest zxid is ${hex(lastZxid)}`, 'Check --to-zxid')
+  if (groups.some((a) => groups.some((b) => a !== b && (a.before?.timeMs ?? 0) > b.afterMs)))
     throw notCovered(
       `${root} has changes in several partition groups, whose zxids are not comparable`,
       'Pass --to-time or --deleted instead',
     )
-  const { zxid, lastZxid } = page.extent!
-  if (toZxid > lastZxid) throw notCovered(`The latest zxid is ${hex(lastZxid)}`, 'Check --to-zxid')
-  if (before === undefined && (toZxid < zxid || fromMs > 0))
-    throw notCovered(`The retained history begins after zxid ${hex(toZxid)}`)
+  const isCovered =
+    groups.some(({ before }) => before && before.timeMs! >= beginMs) ||
+    (fromMs === 0 && groups.every(({ page, before }) => before ?? toZxid >= page.extent!.zxid))
+  if (!isCovered) throw notCovered(`The retained history begins after zxid ${hex(toZxid)}`)
 }
 
 /** The first of the runs, passing over those that look like an application's routine. */

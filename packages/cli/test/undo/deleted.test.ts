@@ -1,0 +1,318 @@
+/** How `quorate undo` finds a delete and its values, beside running applications. */
+import assert from 'node:assert/strict'
+import { globSync } from 'node:fs'
+import { after, test, type TestContext } from 'node:test'
+import { type Acl, openAcl, Perms, ZooKeeper } from '@quorate/client'
+import { prepareUndo } from '@quorate/data-tools/undo'
+import { ChangeFlag, ChangeStatus, emptySubtreePage } from '@quorate/protocol'
+import { startEnsemble, startServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
+import { HistoryPages } from '../../../data-tools/src/undo/history-pages.ts'
+import { SubtreeHistory } from '../../../replica/src/change-streams/serving/subtree-history.ts'
+import { run as history } from '../../src/scripting/history-command.ts'
+import { run } from '../../src/undo/undo-command.ts'
+import { BackedUpServer } from '../restore/backed-up-server.ts'
+import { runTool } from '../tool-run.ts'
+import { assertState, mark, stateOf, type UndoResult } from './undo-scene.ts'
+
+const server = await startServer({
+  settings: { 'znode.container.checkIntervalMs': 20, maxClientCnxns: 0 },
+})
+const zk = await server.client()
+after(() => server[Symbol.asyncDispose]())
+
+const local = (perms: number): Acl[] => [{ perms, id: { scheme: 'ip', id: '127.0.0.0/8' } }]
+const undo = (...words: string[]) => runTool(run, ['--server', server.connectString, ...words])
+const follow = (text: string) =>
+  runTool(run, [.../quorate undo (.*)/.exec(text)![1].split(' '), '--yes'])
+const page = Reflect.get(HistoryPages.prototype, 'page')
+
+async function undone(expected: number, ...words: string[]): Promise<UndoResult> {
+  const { code, output, notices } = await undo(...words, '--yes', '--json')
+  assert.equal(code, expected, output + notices.join())
+  return JSON.parse(output) as UndoResult
+}
+
+async function refused(pattern: RegExp, ...words: string[]): Promise<void> {
+  const { code, notices } = await undo(...words, '--yes')
+  assert.match(notices.join(), pattern)
+  assert.notEqual(code, 0)
+}
+
+async function plant(...paths: string[]): Promise<Map<string, string>> {
+  for (const path of paths) await zk.create(path, path)
+  await mark()
+  return await stateOf(zk, paths[0])
+}
+
+async function produce(
+  queue: string,
+  count: number,
+  value = 'old',
+  acl: readonly Acl[] = openAcl,
+): Promise<string[]> {
+  const paths: string[] = []
+  while (paths.length < count)
+    paths.push(
+      await zk.create(`${queue}/job-`, value, { sequential: true, createParents: true, acl }),
+    )
+  await mark()
+  return paths
+}
+
+/** Deletes each subtree, in one new session. */
+async function remove(...paths: string[]): Promise<void> {
+  await using other = await server.client()
+  for (const path of paths) await other.delete(path, { recursive: true })
+  await mark()
+}
+
+/** The journal lacks all values, and the files have each node's path as its value, unless `isLost` selects it. */
+function loseValues(
+  t: TestContext,
+  isLost: (path: string, isOtherServer: boolean) => boolean,
+): void {
+  t.mock.method(
+    HistoryPages.prototype,
+    'page',
+    async function (this: HistoryPages, ...[request, client]: Parameters<typeof page>) {
+      const found = await page.call(this, request, client)
+      for (const it of found.records)
+        if (!request.wanted?.length || isLost(it.path, client !== this.zk))
+          Object.assign(it, { flags: ChangeFlag.valueMissing, value: null })
+        else if (it.flags === ChangeFlag.valueMissing)
+          Object.assign(it, { flags: 0, value: Buffer.from(this.options.chroot! + it.path) })
+      return found
+    },
+  )
+}
+
+test('the preview says who deleted how much, and offers the other deletes', async () => {
+  const state = await plant('/p', '/p/a', '/p/a/x', '/p/b')
+  await zk.create('/p/member', '', { ephemeral: true })
+  await remove('/p/a')
+  await remove('/p')
+  const { output } = await undo('/p', '--deleted')
+  assert.match(
+    output,
+    /^Found a delete of 2 nodes \(6 bytes\).*\nDeleted by session 0x\w+ from 127[^]*\nephemeral \/p\/member/,
+  )
+  assert.equal((await follow(output)).code, 0)
+  assert.equal((await undone(0, '/p', '--deleted')).applied, false)
+  await follow(output.slice(output.indexOf('Another')))
+  await assertState(zk, '/p', state)
+})
+
+test('consumed jobs stay deleted, and new jobs keep their names', async () => {
+  const jobs = await produce('/q', 8)
+  await using operator = await server.client()
+  await zk.delete(jobs[0])
+  await operator.delete(jobs[7])
+  await zk.delete(jobs[1])
+  await operator.delete('/q', { recursive: true })
+  for (const job of (await produce('/q', 4, 'new')).slice(0, 3)) await zk.delete(job)
+  const { create, conflicts } = await undone(1, '/q', '--deleted')
+  assert.deepEqual(
+    [create, conflicts.map(({ path }) => path)],
+    [[jobs[2], ...jobs.slice(4)], [jobs[3]]],
+  )
+  assert.equal(await zk.get(jobs[3]), 'new')
+  assert.ok((await produce('/q', 1))[0] > jobs[7])
+  await zk.set(jobs[5], 'taken')
+  for (const job of jobs.slice(2, 5)) await zk.delete(job)
+  assert.deepEqual((await undone(0, '/q', '--deleted')).create, [jobs[3]])
+  assert.equal(await zk.get(jobs[5]), 'taken')
+})
+
+test('a consumer is told from a batched delete even if sessions are hidden', async () => {
+  await plant('/h')
+  const jobs = await produce('/h', 6, 'old', local(Perms.all & ~Perms.admin))
+  for (const job of jobs.slice(0, 2)) await zk.delete(job)
+  await remove('/h')
+  const { create, warnings } = await undone(0, '/h', '--deleted')
+  assert.deepEqual(create, ['/h', ...jobs.slice(2)])
+  assert.match(warnings.join(), /sessions are hidden/)
+})
+
+test('a failed recursive delete and its repetition are one run', async () => {
+  await plant('/f')
+  const jobs = await produce('/f/q', 4)
+  await using first = await server.client()
+  await first.delete(jobs[0])
+  await produce('/f/q', 1)
+  for (const job of jobs.slice(1)) await first.delete(job)
+  await mark()
+  await remove('/f/q')
+  await zk.create('/f/q/new', '', { createParents: true })
+  await remove('/f')
+  const { create, deletion } = await undone(0, '/f', '--deleted')
+  assert.deepEqual([create.length, deletion!.clients.length], [8, 3])
+})
+
+test('a container that the servers deleted comes back with its children', async () => {
+  await zk.create('/box', 'label', { container: true })
+  await plant('/box/a', '/box/a/b')
+  const state = await stateOf(zk, '/box')
+  await remove('/box/a')
+  await until(async () => (await zk.exists('/box')) === null)
+  await undone(0, '/box', '--deleted')
+  await assertState(zk, '/box', state)
+})
+
+for (const mode of ['deleted', 'to-time'])
+  test(`--${mode} gives a re-created parent its ACL before its children, even if it is interrupted`, async (t) => {
+    const [root, acl] = [`/${mode}`, local(Perms.all & ~Perms.create)]
+    await plant(root, `${root}/private`)
+    await zk.setAcl(root, acl)
+    const words = [root, `--${mode}`, ...(mode === 'deleted' ? [] : [await mark()])]
+    await remove(root)
+    await zk
+      .transaction()
+      .create(root, '', { container: true })
+      .create(`${root}/member`, '', { ephemeral: true })
+      .commit()
+    const { mock } = t.mock.method(ZooKeeper.prototype, 'setAcl')
+    mock.mockImplementationOnce(() => Promise.reject(new Error('killed')), 1)
+    await assert.rejects(undo(...words, '--yes'), /killed/)
+    assert.deepEqual((await zk.getAcl(root)).acl.slice(0, -1), acl)
+    assert.match(
+      JSON.stringify(await undone(mode === 'deleted' ? 0 : 1, ...words)),
+      /type.* cannot be put back/,
+    )
+    assert.deepEqual([await zk.get(root), (await zk.getAcl(root)).acl], [root, acl])
+    assert.equal((await zk.children(root)).length, 2)
+  })
+
+test('a time inside a delete exits with 1, and offers the whole undo', async () => {
+  const state = await plant('/i', '/i/a', '/i/b')
+  await zk.delete('/i/a')
+  const time = await mark()
+  await zk.delete('/i', { recursive: true })
+  const { code, output } = await undo('/i', '--to-time', time, '--yes')
+  assert.equal(code, 1)
+  assert.equal((await follow(output)).code, 0)
+  await assertState(zk, '/i', state)
+})
+
+test('history offers the undo, also for a node that exists again', async () => {
+  const state = await plant('/y', '/y/a')
+  await remove('/y')
+  await zk.create('/y')
+  await follow((await runTool(history, ['/y', '--server', server.connectString])).output)
+  await assertState(zk, '/y', state)
+})
+
+test('a zxid, or a time by either clock, finds the state before a clock was set back', async (t) => {
+  await using own = await startServer()
+  const client = await own.client()
+  const { stat } = await client.createWithStat('/k', 'value')
+  const [before, now] = [await mark(), Date.now]
+  t.mock.method(Date, 'now', () => now() - 3_600_000)
+  for (const point of [
+    ['--to-time', await mark()],
+    ['--to-time', before],
+    ['--to-zxid', `${stat.czxid}`],
+  ]) {
+    await client.delete('/k')
+    assert.deepEqual((await undone(0, '/k', ...point, '--server', own.connectString)).create, [
+      '/k',
+    ])
+    assert.ok((await client.exists('/k'))!.ctime < stat.ctime)
+  }
+  await refused(/latest zxid is/, '/k', '--to-zxid', '0xffffffffff')
+})
+
+test('--partial lists lost values, and leaves a lost parent empty for a later undo', async (t) => {
+  const state = await plant('/l', '/l/kept', '/l/lost')
+  await remove('/l')
+  loseValues(t, (path) => path !== '/l/kept')
+  await refused(/value of 2 nodes.*--from.*--partial/, '/l', '--deleted')
+  const { create, lost } = await undone(1, '/l', '--deleted', '--partial')
+  assert.deepEqual(
+    [create, lost],
+    [
+      ['/l', '/l/kept'],
+      ['/l', '/l/lost'],
+    ],
+  )
+  t.mock.restoreAll()
+  await undone(0, '/l', '--deleted')
+  await assertState(zk, '/l', state)
+})
+
+test('the wait for the files outlasts --timeout, also below a chroot', async (t) => {
+  const state = await plant('/w', '/w/a')
+  await remove('/w/a')
+  loseValues(t, () => false)
+  const lossy = Reflect.get(HistoryPages.prototype, 'page')
+  t.mock.method(
+    HistoryPages.prototype,
+    'page',
+    function (this: HistoryPages, ...args: Parameters<typeof page>) {
+      if (args[0].wanted?.length) {
+        const { mock } = t.mock.method(SubtreeHistory.prototype, 'build', () =>
+          emptySubtreePage(ChangeStatus.later),
+        )
+        setTimeout(() => mock.restore(), 1_600)
+      }
+      return lossy.apply(this, args)
+    },
+  )
+  await undone(0, '/a', '--deleted', '--timeout', '1500', '--server', `${server.connectString}/w`)
+  await assertState(zk, '/w', state)
+})
+
+test('another member supplies the values that the connected one lacks', async (t) => {
+  await using ensemble = await startEnsemble(3)
+  const client = await ensemble.client()
+  await client.delete(await client.create('/o', '/o'))
+  loseValues(t, (_, isOtherServer) => !isOtherServer)
+  await undone(0, '/o', '--deleted', '--server', ensemble.connectString.split(',')[0])
+  assert.equal(await client.get('/o', { read: 'linearizable' }), '/o')
+})
+
+test('a server of an earlier release serves only --to-time', async (t) => {
+  const [state, time] = [await plant('/v', '/v/a'), await mark()]
+  await remove('/v')
+  t.mock.method(
+    HistoryPages.prototype,
+    'page',
+    function (this: HistoryPages, ...[request]: Parameters<typeof page>) {
+      return page.call(this, { ...request, wanted: undefined })
+    },
+  )
+  await refused(/earlier release/, '/v', '--deleted')
+  await refused(/earlier release/, '/v', '--to-zxid', '1')
+  await undone(0, '/v', '--to-time', time)
+  await assertState(zk, '/v', state)
+})
+
+test('a limit refuses a larger undo', async () => {
+  await plant('/big', '/big/a')
+  const toTimeMs = Date.parse(await mark())
+  await remove('/big')
+  await using client = await server.client({ codec: 'bytes' })
+  for (const limit of [
+    { nodeCount: 1, valueBytes: 10 },
+    { nodeCount: 2, valueBytes: 9 },
+  ])
+    for (const deleted of [true, false])
+      await assert.rejects(prepareUndo(client, { root: '/big', deleted, toTimeMs, limit }), {
+        code: 'UNDO_TOO_LARGE',
+      })
+})
+
+test('a backup file needs no time, and supplies the values that --deleted lacks', async (t) => {
+  const own = await BackedUpServer.start(t)
+  const early = await own.mark()
+  await own.write(2)
+  const [file] = globSync(`${(await own.backUp()).path}/snapshot.*`)
+  const words = ['/t', '--from', file, '--server', own.address]
+  await using client = new ZooKeeper(own.address)
+  await client.delete('/t', { recursive: true })
+  loseValues(t, () => true)
+  assert.equal((await undone(0, ...words, '--deleted')).create.length, 4)
+  await client.delete('/t/u/1')
+  await refused(/only one state/, ...words, '--to-time', early)
+  assert.deepEqual((await undone(0, ...words)).create, ['/t/u/1'])
+})
