@@ -68,7 +68,7 @@ export interface SubtreeRecord extends Pick<
   readonly nodeType: GetNodeTypeResponse
   /** These two are set in a page with an `extent`. */
   readonly timeMs?: number
-  /** 0 if the servers made the change. Otherwise −1 if the client lacks the ADMIN permission on the node. */
+  /** 0 if the servers made the change. Otherwise {@link hiddenSession} if the client lacks the ADMIN permission on the node. */
   readonly session?: SessionId
 }
 
@@ -104,6 +104,9 @@ export interface SubtreePage {
       }
     | undefined
 }
+
+/** It is −1 on the wire. */
+export const hiddenSession = 0xffff_ffff_ffff_ffffn as SessionId
 
 const plainPage: Codec<SubtreePage> = record({
   status: byte,

@@ -12,8 +12,8 @@ import {
   ChangeType,
   decode,
   emptySubtreePage,
+  hiddenSession,
   Perms,
-  type SessionId,
   stat,
   statLength,
   type SubtreeHistoryRequest,
@@ -44,7 +44,6 @@ export interface SubtreeQuery extends Omit<HistoryQuery, 'limit'> {
 
 const systemPath = utf8Encode('/zookeeper')
 const unreadable = { flags: ChangeFlag.unreadable, value: null, stat: noStat, acl: [] }
-const hiddenSession = -1n as SessionId
 
 export class SubtreeHistory {
   /** The work of reading, as for `ChangeLimits.turnBytes`. */

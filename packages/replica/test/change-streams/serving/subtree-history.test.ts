@@ -4,6 +4,7 @@ import {
   Capability,
   decode,
   ErrorCode,
+  hiddenSession,
   OpCode,
   subtreeHistoryRequest,
   subtreePage,
@@ -77,4 +78,41 @@ test('stored notes give the types of deleted nodes, which are unknown outside th
     [-1, 0, 0, -1],
   )
   assert.equal(new DeletedTypes([Uint8Array.of(1, 0)]).of(7, { path: '/a', zxid: 10 }), unknownType)
+})
+
+test('the archive is asked only for values that the client may read, within the subtree', () => {
+  const { leader, writer } = scene()
+  const paths = ['/app/a/private', '/app/other', '/app/a/never', '/app/a/open']
+  put(writer, '/app/a')
+  put(writer, '/app/a/private', 'secret', ownerAcl)
+  put(writer, '/app/other')
+  put(writer, '/app/a/open')
+  multi(
+    writer,
+    paths.toSpliced(2, 1).map((path) => ({ type: OpCode.delete, path, version: -1 })),
+  )
+  const journal = leader.member.changeJournal!
+  const wanted = paths.map((path) => ({ path, zxid: journal.lastEntryZxid }))
+  journal.archive = {
+    fromMs: 0,
+    find: (_, values, done) => done(values.map(({ path }) => Buffer.from(path))),
+    replacing: (_, done) => done(),
+  }
+  const client = leader.connectedClient({ capabilities: Capability.subtreeHistory })
+  const { body } = client.ask(OpCode.getSubtreeHistory, subtreeHistoryRequest, {
+    ...request,
+    wanted,
+  })
+  assert.deepEqual(
+    decode(subtreePage, body).records.map(({ value, session }) => [
+      value && utf8Decode(value),
+      session === hiddenSession,
+    ]),
+    [
+      [null, true],
+      [null, true],
+      [null, true],
+      ['/app/a/open', false],
+    ],
+  )
 })

@@ -3,6 +3,8 @@
  *
  * 1. No recovery reads them, and no failure here affects the replica.
  * 2. A log that another member's state has replaced is named `log.FIRST-LAST`, because its later records may be uncommitted.
+ *
+ * Compatibility: a purge in Apache ZooKeeper frees the space of all its files at once.
  */
 import { mkdirSync, renameSync, type Stats } from 'node:fs'
 import { link, mkdir, stat } from 'node:fs/promises'
