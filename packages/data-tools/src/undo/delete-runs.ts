@@ -56,7 +56,7 @@ interface OpenBurst {
   isAtBatch: boolean
 }
 
-export const hiddenSession: bigint = -1n
+export const hiddenSession: bigint = BigInt.asUintN(64, -1n)
 /** The longest time between a failed recursive delete and its repetition. */
 export const retryMsMax = 600_000
 const pauseMsMax = 10_000
