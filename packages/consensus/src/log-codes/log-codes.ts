@@ -147,7 +147,7 @@ const table = {
   FSYNC_SLOW: { area: 'storage', level: 'warn', meaning: 'An fsync of the transaction log took at least `fsync.warningthresholdms`.', action: 'Put `dataLogDir` on a dedicated device.' },
   LOG_NOT_DIRECT: { area: 'storage', level: 'info', meaning: 'The file system does not support direct writes. The log uses the page cache, which is equally durable.' },
   RETENTION_SHORTENED: { area: 'storage', level: 'warn', meaning: 'For lack of disk space, the server has removed files that it would otherwise keep. The tree is complete.', action: 'Enlarge the volume to retain more.' },
-  UNDO_READ_FAILED: { area: 'storage', level: 'warn', meaning: 'The server could not read earlier values from a snapshot, checkpoint or log.', action: 'Undo through another server or from a backup, and check the disk.' },
+  UNDO_FILES_FAILED: { area: 'storage', level: 'warn', meaning: 'The server could not keep or read a snapshot, checkpoint or log for an undo.', action: 'Undo through another server or from a backup, and check the disk.' },
   DISK_LOW: { area: 'storage', level: 'warn', meaning: 'A volume is nearly too small for the tree, or fills up while the server may not purge.', action: 'Enlarge the volume, remove other files, delete nodes, or turn purging on.' },
   DISK_RECOVERED: { area: 'storage', level: 'info', meaning: 'There is enough disk space after `DISK_LOW`.' },
   DISK_FULL: { area: 'storage', level: 'error', meaning: 'The disk is full or its quota is exceeded. An ensemble member stops voting, and a standalone server stops accepting writes.', action: 'Free disk space. The server resumes by itself.' },

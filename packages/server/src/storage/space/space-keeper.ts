@@ -262,6 +262,7 @@ export class SpaceKeeper {
     const total = this.ledger.publish(survey.usage)
     const plan = (this.#plan = planSpace(await this.#measureVolumes(), total))
     this.isSnapshotUrgent = plan.hasDeficit || total.recentLogBytes > 1.25 * plan.intervalBytes
+    this.#archive.spareBytes = -plan.data.deficitBytes
     this.#grant(plan, plan.creditBytes)
     return { ...survey, total, plan }
   }

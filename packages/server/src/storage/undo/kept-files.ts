@@ -7,10 +7,16 @@
  * Compatibility: a purge in Apache ZooKeeper frees the space of all its files at once.
  */
 import { mkdirSync, renameSync, type Stats } from 'node:fs'
-import { link, mkdir, stat } from 'node:fs/promises'
+import { link, mkdir, stat, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import type { ServerConfig } from '@quorate/config'
-import { type DataFile, parseLogName, parseSnapshotName, versionDirectory } from '@quorate/log'
+import {
+  type DataFile,
+  logName,
+  parseLogName,
+  parseSnapshotName,
+  versionDirectory,
+} from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import { copyDatabase, findNames, removeQuietly, StoreFiles } from '../rocksdb/store-files.ts'
@@ -56,20 +62,40 @@ export class KeptFiles {
     }
   }
 
-  /** Keeps files that are about to be removed, as far as they are committed. */
-  async link({ bases, logs }: SourceFiles, committedZxid: Zxid): Promise<void> {
-    const files = [...logs, ...bases].filter(({ isKept, zxid }) => !isKept && zxid <= committedZxid)
-    const lastLog = files.findLast(({ kind }) => kind === 'log')
-    for (const file of files) {
-      const directory = this.directoryFor(file.name)!
-      const target = `${directory}/${file.name}${file === lastLog ? `-${formatZxid(committedZxid)}` : ''}`
-      await inPoolShare(async () => {
-        await mkdir(directory, { recursive: true })
-        await (file.kind === 'checkpoint' ? copyDatabase : link)(file.path, target)
-      }).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EEXIST') throw error
-      })
+  /** Keeps the files that are about to be removed, as far as they are committed, and marks the gap after them. */
+  async link(committedZxid: Zxid): Promise<void> {
+    const { bases, logs } = await this.list()
+    const own = [...bases, ...logs].filter(({ isKept }) => !isKept)
+    const committed = own.filter(({ zxid }) => zxid <= committedZxid)
+    const lastLog = committed.findLast(({ kind }) => kind === 'log')
+    const store = new StoreFiles(this.#config.dataDir)
+    let endZxid = own[0]?.zxid ?? 0
+    try {
+      for (const { kind, name, path } of committed)
+        await this.#create(
+          path === lastLog?.path ? `${name}-${formatZxid(committedZxid)}` : name,
+          (target) =>
+            kind === 'checkpoint'
+              ? store.install(target, (to) => copyDatabase(path, to))
+              : link(path, target),
+        )
+      endZxid = Math.max(endZxid, committedZxid)
+    } finally {
+      await this.#create(`${logName(endZxid + 1)}-${formatZxid(endZxid)}`, (path) =>
+        writeFile(path, ''),
+      )
     }
+  }
+
+  /** An earlier attempt may have linked the file, or a purge may have moved it. */
+  async #create(name: string, create: (path: string) => Promise<void>): Promise<void> {
+    const directory = this.directoryFor(name)!
+    await inPoolShare(async () => {
+      await mkdir(directory, { recursive: true })
+      await create(`${directory}/${name}`)
+    }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EEXIST' && error.code !== 'ENOENT') throw error
+    })
   }
 
   /** The kept files are listed last, so a file that is being moved is not missed. */

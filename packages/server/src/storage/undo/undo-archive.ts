@@ -24,29 +24,32 @@ import { SearchThread } from './search-thread.ts'
 /** A base with the time at which it was written. */
 type Base = SourceFile & { readonly timeMs: number }
 
+const indexBytesMin = 16 * 1_048_576
 const reportIntervalMs = 60_000
 
 export class UndoArchive implements ValueArchive {
   fromMs = 0
+  /** What an index may take before the lack of space would remove the files that it is read from. */
+  spareBytes = 0
+  readonly #log: LogSink<LogCode>
   readonly #files: KeptFiles
   readonly #config: ServerConfig
   readonly #thread: SearchThread
   #driver: ReplicaDriver | undefined
   #reportedAtMs = -Infinity
+  #usage: KeptUsage = { dataBytes: 0, logBytes: 0 }
+  /** The last change of the kept files. It never rejects. */
+  #change = Promise.resolve()
 
   /** @param threadCount counts the search threads of all the server's replicas */
   constructor(config: ServerConfig, log: LogSink<LogCode>, threadCount: BigInt64Array) {
     this.#config = config
+    this.#log = log
     this.#files = new KeptFiles(config)
     this.#thread = new SearchThread({
       threadCount,
       threadCountMax: () => memoryBudgetOf(config).searchThreadCount,
-      failed: (cause) => {
-        if (performance.now() - this.#reportedAtMs < reportIntervalMs) return
-        this.#reportedAtMs = performance.now()
-        const message = `Cannot read earlier values for an undo (${cause}). Use another server or a backup, and check the disk.`
-        log.write({ level: 'warn', code: 'UNDO_READ_FAILED', message })
-      },
+      failed: (cause) => this.#report(cause),
     })
   }
 
@@ -56,11 +59,18 @@ export class UndoArchive implements ValueArchive {
     if (journal === undefined) return undefined
     this.#driver = driver
     journal.archive = this
+    const { lastZxid } = driver.replica
+    this.#enqueue(async () => {
+      // Files that are ahead of the tree belong to data that has been replaced.
+      const { kept } = await this.#files.list()
+      if (kept.some((file) => Math.min(file.zxid, file.lastZxid) > lastZxid))
+        await this.#files.clear()
+    })
     return this.#files
   }
 
-  stop(): Promise<void> {
-    return this.#thread.stop()
+  async stop(): Promise<void> {
+    await Promise.all([this.#thread.stop(), this.#change])
   }
 
   find(
@@ -74,25 +84,43 @@ export class UndoArchive implements ValueArchive {
       wanted,
       lastZxid,
       hasOffset: control.zxidOffset > 0,
-      directory: this.#config.dataDir,
+      index: {
+        directory: this.#config.dataDir,
+        bytesMax: Math.max(this.spareBytes, indexBytesMin),
+      },
     }
-    void this.#thread
-      .find(search, () => this.#sources())
-      .then((found) => this.#driver!.enter(() => done(found)))
+    const answer = (found: FoundValues | 'later'): void => this.#driver!.enter(() => done(found))
+    void this.#thread.find(search, () => this.#sources()).then(answer)
   }
 
   replacing(committedZxid: Zxid | undefined, done: () => void): void {
-    const files = this.#files
-    const work =
-      committedZxid === undefined
-        ? files.clear()
-        : files.list().then((all) => files.link(all, committedZxid))
+    const resume = (): void => this.#driver!.enter(done)
     this.#thread.forget()
-    void work.catch(() => files.clear()).then(() => this.#driver!.enter(done))
+    this.#enqueue(() =>
+      committedZxid === undefined ? this.#files.clear() : this.#files.link(committedZxid),
+    )
+    void this.#change.then(resume)
   }
 
-  /** Removes the kept files that are no longer needed. @returns the size of the others */
+  /** Removes the kept files that are no longer needed. @returns the size of the others, as last measured */
   async prune(): Promise<KeptUsage> {
+    this.#enqueue(async () => void (this.#usage = await this.#prune()))
+    await this.#change
+    return this.#usage
+  }
+
+  #enqueue(change: () => Promise<void>): void {
+    this.#change = this.#change.then(change).catch((error: Error) => this.#report(error.message))
+  }
+
+  #report(cause: string): void {
+    if (performance.now() - this.#reportedAtMs < reportIntervalMs) return
+    this.#reportedAtMs = performance.now()
+    const message = `Cannot use the old files for an undo (${cause}). Check the disk. Another server or a backup may have their values.`
+    this.#log.write({ level: 'warn', code: 'UNDO_FILES_FAILED', message })
+  }
+
+  async #prune(): Promise<KeptUsage> {
     const files = this.#files
     const revision = this.#revision
     const { kept, ...all } = await files.list()
@@ -113,10 +141,15 @@ export class UndoArchive implements ValueArchive {
 
   /** Gives up a kept base. Its logs go with the next {@link prune}. @returns whether there was one */
   async shrink(which: 'oldest' | 'newest'): Promise<boolean> {
-    const { kept } = await this.#files.list()
+    const list = (): Promise<readonly SourceFile[]> =>
+      this.#files.list().then(
+        ({ kept }) => kept,
+        () => [],
+      )
+    const kept = await list()
     const base = kept.filter(({ kind }) => kind !== 'log').at(which === 'oldest' ? 0 : -1)
     await this.#files.remove(base === undefined ? kept : [base])
-    return (await this.#files.list()).kept.length < kept.length
+    return (await list()).length < kept.length
   }
 
   /** Undefined while the replica's files or its tree are being replaced. */
@@ -147,9 +180,6 @@ export class UndoArchive implements ValueArchive {
 
   #needed(bases: readonly Base[], logs: readonly SourceFile[]): readonly Base[] {
     if (this.#driver === undefined) return []
-    const { lastZxid } = this.#driver.replica
-    // Files that are ahead of the tree belong to data that an operator has replaced.
-    if ([...bases, ...logs].some(({ isKept, zxid }) => isKept && zxid > lastZxid)) return []
     // An idle journal keeps its beginning, while sessions still add to the log.
     const expiredMs = Date.now() - 1.125 * (this.#config.history?.ageMsMax ?? Infinity)
     const recent = bases.slice(
@@ -159,8 +189,7 @@ export class UndoArchive implements ValueArchive {
       ),
     )
     return recent.filter(
-      (base, index) =>
-        !base.isKept || index < 2 || hasGap(logs, recent[index - 1]!.zxid, base.zxid),
+      (base, index) => !base.isKept || index < 2 || hasGap(logs, recent[index - 1]!, base),
     )
   }
 
@@ -168,10 +197,16 @@ export class UndoArchive implements ValueArchive {
     const beginZxid = this.#beginZxid
     const [first, second] = filesFrom(bases, beginZxid) as [Base, Base?]
     if (first.zxid > beginZxid) return first.timeMs
-    return hasGap(logs, first.zxid, beginZxid) ? (second?.timeMs ?? Date.now()) : 0
+    return hasGap(logs, first, { ...(second ?? first), zxid: beginZxid })
+      ? (second?.timeMs ?? Date.now())
+      : 0
   }
 }
 
-function hasGap(logs: readonly SourceFile[], afterZxid: Zxid, untilZxid: Zxid): boolean {
-  return logs.some(({ lastZxid }) => afterZxid <= lastZxid && lastZxid < untilZxid)
+/** A change of the storage mode also removes logs. */
+function hasGap(logs: readonly SourceFile[], from: SourceFile, to: SourceFile): boolean {
+  return (
+    from.kind !== to.kind ||
+    logs.some(({ lastZxid }) => from.zxid <= lastZxid && lastZxid < to.zxid)
+  )
 }

@@ -4,7 +4,7 @@
  *     entry   double previous · double hash · the numbers of a `Place` · [the copy of a span]
  */
 import { randomUUID } from 'node:crypto'
-import { closeSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 
 const fields = ['source', 'offset', 'length', 'crc', 'version', 'mzxid', 'mtime'] as const
@@ -12,12 +12,17 @@ const fields = ['source', 'offset', 'length', 'crc', 'version', 'mzxid', 'mtime'
 /** Where a span of path and value is. A negative offset is that of a copy in the index. */
 export type Place = Readonly<Record<(typeof fields)[number], number>>
 
+export interface IndexOptions {
+  readonly directory: string
+  readonly bytesMax: number
+}
+
 const entryLength = 8 * (2 + fields.length)
 const bucketCount = 2 ** 18
 const bufferBytes = 262_144
 
 export class ValueIndex {
-  readonly #directory: string
+  readonly #bytesMax: number
   readonly #file: number
   /** The end of each chain's last entry, or 0. */
   readonly #heads = new Float64Array(bucketCount)
@@ -25,9 +30,9 @@ export class ValueIndex {
   #bufferedBytes = 0
   #writtenBytes = 0
 
-  constructor(directory: string) {
+  constructor({ directory, bytesMax }: IndexOptions) {
     const path = `${directory}/undo.${randomUUID()}.tmp`
-    this.#directory = directory
+    this.#bytesMax = bytesMax
     this.#file = openSync(path, 'wx+', 0o600)
     unlinkSync(path)
   }
@@ -36,6 +41,7 @@ export class ValueIndex {
   add(path: Uint8Array, place: Place, copy?: Uint8Array): void {
     const hash = crc32(path, place.version >>> 0)
     const end = this.#writtenBytes + this.#bufferedBytes + entryLength
+    if (end > this.#bytesMax) throw new Error('dataDir has too little free space to index it')
     const stored = copy === undefined ? place : { ...place, offset: -end }
     const entry = Float64Array.of(
       this.#heads[hash % bucketCount]!,
@@ -77,12 +83,7 @@ export class ValueIndex {
     }
   }
 
-  /** The index takes at most half of the free space. */
   #flush(): void {
-    if (this.#bufferedBytes === 0) return
-    const { bavail, bsize } = statfsSync(this.#directory)
-    if (bavail * bsize < this.#writtenBytes)
-      throw new Error(`${this.#directory} has too little free space for an index`)
     for (let at = 0; at < this.#bufferedBytes;)
       at += writeSync(
         this.#file,

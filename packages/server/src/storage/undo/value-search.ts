@@ -33,7 +33,7 @@ import { nativePlatform as platform } from '../../platform/native-platform.ts'
 import type { NativeDatabase } from '../rocksdb/binding.ts'
 import { getValue, openDatabase } from '../rocksdb/database.ts'
 import type { SourceFile, SourceFiles } from './kept-files.ts'
-import { type Place, ValueIndex } from './value-index.ts'
+import { type IndexOptions, type Place, ValueIndex } from './value-index.ts'
 
 export interface Search {
   readonly top: string
@@ -43,8 +43,7 @@ export interface Search {
   readonly lastZxid: Zxid
   /** Whether Stats may show other zxids than the log, as in a group that has received a unit. */
   readonly hasOffset: boolean
-  /** For the index. */
-  readonly directory: string
+  readonly index: IndexOptions
 }
 
 /** Without either field, the search must be repeated. */
@@ -64,7 +63,7 @@ interface Progress {
   zxidOffset: number | undefined
 }
 
-/** A file has been moved since it was listed, or the thread is ending. */
+/** A file has been moved since it was listed, descriptors are scarce, or the thread is ending. */
 class Interruption extends Error {}
 
 const resultBytesMax = 1_048_576
@@ -92,7 +91,7 @@ export class ValueSearch {
   constructor(search: Search, isStopped: () => boolean) {
     this.#search = search
     this.#top = utf8Encode(search.top)
-    this.#index = new ValueIndex(search.directory)
+    this.#index = new ValueIndex(search.index)
     this.#isStopped = isStopped
   }
 
@@ -144,6 +143,7 @@ export class ValueSearch {
   #lookUp(path: Uint8Array, wanted: WantedValue): Value {
     const { bases, logs } = this.#search.files
     for (const place of this.#index.places(path, wanted.version)) {
+      this.#checkRunning()
       if (!matches(place, wanted)) continue
       const isSource = ({ name }: SourceFile): boolean => name === this.#sources[place.source]
       const source = bases.find(isSource) ?? logs.find(isSource)
@@ -295,7 +295,8 @@ export class ValueSearch {
       return read()
     } catch (error) {
       this.#checkRunning()
-      if (!existsSync(path)) throw new Interruption()
+      if (!existsSync(path) || (error as NodeJS.ErrnoException).code === 'EMFILE')
+        throw new Interruption()
       this.#problem ??= `${path}: ${asError(error).message}`
       return undefined
     }

@@ -76,7 +76,7 @@ async function afterMistake(t: TestContext, lines = '') {
     await client.setData(path, 'other')
     await remove(path)
     await client.create(path, index % 3 === 0 ? values[index] : 'older')
-    if (index % 3 !== 0) await client.setData(path, values[index]!)
+    if (index % 3 !== 0) await client.setData(path, values[index])
   }
   const wanted = []
   for (const [index, path] of paths.entries()) {
@@ -116,7 +116,7 @@ test('a damaged snapshot is reported, and the older files stand in', limits, asy
     if (bytes.length > 9_000) writeFileSync(path, bytes.fill(0, 9_000, 9_001))
   }
   assert.deepEqual(await read(wanted), all('right'))
-  await log.until('UNDO_READ_FAILED')
+  await log.until('UNDO_FILES_FAILED')
 })
 
 test('the kept files give way first, and their values are then missing', limits, async (t) => {
@@ -141,7 +141,7 @@ for (const [cause, lines] of [
     await first.server.stop()
     assert.notDeepEqual(first.files(keptBases), [])
     if (lines === '') rmSync(`${dataDir}/version-2`, { recursive: true })
-    const { files, advance } = await start(t, lines!, dataDir)
+    const { files, advance } = await start(t, lines, dataDir)
     if (lines !== '') await advance(2, values[0])
     await until(() => files('undo-1/*').length === 0, { what: 'no kept files' })
   })

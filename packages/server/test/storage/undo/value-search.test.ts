@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from '@quorate/log/internal'
 import {
@@ -76,7 +76,7 @@ async function search(logs: Record<string, Buffer>, wanted: readonly WantedValue
     files,
     lastZxid: 1_000,
     hasOffset: false,
-    directory,
+    index: { directory, bytesMax: Infinity },
     ...options,
   }
   const values = new ValueSearch(request, () => false)
@@ -99,6 +99,22 @@ test('a folder of version 1 is read only within the subtree, and only as far as 
     'a',
     undefined,
     undefined,
+  ])
+})
+
+test('before an installation, the committed files are linked and their end is marked', async () => {
+  const directory = temporaryDirectory()
+  mkdirSync(`${directory}/version-2`)
+  for (const name of ['snapshot.0', 'log.1', 'log.5', 'snapshot.8', 'log.9'])
+    writeFileSync(`${directory}/version-2/${name}`, '')
+  const files = new KeptFiles(standaloneConfig(directory))
+  await files.link(6)
+  await files.link(6)
+  assert.deepEqual(readdirSync(`${directory}/undo-1`), [
+    'log.1',
+    'log.5-6',
+    'log.7-6',
+    'snapshot.0',
   ])
 })
 
@@ -153,7 +169,7 @@ test('whole logs give each earlier value, and logs with gaps never give a wrong 
       else
         bodies.push({
           type: OpCode.multi,
-          txns: [create(ops[0]![0], 'failed'), { type: OpCode.error, err: -101 }],
+          txns: [create(ops[0][0], 'failed'), { type: OpCode.error, err: -101 }],
         })
     }
     const logs = bodies.map(
