@@ -18,6 +18,10 @@ import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
 import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
 import { undoCommandOf } from './undo-words.ts'
 
+const ambiguity =
+  'Several deletes may be the mistake, so nothing was changed. Add --yes to the command above of each one that you want to undo.'
+const rollback = 'To preview a return to this moment, which also discards all later writes'
+
 export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
   withSession(
     options,
@@ -32,10 +36,12 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
       const applied = writes && undo.hasWork
       const undoCommand = applied ? reverseOf(undo, options) : null
       for (const warning of plan.warnings) messages.warn(warning)
-      for (const line of deletionLines(plan, options)) (deleted ? say : tell)(line)
+      for (const line of deletionLines(plan, options))
+        (deleted && !undo.isAmbiguous ? say : tell)(line)
+      if (undo.isAmbiguous && writes) throw new UndoError('UNDO_AMBIGUOUS', ambiguity)
       for (const line of planLines(plan)) say(line)
       // It comes first, because the command may be killed.
-      if (undoCommand !== null) tell(`To undo this undo: ${undoCommand}`)
+      if (undoCommand !== null) tell(`${deleted ? rollback : 'To undo this undo'}: ${undoCommand}`)
       if (applied) {
         const progress = startProgress('Undoing')
         await undo
@@ -54,6 +60,7 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
         say(
           `Nothing to undo: ${root} is missing at ${toTime ?? 'that point'} too. Check the path, or search for its delete: ${undoCommandOf(root, { deleted: true }, options.sharedWords)}`,
         )
+      if (undo.isAmbiguous) tell(ambiguity)
       if (writes) checkComplete(report, options)
     },
     { onExpired: 'renew' },
@@ -85,11 +92,15 @@ function prepare(
 
 function reverseOf(
   { hasHistory, reverseMs }: PreparedUndo,
-  { root, from, isFromFile, sharedWords }: UndoArguments,
+  { root, from, isFromFile, sharedWords, deleted }: UndoArguments,
 ): string | null {
   if (!hasHistory && isFromFile) return null
   const source = !hasHistory && from !== undefined ? ['--from', from] : []
-  return undoCommandOf(root, { toTimeMs: reverseMs }, [...source, ...sharedWords, '--yes'])
+  return undoCommandOf(root, { toTimeMs: reverseMs }, [
+    ...source,
+    ...sharedWords,
+    ...(deleted ? [] : ['--yes']),
+  ])
 }
 
 function checkComplete(
@@ -97,7 +108,7 @@ function checkComplete(
   { deleted }: UndoArguments,
 ): void {
   const repeat = deleted
-    ? 'brings back those whose names are free by then'
+    ? 'that selects exactly this delete brings back those whose names are free by then'
     : 'also overwrites the changes that other clients have made so far'
   const problems = [
     conflicts.length > 0 &&

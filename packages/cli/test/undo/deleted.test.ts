@@ -124,6 +124,73 @@ test('consumed jobs stay deleted, and new jobs keep their names', async () => {
   assert.equal(await zk.get(jobs[5]), 'taken')
 })
 
+for (const newCount of [2, 6])
+  test(`${newCount} new jobs with the old names and values do not count as restored`, async () => {
+    const queue = `/same${newCount}`
+    const jobs = await produce(queue, 4, '')
+    const child = await zk.create(`${jobs[1]}/state`)
+    await remove(queue)
+    for (const job of await produce(queue, newCount, '')) if (job !== jobs[1]) await zk.delete(job)
+    assert.deepEqual((await undone(1, queue, '--deleted')).create, jobs.toSpliced(1, 1))
+    for (const job of jobs) await zk.delete(job)
+    assert.deepEqual((await undone(0, queue, '--deleted')).create, [jobs[1], child])
+    assert.equal((await undone(0, queue, '--deleted')).applied, false)
+  })
+
+test('an equal job that takes a name during the undo is a conflict', async () => {
+  const jobs = await produce('/race', 3, '')
+  await remove('/race')
+  await using client = await server.client({ codec: 'bytes' })
+  const prepared = await prepareUndo(client, { root: '/race', deleted: true })
+  await produce('/race', 1, '')
+  await prepared.apply()
+  assert.equal(prepared.report().conflicts.at(-1)?.path, jobs[0])
+  for (const job of jobs) await zk.delete(job)
+  assert.deepEqual((await undone(0, '/race', '--deleted')).create, [jobs[0]])
+})
+
+test('of two large deletes the operator chooses, and is offered only a preview of the reverse', async () => {
+  await plant('/two')
+  for (const queue of ['/two/a', '/two/b']) await produce(queue, 10)
+  const state = await stateOf(zk, '/two')
+  for (const queue of ['/two/a', '/two/b']) await remove(queue)
+  await refused(/Several deletes/, '/two', '--deleted')
+  assert.deepEqual(await zk.children('/two'), [])
+  await follow((await undo('/two', '--deleted')).output.split('Another')[1])
+  assert.doesNotMatch((await undone(0, '/two', '--deleted')).undoCommand!, /--yes/)
+  await assertState(zk, '/two', state)
+})
+
+test('a parent above the path that has lost its ACL is a conflict', async () => {
+  await plant('/up', '/up/a')
+  await zk.setAcl('/up', local(Perms.all))
+  await remove('/up')
+  await zk.create('/up')
+  assert.equal((await undone(1, '/up/a', '--deleted')).conflicts[0].path, '/up')
+  for (const path of ['/up', '/up/a']) await undone(0, path, '--deleted')
+})
+
+test('a delete that reaches the beginning of the history exits with 1', async (t) => {
+  await plant('/cut', '/cut/a', '/cut/b')
+  for (const path of ['/cut/a', '/cut/b', '/cut']) await zk.delete(path)
+  t.mock.method(
+    HistoryPages.prototype,
+    'page',
+    async function (this: HistoryPages, ...args: Parameters<typeof page>) {
+      const found = await page.call(this, ...args)
+      if (found.extent === undefined || args[0].wanted?.length) return found
+      const { zxid, timeMs: beginsAtMs } = found.records[2]
+      return {
+        ...found,
+        beginsAtMs,
+        records: found.records.slice(0, 2),
+        extent: { ...found.extent, zxid },
+      }
+    },
+  )
+  assert.match((await undone(1, '/cut', '--deleted')).conflicts[0].reason, /before the history/)
+})
+
 test('a consumer is told from a batched delete even if sessions are hidden', async () => {
   await plant('/h')
   const jobs = await produce('/h', 6, 'old', local(Perms.all & ~Perms.admin))

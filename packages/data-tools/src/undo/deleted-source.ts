@@ -3,25 +3,36 @@
  *
  * 1. A newer node keeps its value and ACL, unless it is an unwritten parent or has an undo's interim ACL.
  * 2. A node has returned if its path has had its value again. What clients have done to it since then stays.
- * 3. Later changes are read after the live nodes, so a node that is missing because of a later delete is known as such.
+ * 3. A re-created queue issues the old names again, until an undo writes its sequence marker. Those items are newer, whatever their values.
+ * 4. Later changes are read after the live nodes, so a node that is missing because of a later delete is known as such.
  */
-import { ChangeFlag, ChangeType } from '@quorate/protocol'
+import { ChangeFlag, ChangeType, type Stat } from '@quorate/protocol'
 import { counted } from '../reporting.ts'
 import { isInRun, type Run } from './delete-runs.ts'
-import type { Change, Point } from './history-pages.ts'
+import { type Change, oldestFirst, type Point } from './history-pages.ts'
 import type { HistorySource } from './history-source.ts'
 import { isSameAcl, type UserRights } from './interim-acl.ts'
 import { fillValues, isMissing, stateBefore, versionBefore } from './missing-values.ts'
 import {
   ancestorsOf,
   checkCount,
+  isMarker,
   isUnwritten,
+  itemOf,
+  parentOf,
   type PastNodes,
   readLive,
   sequenceOf,
 } from './node-states.ts'
 import { denied } from './undo-error.ts'
 import { hasValue, isPlaceholder, type States } from './undo-plan.ts'
+
+interface Aftermath extends Pick<States, 'live'> {
+  /** For the run's nodes and their deleted ancestors: the deletion, and then the changes that can show a return. */
+  readonly changesByPath: ReadonlyMap<string, readonly Change[]>
+  /** The deletions that have reset each parent's counter, and the markers that have raised it, oldest first. */
+  readonly countersByQueue: ReadonlyMap<string, readonly Change[]>
+}
 
 /** @throws UndoError */
 export async function compareWithRun(
@@ -31,34 +42,22 @@ export async function compareWithRun(
   rights: UserRights,
   warnings: string[],
 ): Promise<States> {
-  const { live, changesByPath } = await readRun(history, run, point)
+  const { live, changesByPath, countersByQueue } = await readRun(history, run, point)
   const past: PastNodes = new Map()
   const gone: PastNodes = new Map()
   const conflictByPath = new Map<string, string>()
   const ownAcls = new Set<string>()
+  const takenItems = new Set<string>()
   for (const [path, changes] of changesByPath) {
-    let deletion = changes[0]!
-    let hasReturned = false
-    let isDeletedAgain = false
-    let sequence = sequenceOf(deletion.stat)
-    for (const change of changes.slice(1)) {
-      hasReturned ||= isMissing(change) || hasValue(deletion, change)
-      if (change.type !== ChangeType.deleted) continue
-      sequence = Math.max(sequence, sequenceOf(change.stat))
-      // The servers delete a parent that could not get its type back.
-      if (change.session === 0n && change.nodeType.type !== deletion.nodeType.type)
-        hasReturned = isDeletedAgain
-      else if (!isInRun(run, change)) isDeletedAgain = hasReturned
-      else {
-        if (!isUnwritten(change.stat) && hasReturned) deletion = change
-        else if (!isUnwritten(change.stat))
-          conflictByPath.set(
-            path,
-            'two deleted nodes had this name, and only the older one can come back',
-          )
-        hasReturned = isDeletedAgain = false
-      }
-    }
+    const item = itemOf(path) ?? ''
+    const isReissued = reissueTest(item, countersByQueue)
+    const { deletion, hasReturned, isDeletedAgain, hasNamesake } = fateOf(changes, run, isReissued)
+    if (hasNamesake)
+      conflictByPath.set(
+        path,
+        'two deleted nodes had this name, and only the older one can come back',
+      )
+    const sequence = changes.reduce((most, { stat }) => Math.max(most, sequenceOf(stat)), 0)
     const node = stateBefore(deletion, deletion, sequence)
     const now = live.get(path)
     const isWanted = !isDeletedAgain && (deletion.session === 0n || isInRun(run, deletion))
@@ -67,12 +66,16 @@ export async function compareWithRun(
       ownAcls.add(path)
       continue
     }
+    const isNewItem = isReissued(now.stat) && now.kind?.type !== 'container'
+    if (isNewItem && item === path) takenItems.add(path)
     const isOwn = isSameAcl(node.acl, now.acl) || rights.isInterim(now.acl, node.acl)
     const isEmpty =
+      !isNewItem &&
       isPlaceholder(node, now) &&
       (isOwn || now.stat.aversion === 0) &&
       (isWanted || deletion.stat.dataLength === 0)
-    const isBack = hasReturned || (hasValue(node, now) && (isOwn || now.stat.aversion > 0))
+    const isBack =
+      hasReturned || (!isNewItem && hasValue(node, now) && (isOwn || now.stat.aversion > 0))
     if (isOwn || isEmpty) ownAcls.add(path)
     if (!isEmpty && !isBack && isWanted) conflictByPath.set(path, 'a newer node has its name')
     const kept = {
@@ -83,6 +86,9 @@ export async function compareWithRun(
     }
     past.set(path, isEmpty ? node : kept)
   }
+  // The children of an old item must not appear in a new one.
+  for (const path of takenItems.size > 0 ? past.keys() : [])
+    if ([...ancestorsOf([path], history.scope)].some((it) => takenItems.has(it))) past.delete(path)
   for (const path of ancestorsOf(past.keys(), history.scope)) {
     if (gone.has(path)) past.set(path, gone.get(path))
     gone.delete(path)
@@ -95,20 +101,42 @@ export async function compareWithRun(
   return { past, live, additive: { conflictByPath, ownAcls } }
 }
 
-/** For the run's nodes and their deleted ancestors: the deletion, and then the changes that can show a return. */
-async function readRun(
-  history: HistorySource,
-  run: Run,
-  point: Point,
-): Promise<
-  Pick<States, 'live'> & { readonly changesByPath: ReadonlyMap<string, readonly Change[]> }
-> {
-  const {
-    zk,
-    scope,
-    ephemerals,
-    options: { limit, backup },
-  } = history
+/** Whether a node at or below the item's path stems from a re-created queue that no undo had marked yet. */
+function reissueTest(
+  item: string,
+  countersByQueue: Aftermath['countersByQueue'],
+): (stat: Stat) => boolean {
+  const counters = (item && countersByQueue.get(parentOf(item))) || []
+  const isIssued = counters.some(({ stat }) => Number(item.slice(-10)) < sequenceOf(stat))
+  return ({ czxid }) =>
+    isIssued && counters.findLast(({ zxid }) => zxid <= czxid)?.path === parentOf(item)
+}
+
+/** Follows a path from its deletion. `hasNamesake` means that the run has also deleted a different node there. */
+function fateOf(changes: readonly Change[], run: Run, isReissued: (stat: Stat) => boolean) {
+  let deletion = changes[0]!
+  let [hasReturned, isDeletedAgain, hasNamesake] = [false, false, false]
+  for (const change of changes.slice(1)) {
+    const isNewItem = isReissued(change.stat)
+    hasReturned ||= !isNewItem && (isMissing(change) || hasValue(deletion, change))
+    if (change.type !== ChangeType.deleted) continue
+    // The servers delete a parent that could not get its type back.
+    if (change.session === 0n && change.nodeType.type !== deletion.nodeType.type)
+      hasReturned = isDeletedAgain
+    else if (!isInRun(run, change)) isDeletedAgain = hasReturned
+    else {
+      const hasContent = isNewItem || !isUnwritten(change.stat)
+      if (hasContent && hasReturned) deletion = change
+      else hasNamesake ||= hasContent
+      hasReturned = isDeletedAgain = false
+    }
+  }
+  return { deletion, hasReturned, isDeletedAgain, hasNamesake }
+}
+
+async function readRun(history: HistorySource, run: Run, point: Point): Promise<Aftermath> {
+  const { zk, scope, ephemerals } = history
+  const { limit, backup } = history.options
   checkCount({ size: run.nodeCount }, limit, run.valueBytes)
   const paths = new Set<string>()
   const isDenied = await history.after(point, (change) => {
@@ -120,29 +148,26 @@ async function readRun(
   const ancestors = ancestorsOf([...paths, ...ephemerals.map(({ path }) => path)], scope)
   const live = await readLive(zk, [...paths, ...ancestors], undefined, limit)
   const found: Change[] = []
+  const counters: Change[] = []
+  const queueOf = ({ path }: Change): string => (isMarker(path) ? parentOf(path) : path)
   let bytes = 0
   await history.after(point, (change) => {
     const { path, type, stat, value } = change
+    if (type === ChangeType.deleted && ancestors.has(queueOf(change))) counters.push(change)
     if (stat.ephemeralOwner !== 0n || !(paths.has(path) || ancestors.has(path))) return
     // An undo writes a value as version 0, or as version 1 of an unwritten parent.
     if (type !== ChangeType.deleted && (type !== ChangeType.changed || versionBefore(change) > 1))
       return
     checkCount({ size: found.push(change) / 4 }, limit, (bytes += value?.length ?? 0))
   })
-  const changesByPath = Map.groupBy(
-    found.toReversed().toSorted((a, b) => a.zxid - b.zxid),
-    ({ path }) => path,
-  )
+  const changesByPath = Map.groupBy(oldestFirst(found), ({ path }) => path)
   for (const [path, changes] of changesByPath) {
     const at = changes.findIndex((it) =>
       paths.has(path) ? isInRun(run, it) : it.type === ChangeType.deleted,
     )
+    const later = changes.slice(at + 1).filter(({ flags }) => flags !== ChangeFlag.unreadable)
     if (at < 0) changesByPath.delete(path)
-    else
-      changesByPath.set(
-        path,
-        changes.slice(at).filter((it, index) => index === 0 || it.flags !== ChangeFlag.unreadable),
-      )
+    else changesByPath.set(path, [changes[at]!, ...later])
   }
   const needed = [...changesByPath.values()].flat()
   await fillValues(history, needed)
@@ -158,5 +183,5 @@ async function readRun(
     )
       Object.assign(change, { flags: 0, value: node.value })
   }
-  return { live, changesByPath }
+  return { live, changesByPath, countersByQueue: Map.groupBy(oldestFirst(counters), queueOf) }
 }

@@ -144,6 +144,11 @@ export class HistoryPages {
   }
 }
 
+/** Changes of one transaction are read newest first too. */
+export function oldestFirst(changes: readonly Change[]): readonly Change[] {
+  return changes.toReversed().toSorted((a, b) => a.zxid - b.zxid)
+}
+
 export function gapError(fromMs: number, timeMs: number): UndoError {
   return notCovered(
     fromMs > timeMs

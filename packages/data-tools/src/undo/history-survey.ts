@@ -1,16 +1,8 @@
 /** A first reading of the history, which keeps no values. It turns the requested time into zxids, and finds the runs of deletes. */
 import { hex } from '@quorate/client/internal'
-import type { SubtreePage, Zxid } from '@quorate/protocol'
-import {
-  BurstFinder,
-  hiddenSession,
-  isIndivisible,
-  isSweep,
-  joinBursts,
-  rankOf,
-  retryMsMax,
-  type Run,
-} from './delete-runs.ts'
+import { hiddenSession, type SubtreePage, type Zxid } from '@quorate/protocol'
+import { BurstFinder } from './delete-bursts.ts'
+import { isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
 import {
   type Change,
   earlierRelease,
@@ -30,12 +22,12 @@ export interface Survey {
   readonly run: Run | undefined
   readonly point: Point
   readonly isPartitioned: boolean
+  /** The run may have begun before the retained history. */
+  readonly isCutOff?: boolean
   readonly warnings: readonly string[]
 }
 
-/** For this long, single deletes do not hide a recursive one. */
-const precedenceMs = 86_400_000
-/** Once it has its run, the search for other candidates ends after this many changes. */
+/** Before a requested run, the search for its rivals ends after this many changes. */
 const extraCountMax = 50_000
 
 class GroupSurvey {
@@ -51,9 +43,10 @@ class GroupSurvey {
   isStepped = false
   readonly #request: UndoRequest
   readonly #lastZxid: Zxid
-  /** The earliest time that is known to matter. */
+  /** The earliest time that is known to matter. Without a requested point, the whole history does. */
   #neededMs: number | undefined
   #extraCount = 0
+  #marginMs = 0
 
   constructor(request: UndoRequest, page: SubtreePage) {
     this.page = page
@@ -66,7 +59,6 @@ class GroupSurvey {
   /** @returns whether older pages are needless */
   add(changes: readonly Change[], page: SubtreePage): boolean {
     const { toTimeMs, toZxid, deleted } = this.#request
-    const isLatest = (toTimeMs ?? toZxid) === undefined
     this.page = page
     for (const [at, change] of changes.entries()) {
       const { zxid, timeMs = 0 } = change
@@ -76,29 +68,21 @@ class GroupSurvey {
         this.isStepped = this.stepMs > 1_000
         this.#neededMs ??= timeMs
       }
-      const run = this.finder.add(
-        change,
-        timeMs - this.stepMs,
-        this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid,
-      )
+      const isAlone = this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid
+      const run = this.finder.add(change, timeMs - this.stepMs, isAlone)
       this.oldest = change
       if (this.before === undefined) this.afterMs = timeMs
       if (timeMs < (this.#neededMs ?? 0) - retryMsMax) this.#extraCount++
       else if (run !== undefined) {
         run.isPinned ||= zxid - 1 === toZxid && timeMs - 1 === (toTimeMs ?? timeMs - 1)
-        if (
-          run.isPinned ||
-          (this.#neededMs === undefined ? isLatest && rankOf(run) === 2 : isSweep(run))
-        )
+        if (!run.isInQueueOrder) this.#marginMs = retryMsMax
+        if (run.isPinned || (this.#neededMs !== undefined && isSweep(run)))
           this.#neededMs = Math.min(this.#neededMs ?? timeMs, timeMs)
       }
     }
     if (deleted) return this.#extraCount > extraCountMax
-    const marginMs = this.finder.runs.some((it) => rankOf(it) > 0) ? retryMsMax : 0
-    return (
-      page.extent!.peakMs <=
-      Math.min((this.#neededMs ?? -1) - marginMs, this.oldest?.timeMs ?? Infinity)
-    )
+    const fromMs = (this.#neededMs ?? -1) - this.#marginMs
+    return page.extent!.peakMs <= Math.min(fromMs, this.oldest?.timeMs ?? Infinity)
   }
 
   /** The zxid of the requested point. */
@@ -109,6 +93,14 @@ class GroupSurvey {
     return oldest !== undefined && (toZxid !== undefined || oldest.timeMs! > toTimeMs)
       ? oldest.zxid - 1
       : this.#lastZxid
+  }
+
+  /** Whether the burst is so close to the beginning of the history that, at its pace, an earlier delete would be gone. */
+  cutsOff({ first, pauseMs }: Run['bursts'][number]): boolean {
+    const { next, extent, beginsAtMs } = this.page
+    if (next !== null || extent!.zxid === 0) return false
+    const paceMs = Math.max(2 * pauseMs, 250)
+    return first.zxid === extent!.zxid + 1 || Math.abs(first.timeMs! - beginsAtMs) <= paceMs
   }
 
   /** A clock that was set back between two changes has also shown the times shortly after the first and before the second. */
@@ -139,10 +131,8 @@ export async function surveyHistory(
     if (page.extent === undefined) return (isEarlierRelease = true)
     isDenied ||= page.isDenied
     if (!byGroup.has(id)) byGroup.set(id, new GroupSurvey(request, page))
-    return byGroup.get(id)!.add(
-      changes.filter(({ timeMs }) => timeMs! > fromMs),
-      page,
-    )
+    const covered = changes.filter(({ timeMs }) => timeMs! > fromMs)
+    return byGroup.get(id)!.add(covered, page)
   })
   const isPartitioned = byGroup.size > 1
   if (isEarlierRelease && !isByTime) throw earlierRelease()
@@ -151,15 +141,13 @@ export async function surveyHistory(
   if (gapMs !== undefined && (isByTime || gapMs <= sinceMs)) throw gapError(gapMs, sinceMs)
   if (gapMs !== undefined) return await surveyHistory(pages, request, gapMs)
   const groups = [...byGroup.values()]
-  const runs = joinBursts(groups.flatMap(({ finder }) => finder.runs))
+  const runs = joinBursts(groups.flatMap(({ finder }) => finder.finish()))
   const pinned = deleted ? runs.filter(({ isPinned }) => isPinned) : []
   if (pinned.length === 0) checkPoint(groups, request, fromMs)
   const isAfter = ({ group, zxid }: Change): boolean => zxid > byGroup.get(group)!.zxid
   const later = runs.filter(({ bursts }) => bursts.some(({ last }) => isAfter(last)))
   if (!deleted) {
-    const run = later.find(
-      (it) => isIndivisible(it) && it.bursts.some(({ first }) => !isAfter(first)),
-    )
+    const run = later.find((it) => isSweep(it) && it.bursts.some(({ first }) => !isAfter(first)))
     const timeMs =
       toTimeMs ?? Math.max(fromMs, ...groups.map(({ before }) => (before?.timeMs ?? 0) - 1))
     const warnings = groups
@@ -179,30 +167,11 @@ export async function surveyHistory(
       `The retained history has no ${isLatest ? '' : 'later '}delete by a client at or below ${root}`,
       'Check the path. For an older delete, replace --deleted with --to-time TIME --from BACKUP_DIR',
     )
-  const zxidByGroup = new Map<number, Zxid>()
-  for (const {
-    first: { group, zxid },
-  } of run.bursts)
-    zxidByGroup.set(group, Math.min(zxid - 1, zxidByGroup.get(group) ?? zxid))
-  const timeMs = firstOf(run).timeMs! - 1
-  const warnings: string[] = []
-  if (
-    groups.some(
-      ({ page, oldest }) =>
-        page.next === null &&
-        page.extent!.zxid > 0 &&
-        Math.abs((oldest?.timeMs ?? 0) - page.beginsAtMs) < 1_000 &&
-        run.bursts.some(({ first }) => first.zxid === oldest?.zxid),
-    )
-  )
-    warnings.push(
-      'The delete may have begun before the retained history. If nodes stay missing, use --to-time with --from BACKUP_DIR.',
-    )
-  if (run.bursts.some(({ first }) => first.session === hiddenSession))
-    warnings.push(
-      'Without the ADMIN permission, sessions are hidden, so the run may include what other clients deleted at about the same time.',
-    )
-  return { runs, run, point: { timeMs, zxidByGroup }, isPartitioned, warnings }
+  const firsts = run.bursts.map(({ first }) => first).toSorted((a, b) => b.zxid - a.zxid)
+  const zxidByGroup = new Map(firsts.map(({ group, zxid }) => [group, zxid - 1]))
+  const point = { timeMs: firstOf(run).timeMs! - 1, zxidByGroup }
+  const isCutOff = run.bursts.some((it) => byGroup.get(it.first.group)!.cutsOff(it))
+  return { runs, run, point, isPartitioned, isCutOff, warnings: [] }
 }
 
 function checkPoint(
@@ -232,15 +201,6 @@ function checkPoint(
     groups.some(({ before }) => before && before.timeMs! >= beginMs) ||
     (fromMs === 0 && groups.every(({ page, before }) => before ?? toZxid >= page.extent!.zxid))
   if (!isCovered) throw notCovered(`The retained history begins after zxid ${hex(toZxid)}`)
-}
-
-/** The first of the runs, passing over those that look like an application's routine. */
-function likeliest(runs: readonly Run[]): Run | undefined {
-  const first = runs.find((it) => rankOf(it) > 0) ?? runs[0]
-  return (
-    runs.find((it) => rankOf(it) === 2 && Math.abs(it.endMs - first!.endMs) <= precedenceMs) ??
-    first
-  )
 }
 
 function firstOf({ bursts }: Run): Change {

@@ -1,6 +1,6 @@
 /** Fills in the values that changes lack: from earlier writes in the history, then from this server's files, then from the others'. */
 import { ChangeFlag, ChangeType, wantedCountMax } from '@quorate/protocol'
-import type { Change, HistoryPages } from './history-pages.ts'
+import { type Change, type HistoryPages, oldestFirst } from './history-pages.ts'
 import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts'
 import { denied } from './undo-error.ts'
 
@@ -19,12 +19,8 @@ export function stateBefore(
   deletion: Change | undefined,
   sequence: number,
 ): PastNode {
-  const {
-    type,
-    value,
-    acl,
-    stat: { czxid, ctime, aversion },
-  } = change
+  const { type, value, acl } = change
+  const { czxid, ctime, aversion } = change.stat
   // prettier-ignore
   return {
     value, acl, sequence, czxid, ctime, kind: deletion && kindOf(deletion.nodeType), isLost: isMissing(change),
@@ -45,17 +41,15 @@ export async function fillValues(pages: HistoryPages, changes: readonly Change[]
     Object.assign(change, { flags: 0, value })
   }
   const askFiles = async (zk: Client): Promise<void> => {
-    const missing = changes
-      .filter((it) => isMissing(it) && it.timeMs !== undefined)
-      .toReversed()
-      .toSorted((a, b) => a.zxid - b.zxid)
+    const missing = oldestFirst(changes.filter((it) => isMissing(it) && it.timeMs !== undefined))
     for (const [group, all] of Map.groupBy(missing, (it) => it.group))
       for (let at = 0; at < all.length;) {
-        let room = Math.min(wantedBytesMax, requestBytesMax / 2)
+        let freeBytes = Math.min(wantedBytesMax, requestBytesMax / 2)
         const wanted = all
           .slice(at, at + wantedCountMax)
           .filter(
-            ({ path }, index) => (room -= 12 + Buffer.byteLength(chroot + path)) > 0 || index === 0,
+            ({ path }, index) =>
+              (freeBytes -= 12 + Buffer.byteLength(chroot + path)) > 0 || index === 0,
           )
         const { records, extent } = await pages.page(
           { group, sinceMs: Number.MAX_SAFE_INTEGER, before: null, wanted },

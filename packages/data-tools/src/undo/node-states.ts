@@ -1,6 +1,7 @@
 /** The two states that an undo compares, and the reading of the present one. */
 import { type Acl, childPath, type Stat, type ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
+import { sequenceMarker } from '@quorate/tree/internal'
 import { denied, UndoError } from './undo-error.ts'
 
 export type Client = ZooKeeper<'bytes'>
@@ -41,6 +42,7 @@ export type LiveNodes = Map<string, LiveNode>
 
 const nodeCountMax = 1_000_000
 const inFlightMax = 64
+const markerPrefix = `/${sequenceMarker(0).slice(0, -10)}`
 
 export function kindOf({ type, ttl }: GetNodeTypeResponse): NodeState['kind'] {
   const name = nodeTypeNames[type]
@@ -61,6 +63,15 @@ export function checkCount(
 
 export function isAtOrBelow(path: string, top: string): boolean {
   return path === top || top === '/' || path.startsWith(`${top}/`)
+}
+
+export function isMarker(path: string): boolean {
+  return path.startsWith(markerPrefix, path.lastIndexOf('/'))
+}
+
+/** The nearest queue item, which is a node with a sequential name, at or above the path. */
+export function itemOf(path: string): string | undefined {
+  return /^.*\d{10}(?=\/|$)/.exec(path)?.[0]
 }
 
 export function isUnwritten({ version, dataLength }: Stat): boolean {

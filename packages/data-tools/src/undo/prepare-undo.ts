@@ -2,13 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
+import { hiddenSession } from '@quorate/protocol'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
-import { rankOf } from './delete-runs.ts'
+import { contests, isSweep, rivalsOf } from './delete-runs.ts'
 import { compareWithRun } from './deleted-source.ts'
 import type { Point } from './history-pages.ts'
 import { HistorySource } from './history-source.ts'
 import { clientsOf, deletionOf, type Survey, surveyHistory } from './history-survey.ts'
-import { UserRights } from './interim-acl.ts'
+import { isSameAcl, UserRights } from './interim-acl.ts'
 import {
   ancestorsOf,
   type Client,
@@ -31,6 +32,8 @@ export interface PreparedUndo {
   /** The time to go back to in order to undo this undo. */
   readonly reverseMs: number
   readonly hasHistory: boolean
+  /** The request selects no run, and another is as likely to be the mistake. Apply only a selected one then. */
+  readonly isAmbiguous: boolean
   /** The plan, or the outcome once it is applied. */
   report(): UndoReport
   /** Call it once. @throws UndoError if the servers stay unreachable */
@@ -41,7 +44,7 @@ type Options = UndoRequest & CounterLimits
 
 /** A request without its path and value. */
 const setDataBytes = 20
-const otherCountMax = 3
+const otherCountMax = 4
 
 /** @throws UndoError, ZooKeeperError */
 export async function prepareUndo(zk: Client, request: UndoRequest): Promise<PreparedUndo> {
@@ -84,8 +87,12 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
     : await new HistorySource(zk, scope).changedSince(startMs)
   const steps = planUndo({ ...states, root, rights, isConcurrent, changedPaths })
   checkWrites(steps, options, warnings)
-  const findings = { ...(await describe(history, survey, warnings)), lost, warnings }
+  const conflicts = survey ? await outerConflicts(history, survey) : []
+  const findings = { ...(await describe(history, survey, warnings)), lost, warnings, conflicts }
+  const guess = (options.toTimeMs ?? options.toZxid) === undefined ? survey?.run : undefined
   return {
+    isAmbiguous:
+      guess !== undefined && rivalsOf(guess, survey!.runs).some((it) => contests(it, guess)),
     hasWork: steps.some((it) => it.creates || it.deletes || it.changes.length > 0),
     reverseMs: endMs,
     hasHistory: period !== undefined,
@@ -139,11 +146,29 @@ function setLostAside(
   return lost
 }
 
+/** What stays damaged before the history or above the subtree. */
+async function outerConflicts(
+  { zk, scope: { top } }: HistorySource,
+  { point, isCutOff }: Survey,
+): Promise<Findings['conflicts']> {
+  const cutOff =
+    'its delete seems to begin before the history. Use --to-time with --from BACKUP_DIR'
+  if (isCutOff) return [{ path: top, reason: cutOff }]
+  const path = parentOf(top)
+  const now = await unless(zk.getAcl(path), 'NoAuth', 'NoNode')
+  if (top === '/' || now?.stat.aversion !== 0 || now.stat.ctime <= point.timeMs) return []
+  const above = new HistorySource(zk, { top: path, has: (it) => it === path })
+  await above.scanAvailable(point.timeMs)
+  const { acl } = above.traceByPath.get(path)?.firstDeletion ?? now
+  const reason = 'this parent was deleted too, and now has another ACL. Undo its path as well'
+  return isSameAcl(acl, now.acl) ? [] : [{ path, reason }]
+}
+
 async function describe(
   { zk, options, ephemerals: taken }: HistorySource,
   survey: Survey | undefined,
   warnings: string[],
-): Promise<Omit<Findings, 'lost' | 'warnings'>> {
+): Promise<Omit<Findings, 'lost' | 'warnings' | 'conflicts'>> {
   const ownerByPath = new Map(taken.map(({ path, stat }) => [path, hex(stat.ephemeralOwner)]))
   await inParallel([...ownerByPath.keys()], async (path) => {
     if (await nodeExists(zk, path)) ownerByPath.delete(path)
@@ -152,21 +177,26 @@ async function describe(
   const none = { deletion: undefined, otherDeletions: [], ephemerals }
   if (survey?.run === undefined) return none
   const { run, runs } = survey
-  if (!options.deleted && run.isMixed) {
+  if (!options.deleted && run.hasOtherWrites) {
     warnings.push(
       'One session deleted nodes both before and after that point, among other writes. To bring back all of them, use --deleted.',
     )
     return none
   }
+  const rivals = options.deleted ? rivalsOf(run, runs) : []
+  if (rivals[0] !== undefined)
+    warnings.push(
+      `The undo leaves out ${counted(rivals.length, 'other delete')} that may belong to the mistake. The largest removed ${counted(rivals[0].nodeCount, 'node')} at or below ${rivals[0].top}.`,
+    )
+  if (options.deleted && run.bursts.some(({ first }) => first.session === hiddenSession))
+    warnings.push(
+      'Without the ADMIN permission, sessions are hidden, so the run may include what other clients deleted at about the same time.',
+    )
   const others = runs.filter((it) => it !== run && it.nodeCount > 0)
-  const shown = new Set([
-    ...others.slice(0, 1),
-    ...others
-      .toSorted((a, b) => rankOf(b) - rankOf(a) || b.nodeCount - a.nodeCount)
-      .slice(0, otherCountMax),
-  ])
+  const likely = [...rivals.filter((it) => contests(it, run)), ...rivals, ...others.filter(isSweep)]
+  const shown = [...new Set([...others.slice(0, 1), ...likely, ...others])].slice(0, otherCountMax)
   const deletion = { ...deletionOf(run, survey), clients: await clientsOf(zk, run) }
-  return { deletion, otherDeletions: Array.from(shown, (it) => deletionOf(it, survey)), ephemerals }
+  return { deletion, otherDeletions: shown.map((it) => deletionOf(it, survey)), ephemerals }
 }
 
 function checkWrites(steps: readonly Step[], options: Options, warnings: string[]): void {
@@ -186,7 +216,7 @@ function checkWrites(steps: readonly Step[], options: Options, warnings: string[
   )
   if (retyped[0] !== undefined)
     warnings.push(
-      `The type of ${counted(retyped.length, 're-created node')} cannot be put back: ${retyped[0].path} stays a ${retyped[0].live!.kind!.type} node. If the servers delete such a node once it is empty, repeat this undo.`,
+      `The type of ${counted(retyped.length, 're-created node')} cannot be put back: ${retyped[0].path} stays a ${retyped[0].live!.kind!.type} node. The servers delete an empty container, with its value and ACL. To get the type back, stop its clients, wait for that, and undo exactly this delete again.`,
     )
   const { length } = steps.filter(({ creates, past }) => creates && past!.kind === undefined)
   if (length > 0)

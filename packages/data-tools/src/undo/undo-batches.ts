@@ -33,12 +33,19 @@ export function writesOf({ path, past, live, creates, changes, interimAcl }: Ste
   return [{ type: OpCode.create, ...node, flags: CreateMode.persistent }]
 }
 
-/** Raises each counter in the multi that creates its node, so that no producer gets an old number (ADR 52). */
+/**
+ * Raises each counter in the multi that creates its node, so that no producer gets an old number (ADR 52). Restored queue items always
+ * come with a marker, by which a repeat tells them from a producer's.
+ */
 export function markersOf(steps: readonly Step[]): MultiOp[] {
   const childrenByParent = Map.groupBy(steps, ({ creates, parent }) => creates && parent)
-  return steps.flatMap((step): MultiOp[] => {
+  const queues = [...childrenByParent.keys()].flatMap((it) =>
+    it && it.hasSequentialChild ? it : [],
+  )
+  return [...new Set([...steps, ...queues])].flatMap((step): MultiOp[] => {
     const count = childrenByParent.get(step)?.length ?? 0
-    if (step.sequence <= count + (step.creates ? 0 : sequenceOf(step.live!.stat))) return []
+    const reached = count + (step.creates || !step.live ? 0 : sequenceOf(step.live.stat))
+    if (step.sequence <= (step.hasSequentialChild ? 0 : reached)) return []
     if (count === 0 && step.past!.kind?.type === 'container') return []
     const path = childPath(step.path, sequenceMarker(step.sequence))
     const marker = { path, data: null, acl: openAcl, flags: CreateMode.persistent }

@@ -4,6 +4,8 @@ import { CodedError } from '../reporting.ts'
 export type UndoErrorCode =
   /** The source lacks that time, or a value from it. Pass a time that the message names, `--from` or `--partial`. */
   | 'UNDO_NOT_COVERED'
+  /** Several deletes may be the mistake. Run the printed command of each one that you want to undo. */
+  | 'UNDO_AMBIGUOUS'
   /** The backups belong to another ensemble. */
   | 'UNDO_FOREIGN_BACKUP'
   /** The user may not read a node or its ACL, then or now. Log in as its owner or an administrator. */

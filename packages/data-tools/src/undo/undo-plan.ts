@@ -173,7 +173,8 @@ function complete(step: Step, { root, rights, additive }: Comparison): void {
     const isEmptyContainer = past.kind?.type === 'container' && childCount === 0
     const sequence = Math.max(past.sequence, live === undefined ? 0 : sequenceOf(live.stat))
     const isLow = sequence > counter + (step.hasSequentialChild ? 0 : createdCount)
-    if (isLow && !isEmptyContainer) step.sequence = sequence
+    const needsMarker = additive !== undefined && step.hasSequentialChild
+    if ((isLow || needsMarker) && !isEmptyContainer) step.sequence = sequence
     if (step.sequence > 0 && !creates) changes.push('sequence')
     if ((creates || changes.includes('acl')) && isMasked([...past.acl, ...(kept?.acl ?? [])]))
       throw denied(`the password hashes in the ACL of ${path}, which need the ADMIN permission`)

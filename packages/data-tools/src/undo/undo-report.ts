@@ -27,6 +27,8 @@ export interface Findings {
   readonly ephemerals: readonly { readonly path: string; readonly owner: string }[]
   /** The nodes whose values are gone. */
   readonly lost: readonly string[]
+  /** These include the names that newer nodes have taken. */
+  readonly conflicts: readonly { readonly path: string; readonly reason: string }[]
   /** Sentences for the operator. */
   readonly warnings: readonly string[]
 }
@@ -36,8 +38,6 @@ export interface UndoReport extends Findings {
   readonly change: readonly { readonly path: string; readonly fields: readonly string[] }[]
   readonly delete: readonly string[]
   readonly keep: readonly string[]
-  /** These include the names that newer nodes have taken. */
-  readonly conflicts: readonly { readonly path: string; readonly reason: string }[]
 }
 
 export function reportOf(steps: readonly Step[], findings: Findings): UndoReport {
@@ -51,9 +51,11 @@ export function reportOf(steps: readonly Step[], findings: Findings): UndoReport
     ),
     delete: paths(({ deletes }) => deletes),
     keep: paths(({ isKept }) => isKept),
-    conflicts: steps.flatMap(({ path, conflict, problem: reason = conflict }) =>
-      reason === undefined ? [] : { path, reason },
-    ),
     ...findings,
+    conflicts: findings.conflicts.concat(
+      steps.flatMap(({ path, conflict, problem: reason = conflict }) =>
+        reason === undefined ? [] : { path, reason },
+      ),
+    ),
   }
 }

@@ -12,6 +12,7 @@ import {
   type Client,
   hasCode,
   inParallel,
+  itemOf,
   type NodeState,
   readNode,
   unless,
@@ -58,6 +59,7 @@ export class UndoWriter {
   readonly #interim = new Set<Step>()
   readonly #missing = new Set<Step | undefined>()
   #checksStats = true
+  #hasLostReply = false
 
   constructor(zk: Client, options: CounterLimits, progressed: (count: number) => void) {
     this.#zk = zk
@@ -121,13 +123,13 @@ export class UndoWriter {
     const commit = async (ops: readonly MultiOp[]): Promise<string | undefined> => {
       if (ops.length === 0) return undefined
       if (this.#checksStats && checks.length > 0) {
-        const failure = await attempt(() => tryMulti(this.#zk, [...checks, ...ops]))
+        const failure = await attempt(() => this.#multi([...checks, ...ops]))
         if (failure?.code !== 'Unimplemented' || failure.index !== undefined) return failure?.code
         this.#checksStats = false
       }
       const verdicts = await Promise.all(guarded.map((step) => this.#isUnchanged(step)))
       if (verdicts.includes(false)) return 'BadVersion'
-      return (await attempt(() => tryMulti(this.#zk, ops)))?.code
+      return (await attempt(() => this.#multi(ops)))?.code
     }
     const code = await commit([...writes, ...markers])
     // The marker of a node above the partition units would be a unit of its own. The end of the undo raises that counter.
@@ -136,12 +138,18 @@ export class UndoWriter {
       : code
   }
 
+  #multi(ops: readonly MultiOp[]): Promise<ZooKeeperError | undefined> {
+    const reply = tryMulti(this.#zk, ops)
+    reply.catch((error: unknown) => (this.#hasLostReply ||= hasCode(error, 'ConnectionLoss')))
+    return reply
+  }
+
   /** A value near the request limit fits only in a request of its own. */
   async #sendLarge(step: Step): Promise<string | undefined> {
     const { path, past, live, creates } = step
     const failure = await attempt(async () => {
       const refusal = creates
-        ? await tryMulti(this.#zk, writesOf({ ...step, past: { ...past!, value: null } }))
+        ? await this.#multi(writesOf({ ...step, past: { ...past!, value: null } }))
         : !(await this.#isUnchanged(step)) && new ZooKeeperError('BadVersion')
       if (refusal) throw refusal
       await this.#zk.set(path, past!.value, { version: creates ? 0 : live!.stat.version })
@@ -162,7 +170,8 @@ export class UndoWriter {
       hasValue(step.past, now) &&
       now.stat.ephemeralOwner === 0n &&
       (step.creates ? isAsCreated(step, now) : now.stat.czxid === step.live!.stat.czxid)
-    if (!isApplied) step.problem = problemOf(code)
+    const isProduced = step.creates && itemOf(step.path) === step.path && !this.#hasLostReply
+    if (!isApplied || isProduced) step.problem = problemOf(code)
   }
 
   async #finish(step: Step): Promise<void> {

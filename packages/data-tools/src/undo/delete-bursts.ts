@@ -1,0 +1,138 @@
+/**
+ * Summarises one partition group's deletes as bursts: one session's deletes without a long pause. It does no I/O.
+ * Each delete of a client is in exactly one burst.
+ */
+import { ChangeType, hiddenSession } from '@quorate/protocol'
+import { pauseMsMax, type Run, widen } from './delete-runs.ts'
+import type { Change } from './history-pages.ts'
+import { isAtOrBelow, isMarker, isUnwritten, itemOf, parentOf } from './node-states.ts'
+
+interface Burst {
+  readonly run: Run
+  readonly czxids: number[]
+  czxidMin: number
+  itemCzxidMin: number
+  startsWithBatch: boolean
+}
+
+/** Beyond these limits, further parents and writes are ignored, and the smallest bursts are forgotten. */
+const parentCountMax = 1_000
+const writeCountMax = 1_000_000
+const burstCountMax = 20_000
+
+/** Takes the changes newest first. */
+export class BurstFinder {
+  readonly #root: string
+  #bursts: Burst[] = []
+  #createdZxid = Infinity
+  readonly #openBySession = new Map<bigint, Burst>()
+  readonly #writeZxidBySession = new Map<bigint, number>()
+  /** The writes that can be an undo's, by the value's length and the path. */
+  readonly #timeByWrite = new Map<string, number>()
+
+  constructor(root: string) {
+    this.#root = root
+  }
+
+  /** @param isAlone whether its transaction has no other change @returns the burst, if it is a client's delete */
+  add(change: Change, atMs: number, isAlone: boolean): Run | undefined {
+    const { type, path, zxid, stat, session = 0n } = change
+    if (session === 0n || !isAtOrBelow(path, this.#root) || isMarker(path)) return undefined
+    if (type === ChangeType.deleted)
+      return this.#extend(this.#burstOf(change, atMs, isAlone), change, atMs)
+    if (type === ChangeType.created) this.#createdZxid = zxid
+    if (session !== hiddenSession && this.#openBySession.has(session))
+      this.#writeZxidBySession.set(session, zxid)
+    const isProduced = isAlone && this.#isItem(path)
+    if (!isProduced && stat.version <= 1 && this.#timeByWrite.size < writeCountMax)
+      this.#timeByWrite.set(`${stat.dataLength} ${path}`, atMs)
+    return undefined
+  }
+
+  /** @returns each burst as a run of its own */
+  finish(): readonly Run[] {
+    return this.#bursts.map(withYoungCount)
+  }
+
+  #extend(burst: Burst, change: Change, atMs: number): Run {
+    const { path, zxid, stat, session = 0n } = change
+    const { run } = burst
+    const next = run.bursts[0]!.first
+    const [parent, isItem] = [parentOf(path), this.#isItem(path)]
+    if (stat.cversion !== 0 && !isItem && run.parents.size < parentCountMax)
+      run.parents.set(path, isUnwritten(stat))
+    if (run.ctimeByParent.has(parent) || run.ctimeByParent.size < parentCountMax)
+      run.ctimeByParent.set(parent, Math.min(stat.ctime, run.ctimeByParent.get(parent) ?? Infinity))
+    run.isRecursive ||= path === this.#root || run.parents.has(parent)
+    run.hasOtherWrites ||= (this.#writeZxidBySession.get(session) ?? Infinity) < next.zxid
+    run.hasProducer ||= this.#createdZxid < next.zxid
+    if (stat.ephemeralOwner === 0n) {
+      const isSibling = parent === parentOf(next.path) && !this.#isItem(parent)
+      const isOutOfOrder = isSibling && path > next.path && stat.czxid >= next.stat.czxid
+      run.isInQueueOrder &&= isItem && !isOutOfOrder
+      run.undoneMs = Math.max(
+        run.undoneMs,
+        this.#timeByWrite.get(`${stat.dataLength} ${path}`) ?? Infinity,
+      )
+      run.nodeCount = burst.czxids.push(stat.czxid)
+      run.valueBytes += stat.dataLength
+    }
+    run.bursts[0]!.pauseMs = Math.max(run.bursts[0]!.pauseMs, run.startMs - atMs)
+    run.bursts[0]!.first = { ...change, value: null }
+    widen(run, { top: path, isTopDeleted: true, startMs: atMs, oldestCtime: stat.ctime })
+    burst.startsWithBatch = next !== change && next.zxid === zxid
+    burst.czxidMin = Math.min(burst.czxidMin, stat.czxid)
+    if (isItem) burst.itemCzxidMin = Math.min(burst.itemCzxidMin, stat.czxid)
+    // An occasional count lets the survey stop early in an application's routine.
+    return Number.isInteger(Math.log2(run.nodeCount)) ? withYoungCount(burst) : run
+  }
+
+  #burstOf(change: Change, atMs: number, isAlone: boolean): Burst {
+    const { path, zxid, stat, session = 0n } = change
+    let burst = this.#openBySession.get(session)
+    let precedesBatch = false
+    if (burst !== undefined) {
+      const isItem = this.#isItem(path)
+      const isParent = path === this.#root || (stat.cversion !== 0 && !isItem)
+      const isRebuilt = isParent && burst.czxidMin > zxid
+      const isSibling = parentOf(path) === parentOf(burst.run.bursts[0]!.first.path)
+      const isQueueHead = isItem && isSibling && stat.czxid < burst.itemCzxidMin
+      precedesBatch = isAlone && isQueueHead && burst.startsWithBatch
+      if (burst.run.startMs - atMs <= pauseMsMax && !isRebuilt && !precedesBatch) return burst
+    }
+    if (this.#bursts.length >= burstCountMax) this.#forgetSmallest(atMs)
+    // prettier-ignore
+    const run: Run = {
+      bursts: [{ first: change, last: { ...change, value: null }, pauseMs: 0 }], startMs: atMs, endMs: atMs, undoneMs: 0,
+      nodeCount: 0, youngCount: 0, valueBytes: 0, top: path, isTopDeleted: true, oldestCtime: stat.ctime,
+      parents: new Map(), ctimeByParent: new Map(), isInQueueOrder: true, precedesBatch,
+    }
+    burst = { run, czxids: [], czxidMin: Infinity, itemCzxidMin: Infinity, startsWithBatch: false }
+    this.#bursts.push(burst)
+    this.#openBySession.set(session, burst)
+    return burst
+  }
+
+  #forgetSmallest(atMs: number): void {
+    const weightOf = ({ run }: Burst): number =>
+      run.isPinned || run.startMs - atMs < pauseMsMax
+        ? writeCountMax
+        : run.isInQueueOrder
+          ? 0
+          : run.nodeCount
+    this.#bursts = this.#bursts.toSorted((a, b) => weightOf(b) - weightOf(a))
+    const forgotten = new Set(this.#bursts.splice(burstCountMax / 2))
+    for (const [session, burst] of this.#openBySession)
+      if (forgotten.has(burst)) this.#openBySession.delete(session)
+    this.#writeZxidBySession.clear()
+  }
+
+  #isItem(path: string): boolean {
+    return itemOf(path.slice(this.#root.length)) !== undefined
+  }
+}
+
+function withYoungCount({ run, czxids }: Burst): Run {
+  run.youngCount = czxids.filter((it) => it > run.bursts[0]!.first.zxid).length
+  return run
+}
