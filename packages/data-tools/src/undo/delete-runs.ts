@@ -133,7 +133,7 @@ function continues(run: Run, earlier: Run): boolean {
 function resumes(run: Run, earlier: Run): boolean {
   const session = sessionOf(earlier)
   if (session === hiddenSession || session !== run.bursts.at(-1)!.last.session) return false
-  return rankOf(earlier) > Rank.routine || (mayBeSweep(earlier) && !earlier.precedesBatch)
+  return rankOf(earlier) > Rank.routine || mayBeSweep(earlier)
 }
 
 /** The run has completed a recursive delete that failed, or whose top an application created again. */

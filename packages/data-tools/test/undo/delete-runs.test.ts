@@ -125,7 +125,11 @@ test('the chosen run has the whole mistake and nothing else, or the rest is repo
       history.changes.filter((it) => isInRun(run, it)),
       mistakes.slice(foundAt),
     )
-    assert.ok(mistakes.slice(0, foundAt).every((it) => isInRun(rivalsOf(run, runs)[0], it)))
+    assert.ok(
+      mistakes
+        .slice(0, foundAt)
+        .every((it) => rivalsOf(run, runs).some((rival) => isInRun(rival, it))),
+    )
   }))
 
 test('an undone run is chosen again until a newer delete follows, and a partly undone one even then', () =>
