@@ -1,5 +1,6 @@
 /** The queries from which a gateway assembles change streams and histories. A replica without a journal refuses them as `invalid`. */
 import type { Acl, SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol'
+import type { DeleteRun } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { GroupId, StatZxid } from './records.ts'
 
@@ -84,7 +85,11 @@ export function endOfUnit(unit: string): string {
 
 export interface ChangeQueries {
   /** The present position. Refused as `stale` if the path is in a unit that the group does not serve. */
-  changePosition: { args: { path: string }; result: { position: GroupPosition } }
+  changePosition: {
+    /** An earlier release ignores `withDeletes`, whereas it would log an unknown query as a command. */
+    args: { path: string; withDeletes?: boolean }
+    result: { position: GroupPosition; deletes?: readonly DeleteRun[] }
+  }
   /**
    * The payload is a `ChangePage`. A stream within a unit stops before that unit's departure. A stream above units stops before an
    * arrival, unless `passed` covers its departure, or its `changedAt` if the previous group is among `removed`.

@@ -21,6 +21,7 @@ import {
 import { ChunkKeeper, type ChunkKeeperParts } from './chunk-keeper.ts'
 import type { ChunkList } from './chunk-list.ts'
 import { ChunkWriter } from './chunk-writer.ts'
+import type { DeleteRun } from './delete-runs.ts'
 import type { JournalHooks } from './journal-hooks.ts'
 import { JournalQueries } from './journal-queries.ts'
 import { type JournalSettings, journalSettingsOf } from './journal-settings.ts'
@@ -95,6 +96,11 @@ export class ChangeJournal extends JournalQueries {
   /** The time of the last transaction that this process has applied, or else of the last retained change. */
   get lastTxnMs(): number {
     return this.#writer.timeMs || (this.open?.lastMs ?? 0)
+  }
+
+  /** The larger runs of deletes that this process has applied. */
+  deleteRuns(): DeleteRun[] {
+    return this.#writer.deleteRuns.list(this.parts.platform)
   }
 
   /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */

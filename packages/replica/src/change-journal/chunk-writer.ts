@@ -31,6 +31,7 @@ import {
   writeLoan,
 } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
+import { DeleteRuns } from './delete-runs.ts'
 import { extendRange, noteOfRange, noteOfType } from './deleted-types.ts'
 import { DeletionMeter } from './deletion-meter.ts'
 import type { JournalSettings } from './journal-settings.ts'
@@ -57,6 +58,7 @@ const storeReadBytes = 131_072
 
 export class ChunkWriter implements ChangeRecorder {
   content!: OpenContent
+  readonly deleteRuns: DeleteRuns = new DeleteRuns()
   /** A node that was last written at or before this zxid has its previous state recorded. */
   segmentZxid: Zxid = 0
   /** Whether the current entry has added a marker or a deletion to the trailer. */
@@ -88,8 +90,8 @@ export class ChunkWriter implements ChangeRecorder {
   #lastAclId = noAclId
   #lastAclIndex = 0
   #timeMs = 0
-  #sessionHigh = 0
-  #sessionLow = 0
+  sessionHigh = 0
+  sessionLow = 0
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
   /** `ChunkList.unwrittenBytesLeft`, as last computed for this chunk. */
@@ -176,6 +178,7 @@ export class ChunkWriter implements ChangeRecorder {
 
   leaveTree(): void {
     this.#tree = undefined
+    this.deleteRuns.leaveTree()
   }
 
   /** An entry that is not ended is overwritten by the next one. */
@@ -190,8 +193,8 @@ export class ChunkWriter implements ChangeRecorder {
     // Until the first entry has ended, these are the values of overwritten ones.
     if (this.#entryAt === chunkHeadLength && this.#valueAtByKey.size > 0) this.#valueAtByKey.clear()
     this.#timeMs = timeMs
-    this.#sessionHigh = sessionHigh
-    this.#sessionLow = sessionLow
+    this.sessionHigh = sessionHigh
+    this.sessionLow = sessionLow
     this.isEntryIndexed = false
     this.#writer.position = this.#entryAt
     this.#reserve(EntryField.changes)
@@ -205,8 +208,8 @@ export class ChunkWriter implements ChangeRecorder {
     view.setInt32(at, end - at)
     view.setFloat64(at + EntryField.zxid, zxid)
     view.setFloat64(at + EntryField.timeMs, this.#timeMs)
-    view.setInt32(at + EntryField.session, this.#sessionHigh)
-    view.setInt32(at + EntryField.session + 4, this.#sessionLow)
+    view.setInt32(at + EntryField.session, this.sessionHigh)
+    view.setInt32(at + EntryField.session + 4, this.sessionLow)
     view.setInt32(at + EntryField.digest, digestHigh)
     view.setInt32(at + EntryField.digest + 4, digestLow)
     return end
@@ -238,6 +241,7 @@ export class ChunkWriter implements ChangeRecorder {
     const { znodes } = tree
     if (this.#isRecorded?.(tree, bytes, start, end) === false) return
     const kind = tree.ownerKind(node)
+    if (kind !== 'session') this.deleteRuns.add(tree, this, node, bytes, start, end, zxid)
     if (this.#typedRange === undefined) this.addNote((this.#typedRange = noteOfRange(zxid)))
     extendRange(this.#typedRange, zxid)
     if (kind === 'container' || kind === 'ttl')

@@ -42,6 +42,16 @@ export const stallSchema = z.object({
 })
 export type Stall = z.infer<typeof stallSchema>
 
+export const largeDeleteSchema = z.object({
+  path: z.string().describe('The deepest path at or above all deleted nodes.'),
+  count: z.number(),
+  startedAt: z.number(),
+  durationMs: z.number(),
+  zxid: z.string().describe('The first delete.'),
+  session: z.string().nullable().describe('Null without the ADMIN permission on the nodes.'),
+})
+export type LargeDelete = z.infer<typeof largeDeleteSchema>
+
 export const timelineSchema = z.object({
   serverId: z.number().describe('The server that answers.'),
   since: z.number(),
@@ -50,5 +60,6 @@ export const timelineSchema = z.object({
   elections: z.array(electionSchema),
   membershipChanges: z.array(membershipChangeSchema),
   stalls: z.array(stallSchema),
+  deletes: z.array(largeDeleteSchema).optional(),
 })
 export type Timeline = z.infer<typeof timelineSchema>

@@ -1,11 +1,13 @@
 /** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
 import { autopilotReport, type Member, type ServerOperations } from '@quorate/server'
 import { loadIntervalMs } from '@quorate/server/internal'
+import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'
 import { ensembleSchema } from '../contract/ensemble.ts'
 import { seriesQuerySchema, seriesSchema } from '../contract/series.ts'
 import { timelineSchema } from '../contract/timeline.ts'
+import { LargeDeletes } from '../timeline/large-deletes.ts'
 import { MemberRoles } from '../timeline/member-roles.ts'
 import { timelineView } from '../timeline/timeline-view.ts'
 import { EnsembleLoad } from './ensemble-load.ts'
@@ -16,6 +18,7 @@ import { MemberProbes } from './member-probes.ts'
 export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const probes = new MemberProbes(context.config)
   const roles = new MemberRoles()
+  const deletes = new LargeDeletes(context)
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
 
@@ -30,11 +33,19 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
 
   app.get(
     '/v1/timeline',
-    { schema: { summary: 'Roles, elections and stalls', response: { 200: timelineSchema } } },
-    async () => {
+    {
+      schema: {
+        summary: 'Roles, elections, stalls and deletes',
+        response: { 200: timelineSchema },
+      },
+    },
+    async (request) => {
       const operations = context.requireOperations()
-      await Promise.all([probes.refresh(operations), roles.refresh(operations)])
-      return timelineView(operations.diagnosis, roles)
+      await Promise.all([probes.refresh(operations), roles.refresh(operations), deletes.refresh()])
+      return {
+        ...timelineView(operations.diagnosis, roles),
+        deletes: deletes.shownTo(requireUser(request)),
+      }
     },
   )
 

@@ -53,9 +53,12 @@ export function changeQueries(
   return {
     changePosition: {
       takes: { path: 'string' },
-      run: ({ path }) =>
+      run: ({ path, withDeletes }) =>
         units.patterns.unitOf(path) === undefined || units.serves(path)
-          ? succeeded({ position: { ...stampedAt(journal), index: 0 } })
+          ? succeeded({
+              position: { ...stampedAt(journal), index: 0 },
+              ...(withDeletes === true && { deletes: journal.deleteRuns() }),
+            })
           : notServed,
     },
     readChanges: {

@@ -1,0 +1,150 @@
+/**
+ * Counts the deletes of each session below each top-level node, for the timeline. Only the first delete of a run has to allocate.
+ *
+ * 1. A transaction counts once, even if a load replays it.
+ * 2. A run has the ACL of each node that it counts, or none if they are too many.
+ */
+import type { Acl, Platform, Zxid } from '@quorate/protocol'
+import { rootNode, type Tree, type TxnMoment } from '@quorate/tree'
+
+export interface DeleteRun {
+  /** Hexadecimal. */
+  readonly session: string
+  /** The deepest path at or above all deleted nodes. */
+  readonly path: string
+  isPathDeleted: boolean
+  count: number
+  readonly firstMs: number
+  lastMs: number
+  readonly firstZxid: Zxid
+  acls: (readonly Acl[])[] | undefined
+  readonly ancestorAcls: (readonly Acl[])[]
+}
+
+interface OpenRun extends Omit<DeleteRun, 'session' | 'path'> {
+  readonly sessionHigh: number
+  readonly sessionLow: number
+  top: Uint8Array
+  /** The nodes that were created during the run. */
+  freshCount: number
+  /** Whether each transaction has deleted one node with a sequential name. */
+  isQueue: boolean
+  keptAtCount: number
+}
+
+/** A longer pause ends a run. */
+export const deleteGapMs = 10_000
+/** A partition group may have only a small share of a large delete. */
+const countMin = 10
+const [openMax, keptMax, aclsMax] = [4_096, 64, 16]
+const slash = 0x2f
+
+export class DeleteRuns {
+  /** When this is full, it replaces the older map, whose runs end. */
+  #openByKey = new Map<number, OpenRun>()
+  #olderByKey = new Map<number, OpenRun>()
+  readonly #kept: OpenRun[] = []
+  #lastZxid = 0
+  #replayedZxid = 0
+
+  leaveTree(): void {
+    this.#replayedZxid = this.#lastZxid
+  }
+
+  add(
+    tree: Tree,
+    txn: Pick<TxnMoment, 'sessionHigh' | 'sessionLow' | 'timeMs'>,
+    node: number,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    zxid: Zxid,
+  ): void {
+    const { sessionHigh, sessionLow, timeMs } = txn
+    if (zxid <= this.#replayedZxid || (sessionHigh | sessionLow) === 0) return
+    let key = Math.imul(sessionLow, 0x9e3779b1) ^ sessionHigh
+    for (let at = start + 1; at < end && bytes[at] !== slash; at++)
+      key = Math.imul(key ^ bytes[at]!, 0x1000193)
+    key >>= 2
+    const known = this.#openByKey.get(key)
+    let run = known ?? this.#olderByKey.get(key)
+    const isOpen = run?.sessionLow === sessionLow && Math.abs(timeMs - run.lastMs) <= deleteGapMs
+    if (run === undefined || !isOpen || !widen(run, bytes, start, end))
+      run = {
+        sessionHigh,
+        sessionLow,
+        top: new Uint8Array(bytes.subarray(start, end)),
+        isPathDeleted: true,
+        count: 0,
+        firstMs: timeMs,
+        lastMs: timeMs,
+        firstZxid: zxid,
+        acls: [],
+        ancestorAcls: [],
+        freshCount: 0,
+        isQueue: true,
+        keptAtCount: countMin,
+      }
+    if (run !== known && this.#openByKey.set(key, run).size >= openMax)
+      [this.#olderByKey, this.#openByKey] = [this.#openByKey, new Map()]
+    const acl = tree.acl(node)
+    if (run.acls?.includes(acl) === false && run.acls.push(acl) > aclsMax) run.acls = undefined
+    if (tree.znodes.czxid(node) > run.firstZxid) run.freshCount++
+    run.isQueue &&= zxid !== this.#lastZxid && isSequential(bytes, end)
+    run.lastMs = timeMs
+    this.#lastZxid = zxid
+    if (++run.count >= run.keptAtCount && !isRoutine(run)) this.#keep(run, tree, node)
+  }
+
+  list(platform: Platform): DeleteRun[] {
+    return this.#kept
+      .filter((run) => !isRoutine(run))
+      .map(({ sessionHigh, sessionLow, top, ...run }) => ({
+        ...run,
+        session: `0x${((BigInt(sessionHigh >>> 0) << 32n) | BigInt(sessionLow >>> 0)).toString(16)}`,
+        path: platform.utf8Decode(top, 0, top.length),
+      }))
+  }
+
+  /** The smallest run of the older half makes space. It returns if it doubles. */
+  #keep(run: OpenRun, tree: Tree, node: number): void {
+    const kept = this.#kept
+    run.keptAtCount = 2 * run.count
+    if (kept.includes(run)) return
+    for (let above = node; above !== rootNode;) {
+      const acl = tree.acl((above = tree.znodes.parent(above)))
+      if (!run.ancestorAcls.includes(acl)) run.ancestorAcls.push(acl)
+    }
+    if (kept.push(run) <= keptMax) return
+    const counts = kept.slice(0, keptMax / 2).map((it) => (isRoutine(it) ? 0 : it.count))
+    kept.splice(counts.indexOf(Math.min(...counts)), 1)
+  }
+}
+
+/** Shortens the run's path until it covers another one. @returns false if that belongs to a new run, as in a re-created subtree */
+function widen(run: OpenRun, bytes: Uint8Array, start: number, end: number): boolean {
+  const { top } = run
+  let length = 0
+  while (length < top.length && start + length < end && top[length] === bytes[start + length])
+    length++
+  const endsName = start + length === end || bytes[start + length] === slash
+  if (endsName && length === top.length) {
+    if (run.isPathDeleted && run.count >= countMin && !isRoutine(run)) return false
+  } else {
+    if (!endsName || top[length] !== slash) length = top.lastIndexOf(slash, length - 1)
+    if (length === 0) return false
+    run.top = top.slice(0, length)
+  }
+  run.isPathDeleted = start + length === end
+  return true
+}
+
+function isRoutine({ isQueue, freshCount, count }: OpenRun): boolean {
+  return isQueue || 2 * freshCount > count
+}
+
+function isSequential(bytes: Uint8Array, end: number): boolean {
+  for (let at = end - 1; at >= end - 10; at--)
+    if (bytes[at]! < 0x30 || bytes[at]! > 0x39) return false
+  return true
+}
