@@ -17,6 +17,7 @@ export function assembleLibraries(): void {
   const entries = Object.values(manifestOf('cli').exports)
   const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
   // No module imports the entry point of a thread or a process.
+  modules.add('packages/admin/dist/v1/undo/undo-worker.js')
   modules.add('packages/server/dist/backup/backup-worker.js')
   modules.add('packages/config/dist/reload/config-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')

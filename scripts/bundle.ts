@@ -49,6 +49,7 @@ const { metafile } = await build({
     'load-worker': join(source, 'bench/load-worker.ts'),
     'scan-worker': join(rootDirectory, 'packages/server/src/storage/file-check/scan-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
+    'undo-worker': join(rootDirectory, 'packages/admin/src/v1/undo/undo-worker.ts'),
     'watchdog-process': join(source, 'shadow/watchdog-process.ts'),
   },
   splitting: true,

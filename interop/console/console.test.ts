@@ -13,6 +13,7 @@ import { partitionCases } from './partition-cases.ts'
 import { sessionCases } from './session-cases.ts'
 import { trafficCases } from './traffic-cases.ts'
 import { treeCases } from './tree-cases.ts'
+import { undoCases } from './undo-cases.ts'
 
 let shared: Shared
 
@@ -32,6 +33,7 @@ frameCases(() => shared)
 treeCases(() => shared)
 editCases(() => shared)
 historyCases(() => shared)
+undoCases(() => shared)
 sessionCases(() => shared)
 backupCases(() => shared)
 ensembleCases(() => shared)

@@ -13,6 +13,7 @@ import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
 import { registerTraffic } from './traffic/routes.ts'
+import { registerUndo } from './undo/routes.ts'
 import { Users } from './users/users.ts'
 import { requireUser } from '../access/access.ts'
 import { grantsOf, needsGrants } from '../access/grants.ts'
@@ -28,6 +29,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   app.addHook('onClose', () => users.close())
   await nextIteration()
   registerChanges(app, context, users)
+  registerUndo(app, context, users)
   registerPartitions(app, context, users)
   registerEnsemble(app, context)
   registerMaintenance(app, context)

@@ -17,7 +17,7 @@ import type { FastifyInstance } from 'fastify'
 import { until } from '../../../../harness/wait.ts'
 import { commands } from '../../src/commands/command-table.ts'
 import { administrator, administratorLogin, administratorSettings } from '../admin-fixture.ts'
-import { root, type Rule, rulesByRoute, secret, unit } from './route-rules.ts'
+import { deleted, root, type Rule, rulesByRoute, secret, unit } from './route-rules.ts'
 import { storeRules, verifier } from './stored-rules.ts'
 
 type Host = Pick<TestServer, 'adminUrl' | 'client'>
@@ -74,6 +74,11 @@ export class GrantChecks {
       ephemeral: true,
       sequential: true,
     })
+    const top = `${deleted.path}/${secret}`
+    await zk.create(top, '', { createParents: true })
+    await Promise.all(Array.from({ length: 100 }, (_, at) => zk.create(`${top}/${at}`, '')))
+    deleted.toTime = String(Date.now() - 1)
+    await zk.delete(top, { recursive: true })
     await zk.get(unit, { watch() {} })
   }
 

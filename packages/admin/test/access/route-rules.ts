@@ -22,6 +22,8 @@ export const unit = `/apps/${secret}-unit`
 
 const query = { path: root }
 const scratch = { path: `${root}/scratch` }
+/** Planting sets the time. */
+export const deleted = { path: `${root}/gone`, toTime: '' }
 const read: Rule = { kind: 'granted', query }
 const write: Rule = { kind: 'granted', query: scratch, isSilent: true }
 const partitions: Rule = { kind: 'granted', needsPartitions: true }
@@ -36,6 +38,9 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   'GET /v1/traffic': { kind: 'filtered' },
   'GET /v1/sessions/:id': { kind: 'filtered' },
   'GET /v1/whoami': { kind: 'filtered' },
+  'GET /v1/timeline': { kind: 'filtered' },
+  'GET /v1/undo': { ...read, query: deleted },
+  'POST /v1/undo': { ...read, query: deleted },
   'GET /v1/node': read,
   'GET /v1/children': read,
   'GET /v1/child-names': read,
@@ -55,11 +60,7 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   'GET /v1/partitions/units': partitions,
   'POST /v1/partitions/moves': { ...partitions, body: { unit: root, to: 1 }, isSilent: true },
   ...each('open', 'GET /', 'livez readyz metrics commands'),
-  ...each(
-    'open',
-    'GET /v1/',
-    'openapi.json ensemble timeline series autopilot drain backups sessions',
-  ),
+  ...each('open', 'GET /v1/', 'openapi.json ensemble series autopilot drain backups sessions'),
   ...each('administrator', 'GET /v1/', 'access access/report'),
   ...each('administrator', 'POST /v1/', 'leader/transfer drain backups reload access/users'),
   ...each('administrator', 'PUT /v1/', 'limits access/mode access/grants access/revocations'),

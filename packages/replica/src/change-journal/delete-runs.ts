@@ -4,7 +4,7 @@
  * 1. A transaction counts once, even if a load replays it.
  * 2. A run has the ACL of each node that it counts, or none if they are too many.
  */
-import type { Acl, Platform, Zxid } from '@quorate/protocol'
+import { type Acl, formatSessionId, type Platform, sessionIdOf, type Zxid } from '@quorate/protocol'
 import { rootNode, type Tree, type TxnMoment } from '@quorate/tree'
 
 export interface DeleteRun {
@@ -101,7 +101,7 @@ export class DeleteRuns {
       .filter((run) => !isRoutine(run))
       .map(({ sessionHigh, sessionLow, top, ...run }) => ({
         ...run,
-        session: `0x${((BigInt(sessionHigh >>> 0) << 32n) | BigInt(sessionLow >>> 0)).toString(16)}`,
+        session: formatSessionId(sessionIdOf(sessionHigh, sessionLow)),
         path: platform.utf8Decode(top, 0, top.length),
       }))
   }

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import { memberRoleSchema } from './ensemble.ts'
+import { undoTargetSchema } from './undo.ts'
 
 export const roleSpanSchema = z.object({
   serverId: z.number(),
@@ -47,7 +48,7 @@ export const largeDeleteSchema = z.object({
   count: z.number(),
   startedAt: z.number(),
   durationMs: z.number(),
-  zxid: z.string().describe('The first delete.'),
+  target: undoTargetSchema,
   session: z.string().nullable().describe('Null without the ADMIN permission on the nodes.'),
 })
 export type LargeDelete = z.infer<typeof largeDeleteSchema>

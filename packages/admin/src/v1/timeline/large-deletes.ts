@@ -31,10 +31,16 @@ export class LargeDeletes {
     this.#askedAtMs = performance.now()
     const { groups, placement } = partitions.node
     const ask = (id: number, done: () => void): unknown =>
-      groups.call(id, 'changePosition', { path: '/', withDeletes: true }, (outcome) => {
-        if (outcome.ok) this.#runsByGroup.set(id, outcome.value.deletes ?? [])
-        done()
-      })
+      groups.call(
+        id,
+        'changePosition',
+        { path: '/', withDeletes: true },
+        (outcome) => {
+          if (outcome.ok) this.#runsByGroup.set(id, outcome.value.deletes ?? [])
+          done()
+        },
+        { isUnordered: true },
+      )
     const answers = placement.groups.map(
       ({ id }) => new Promise<void>((resolve) => partitions.enter(() => ask(id, resolve))),
     )
@@ -45,7 +51,7 @@ export class LargeDeletes {
   }
 
   shownTo(user: Credentials): LargeDelete[] {
-    const { skipAcl, clientSasl } = this.#context.config
+    const { skipAcl, clientSasl, partitions } = this.#context.config
     const { tree } = this.#context.requireOperations().diagnosis.replica
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
@@ -63,7 +69,8 @@ export class LargeDeletes {
       count,
       startedAt: firstMs,
       durationMs: Math.max(0, lastMs - firstMs),
-      zxid: `0x${formatZxid(firstZxid)}`,
+      // The zxids of different groups have no order.
+      target: partitions ? { toTime: firstMs - 1 } : { toZxid: `0x${formatZxid(firstZxid - 1)}` },
       session: allows(acls, Perms.admin) ? session : null,
     }))
   }

@@ -2,8 +2,10 @@ import { useState } from 'preact/hooks'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { Empty } from '../../components/states.tsx'
+import { UserText } from '../../components/user-text.tsx'
 import { formatAgo, formatDateTime, formatDuration, formatTime } from '../../format/format.ts'
 import type { TimelineEvent } from './timeline-events.ts'
+import { UndoDialog } from './undo-dialog.tsx'
 
 export interface EventListProps {
   readonly events: readonly TimelineEvent[]
@@ -15,10 +17,11 @@ const pageSize = 50
 
 export function EventList({ events, now, onZoom }: EventListProps) {
   const [count, setCount] = useState(pageSize)
+  const [undone, setUndone] = useState<TimelineEvent['deleted']>()
   if (events.length === 0) {
     return (
       <Empty icon="check" title="Nothing to report">
-        Elections, outages, membership changes and stalls appear here as they happen.
+        Elections, outages, membership changes, stalls and large deletes appear here as they happen.
       </Empty>
     )
   }
@@ -35,12 +38,20 @@ export function EventList({ events, now, onZoom }: EventListProps) {
               <Badge tone={event.tone}>{event.kind}</Badge>
             </div>
             <div class="event-text">
-              <strong>{event.title}</strong>
+              <strong>
+                <UserText text={event.title} />
+              </strong>
               <p class="event-detail">
                 {event.detail} {event.code && <code>{event.code}</code>}
               </p>
             </div>
-            <div class="event-duration">{durationText(event, now)}</div>
+            <div class="event-duration">
+              {event.deleted ? (
+                <Button onClick={() => setUndone(event.deleted)}>Preview undo</Button>
+              ) : (
+                durationText(event, now)
+              )}
+            </div>
             <Button
               variant="quiet"
               icon="search"
@@ -50,6 +61,7 @@ export function EventList({ events, now, onZoom }: EventListProps) {
           </li>
         ))}
       </ol>
+      {undone && <UndoDialog {...undone} onClose={() => setUndone(undefined)} />}
       {events.length > count && (
         <div class="events-more">
           <Button onClick={() => setCount(count + pageSize)}>Show older events</Button>

@@ -1,6 +1,14 @@
 /** Turns a timeline into one list of events with a description each. */
-import type { Election, MembershipChange, RoleSpan, Stall, Timeline } from '@quorate/admin/contract'
+import type {
+  Election,
+  LargeDelete,
+  MembershipChange,
+  RoleSpan,
+  Stall,
+  Timeline,
+} from '@quorate/admin/contract'
 import type { Tone } from '../../components/badge.tsx'
+import { formatPlural } from '../../format/format.ts'
 import { serverName } from '../../format/roles.ts'
 
 export interface TimelineEvent {
@@ -13,6 +21,7 @@ export interface TimelineEvent {
   readonly title: string
   readonly detail?: string
   readonly code?: string
+  readonly deleted?: LargeDelete
 }
 
 /** The servers of a new ensemble do not start at the same moment. */
@@ -25,6 +34,7 @@ export function eventsOf(timeline: Timeline): readonly TimelineEvent[] {
     ...timeline.membershipChanges.map(membershipEvent),
     ...timeline.roles.filter(isOutage).map(outageEvent),
     ...timeline.stalls.map(stallEvent),
+    ...(timeline.deletes ?? []).map(deleteEvent),
   ].toSorted((a, b) => b.at - a.at)
 }
 
@@ -97,6 +107,13 @@ function outageEvent({ serverId, from, to }: RoleSpan): TimelineEvent {
     tone: 'danger',
     title: `${serverName(serverId)} ${to === null ? 'is' : 'was'} unreachable`,
   }
+}
+
+function deleteEvent(deleted: LargeDelete): TimelineEvent {
+  const { path, count, startedAt: at, durationMs, session } = deleted
+  const title = `${formatPlural(count, 'node')} were deleted in ${path}`
+  const event = { key: `delete ${at} ${session} ${path}`, at, durationMs, title, deleted }
+  return { ...event, kind: 'Delete', tone: 'danger', detail: session ? `Session ${session}` : '' }
 }
 
 function stallEvent({ kind, startedAt, durationMs }: Stall): TimelineEvent {

@@ -48,8 +48,8 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
           <code>
             <UserText text={path} />
           </code>
-          {recursive && <strong> and {formatPlural(descendantCount, 'descendant')}</strong>}. It
-          cannot be undone, but a node’s History tab can restore a retained value.
+          {recursive && <strong> and {formatPlural(descendantCount, 'descendant')}</strong>}. While
+          the history lasts, <code>quorate undo</code> can bring it back.
         </p>
         {stat.ephemeralOwner !== null && (
           <Notice tone="warning">

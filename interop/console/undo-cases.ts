@@ -1,0 +1,86 @@
+/** Large deletes on the timeline, and their undo. */
+import assert from 'node:assert/strict'
+import { globSync, rmSync } from 'node:fs'
+import { test, type TestContext } from 'node:test'
+import { digestId, ZooKeeper } from '@quorate/client'
+import type { Locator, Page } from 'playwright-core'
+import {
+  assertAccessible,
+  assertFitsNarrowWindow,
+  screenshot,
+  type Shared,
+  signIn,
+  startStandalone,
+} from './harness.ts'
+import { withClient } from './tree-steps.ts'
+
+export function undoCases(shared: () => Shared): void {
+  test('only its owner sees a private delete, and can undo it', withClient(shared, privateDelete))
+  test('an undo restores the rest if values are gone', (t) => lostValues(shared(), t))
+  test('an undo beyond the memory budget names the command', (t) => tooLarge(shared(), t))
+}
+
+async function privateDelete({ ui, standalone }: Shared, zk: ZooKeeper): Promise<void> {
+  const top = '/<b>billing'
+  const acl = [{ perms: 31, id: { scheme: 'digest', id: digestId('owner:pw') } }]
+  await using worker = new ZooKeeper(standalone.connectString)
+  for (const client of [zk, worker]) await client.addAuth('digest', 'owner:pw')
+  await zk.create(top, '', { acl })
+  for (let at = 0; at < 120; at++) await zk.create(`${top}/<i>${at}`, `old ${at}`, { acl })
+  await worker.create(`${top}/worker`, '', { acl, ephemeral: true })
+  await zk.delete(top, { recursive: true })
+  await worker.create(top, '', { acl })
+  await worker.create(`${top}/<i>7`, 'new', { acl })
+
+  const page = await ui.open(`${standalone.url}#/timeline`)
+  await page.getByRole('heading', { name: 'Events' }).waitFor()
+  assert.equal(await page.getByText('billing').count(), 0)
+  await signIn(page, 'owner', 'pw')
+  const dialog = await preview(page, `121 nodes were deleted in ${top}`)
+  for (const text of [`${top}/<i>7 (`, `${top}/worker (0x`, `0x${zk.sessionId!.toString(16)}`])
+    await dialog.getByText(text).waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'undo')
+  await assertFitsNarrowWindow(page, 'undo')
+  await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
+  await dialog.getByText('Restored 119 nodes').waitFor()
+  assert.equal((await zk.get(`${top}/<i>8`)).value, 'old 8')
+  assert.equal((await zk.get(`${top}/<i>7`)).value, 'new')
+  await zk.delete(top, { recursive: true })
+}
+
+async function lostValues({ ui }: Shared, t: TestContext): Promise<void> {
+  const { url, connectString, server, stop } = await startStandalone([
+    'quorate.history.maxSizeMb=16',
+  ])
+  t.after(stop)
+  await using zk = new ZooKeeper(connectString)
+  await fillAndDelete(zk)
+  for (const file of globSync(`${server.dataDirectory}/**/{log,snapshot}.*`)) rmSync(file)
+  const dialog = await preview(await ui.open(`${url}#/timeline`), '/app')
+  const lost = await dialog.getByText('Values that this server no longer has').innerText()
+  await dialog.getByRole('button', { name: 'Restore the rest' }).click()
+  await dialog.getByText(/^Restored/).waitFor()
+  assert.equal(await zk.allChildrenNumber('/app'), 120 - Number(lost.split(': ')[1]))
+}
+
+async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
+  const { url, connectString, stop } = await startStandalone([`quorate.memoryBytesMax=${2 ** 28}`])
+  t.after(stop)
+  await using zk = new ZooKeeper(connectString)
+  await fillAndDelete(zk)
+  const dialog = await preview(await ui.open(`${url}#/timeline`), '/app')
+  await dialog.getByText(/quorate undo \/app --deleted --to-zxid 0x\w+$/).waitFor()
+  assert.equal(await dialog.getByRole('button', { name: 'Restore' }).count(), 0)
+}
+
+async function fillAndDelete(zk: ZooKeeper): Promise<void> {
+  await zk.create('/app', '')
+  for (let at = 0; at < 120; at++) await zk.create(`/app/${at}`, 'v'.repeat(250_000))
+  for (let at = 0; at < 120; at++) await zk.delete(`/app/${at}`)
+}
+
+async function preview(page: Page, hasText: string): Promise<Locator> {
+  await page.getByRole('listitem').filter({ hasText }).getByText('Preview undo').click()
+  return page.getByRole('dialog')
+}

@@ -1,0 +1,41 @@
+/** `/v1/undo`: the preview and the undo of one run of deletes. */
+import { z } from 'zod'
+import { pathSchema, queryBoolean, queryInteger, zxidSchema } from './scalars.ts'
+
+const moment = { toZxid: zxidSchema.optional(), toTime: z.number().optional() }
+export const undoTargetSchema = z.object(moment).describe('Selects this run in `/v1/undo`.')
+
+export const undoQuerySchema = z
+  .object({
+    path: pathSchema.refine((path) => !/^\/zookeeper(\/|$)/.test(path), 'it is a system path'),
+    toZxid: moment.toZxid,
+    toTime: queryInteger(0, 8e15).optional(),
+    partial: queryBoolean.optional().describe('Restores the rest if some values are gone.'),
+  })
+  .refine((it) => it.toZxid === undefined || it.toTime === undefined, 'pass toZxid or toTime')
+export type UndoQuery = z.infer<typeof undoQuerySchema>
+
+const nodesSchema = z.object({
+  count: z.number(),
+  first: z.array(z.object({ path: z.string(), note: z.string().optional() })),
+})
+const clientSchema = z.object({
+  session: z.string(),
+  address: z.string().optional(),
+  identities: z.array(z.string()).readonly(),
+})
+
+export const undoSchema = z.object({
+  target: undoTargetSchema,
+  startedAt: z.number(),
+  nodeCount: z.number(),
+  valueBytes: z.number(),
+  clients: z.array(clientSchema).readonly(),
+  restored: nodesSchema,
+  conflicts: nodesSchema.describe('The note is the reason.'),
+  ephemerals: nodesSchema.describe('The note is the session that must register again.'),
+  lost: nodesSchema.describe('The nodes whose values this server lacks.'),
+  warnings: z.array(z.string()).readonly(),
+  command: z.string().describe('The same preview on the command line.'),
+})
+export type Undo = z.infer<typeof undoSchema>

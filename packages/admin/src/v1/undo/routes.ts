@@ -1,0 +1,114 @@
+/**
+ * Previews and undoes a delete on a worker thread, in a session with the user's credentials.
+ *
+ * 1. One runs at a time, and only if the plan and the restored nodes fit in the memory budget.
+ * 2. A preview ends with its connection. An undo does not.
+ */
+import { on } from 'node:events'
+import { finished } from 'node:stream'
+import { MessagePort, Worker } from 'node:worker_threads'
+import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
+import { shellWord } from '@quorate/log/internal'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { type Credentials, requireGrants, requireUser } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { HttpError } from '../../http-error.ts'
+import { type Undo, type UndoQuery, undoQuerySchema, undoSchema } from '../contract/undo.ts'
+import { limited } from '../limited.ts'
+import { treeError } from '../tree/tree-error.ts'
+import type { Users } from '../users/users.ts'
+import type { UndoAnswer, UndoJob } from './undo-worker.ts'
+
+/** The peak memory of the thread itself, of each node, and of each byte of a value, in the thread and the tree together. */
+const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 4_096, 3]
+const workerFile = import.meta.url.endsWith('.ts') ? './undo-worker.ts' : './undo-worker.js'
+
+export function registerUndo(app: AdminApp, context: AdminContext, users: Users): void {
+  const alone = limited(1, 'undo or preview')
+  const handle = (request: FastifyRequest<{ Querystring: UndoQuery }>, reply: FastifyReply) => {
+    const { query, method } = request
+    requireGrants(request, query.path)
+    if (method === 'POST' && (query.toZxid ?? query.toTime) === undefined)
+      throw new HttpError(
+        400,
+        'INVALID_REQUEST',
+        "Pass the toZxid or toTime of a preview's target.",
+      )
+    reply.raw.setTimeout(0)
+    return users.use(request, () => alone(() => undo(context, query, reply)))
+  }
+  const schema = { querystring: undoQuerySchema, response: { 200: undoSchema } }
+  app.get('/v1/undo', { schema: { ...schema, summary: 'Preview the undo of a delete' } }, handle)
+  app.post('/v1/undo', { schema: { ...schema, summary: 'Undo a delete' } }, handle)
+}
+
+async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply): Promise<Undo> {
+  const { path, toZxid, toTime, partial } = query
+  const { usedBytes, pressure } = context.requireOperations().memory!
+  const shareBytes = (pressure.budget.loadBytes - usedBytes - threadBytes) / 2
+  const command = commandOf(query)
+  const message = `This undo does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
+  const tooLarge = new HttpError(413, 'UNDO_TOO_LARGE', message, { details: { command } })
+  if (shareBytes <= 0) throw tooLarge
+  const writes = reply.request.method === 'POST'
+  const answer = await inThread(context, reply, {
+    root: path,
+    deleted: true,
+    toZxid: toZxid === undefined ? undefined : Number(toZxid),
+    toTimeMs: toTime,
+    partial: partial === true || !writes,
+    writes,
+    limit: { nodeCount: shareBytes / nodeBytes, valueBytes: shareBytes / valueFactor },
+    digest: requireUser(reply.request).digest,
+    requestBytesMax: context.config.juteMaxBuffer,
+  })
+  if (!('code' in answer)) return { ...answer, command: commandOf({ path, ...answer.target }) }
+  const { code } = answer
+  if (code === 'UNDO_TOO_LARGE') throw tooLarge
+  if (!code.startsWith('UNDO_')) throw new ZooKeeperError(code as ZooKeeperErrorCode, { path })
+  throw new HttpError(code === 'UNDO_DENIED' ? 403 : 409, code, answer.message, {
+    details: { command },
+  })
+}
+
+async function inThread(
+  context: AdminContext,
+  reply: FastifyReply,
+  job: UndoJob,
+): Promise<UndoAnswer> {
+  const user = requireUser(reply.request)
+  // A thread inherits the options of its process, and `--input-type` forbids a file as the entry point.
+  const script = `import(${JSON.stringify(new URL(workerFile, import.meta.url).href)})`
+  const resourceLimits = { maxYoungGenerationSizeMb: 8 }
+  const worker = new Worker(script, { eval: true, workerData: job, resourceLimits })
+  if (!job.writes) finished(reply.raw, () => worker.postMessage('left'))
+  try {
+    for await (const [message] of on(worker, 'message', {
+      signal: context.closing,
+      close: ['exit'],
+    }))
+      if (message instanceof MessagePort) connect(context, user, message)
+      else return message as UndoAnswer
+  } catch (error) {
+    if (!context.closing.aborted) throw error
+  } finally {
+    await worker.terminate()
+  }
+  throw treeError('UNAVAILABLE', 'The server is stopping. Repeat the request on another server.')
+}
+
+function connect(context: AdminContext, user: Credentials, port: MessagePort): void {
+  const peer = { address: user.address, certificateName: user.certificateName }
+  const link = context.operations()?.openConnection(peer, {
+    opened: () => port.postMessage(null),
+    received: (bytes) => port.postMessage(bytes),
+    closed: () => port.close(),
+  })
+  if (link === undefined) port.close()
+  else port.on('message', (bytes: Uint8Array) => link.send(bytes)).on('close', () => link.close())
+}
+
+function commandOf({ path, toZxid, toTime }: UndoQuery): string {
+  const time = toTime === undefined ? '' : ` --to-time ${new Date(toTime).toISOString()}`
+  return `quorate undo ${shellWord(path)} --deleted${toZxid ? ` --to-zxid ${toZxid}` : time}`
+}

@@ -1,0 +1,106 @@
+/** Previews the undo of a large delete, runs it, and shows the outcome. */
+import type { LargeDelete, Undo } from '@quorate/admin/contract'
+import { useState } from 'preact/hooks'
+import { isReadOnly } from '../../api/identity.ts'
+import { request } from '../../api/request.ts'
+import { useResource } from '../../api/use-resource.ts'
+import { Button } from '../../components/button.tsx'
+import { Dialog } from '../../components/dialog.tsx'
+import { Facts } from '../../components/facts.tsx'
+import { Loaded, Notice } from '../../components/states.tsx'
+import { useWrite, WriteError } from '../../components/use-write.tsx'
+import { UserText } from '../../components/user-text.tsx'
+import { formatBytes, formatCount, formatDateTime, formatPlural } from '../../format/format.ts'
+
+const timeoutMs = 3_600_000
+
+export function UndoDialog({
+  path,
+  target,
+  onClose,
+}: LargeDelete & { readonly onClose: () => void }) {
+  const preview = useResource<Undo>('v1/undo', { query: { path, ...target }, timeoutMs })
+  const [outcome, setOutcome] = useState<Undo>()
+  const write = useWrite(() => {})
+  const plan = outcome === undefined && !isReadOnly.value ? preview.data : undefined
+  const partial = plan !== undefined && plan.lost.count > 0
+  const apply = async (): Promise<void> => {
+    const query = { path, ...plan!.target, partial }
+    setOutcome(await request<Undo>('v1/undo', { method: 'POST', query, timeoutMs }))
+  }
+  return (
+    <Dialog title="Undo this delete?" onClose={onClose}>
+      <div class="stack">
+        <code>
+          <UserText text={path} isPath />
+        </code>
+        <Loaded resource={{ ...preview, data: outcome ?? preview.data }}>
+          {(undo) => <Report {...undo} isDone={undo === outcome} />}
+        </Loaded>
+        {write.isBusy && <Notice>The undo continues even if you close this page.</Notice>}
+        <WriteError title="The undo failed" error={write.error} />
+        {plan !== undefined && plan.restored.count > 0 && (
+          <div class="dialog-actions">
+            <Button variant="primary" aria-busy={write.isBusy} onClick={() => write.run(apply)}>
+              {partial ? 'Restore the rest' : 'Restore'}
+            </Button>
+          </div>
+        )}
+      </div>
+    </Dialog>
+  )
+}
+
+function Report(undo: Undo & { readonly isDone: boolean }) {
+  const who = undo.clients.map((it) => [...it.identities, it.address, it.session].join(' '))
+  return (
+    <>
+      <Facts
+        items={[
+          ['Deleted', `${formatPlural(undo.nodeCount, 'node')}, ${formatBytes(undo.valueBytes)}`],
+          ['When', formatDateTime(undo.startedAt)],
+          ['By', <UserText key="by" text={who.join(', ') || 'Needs the ADMIN permission'} />],
+        ]}
+      />
+      <Notice tone={undo.isDone ? 'good' : 'info'}>
+        {undo.isDone ? 'Restored' : 'This restores'} {formatPlural(undo.restored.count, 'node')}.
+        Newer data is kept.
+      </Notice>
+      <Nodes title="Collisions and other conflicts" {...undo.conflicts} />
+      <Nodes title="Ephemeral nodes whose owners must register again" {...undo.ephemerals} />
+      <Nodes title="Values that this server no longer has" {...undo.lost} />
+      {undo.lost.count > 0 && (
+        <p>
+          To search the other servers too, run{' '}
+          <code>
+            <UserText text={undo.command} />
+          </code>
+        </p>
+      )}
+      {undo.warnings.map((text) => (
+        <Notice key={text} tone="warning">
+          <UserText text={text} />
+        </Notice>
+      ))}
+    </>
+  )
+}
+
+function Nodes({ title, count, first }: Undo['lost'] & { readonly title: string }) {
+  if (count === 0) return null
+  return (
+    <details open={count <= 5}>
+      <summary>
+        {title}: {formatCount(count)}
+      </summary>
+      <ul>
+        {first.map(({ path, note }) => (
+          <li key={path}>
+            <UserText text={note === undefined ? path : `${path} (${note})`} isPath />
+          </li>
+        ))}
+        {count > first.length && <li>and {formatCount(count - first.length)} more</li>}
+      </ul>
+    </details>
+  )
+}
