@@ -43,7 +43,7 @@ async function privateDelete({ ui, standalone }: Shared, zk: ZooKeeper): Promise
   await screenshot(page, 'undo')
   await assertFitsNarrowWindow(page, 'undo')
   await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
-  await dialog.getByText('Restored 119 nodes').waitFor()
+  await dialog.getByText('Restored 120 nodes').waitFor()
   assert.equal((await zk.get(`${top}/<i>8`)).value, 'old 8')
   assert.equal((await zk.get(`${top}/<i>7`)).value, 'new')
   await zk.delete(top, { recursive: true })
@@ -70,7 +70,7 @@ async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
   await using zk = new ZooKeeper(connectString)
   await fillAndDelete(zk)
   const dialog = await preview(await ui.open(`${url}#/timeline`), '/app')
-  await dialog.getByText(/quorate undo \/app --deleted --to-zxid 0x\w+$/).waitFor()
+  await dialog.getByText(/quorate undo \/app --deleted --to-zxid 0x\w+ --to-time \S+Z$/).waitFor()
   assert.equal(await dialog.getByRole('button', { name: 'Restore' }).count(), 0)
 }
 

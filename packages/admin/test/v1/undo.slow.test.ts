@@ -33,7 +33,7 @@ function urlOf(
   { adminUrl }: Served,
   { path, target }: Pick<LargeDelete, 'path' | 'target'>,
 ): string {
-  return `${adminUrl}/v1/undo?path=${encodeURIComponent(path)}&${Object.entries(target).flat().join('=')}`
+  return `${adminUrl}/v1/undo?path=${encodeURIComponent(path)}&toZxid=${target.toZxid}&toTime=${target.toTime}`
 }
 
 for (const [mode, settings] of Object.entries({
@@ -46,7 +46,7 @@ for (const [mode, settings] of Object.entries({
     for (const unit of 'abcd') await fill(zk, `/app/${unit}`, { count: 30 })
     await zk.delete('/app', { recursive: true, batchSize: 7 })
     for (const member of ensemble.members) {
-      await until(async () => (await deletesOf(member)).some(({ count }) => count >= 124))
+      await until(async () => (await deletesOf(member)).some(({ count }) => count === 125))
       assert.deepEqual(
         (await deletesOf(member)).map((it) => [it.path, BigInt(it.session!)]),
         [['/app', zk.sessionId]],
@@ -123,7 +123,7 @@ test('an undo needs a valid target and a writable admin server', async () => {
   await using readOnly = await startAdminServer({ 'quorate.admin.readOnly': true })
   const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
     (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
-  for (const query of ['/a', '/zookeeper&toTime=1', '/a&toTime=1&toZxid=0x1'])
+  for (const query of ['/a', '/zookeeper&toTime=1', '/a&toZxid=1'])
     assert.equal(await post(server, query), 'INVALID_REQUEST')
   assert.equal(await post(server, '/a&toZxid=0xffffffffffffffff'), 'UNDO_NOT_COVERED')
   assert.equal(await post(readOnly, '/a&toTime=1'), 'ADMIN_READ_ONLY')

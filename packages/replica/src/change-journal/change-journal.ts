@@ -86,6 +86,7 @@ export class ChangeJournal extends JournalQueries {
       this.chunks,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
+    this.#writer.deleteRuns.isGroup = group !== undefined
     this.recorder = {
       changes: this.#writer,
       txnStarting: (tree, moment, start) => this.#txnStarting(tree, moment, start),

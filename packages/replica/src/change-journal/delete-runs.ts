@@ -1,5 +1,5 @@
 /**
- * Counts the deletes of each session below each top-level node, for the timeline. Only the first delete of a run has to allocate.
+ * Counts the deletes of each session below each top-level node, for the timeline. A typical delete allocates nothing.
  *
  * 1. A transaction counts once, even if a load replays it.
  * 2. A run has the ACL of each node that it counts, or none if they are too many.
@@ -16,7 +16,8 @@ export interface DeleteRun {
   count: number
   readonly firstMs: number
   lastMs: number
-  readonly firstZxid: Zxid
+  /** A delete from the bulk of the run, by which an undo finds it. */
+  sample?: { readonly zxid: Zxid; readonly timeMs: number }
   acls: (readonly Acl[])[] | undefined
   readonly ancestorAcls: (readonly Acl[])[]
 }
@@ -24,6 +25,7 @@ export interface DeleteRun {
 interface OpenRun extends Omit<DeleteRun, 'session' | 'path'> {
   readonly sessionHigh: number
   readonly sessionLow: number
+  readonly firstZxid: Zxid
   top: Uint8Array
   /** The nodes that were created during the run. */
   freshCount: number
@@ -34,12 +36,12 @@ interface OpenRun extends Omit<DeleteRun, 'session' | 'path'> {
 
 /** A longer pause ends a run. */
 export const deleteGapMs = 10_000
-/** A partition group may have only a small share of a large delete. */
 const countMin = 10
 const [openMax, keptMax, aclsMax] = [4_096, 64, 16]
 const slash = 0x2f
 
 export class DeleteRuns {
+  isGroup = false
   /** When this is full, it replaces the older map, whose runs end. */
   #openByKey = new Map<number, OpenRun>()
   #olderByKey = new Map<number, OpenRun>()
@@ -83,13 +85,14 @@ export class DeleteRuns {
         ancestorAcls: [],
         freshCount: 0,
         isQueue: true,
-        keptAtCount: countMin,
+        // A group's share of a large delete may be just its top node.
+        keptAtCount: this.isGroup ? 1 : countMin,
       }
     if (run !== known && this.#openByKey.set(key, run).size >= openMax)
       [this.#olderByKey, this.#openByKey] = [this.#openByKey, new Map()]
     const acl = tree.acl(node)
     if (run.acls?.includes(acl) === false && run.acls.push(acl) > aclsMax) run.acls = undefined
-    if (tree.znodes.czxid(node) > run.firstZxid) run.freshCount++
+    if (tree.znodes.czxid(node) >= run.firstZxid) run.freshCount++
     run.isQueue &&= zxid !== this.#lastZxid && isSequential(bytes, end)
     run.lastMs = timeMs
     this.#lastZxid = zxid
@@ -110,6 +113,7 @@ export class DeleteRuns {
   #keep(run: OpenRun, tree: Tree, node: number): void {
     const kept = this.#kept
     run.keptAtCount = 2 * run.count
+    run.sample = { zxid: this.#lastZxid, timeMs: run.lastMs }
     if (kept.includes(run)) return
     for (let above = node; above !== rootNode;) {
       const acl = tree.acl((above = tree.znodes.parent(above)))

@@ -2,17 +2,16 @@
 import { z } from 'zod'
 import { pathSchema, queryBoolean, queryInteger, zxidSchema } from './scalars.ts'
 
-const moment = { toZxid: zxidSchema.optional(), toTime: z.number().optional() }
-export const undoTargetSchema = z.object(moment).describe('Selects this run in `/v1/undo`.')
+export const undoTargetSchema = z
+  .object({ toZxid: zxidSchema, toTime: z.number() })
+  .describe('Selects exactly this run in `/v1/undo`.')
 
-export const undoQuerySchema = z
-  .object({
-    path: pathSchema.refine((path) => !/^\/zookeeper(\/|$)/.test(path), 'it is a system path'),
-    toZxid: moment.toZxid,
-    toTime: queryInteger(0, 8e15).optional(),
-    partial: queryBoolean.optional().describe('Restores the rest if some values are gone.'),
-  })
-  .refine((it) => it.toZxid === undefined || it.toTime === undefined, 'pass toZxid or toTime')
+export const undoQuerySchema = z.object({
+  path: pathSchema.refine((path) => !/^\/zookeeper(\/|$)/.test(path), 'it is a system path'),
+  toZxid: zxidSchema.optional(),
+  toTime: queryInteger(0, 8e15).optional(),
+  partial: queryBoolean.optional().describe('Restores the rest if some values are gone.'),
+})
 export type UndoQuery = z.infer<typeof undoQuerySchema>
 
 const nodesSchema = z.object({

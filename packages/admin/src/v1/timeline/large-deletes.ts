@@ -51,7 +51,7 @@ export class LargeDeletes {
   }
 
   shownTo(user: Credentials): LargeDelete[] {
-    const { skipAcl, clientSasl, partitions } = this.#context.config
+    const { skipAcl, clientSasl } = this.#context.config
     const { tree } = this.#context.requireOperations().diagnosis.replica
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
@@ -64,13 +64,12 @@ export class LargeDeletes {
           isGranted(this.#context, user, path) &&
           allows(acls?.concat(ancestorAcls, aclsAbove(tree, path)), Perms.read),
       )
-    return incidentsOf(runs).map(({ path, count, firstMs, lastMs, firstZxid, session, acls }) => ({
+    return incidentsOf(runs).map(({ path, count, firstMs, lastMs, sample, session, acls }) => ({
       path,
       count,
       startedAt: firstMs,
       durationMs: Math.max(0, lastMs - firstMs),
-      // The zxids of different groups have no order.
-      target: partitions ? { toTime: firstMs - 1 } : { toZxid: `0x${formatZxid(firstZxid - 1)}` },
+      target: { toZxid: `0x${formatZxid(sample!.zxid - 1)}`, toTime: sample!.timeMs - 1 },
       session: allows(acls, Perms.admin) ? session : null,
     }))
   }
@@ -92,6 +91,7 @@ function incidentsOf(runs: readonly DeleteRun[]): DeleteRun[] {
       Object.assign(last, {
         path,
         isPathDeleted: hasEnded || (run.isPathDeleted && run.path === path),
+        sample: (run.count > last.count ? run : last).sample,
         count: last.count + run.count,
         lastMs: Math.max(last.lastMs, run.lastMs),
         acls: run.acls && last.acls?.concat(run.acls),

@@ -29,11 +29,7 @@ export function registerUndo(app: AdminApp, context: AdminContext, users: Users)
     const { query, method } = request
     requireGrants(request, query.path)
     if (method === 'POST' && (query.toZxid ?? query.toTime) === undefined)
-      throw new HttpError(
-        400,
-        'INVALID_REQUEST',
-        "Pass the toZxid or toTime of a preview's target.",
-      )
+      throw new HttpError(400, 'INVALID_REQUEST', 'Pass the target of a preview.')
     reply.raw.setTimeout(0)
     return users.use(request, () => alone(() => undo(context, query, reply)))
   }
@@ -110,5 +106,5 @@ function connect(context: AdminContext, user: Credentials, port: MessagePort): v
 
 function commandOf({ path, toZxid, toTime }: UndoQuery): string {
   const time = toTime === undefined ? '' : ` --to-time ${new Date(toTime).toISOString()}`
-  return `quorate undo ${shellWord(path)} --deleted${toZxid ? ` --to-zxid ${toZxid}` : time}`
+  return `quorate undo ${shellWord(path)} --deleted${toZxid ? ` --to-zxid ${toZxid}` : ''}${time}`
 }

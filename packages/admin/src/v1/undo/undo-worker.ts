@@ -43,10 +43,9 @@ async function run(): Promise<UndoAnswer> {
   const { deletion, create, change, conflicts, ephemerals, lost, warnings } = undo.report()
   if (deletion === undefined)
     throw new UndoError('UNDO_NOT_COVERED', `The history has no such delete in ${job.root}.`)
-  const { toZxid, toTimeMs: toTime } = deletion.target
   return {
     ...deletion,
-    target: toZxid === undefined ? { toTime } : { toZxid: `0x${formatZxid(toZxid)}` },
+    target: { toZxid: `0x${formatZxid(deletion.target.toZxid!)}`, toTime: deletion.startMs - 1 },
     startedAt: deletion.startMs,
     restored: listOf([...create.map((path) => ({ path })), ...change]),
     conflicts: listOf(conflicts.map(({ path, reason }) => ({ path, note: reason }))),
