@@ -31,6 +31,7 @@ export { callInBackground, openReadable, type ReadableFile } from './disk/backgr
 export { revealingWords } from './four-letter-words/answer.ts'
 export { memoryBudgetOf, structureBytesOf } from './memory/memory-budget.ts'
 export { freeMemoryBytes } from './memory/memory-limit.ts'
+export { processMemory } from './memory/process-memory.ts'
 export { saslKeyOf } from '@quorate/security/internal'
 export { assignLive, ConfigReader, resolveState } from '@quorate/config/internal'
 export { ConfigReloader, failedReload, type ReloadOutcome } from './lifecycle/config-reloader.ts'

@@ -109,8 +109,11 @@ test('an undo runs alone, keeps to its delete and outlives its connection', asyn
   const url = urlOf(server, (await deletesOf(server))[0]!)
   await fill(other, '/app/later')
   await other.delete('/app/later', { recursive: true })
-  const previews = await Promise.all([send(url), send(url)])
-  assert.deepEqual(new Set(previews.map(({ status }) => status)), new Set([200, 429]))
+  const closed = new AbortController()
+  const previews = [1, 2].map(() => send(url, { signal: closed.signal }))
+  assert.equal((await Promise.race(previews)).status, 429)
+  closed.abort()
+  await until(async () => (await send(url)).status === 200)
   const left = new AbortController()
   await zk.children('/app', { watch: () => left.abort() })
   await assert.rejects(send(url, { method: 'POST', signal: left.signal }))
@@ -123,7 +126,7 @@ test('an undo needs a valid target and a writable admin server', async () => {
   await using readOnly = await startAdminServer({ 'quorate.admin.readOnly': true })
   const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
     (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
-  for (const query of ['/a', '/zookeeper&toTime=1', '/a&toZxid=1'])
+  for (const query of ['/a', '/a&toZxid=1'])
     assert.equal(await post(server, query), 'INVALID_REQUEST')
   assert.equal(await post(server, '/a&toZxid=0xffffffffffffffff'), 'UNDO_NOT_COVERED')
   assert.equal(await post(readOnly, '/a&toTime=1'), 'ADMIN_READ_ONLY')

@@ -7,7 +7,7 @@ export const undoTargetSchema = z
   .describe('Selects exactly this run in `/v1/undo`.')
 
 export const undoQuerySchema = z.object({
-  path: pathSchema.refine((path) => !/^\/zookeeper(\/|$)/.test(path), 'it is a system path'),
+  path: pathSchema,
   toZxid: zxidSchema.optional(),
   toTime: queryInteger(0, 8e15).optional(),
   partial: queryBoolean.optional().describe('Restores the rest if some values are gone.'),

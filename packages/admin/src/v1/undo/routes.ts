@@ -9,6 +9,7 @@ import { finished } from 'node:stream'
 import { MessagePort, Worker } from 'node:worker_threads'
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
 import { shellWord } from '@quorate/log/internal'
+import { processMemory } from '@quorate/server/internal'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { type Credentials, requireGrants, requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
@@ -20,7 +21,7 @@ import type { Users } from '../users/users.ts'
 import type { UndoAnswer, UndoJob } from './undo-worker.ts'
 
 /** The peak memory of the thread itself, of each node, and of each byte of a value, in the thread and the tree together. */
-const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 4_096, 3]
+const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 2_560, 3]
 const workerFile = import.meta.url.endsWith('.ts') ? './undo-worker.ts' : './undo-worker.js'
 
 export function registerUndo(app: AdminApp, context: AdminContext, users: Users): void {
@@ -28,6 +29,8 @@ export function registerUndo(app: AdminApp, context: AdminContext, users: Users)
   const handle = (request: FastifyRequest<{ Querystring: UndoQuery }>, reply: FastifyReply) => {
     const { query, method } = request
     requireGrants(request, query.path)
+    if (`${query.path}/`.startsWith('/zookeeper/'))
+      throw new HttpError(403, 'UNDO_DENIED', `${query.path} belongs to the servers.`)
     if (method === 'POST' && (query.toZxid ?? query.toTime) === undefined)
       throw new HttpError(400, 'INVALID_REQUEST', 'Pass the target of a preview.')
     reply.raw.setTimeout(0)
@@ -40,13 +43,15 @@ export function registerUndo(app: AdminApp, context: AdminContext, users: Users)
 
 async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply): Promise<Undo> {
   const { path, toZxid, toTime, partial } = query
-  const { usedBytes, pressure } = context.requireOperations().memory!
-  const shareBytes = (pressure.budget.loadBytes - usedBytes - threadBytes) / 2
+  const writes = reply.request.method === 'POST'
+  const { loadBytes } = context.requireOperations().memory!.pressure.budget
+  const usedBytes = processMemory.read().residentBytes
+  // A preview leaves a margin, so that its undo fits too.
+  const shareBytes = (loadBytes - usedBytes - (writes ? 1 : 2) * threadBytes) / 2
   const command = commandOf(query)
   const message = `This undo does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
   const tooLarge = new HttpError(413, 'UNDO_TOO_LARGE', message, { details: { command } })
   if (shareBytes <= 0) throw tooLarge
-  const writes = reply.request.method === 'POST'
   const answer = await inThread(context, reply, {
     root: path,
     deleted: true,
@@ -58,6 +63,8 @@ async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply
     digest: requireUser(reply.request).digest,
     requestBytesMax: context.config.juteMaxBuffer,
   })
+  // The allocator would keep the thread's memory, which would count against the next request.
+  if (processMemory.read().residentBytes > usedBytes + threadBytes) await processMemory.reclaim()
   if (!('code' in answer)) return { ...answer, command: commandOf({ path, ...answer.target }) }
   const { code } = answer
   if (code === 'UNDO_TOO_LARGE') throw tooLarge
