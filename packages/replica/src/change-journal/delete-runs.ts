@@ -37,7 +37,7 @@ interface OpenRun extends Omit<DeleteRun, 'session' | 'path'> {
 /** A longer pause ends a run. */
 export const deleteGapMs = 10_000
 const countMin = 10
-const [openMax, keptMax, aclsMax] = [4_096, 64, 16]
+const [openMax, keptMax, aclsMax, pathBytesMax] = [4_096, 64, 16, 1_024]
 const slash = 0x2f
 
 export class DeleteRuns {
@@ -64,6 +64,7 @@ export class DeleteRuns {
   ): void {
     const { sessionHigh, sessionLow, timeMs } = txn
     if (zxid <= this.#replayedZxid || (sessionHigh | sessionLow) === 0) return
+    if (end - start > pathBytesMax) return
     let key = Math.imul(sessionLow, 0x9e3779b1) ^ sessionHigh
     for (let at = start + 1; at < end && bytes[at] !== slash; at++)
       key = Math.imul(key ^ bytes[at]!, 0x1000193)
