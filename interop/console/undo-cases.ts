@@ -44,8 +44,8 @@ async function privateDelete({ ui, standalone }: Shared, zk: ZooKeeper): Promise
   await assertFitsNarrowWindow(page, 'undo')
   await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
   await dialog.getByText('Restored 120 nodes').waitFor()
-  assert.equal((await zk.get(`${top}/<i>8`)).data, 'old 8')
-  assert.equal((await zk.get(`${top}/<i>7`)).data, 'new')
+  assert.equal(await zk.get(`${top}/<i>8`), 'old 8')
+  assert.equal(await zk.get(`${top}/<i>7`), 'new')
   await zk.delete(top, { recursive: true })
 }
 

@@ -123,7 +123,7 @@ test('an undo runs alone, keeps to its delete and outlives its connection', asyn
 
 test('an undo needs a valid target and a writable admin server', async () => {
   await using server = await startAdminServer()
-  await using readOnly = await startAdminServer({ 'quorate.admin.readOnly': true })
+  await using readOnly = await startAdminServer({ 'quorate.admin.readOnly': 'true' })
   const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
     (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
   for (const query of ['/a', '/a&toZxid=1'])
