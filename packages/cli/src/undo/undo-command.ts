@@ -18,8 +18,6 @@ import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
 import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
 import { undoCommandOf } from './undo-words.ts'
 
-const ambiguity =
-  'Several deletes may be the mistake, so nothing was changed. Add --yes to the command above of each one that you want to undo.'
 const rollback = 'To preview a return to this moment, which also discards all later writes'
 
 export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
@@ -37,8 +35,8 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
       const undoCommand = applied ? reverseOf(undo, options) : null
       for (const warning of plan.warnings) messages.warn(warning)
       for (const line of deletionLines(plan, options))
-        (deleted && !undo.isAmbiguous ? say : tell)(line)
-      if (undo.isAmbiguous && writes) throw new UndoError('UNDO_AMBIGUOUS', ambiguity)
+        (deleted && !undo.ambiguity ? say : tell)(line)
+      if (undo.ambiguity && writes) throw undo.ambiguity
       for (const line of planLines(plan)) say(line)
       // It comes first, because the command may be killed.
       if (undoCommand !== null) tell(`${deleted ? rollback : 'To undo this undo'}: ${undoCommand}`)
@@ -60,7 +58,7 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
         say(
           `Nothing to undo: ${root} is missing at ${toTime ?? 'that point'} too. Check the path, or search for its delete: ${undoCommandOf(root, { deleted: true }, options.sharedWords)}`,
         )
-      if (undo.isAmbiguous) tell(ambiguity)
+      if (undo.ambiguity) tell(undo.ambiguity.message)
       if (writes) checkComplete(report, options)
     },
     { onExpired: 'renew' },

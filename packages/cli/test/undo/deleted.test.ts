@@ -179,10 +179,9 @@ test('a delete that reaches the beginning of the history exits with 1', async (t
     async function (this: HistoryPages, ...args: Parameters<typeof page>) {
       const found = await page.call(this, ...args)
       if (found.extent === undefined || args[0].wanted?.length) return found
-      const { zxid, timeMs: beginsAtMs } = found.records[2]
+      const { zxid } = found.records[2]
       return {
         ...found,
-        beginsAtMs,
         records: found.records.slice(0, 2),
         extent: { ...found.extent, zxid },
       }

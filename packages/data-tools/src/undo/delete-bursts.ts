@@ -15,14 +15,14 @@ interface Burst {
   startsWithBatch: boolean
 }
 
-/** Beyond these limits, further parents and writes are ignored, and the smallest bursts are forgotten. */
+/** Beyond these limits, further parents are ignored, and the smallest bursts are forgotten. */
 const parentCountMax = 1_000
-const writeCountMax = 1_000_000
 const burstCountMax = 20_000
 
 /** Takes the changes newest first. */
 export class BurstFinder {
   readonly #root: string
+  readonly #writeCountMax: number
   #bursts: Burst[] = []
   #createdZxid = Infinity
   readonly #openBySession = new Map<bigint, Burst>()
@@ -30,7 +30,9 @@ export class BurstFinder {
   /** The writes that can be an undo's, by the value's length and the path. */
   readonly #timeByWrite = new Map<string, number>()
 
-  constructor(root: string) {
+  /** @param writeCountMax beyond it, older undos go unnoticed */
+  constructor(root: string, writeCountMax = 1_000_000) {
+    this.#writeCountMax = writeCountMax
     this.#root = root
   }
 
@@ -44,7 +46,7 @@ export class BurstFinder {
     if (session !== hiddenSession && this.#openBySession.has(session))
       this.#writeZxidBySession.set(session, zxid)
     const isProduced = isAlone && this.#isItem(path)
-    if (!isProduced && stat.version <= 1 && this.#timeByWrite.size < writeCountMax)
+    if (!isProduced && stat.version <= 1 && this.#timeByWrite.size < this.#writeCountMax)
       this.#timeByWrite.set(`${stat.dataLength} ${path}`, atMs)
     return undefined
   }
@@ -114,12 +116,9 @@ export class BurstFinder {
   }
 
   #forgetSmallest(atMs: number): void {
+    const isNeeded = (run: Run): boolean => run.isPinned || run.startMs - atMs < pauseMsMax
     const weightOf = ({ run }: Burst): number =>
-      run.isPinned || run.startMs - atMs < pauseMsMax
-        ? writeCountMax
-        : run.isInQueueOrder
-          ? 0
-          : run.nodeCount
+      isNeeded(run) ? Number.MAX_SAFE_INTEGER : run.isInQueueOrder ? 0 : run.nodeCount
     this.#bursts = this.#bursts.toSorted((a, b) => weightOf(b) - weightOf(a))
     const forgotten = new Set(this.#bursts.splice(burstCountMax / 2))
     for (const [session, burst] of this.#openBySession)

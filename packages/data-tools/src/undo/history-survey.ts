@@ -52,7 +52,7 @@ class GroupSurvey {
     this.page = page
     this.#lastZxid = page.extent!.lastZxid
     this.#request = request
-    this.finder = new BurstFinder(request.root)
+    this.finder = new BurstFinder(request.root, request.limit?.nodeCount)
     this.#neededMs = request.toTimeMs
   }
 

@@ -21,7 +21,7 @@ import {
   unless,
 } from './node-states.ts'
 import type { CounterLimits } from './sequence-counters.ts'
-import { notCovered, UndoError } from './undo-error.ts'
+import { ambiguous, notCovered, UndoError } from './undo-error.ts'
 import { hasOtherKind, isPlaceholder, planUndo, type States, type Step } from './undo-plan.ts'
 import { type Findings, reportOf, type UndoReport } from './undo-report.ts'
 import type { UndoRequest } from './undo-request.ts'
@@ -32,8 +32,8 @@ export interface PreparedUndo {
   /** The time to go back to in order to undo this undo. */
   readonly reverseMs: number
   readonly hasHistory: boolean
-  /** The request selects no run, and another is as likely to be the mistake. Apply only a selected one then. */
-  readonly isAmbiguous: boolean
+  /** Set if the request selects no run, and another is as likely to be the mistake. `apply` throws it. */
+  readonly ambiguity: UndoError | undefined
   /** The plan, or the outcome once it is applied. */
   report(): UndoReport
   /** Call it once. @throws UndoError if the servers stay unreachable */
@@ -90,14 +90,16 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
   const conflicts = survey ? await outerConflicts(history, survey) : []
   const findings = { ...(await describe(history, survey, warnings)), lost, warnings, conflicts }
   const guess = (options.toTimeMs ?? options.toZxid) === undefined ? survey?.run : undefined
+  const isContested = guess && rivalsOf(guess, survey!.runs).some((it) => contests(it, guess))
+  const ambiguity = isContested ? ambiguous() : undefined
   return {
-    isAmbiguous:
-      guess !== undefined && rivalsOf(guess, survey!.runs).some((it) => contests(it, guess)),
+    ambiguity,
     hasWork: steps.some((it) => it.creates || it.deletes || it.changes.length > 0),
     reverseMs: endMs,
     hasHistory: period !== undefined,
     report: () => reportOf(steps, findings),
-    apply: (progressed = () => {}) => write(zk, steps, options, progressed),
+    apply: (progressed = () => {}) =>
+      ambiguity ? Promise.reject(ambiguity) : write(zk, steps, options, progressed),
   }
 }
 

@@ -19,6 +19,11 @@ export class UndoError extends CodedError<UndoErrorCode> {
   override readonly name = 'UndoError'
 }
 
+export function ambiguous(): UndoError {
+  const remedy = 'Undo each one that you want back with its own command from the preview'
+  return new UndoError('UNDO_AMBIGUOUS', `Several deletes may be the mistake. ${remedy}.`)
+}
+
 export function denied(what: string): UndoError {
   const message = `You may not read ${what}. Nothing was changed. Log in as its owner or as an administrator.`
   return new UndoError('UNDO_DENIED', message)

@@ -144,3 +144,32 @@ test('an undone run is chosen again until a newer delete follows, and a partly u
     history.toggle(9n, '/app/two')
     assert.ok(!isChosen(mistakes.at(-1)!))
   }))
+
+for (const { name, taken, goesOn } of [
+  { name: 'stops with the mistake', taken: numbers.slice(0, 20), goesOn: false },
+  { name: 'is out of order and goes on', taken: numbers.slice(0, 20).toReversed(), goesOn: true },
+])
+  test(`a consumer of a backlog that ${name} is no failed attempt`, () => {
+    const history = new History()
+    const pathOf = (number: number) => `/app/${itemName(number)}`
+    history.toggle(producer, '/app', ...numbers.map(pathOf))
+    history.timeMs += 60_000
+    for (const number of taken) {
+      history.toggle(consumer, pathOf(number))
+      history.toggle(producer, pathOf(100 + number))
+    }
+    history.toggle(operator, ...[...history.statByPath.keys()].toReversed())
+    history.timeMs += 60_000
+    history.toggle(producer, '/app', pathOf(0))
+    if (goesOn) history.toggle(consumer, pathOf(0))
+    assert.equal(likeliest(history.runs())!.nodeCount, 61)
+  })
+
+test('each delete of a subtree that is rebuilt in between is a run of its own', () => {
+  const history = new History()
+  for (let round = 0; round < 3; round++) {
+    history.toggle(producer, '/app', '/app/a')
+    history.toggle(worker, '/app/a', '/app')
+  }
+  assert.equal(history.runs().length, 3)
+})
