@@ -34,6 +34,8 @@ interface Aftermath extends Pick<States, 'live'> {
   readonly countersByQueue: ReadonlyMap<string, readonly Change[]>
 }
 
+const queueOf = ({ path }: Change): string => (isMarker(path) ? parentOf(path) : path)
+
 /** @throws UndoError */
 export async function compareWithRun(
   history: HistorySource,
@@ -149,7 +151,6 @@ async function readRun(history: HistorySource, run: Run, point: Point): Promise<
   const live = await readLive(zk, [...paths, ...ancestors], undefined, limit)
   const found: Change[] = []
   const counters: Change[] = []
-  const queueOf = ({ path }: Change): string => (isMarker(path) ? parentOf(path) : path)
   let bytes = 0
   await history.after(point, (change) => {
     const { path, type, stat, value } = change

@@ -5,6 +5,9 @@ import { checkCount, type Client, kindOf, type PastNode } from './node-states.ts
 import { denied } from './undo-error.ts'
 
 const wantedBytesMax = 64 * 1_024
+// The Stat of an overwrite does not have the earlier length.
+const lengthOf = (it: Change): number =>
+  it.value?.length ?? (it.type === ChangeType.changed ? 0 : it.stat.dataLength)
 
 export function isMissing({ flags }: Change): boolean {
   return flags === ChangeFlag.valueMissing
@@ -31,9 +34,6 @@ export function stateBefore(
 /** @throws UndoError */
 export async function fillValues(pages: HistoryPages, changes: readonly Change[]): Promise<void> {
   const { limit, otherServers, requestBytesMax = Infinity, chroot = '' } = pages.options
-  // The Stat of an overwrite does not have the earlier length.
-  const lengthOf = (it: Change): number =>
-    it.value?.length ?? (it.type === ChangeType.changed ? 0 : it.stat.dataLength)
   let bytes = changes.reduce((sum, it) => sum + lengthOf(it), 0)
   checkCount({ size: 0 }, limit, bytes)
   const fill = (change: Change, value: Uint8Array | null): void => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ChangeType } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'
 import type { Change } from '../../src/undo/history-pages.ts'
@@ -27,9 +27,10 @@ const incidents = fc.record({
 type Incident = typeof incidents extends fc.Arbitrary<infer T> ? T : never
 
 const itemName = (number: number) => `job-${String(number).padStart(10, '0')}`
+const pathOf = (number: number) => `/app/${itemName(number)}`
 
 class History {
-  readonly changes: Change[] = []
+  readonly changes: Required<Change>[] = []
   readonly statByPath = new Map<string, { cversion: number }>()
   timeMs = 1
   #zxid = 0
@@ -51,7 +52,7 @@ class History {
       if (stat === fresh) this.statByPath.set(path, stat)
       const parent = this.statByPath.get(parentOf(path))
       if (parent !== undefined) parent.cversion++
-      this.changes.push({ type, path, zxid, timeMs, session, group: 0, stat } as Change)
+      this.changes.push({ type, path, zxid, timeMs, session, group: 0, stat } as Required<Change>)
     }
   }
 
@@ -59,7 +60,7 @@ class History {
     const finder = new BurstFinder('/app')
     const byZxid = Map.groupBy(this.changes, ({ zxid }) => zxid)
     for (const it of this.changes.toReversed())
-      finder.add(it, it.timeMs!, byZxid.get(it.zxid)!.length === 1)
+      finder.add(it, it.timeMs, byZxid.get(it.zxid)!.length === 1)
     return joinBursts(finder.finish())
   }
 }
@@ -104,7 +105,7 @@ function play(incident: Incident) {
   return {
     history,
     paths,
-    mistakes: history.changes.filter(({ session }) => session! <= secondOperator),
+    mistakes: history.changes.filter(({ session }) => session <= secondOperator),
   }
 }
 
@@ -151,7 +152,6 @@ for (const { name, taken, goesOn } of [
 ])
   test(`a consumer of a backlog that ${name} is no failed attempt`, () => {
     const history = new History()
-    const pathOf = (number: number) => `/app/${itemName(number)}`
     history.toggle(producer, '/app', ...numbers.map(pathOf))
     history.timeMs += 60_000
     for (const number of taken) {
