@@ -18,7 +18,7 @@ import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
 import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
 import { undoCommandOf } from './undo-words.ts'
 
-const rollback = 'To preview a return to this moment, which also discards all later writes'
+const rollback = 'To undo this undo and also discard every later write, preview this'
 
 export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
   withSession(
