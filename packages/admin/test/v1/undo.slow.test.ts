@@ -52,8 +52,8 @@ for (const [mode, settings] of Object.entries({
         [['/app', zk.sessionId]],
       )
     }
-    const member = ensemble.members[0]!
-    const preview = await send(urlOf(member, (await deletesOf(member))[0]!))
+    const member = ensemble.members[0]
+    const preview = await send(urlOf(member, (await deletesOf(member))[0]))
     assert.equal(preview.status, 200, preview.text)
     const { target, restored } = undoSchema.parse(preview.json)
     assert.deepEqual([restored.count, await zk.exists('/app')], [125, null])
@@ -81,7 +81,7 @@ test('ACLs decide who sees a delete, its session and its preview', async () => {
   const all = await deletesOf({ adminUrl: server.adminUrl, headers: owner })
   assert.equal(all.filter(({ session }) => session !== null).length, 3)
   for (const method of ['GET', 'POST']) {
-    const { status, text } = await send(urlOf(server, all[0]!), { method })
+    const { status, text } = await send(urlOf(server, all[0]), { method })
     assert.equal(status, 403, text)
     assert.doesNotMatch(text, /private\//)
   }
@@ -106,7 +106,7 @@ test('an undo runs alone, keeps to its delete and outlives its connection', asyn
   const [zk, other] = [await server.client(), await server.client()]
   await fill(zk, '/app', { count: 3_000, value: 'v'.repeat(1_000) })
   await zk.delete('/app', { recursive: true })
-  const url = urlOf(server, (await deletesOf(server))[0]!)
+  const url = urlOf(server, (await deletesOf(server))[0])
   await fill(other, '/app/later')
   await other.delete('/app/later', { recursive: true })
   const closed = new AbortController()
@@ -121,11 +121,12 @@ test('an undo runs alone, keeps to its delete and outlives its connection', asyn
   assert.equal(await zk.allChildrenNumber('/app'), 3_000)
 })
 
+const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
+  (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
+
 test('an undo needs a valid target and a writable admin server', async () => {
   await using server = await startAdminServer()
   await using readOnly = await startAdminServer({ 'quorate.admin.readOnly': 'true' })
-  const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
-    (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
   for (const query of ['/a', '/a&toZxid=1'])
     assert.equal(await post(server, query), 'INVALID_REQUEST')
   assert.equal(await post(server, '/a&toZxid=0xffffffffffffffff'), 'UNDO_NOT_COVERED')

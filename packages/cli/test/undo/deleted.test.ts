@@ -149,9 +149,10 @@ test('an equal job that takes a name during the undo is a conflict', async () =>
   assert.deepEqual((await undone(0, '/race', '--deleted')).create, [jobs[0]])
 })
 
-test('of two large deletes the operator chooses, and is offered only a preview of the reverse', async () => {
+test('if an earlier delete was much larger the operator chooses, and is offered only a preview of the reverse', async () => {
   await plant('/two')
-  for (const queue of ['/two/a', '/two/b']) await produce(queue, 10)
+  await produce('/two/a', 30)
+  await produce('/two/b', 10)
   const state = await stateOf(zk, '/two')
   for (const queue of ['/two/a', '/two/b']) await remove(queue)
   await refused(/Several deletes/, '/two', '--deleted')
@@ -159,6 +160,14 @@ test('of two large deletes the operator chooses, and is offered only a preview o
   await follow((await undo('/two', '--deleted')).output.split('Another')[1])
   assert.doesNotMatch((await undone(0, '/two', '--deleted')).undoCommand!, /--yes/)
   await assertState(zk, '/two', state)
+})
+
+test('of two similar deletes the latest is undone, and the other is named', async () => {
+  await plant('/twin')
+  for (const queue of ['/twin/a', '/twin/b']) await produce(queue, 10)
+  for (const queue of ['/twin/a', '/twin/b']) await remove(queue)
+  assert.match((await undone(0, '/twin', '--deleted')).warnings.join(), /twin\/a/)
+  assert.deepEqual(await zk.children('/twin'), ['b'])
 })
 
 test('a parent above the path that has lost its ACL is a conflict', async () => {

@@ -85,7 +85,8 @@ export function rivalsOf(run: Run, runs: readonly Run[]): readonly Run[] {
 
 /** Whether only the operator can choose between the two. */
 export function contests(rival: Run, run: Run): boolean {
-  if (rankOf(run) === Rank.bulk) return rankOf(rival) === Rank.bulk
+  if (rankOf(run) === Rank.bulk)
+    return rankOf(rival) === Rank.bulk && rival.nodeCount > 2 * run.nodeCount
   return rival.nodeCount > run.nodeCount && rankOf(rival) !== Rank.single
 }
 
