@@ -139,11 +139,11 @@ export class Tree extends DeprecatedTreeMembers {
   }
 
   /**
-   * Whether the value of a stored node should be prefetched before it is deleted.
+   * @deprecated No value is prefetched for a delete.
    * @internal
    */
   get readsDeletedValues(): boolean {
-    return this.#options.recorder?.changes.readsDeletedValues === true
+    return false
   }
 
   get lastZxid(): Zxid {

@@ -50,7 +50,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     isReloadable: true,
     kind: onOff,
     default: 'false',
-    doc: 'Keeps the values of over 128 bytes that a fast bulk delete removes, so that [`quorate undo`](backup.md#undo) needs no backup for them. Such deletes become slower.',
+    doc: 'Has no effect: [`quorate undo`](backup.md#undo) finds deleted values without it.',
   },
   {
     name: 'quorate.backup.dir',

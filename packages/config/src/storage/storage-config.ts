@@ -18,6 +18,7 @@ export interface StorageSettings {
     | {
         readonly bytesMax: number
         readonly ageMsMax: number
+        /** @deprecated It has no effect. */
         readonly keepsDeletedValues?: boolean
       }
     | undefined

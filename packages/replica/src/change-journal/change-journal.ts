@@ -81,8 +81,7 @@ export class ChangeJournal extends JournalQueries {
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
-      parts.settings,
-      this.chunks,
+      parts.settings.referredBytesMin,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
     this.recorder = {
@@ -139,9 +138,7 @@ export class ChangeJournal extends JournalQueries {
   }
 
   /** The next tick removes what exceeds the new limits. */
-  setRetention(
-    limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax' | 'keepsDeletedValues'>,
-  ): void {
+  setRetention(limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax'>): void {
     const { chunkBytes, heavyBytesPerSecond } = journalSettingsOf(limits)
     Object.assign(this.parts.settings, limits, { chunkBytes, heavyBytesPerSecond })
     this.#chunkBytes = chunkBytes

@@ -91,7 +91,6 @@ export class ChunkKeeper {
       get unwrittenBytesMax() {
         return Math.min(Math.max(settings.bytesMax / 4, unwrittenBytesMin), unwrittenBytesMax)
       },
-      deletionBytesMax: settings.deletionBytesMax,
       lost: (chunk, reason) => {
         this.isGapOpen = true
         this.#reportDropped(chunk, reason)

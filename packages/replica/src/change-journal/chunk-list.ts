@@ -30,8 +30,6 @@ export interface ChunkListParts {
   readonly cacheBytes: number
   /** How far the chunks that wait for the disk may exceed the cache. */
   readonly unwrittenBytesMax: number
-  /** See `JournalSettings.deletionBytesMax`. */
-  readonly deletionBytesMax?: number | undefined
   /** A read of the open chunk's values would never end if it kept borrowing more. */
   stopBorrowing(): void
   /** A chunk has been removed, because it is damaged or because the disk is too slow. */
@@ -72,14 +70,6 @@ export class ChunkList {
 
   get begin(): JournalPosition {
     return this.#chunks[this.firstLiveIndex]?.from ?? nowhere
-  }
-
-  /** How much more memory deleted values may take while they wait for the disk, without counting on the cache. */
-  get unwrittenBytesLeft(): number {
-    let bytes = Math.min(this.#parts.unwrittenBytesMax, this.#parts.deletionBytesMax ?? Infinity)
-    for (const { place, content } of this.#cached)
-      if (place?.isWritten === false) bytes -= content!.bytes.length
-    return bytes
   }
 
   /** The last chunk that covers the zxid, if only by beginning there. */

@@ -30,10 +30,7 @@ import {
   writeChecksums,
   writeLoan,
 } from './chunk.ts'
-import type { ChunkList } from './chunk-list.ts'
 import { extendRange, noteOfRange, noteOfType } from './deleted-types.ts'
-import { DeletionMeter } from './deletion-meter.ts'
-import type { JournalSettings } from './journal-settings.ts'
 
 interface OpenContent extends ChunkContent {
   readonly acls: (readonly Acl[])[]
@@ -72,8 +69,6 @@ export class ChunkWriter implements ChangeRecorder {
   #txnStart = 0
   #logZxid: Zxid = 0
   readonly #platform: Platform
-  readonly #chunks: ChunkList
-  readonly #deletions: DeletionMeter
   /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
   #markerZxid = 0
   readonly #isRecorded: PathFilter | undefined
@@ -92,19 +87,10 @@ export class ChunkWriter implements ChangeRecorder {
   #sessionLow = 0
   #budgetSinceMs = -Infinity
   #budgetBytes = 0
-  /** `ChunkList.unwrittenBytesLeft`, as last computed for this chunk. */
-  #roomBytes = 0
   #typedRange: Uint8Array | undefined
 
-  constructor(
-    platform: Platform,
-    settings: JournalSettings,
-    chunks: ChunkList,
-    isRecorded: PathFilter | undefined,
-  ) {
-    this.#chunks = chunks
-    this.#referredBytesMin = settings.referredBytesMin
-    this.#deletions = new DeletionMeter(settings)
+  constructor(platform: Platform, referredBytesMin: number, isRecorded: PathFilter | undefined) {
+    this.#referredBytesMin = referredBytesMin
     this.#platform = platform
     this.#isRecorded = isRecorded
     this.#aclVectors = new JuteWriter(64, platform)
@@ -119,10 +105,6 @@ export class ChunkWriter implements ChangeRecorder {
 
   get timeMs(): number {
     return this.#timeMs
-  }
-
-  get readsDeletedValues(): boolean {
-    return this.#deletions.hasRoomSoon(this.#timeMs)
   }
 
   /** Whether the current entry has a change or a marker. */
@@ -151,7 +133,6 @@ export class ChunkWriter implements ChangeRecorder {
     this.#aclIndexesById.clear()
     this.#valueAtByKey.clear()
     this.#version = ChunkVersion.plain
-    this.#roomBytes = 0
     this.#typedRange = undefined
     this.sharedBytes = 0
     this.loan = undefined
@@ -242,7 +223,7 @@ export class ChunkWriter implements ChangeRecorder {
     extendRange(this.#typedRange, zxid)
     if (kind === 'container' || kind === 'ttl')
       this.addNote(noteOfType(znodes.czxid(node), znodes.pathText(node), nodeTypeOf(tree, node)))
-    this.#addPreviousState(node, kind !== 'session')
+    this.#addPreviousState(node)
     this.#setType(this.#reserve(5), ChangeType.deleted, node)
     this.#writer.writeInt(this.#parentAclIndexOf(node))
     this.#writer.writeSpan(bytes, start, end)
@@ -366,29 +347,16 @@ export class ChunkWriter implements ChangeRecorder {
     this.#tree!.setStat(node, this.content.view, at)
   }
 
-  #addPreviousState(node: number, isDeleted = false): void {
+  #addPreviousState(node: number): void {
     const { znodes } = this.#tree!
     if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
     // Under a heavy load, segments are so short that these would be a large part of them.
     const isHot = this.loan !== undefined && this.#timeMs - znodes.mtime(node) < hotNodeMs
     if (isHot && znodes.dataLength(node) >= this.#referredBytesMin) return
-    if (!(isDeleted ? this.#keepsDeleted(node) : this.#takeBudget(node))) return
+    if (!this.#takeBudget(node)) return
     this.#writer.writeByte(previousStateTag)
     znodes.writeData(node, this.#writer)
     this.#addStat(node)
-  }
-
-  /**
-   * An undo needs deleted values, so a burst of them is outside the budget. But the chunk's buffer, which grows by doubling, must be able
-   * to wait for the disk: dropping it would end the history and every change stream.
-   */
-  #keepsDeleted(node: number): boolean {
-    const entryBytes = this.#writer.position - this.#entryAt
-    const isBurst = this.#deletions.add(this.#tree!.znodes.dataLength(node), this.#timeMs)
-    if (isBurst && 2 * entryBytes >= this.#roomBytes)
-      this.#roomBytes = this.#chunks.unwrittenBytesLeft
-    if (isBurst && 2 * entryBytes < this.#roomBytes) return true
-    return entryBytes < previousBytesPerSecond && this.#takeBudget(node)
   }
 
   #takeBudget(node: number): boolean {

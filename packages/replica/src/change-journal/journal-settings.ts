@@ -6,10 +6,8 @@ export interface JournalSettings {
   readonly bytesMax: number
   /** Changes are removed at this age, or up to a sixteenth later. */
   readonly ageMsMax: number
-  /** Whether a burst of deletes records long values too. Default: false. */
+  /** @deprecated It has no effect. */
   readonly keepsDeletedValues?: boolean
-  /** The memory in which such a burst may wait for the disk. Default: as much as any changes may take. */
-  readonly deletionBytesMax?: number
   /** The unit of writes and reads. */
   readonly chunkBytes: number
   /** The memory for sealed chunks. Without a disk, it bounds the retention. */

@@ -15,13 +15,12 @@ import { RequestPaths } from './request-paths.ts'
 export class ColdLeaderHost implements LeaderHost {
   readonly #host: LeaderHost
   readonly #cold: ColdReads
-  readonly #paths: RequestPaths
+  readonly #paths = new RequestPaths(true)
   readonly #queues = new Map<Learner, LoadQueue>()
 
   constructor(host: LeaderHost, cold: ColdReads) {
     this.#host = host
     this.#cold = cold
-    this.#paths = new RequestPaths(cold.tree)
   }
 
   /** Call it at the end of each event-loop iteration. */
@@ -47,11 +46,7 @@ export class ColdLeaderHost implements LeaderHost {
     }
     const copy = copyOf(request)
     const forward = (): void => this.#host.requestForwarded(learner, copy)
-    let readsData = false
-    this.#paths.visit(copy.type, copy.body, 0, copy.body.length, (_bytes, _start, _end, use) => {
-      readsData ||= use === 'data'
-    })
-    queue.push(this.#pathsOf(copy), copy.body.length, forward, readsData)
+    queue.push(this.#pathsOf(copy), copy.body.length, forward)
   }
 
   syncAsked(learner: Learner, request: ForwardedRequest): void {
@@ -86,8 +81,8 @@ export class ColdLeaderHost implements LeaderHost {
   #isCached({ type, session, body }: ForwardedRequest): boolean {
     if (type === OpCode.closeSession) return this.#cold.tree.znodes.ephemeralCountOf(session) === 0
     let isCached = true
-    this.#paths.visit(type, body, 0, body.length, (bytes, start, end, use) => {
-      isCached &&= this.#cold.isCachedForWrite(bytes, start, end, use === 'data')
+    this.#paths.visit(type, body, 0, body.length, (bytes, start, end) => {
+      isCached &&= this.#cold.isCachedForWrite(bytes, start, end)
     })
     return isCached
   }

@@ -7,15 +7,7 @@
  */
 import type { LearnerHost, Proposal } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import {
-  OpCode,
-  readInt32,
-  type SessionId,
-  txnHeaderLength,
-  txnSession,
-  txnType,
-  type Zxid,
-} from '@quorate/protocol'
+import { type SessionId, txnSession, type Zxid } from '@quorate/protocol'
 import { isSlice } from '../sessions/ending-mark.ts'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
@@ -45,8 +37,7 @@ export class ColdLearnerHost implements LearnerHost {
 
   deliver(proposal: Proposal): void {
     const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes, this.#slices)
-    const readsData = this.#cold.tree.readsDeletedValues && deletesNodes(proposal.bytes)
-    if (this.#queue.isEmpty && this.#areCached(paths, readsData)) {
+    if (this.#queue.isEmpty && this.#areCached(paths)) {
       this.#host.deliver(proposal)
       return
     }
@@ -59,7 +50,7 @@ export class ColdLearnerHost implements LearnerHost {
       this.#host.deliver({ zxid, bytes })
     }
     const copies = paths.map((path) => new Uint8Array(path))
-    this.#queue.push(copies, bytes.length, deliver, readsData)
+    this.#queue.push(copies, bytes.length, deliver)
   }
 
   syncAnswered(): void {
@@ -79,19 +70,8 @@ export class ColdLearnerHost implements LearnerHost {
     this.#host.takeTouches(touch)
   }
 
-  #areCached(paths: readonly Uint8Array[], readsData: boolean): boolean {
+  #areCached(paths: readonly Uint8Array[]): boolean {
     const cold = this.#cold
-    return paths.every((path) => cold.isCachedForWrite(path, 0, path.length, readsData))
+    return paths.every((path) => cold.isCachedForWrite(path, 0, path.length))
   }
-}
-
-function deletesNodes(txn: Uint8Array): boolean {
-  if (txnType(txn) !== OpCode.multi) return txnType(txn) === OpCode.delete
-  // After their count, each operation has a type and a length.
-  let at = txnHeaderLength + 4
-  for (let left = readInt32(txn, txnHeaderLength); left > 0 && at < txn.length; left--) {
-    if (readInt32(txn, at) === OpCode.delete) return true
-    at += 8 + Math.max(0, readInt32(txn, at + 4))
-  }
-  return false
 }

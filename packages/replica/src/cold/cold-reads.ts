@@ -23,8 +23,6 @@ export const blockingReadsPerTurnMax = 128
 const pathsPerBatch = 256
 /** The most bytes of large node data that one load prefetches and pins. The rest is read on demand; most requests never need it. */
 const dataBytesPerLoad = 4 * 1_048_576
-/** The same for all loads of deleted values together. It is twice what the change journal keeps of one transaction. */
-const deletedBytesMax = 64 * 1_048_576
 
 /** Nodes that are being loaded. They stay cached until the load is released. */
 export interface Load {
@@ -51,8 +49,7 @@ export class ColdReads {
   readonly #endsInSlices: ((id: SessionId) => boolean) | undefined
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
-  readonly #writePaths: RequestPaths
-  readonly #deletedData = { bytesLeft: deletedBytesMax }
+  readonly #writePaths = new RequestPaths(true)
   #readsAtTurnStart: number
   #isStopped = false
 
@@ -65,7 +62,6 @@ export class ColdReads {
   ) {
     this.#endsInSlices = endsInSlices
     this.tree = tree
-    this.#writePaths = new RequestPaths(tree)
     this.storage = storage
     this.platform = platform
     this.#ports = ports
@@ -123,22 +119,19 @@ export class ColdReads {
   /** Loads the nodes that a leader reads to prepare these writes, and then requests the end of an iteration. The bodies must not change. */
   loadForWrites(writes: Iterable<UnpreparedWrite>): Load {
     const paths: Uint8Array[] = []
-    let readsData = false
     for (const { request, body } of writes) {
       if (request.type === OpCode.closeSession)
         for (const path of this.pathsToClose(request.session.id)) paths.push(path)
-      this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end, use) => {
-        readsData ||= use === 'data'
+      this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end) => {
         paths.push(bytes.subarray(start, end))
       })
     }
-    return this.load(paths, this.requestTurnEnd, readsData ? 'deleted' : undefined)
+    return this.load(paths, this.requestTurnEnd)
   }
 
   /** Whether a write to this path finds it and its parent in the cache. */
-  isCachedForWrite(bytes: Uint8Array, start: number, end: number, readsData = false): boolean {
-    const node = this.storage.cachedNode(bytes, start, end)
-    if (node !== absent) return !readsData || this.storage.dataIsCached(node)
+  isCachedForWrite(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.storage.cachedNode(bytes, start, end) !== absent) return true
     return (
       this.storage.isCached(bytes, start, end) &&
       this.storage.isCached(bytes, start, Math.max(start, lastSlash(bytes, start, end)))
@@ -148,20 +141,18 @@ export class ColdReads {
   /**
    * @param paths must not change until the load is done or released
    * @param done may be called before this returns; it is not called after a release
-   * @param data why the nodes' long data is needed, if it is
+   * @param includesData whether to read the nodes' long data too. Only getData needs it: a write replaces it without reading it.
    */
-  load(paths: readonly Uint8Array[], done?: () => void, data?: 'read' | 'deleted'): Load {
+  load(paths: readonly Uint8Array[], done?: () => void, includesData = false): Load {
     const pins: Pin[] = []
-    const share = data === 'deleted' ? new PoolShare(this.#deletedData) : undefined
     const load = {
       isDone: false,
       release: (): void => {
         this.#loads.delete(load)
-        share?.release()
         for (const pin of pins.splice(0)) pin.release()
       },
     }
-    const allowance = share ?? { bytesLeft: data === 'read' ? dataBytesPerLoad : 0 }
+    const allowance = { bytesLeft: includesData ? dataBytesPerLoad : 0 }
     let next = 0
     // A loop and not recursion: batches that are already cached complete during the call.
     const advance = (): void => {
@@ -201,30 +192,5 @@ export class ColdReads {
     if (this.#isStopped) return
     this.stop()
     this.#ports.failed(error)
-  }
-}
-
-/** An allowance that draws on a pool until it is released. */
-class PoolShare {
-  #pool: { bytesLeft: number }
-  #takenBytes = 0
-
-  constructor(pool: { bytesLeft: number }) {
-    this.#pool = pool
-  }
-
-  get bytesLeft(): number {
-    return this.#pool.bytesLeft
-  }
-
-  set bytesLeft(bytes: number) {
-    this.#takenBytes += this.#pool.bytesLeft - bytes
-    this.#pool.bytesLeft = bytes
-  }
-
-  release(): void {
-    this.bytesLeft += this.#takenBytes
-    // A read in flight may still return its bytes.
-    this.#pool = { bytesLeft: 0 }
   }
 }

@@ -42,7 +42,7 @@ interface UsedLoad {
 export class ColdRequests {
   readonly #cold: ColdReads
   #preparesWrites = false
-  #paths = new RequestPaths()
+  #paths = new RequestPaths(false)
   readonly #scans: ChildListScans
   /** Oldest first. */
   readonly #holds = new Map<ClientConnection, Hold>()
@@ -59,7 +59,7 @@ export class ColdRequests {
   /** @param preparesWrites whether this server reads the nodes that a write names */
   termStarted(preparesWrites: boolean): void {
     this.#preparesWrites = preparesWrites
-    this.#paths = new RequestPaths(preparesWrites ? this.#cold.tree : undefined)
+    this.#paths = new RequestPaths(preparesWrites)
   }
 
   renewBudget(): void {
@@ -106,9 +106,7 @@ export class ColdRequests {
       })
       return --framesLeft > 0 && paths.length < countMax
     })
-    // A single delete needs no more than a read does.
-    const data = readInt32(request, 4) === OpCode.multi ? 'deleted' : 'read'
-    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData ? data : undefined)
+    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData)
   }
 
   isHeld(connection: ClientConnection): boolean {

@@ -35,18 +35,8 @@ export class LoadQueue {
   }
 
   /** @param paths must not change until the event has run */
-  push(
-    paths: readonly Uint8Array[],
-    lengthBytes: number,
-    run: () => void,
-    readsData = false,
-  ): void {
-    const load = this.#cold.load(
-      paths,
-      this.#cold.requestTurnEnd,
-      readsData ? 'deleted' : undefined,
-    )
-    this.#add({ run, load, lengthBytes })
+  push(paths: readonly Uint8Array[], lengthBytes: number, run: () => void): void {
+    this.#add({ run, load: this.#cold.load(paths, this.#cold.requestTurnEnd), lengthBytes })
   }
 
   /** Runs the events whose nodes are loaded, until this event-loop iteration's allowance of blocking reads is spent. */

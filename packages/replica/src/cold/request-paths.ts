@@ -1,6 +1,5 @@
 /** Finds the nodes that a request will look up. */
-import { lastSlash, OpCode } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import { lastSlash } from '@quorate/protocol'
 import type { PathUse } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
 
@@ -8,24 +7,22 @@ export type PathVisitor = (bytes: Uint8Array, start: number, end: number, use: P
 
 export class RequestPaths {
   readonly #view = new RequestView()
-  readonly #writtenTree: Tree | undefined
+  readonly #includesWrites: boolean
 
-  /** @param writtenTree undefined on a server that only forwards writes */
-  constructor(writtenTree?: Tree) {
-    this.#writtenTree = writtenTree
+  /** @param includesWrites false on a server that only forwards writes */
+  constructor(includesWrites: boolean) {
+    this.#includesWrites = includesWrites
   }
 
   /** `bytes[from, to)` is the request's record. */
   visit(type: number, bytes: Uint8Array, from: number, to: number, visitor: PathVisitor): void {
     for (const view = this.#view.open(type, bytes, from, to); view.next();) {
       const { start, end, use } = view
-      if (use === undefined || (use === 'write' && this.#writtenTree === undefined)) return
-      const readsValue =
-        view.type === OpCode.delete && this.#writtenTree?.readsDeletedValues === true
+      if (use === undefined || (use === 'write' && !this.#includesWrites)) return
       // The name of a sequential node is not known until it is prepared, so only its parent can be loaded.
       if (view.isSequential)
         visitor(bytes, start, Math.max(start, lastSlash(bytes, start, end)), 'read')
-      else if (!view.isPathNull) visitor(bytes, start, end, readsValue ? 'data' : use)
+      else if (!view.isPathNull) visitor(bytes, start, end, use)
     }
   }
 }

@@ -24,8 +24,6 @@ import { blockingReadsPerTurnMax } from '../cold/cold-reads.ts'
 import { childrenByName, childrenFirst, type ChildrenOf } from './subtree-walk.ts'
 
 const stepBytesMax = 512 * 1024
-/** The change journal copies the deleted values. */
-const valueBytesMax = 4 * 1_048_576
 /** The multi header, the path's length and the version. */
 const operationBytes = 17
 /** If planning to delete a whole subtree in one request takes more blocking store reads than this, the request is declined. */
@@ -111,8 +109,6 @@ function chooseNodes(
   let bytes = operationBytes + znodes.pathLength(top)
   const count = 1 + znodes.descendantCount(top)
   const mayFitInOneStep = !keepsRoot && count <= limit && count * bytes <= bytesMax
-  let valueReads = 0
-  let valueBytes = 0
   for (const node of walk) {
     const isForeign = isElsewhere(node)
     const refusal = isForeign ? undefined : refusalOf(tree, request, node)
@@ -121,11 +117,8 @@ function chooseNodes(
       return nodes.length > 0 ? nodes : { boundary: znodes.pathText(node) }
     if (node !== top) bytes += operationBytes + znodes.pathLength(node)
     if (bytes > bytesMax && nodes.length > 0) break
-    if (valueBytes > valueBytesMax && !mayFitInOneStep) break
-    valueBytes += znodes.dataLength(node)
     if (nodes.push(node) === limit || node === top) break
-    if (tree.readsDeletedValues && storage?.dataIsCached(node) === false) valueReads++
-    const reads = (storage?.blockingReads ?? 0) - readsAtStart + valueReads
+    const reads = (storage?.blockingReads ?? 0) - readsAtStart
     if (reads < blockingReadsPerTurnMax) continue
     if (!mayFitInOneStep) break
     if (reads >= wholeStepReadsMax) return { err: ErrorCode.Unimplemented }

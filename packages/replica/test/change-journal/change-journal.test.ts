@@ -311,7 +311,7 @@ test('long previous values are read from a store only within a budget', () => {
   assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
 
-test('the values of deleted nodes are outside that budget on request', () => {
+test('the values of deleted nodes take the same budget, whatever the deprecated setting says', () => {
   const machine = new StoredMachine()
   const server = new JournalServer(
     { keepsDeletedValues: true },
@@ -321,13 +321,13 @@ test('the values of deleted nodes are outside that budget on request', () => {
   const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
   server.test.history.close(() => server.start())
   server.commit(...paths.map((path) => remove(path)))
-  assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 40)
+  assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })
 
 test('deleted values do not cost the history while they wait for the disk', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const limits = { bytesMax: 32 << 20, cacheBytes: 1 << 20, heavyBytesPerSecond: 1e12 }
-  const server = new JournalServer({ disk, ...limits, keepsDeletedValues: true })
+  const server = new JournalServer({ disk, ...limits })
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
   const body = create('/', 'x'.repeat(250_000))
   for (const path of paths) {
@@ -450,17 +450,4 @@ test('a segment of format version 1 is read whole', () => {
     server.journal.markers.map(({ text }) => text),
     ['moved'],
   )
-})
-
-test('a burst of deleted values stays within its share of the memory', () => {
-  const machine = new StoredMachine()
-  const server = new JournalServer(
-    { keepsDeletedValues: true, deletionBytesMax: 0 },
-    { ...machine.options(), disk: machine.disk },
-  )
-  const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`)
-  const { zxid } = server.commit(...paths.map((path) => create(path, 'x'.repeat(600))))
-  server.test.history.close(() => server.start())
-  server.commit(...paths.map((path) => remove(path)))
-  assert.equal(shown(server.journal, zxid).filter((line) => line.includes(' was x')).length, 32)
 })

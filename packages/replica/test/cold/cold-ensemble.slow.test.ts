@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreateMode, ErrorCode } from '@quorate/protocol'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
-import { exists, remove, sendSetData, sendSync, setData } from '../replica-fixture.ts'
+import { exists, sendSetData, sendSync, setData } from '../replica-fixture.ts'
 import { createAll, HeldStore, numbered } from './held-store.ts'
 
 const session = { timeOut: 40_000 }
@@ -16,7 +16,6 @@ function coldEnsemble(): {
 } {
   const stores = [new HeldStore(), new HeldStore(), new HeldStore()]
   const world = new MemberWorld(3, {
-    journal: { keepsDeletedValues: true },
     storeOf: (id) => ({ directory: stores[id - 1].directory, cacheBytes: 0 }),
   })
   const leader = world.establish()
@@ -50,24 +49,6 @@ test('a follower whose reads are held keeps following, and then applies in log o
   assert.deepEqual([reply.xid, reply.zxid], [sync, leader.member.lastZxid])
   assert.deepEqual(follower.member.tree.digest, leader.member.tree.digest)
   assert.equal(storeOf(follower).blockingGetCount, 0)
-})
-
-test('each member loads the long value of a deleted node ahead', () => {
-  const { world, leader, followers, storeOf } = coldEnsemble()
-  const [near, far] = [leader, followers[0]].map((it) => it.connectedClient(session))
-  for (const path of ['/a', '/b']) setData(near, path, 'x'.repeat(600))
-  world.run(500)
-  const isCached = world.machines.map(({ member: { tree, changeJournal } }) => {
-    const found: boolean[] = []
-    changeJournal!.recorder.changes.willDelete = (node) =>
-      found.push(tree.storage!.dataIsCached(node))
-    return found
-  })
-  for (const machine of world.machines) storeOf(machine).blockingGetCount = 0
-  assert.deepEqual([remove(near, '/a').err, remove(far, '/b').err], [ErrorCode.Ok, ErrorCode.Ok])
-  world.run(500)
-  for (const found of isCached) assert.deepEqual(found, [true, true])
-  for (const machine of world.machines) assert.equal(storeOf(machine).blockingGetCount, 0)
 })
 
 test('each member reads the index of a large session once, and loads its unlisted ephemerals ahead', () => {

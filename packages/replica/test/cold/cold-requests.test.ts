@@ -133,30 +133,6 @@ test('pipelined cold reads share one prefetch', () => {
   release()
 })
 
-test('deleted values are loaded ahead within one allowance, which finished requests return', () => {
-  const paths = numbered('/n', 80)
-  const { world, store } = coldServer((it) => {
-    for (const path of paths) createAll(it, [path], { data: new Uint8Array(1_000_000) })
-  })
-  const { tree } = world
-  Object.defineProperty(tree, 'readsDeletedValues', { value: true })
-  const client = world.connectedClient()
-  const loadedToDelete = (count: number) => {
-    const some = paths.splice(0, count)
-    const deletes = some.map((path) => ({ path, version: -1 }))
-    client.send(OpCode.multi, multiOf(OpCode.delete, pathVersionRequest), deletes)
-    store.release()
-    const nodes = some.map((it) => tree.storage!.cachedNode(utf8Encode(it), 0, it.length))
-    const loaded = nodes.filter((it) => tree.storage!.dataIsCached(it))
-    world.endTurn()
-    world.endTurn()
-    assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
-    store.isHeld = true
-    return loaded.length
-  }
-  assert.deepEqual([loadedToDelete(70), loadedToDelete(10)], [68, 10])
-})
-
 test('a multi, a multiRead and setWatches load all their paths ahead', () => {
   const [a, b, c] = ['/a', '/b', '/c'].map((prefix) => numbered(prefix, 300))
   const { world, store, release } = coldServer((it) => createAll(it, [...a, ...b, ...c]))

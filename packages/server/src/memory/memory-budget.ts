@@ -20,8 +20,6 @@ export interface MemoryBudget {
   readonly httpBytes: number
   /** The admin server's cache of child lists. */
   readonly childListBytes: number
-  /** Deleted values that the change journal has yet to write. */
-  readonly deletionBytes: number
   /** What may be queued for one learner. */
   readonly learnerQueueBytes: number
   /** For each replica: see `MemoryPressure.backlogBytes`. */
@@ -57,7 +55,6 @@ export function memoryBudgetOf({
     outputBytes: Math.max(share(4, 1_024), 4 * juteMaxBuffer),
     httpBytes: Math.min(share(4, 1_024), heapBytesMax / 2),
     childListBytes: Math.min(share(16, 128), heapBytesMax / 8),
-    deletionBytes: share(16),
     learnerQueueBytes: share(2),
     backlogBytes: Math.max(backlogBytes, 8 * mebibyte, 4 * juteMaxBuffer),
     commitLogBytes: share(Math.max(8 * replicaCount, 24), 32),

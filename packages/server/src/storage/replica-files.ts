@@ -11,7 +11,6 @@ import { storageOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
-import { memoryBudgetOf } from '../memory/memory-budget.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
 import { FileCheck } from './file-check/file-check.ts'
@@ -74,7 +73,6 @@ export class ReplicaFiles {
       backgroundDisk: this.snapshots.disk,
       store: this.stores?.options,
       journal: {
-        deletionBytesMax: memoryBudgetOf(config).deletionBytes,
         ...config.history,
         allowedBytes: () => space.historyBytesMax,
         isDiskFull,

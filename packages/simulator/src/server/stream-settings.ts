@@ -20,8 +20,8 @@ const retentions: readonly StreamSettings['journal'][] = [
 
 /** Simulated values are short, and no simulated load is heavy. */
 const loans: readonly StreamSettings['journal'][] = [
-  { keepsDeletedValues: true },
-  { referredBytesMin: 1, heavyBytesPerSecond: 0, logHoldMs: 500, keepsDeletedValues: true },
+  {},
+  { referredBytesMin: 1, heavyBytesPerSecond: 0, logHoldMs: 500 },
   { referredBytesMin: 1, heavyBytesPerSecond: 0, logHoldMs: 5_000 },
 ]
 
