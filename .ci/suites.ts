@@ -106,6 +106,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/locks', 90, 'heavy', cases('locks', 24_100)],
     ['cases/access', 60, 'heavy', cases('access', 24_300)],
     ['cases/budgets', 10, 'heavy', cases('budgets', 24_500)],
+    ['cases/undo', 40, 'heavy', cases('undo', 24_700)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

@@ -426,7 +426,8 @@ export class Server implements RunningServer {
         ensemble?.eventEnded()
       },
       answerWord: (word, argument, remoteAddress) => {
-        if (word === 'admn') return admn(config.admin, [this.port, this.securePort])
+        if (word === 'admn')
+          return admn(config.admin, [this.port, this.securePort], this.#inspection.undoFromMs)
         if (isKeeperWord(word)) return this.#keeperWords.answer(word, remoteAddress)
         return answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations)
       },

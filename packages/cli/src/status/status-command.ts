@@ -6,7 +6,7 @@ import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 import { assess, type Health } from './assessment.ts'
 import { withLoginChecked } from './login-check.ts'
-import { surveyAutopilot, surveyEnsemble } from './survey.ts'
+import { surveyAutopilot, surveyEnsemble, surveyUndo } from './survey.ts'
 import { type StatusArguments, statusSyntax } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
 
@@ -40,8 +40,11 @@ async function report(
     )
     notes.push(...(await diagnoseTls(rejecting, security.tls)))
   }
-  const autopilot = await surveyAutopilot(survey.members, security, options.timeoutMs)
-  const shown = { ...status, notes, autopilot }
+  const [autopilot, undoFromMs] = await Promise.all([
+    surveyAutopilot(survey.members, security, options.timeoutMs),
+    surveyUndo(survey.members, security, options.timeoutMs),
+  ])
+  const shown = { ...status, notes, autopilot, undoFromMs }
   printLines(output, options.isJson ? [statusJson(shown)] : statusLines(shown))
   return exitCodes[status.health]
 }

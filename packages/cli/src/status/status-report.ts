@@ -2,9 +2,9 @@
 import type { Autopilot } from '@quorate/admin/contract'
 import { printableJson, printableText } from '@quorate/log'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
-import { listRisks, type OpenRisk } from '@quorate/server/internal'
+import { listRisks, type OpenRisk, type UndoReach } from '@quorate/server/internal'
 import type { AssessedMember, Assessment } from './assessment.ts'
-import { autopilotLines } from './autopilot-lines.ts'
+import { autopilotLines, durationText } from './autopilot-lines.ts'
 import { backupLines, backupsOf } from './backup-lines.ts'
 import { alignedLines, type Cell } from './columns.ts'
 
@@ -12,6 +12,7 @@ const headings = ['ID', 'ADDRESS', 'ROLE', 'ENGINE', 'VERSION', 'ZXID', 'LAG', '
 
 export interface Status extends Assessment {
   readonly autopilot?: Autopilot | undefined
+  readonly undoFromMs?: UndoReach
 }
 
 export function statusJson({
@@ -20,6 +21,7 @@ export function statusJson({
   members,
   notes,
   autopilot,
+  undoFromMs,
 }: Status): string {
   return printableJson({
     health,
@@ -29,6 +31,7 @@ export function statusJson({
     autopilot: autopilot ?? null,
     backups: backupsOf(members) ?? null,
     openRisks: risksOf(members),
+    undoFromMs,
   })
 }
 
@@ -38,11 +41,20 @@ export function statusLines(status: Status): readonly string[] {
     '',
     ...(status.autopilot === undefined ? [] : autopilotLines(status.autopilot)),
     ...backupLines(backupsOf(status.members)),
+    ...undoLines(status),
     ...(risksOf(status.members) ?? []).map((it) => `Open risk: ${printableText(it.message)}`),
     ...toleranceLines(status),
     verdictOf(status),
     ...status.notes.map((note) => printableText(note)),
   ]
+}
+
+function undoLines({ undoFromMs }: Status): readonly string[] {
+  if (undoFromMs === undefined) return []
+  if (undoFromMs === null)
+    return ['Undo: needs a backup, because the history is off (quorate.history.maxSizeMb=0).']
+  const age = durationText(Math.max(0, Date.now() - undoFromMs))
+  return [`Undo: reaches back ${age}, to ${new Date(undoFromMs).toISOString()}.`]
 }
 
 /** Undefined unless a member reports that it enforces grants. */

@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises'
 import type { Autopilot } from '@quorate/admin/contract'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { askWord, autopilotReport, type MemberProbe, probeMember, zxidLag } from '@quorate/server'
+import { bestUndoReach, parseAdminListing, type UndoReach } from '@quorate/server/internal'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { clientAddressOf, discover, type Discovery } from './discovery.ts'
@@ -150,6 +151,22 @@ export function leaderZxidOf(members: readonly SurveyedMember[]): number | undef
     probe?.state === 'serving' && probe.role === 'leader' ? probe.zxid : [],
   )
   return zxids.length === 0 ? undefined : Math.max(...zxids)
+}
+
+/** The reach is not a line of `srvr`, because monitoring tools parse that answer. */
+export async function surveyUndo(
+  members: readonly SurveyedMember[],
+  { tls }: ConnectionSecurity,
+  timeoutMs: number,
+): Promise<UndoReach> {
+  const reaches = members.map(async ({ address, probe }) => {
+    if (!address || probe?.state !== 'serving' || !probe.version.includes('quorate'))
+      return undefined
+    const options = tls && tlsConnectOptions(address, tls)
+    const { text = '' } = await askWord(address, 'admn', options, timeoutMs)
+    return parseAdminListing(text)?.undoFromMs
+  })
+  return bestUndoReach(await Promise.all(reaches))
 }
 
 /**

@@ -55,7 +55,11 @@ export interface ConnectedSession {
 
 /** `nowMs` is the member's time on the clock that the rest of the answer uses. */
 interface MemberAnswers {
-  readonly srvr: { readonly text: string; readonly risks: readonly string[] | undefined }
+  readonly srvr: {
+    readonly text: string
+    readonly risks: readonly string[] | undefined
+    readonly undoFromMs?: number | null | undefined
+  }
   readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
@@ -157,7 +161,12 @@ export class MemberReports {
     const { type, since, after, limit, id, ...rest } = (question ?? {}) as Record<string, unknown>
     if ((rest['prefers'] ?? type) === 'refusals') return this.#refusals()
     if (type === 'access-review') return this.#accessReview(rest['subjectHash'])
-    if (type === 'srvr') return { text: srvrAnswer(inspection), risks: inspection.openRisks }
+    if (type === 'srvr')
+      return {
+        text: srvrAnswer(inspection),
+        risks: inspection.openRisks,
+        undoFromMs: inspection.undoFromMs,
+      }
     if (type === 'can-enforce') return {}
     if (type === 'lagging') {
       this.#parts.lagReported()

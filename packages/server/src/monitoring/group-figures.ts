@@ -24,6 +24,8 @@ export interface GroupFigures {
   readonly progress?: Progress
   readonly dataState?: DataState | undefined
   readonly repairCount?: number
+  /** A data group has no nodes before its first transaction, so a journal that begins there sets no limit. */
+  readonly undoFromMs?: number | undefined
   /** Undefined while the replica has no leader. */
   readonly serving:
     | {
@@ -51,11 +53,13 @@ export interface ReportedGroup extends GroupFigures {
 export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
   const { replica, terms } = measured
   const status = replica.engineStatus()
+  const journal = replica.changeJournal
   return {
     summable: figuresOf(measured),
     progress: replica.inspection.progress,
     dataState: dataStateOf(replica),
     repairCount: replica.repairCount,
+    undoFromMs: journal?.begin.zxid === 0 ? journal.archive?.fromMs : journal?.status().undoFromMs,
     serving: replica.isServing
       ? {
           isLeader: replica.state === 'leading',

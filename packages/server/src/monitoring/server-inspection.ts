@@ -38,6 +38,7 @@ import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
 import type { ServerMeters, SummaryView } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
+import type { UndoReach } from './undo-reach.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import { GroupDirectories, realDirectoryTree } from '../storage/group-directories.ts'
 import type { Directories } from '../storage/log-marker.ts'
@@ -141,6 +142,14 @@ export class ServerInspection implements InspectedServer {
   get openRisks(): readonly string[] | undefined {
     const { config, exposure } = this.#sources
     return exposure && ownRisks(config, exposure)
+  }
+
+  /** A subtree may span all groups, so the worst of them counts. */
+  get undoFromMs(): UndoReach {
+    if (!this.isServing) return undefined
+    const journal = this.#sources.driver.replica.changeJournal
+    if (journal === undefined) return null
+    return Math.max(...[journal.status(), ...this.groupFigures()].map((it) => it.undoFromMs ?? 0))
   }
 
   get enforcesGrants(): boolean {

@@ -58,6 +58,12 @@ export const ensembleSchema = z.object({
     .number()
     .nullable()
     .describe('Partition groups that lack a replica, or have one that is not in sync.'),
+  undoFromMs: z
+    .number()
+    .nullish()
+    .describe(
+      'How far back an undo reaches, in ms since 1970. Null if the history is off, and absent if no member reports it.',
+    ),
   members: z.array(ensembleMemberSchema),
 })
 export type Ensemble = z.infer<typeof ensembleSchema>

@@ -87,7 +87,11 @@ const surveySchema = z.object({
 const schemas = {
   'access-survey': surveySchema,
   'can-enforce': z.object({}),
-  srvr: z.object({ text: z.string(), risks: listOf(z.string()).optional() }),
+  srvr: z.object({
+    text: z.string(),
+    risks: listOf(z.string()).optional(),
+    undoFromMs: z.number().nullish(),
+  }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),
   roles: z.object({ nowMs: z.number(), periods: listOf(periodSchema) }),
   sessions: z.object({ sessions: listOf(sessionSchema), localCount: z.number() }),

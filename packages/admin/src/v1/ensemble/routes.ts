@@ -1,6 +1,6 @@
 /** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
 import { autopilotReport, type Member, type ServerOperations } from '@quorate/server'
-import { loadIntervalMs } from '@quorate/server/internal'
+import { bestUndoReach, loadIntervalMs, type UndoReach } from '@quorate/server/internal'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'
 import { ensembleSchema } from '../contract/ensemble.ts'
@@ -8,9 +8,10 @@ import { seriesQuerySchema, seriesSchema } from '../contract/series.ts'
 import { timelineSchema } from '../contract/timeline.ts'
 import { MemberRoles } from '../timeline/member-roles.ts'
 import { timelineView } from '../timeline/timeline-view.ts'
+import { askMember } from './ask-member.ts'
 import { EnsembleLoad } from './ensemble-load.ts'
 import { ensembleView } from './ensemble-view.ts'
-import { intervalMs } from './member-poll.ts'
+import { intervalMs, memberIdsOf, MemberPoll } from './member-poll.ts'
 import { MemberProbes } from './member-probes.ts'
 
 export function registerEnsemble(app: AdminApp, context: AdminContext): void {
@@ -18,13 +19,20 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const roles = new MemberRoles()
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
+  const reaches = new MemberPoll<UndoReach>(async ({ id }, operations) => {
+    const answer = await askMember(operations, id, { type: 'srvr' })
+    return typeof answer === 'string' ? undefined : answer.undoFromMs
+  })
 
   app.get(
     '/v1/ensemble',
     { schema: { summary: 'The members, with role and lag', response: { 200: ensembleSchema } } },
     async () => {
-      await probes.refresh(context.requireOperations())
-      return ensembleView(context, context.requireOperations(), probes)
+      await Promise.all([probes, reaches].map((it) => it.refresh(context.requireOperations())))
+      const operations = context.requireOperations()
+      const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
+      const undoFromMs = bestUndoReach([operations.inspection.undoFromMs, ...others])
+      return { ...ensembleView(context, operations, probes), undoFromMs }
     },
   )
 
