@@ -1,6 +1,6 @@
 /**
- * Three voters with scheduled backups and an administrator. Their mode has the words of `INTEROP_MIRROR`, and `joined`, `slow-disk` (20 ms
- * per fsync) or `distant` (round trips of 100 ms between servers that have not joined).
+ * Three voters with scheduled backups and an administrator. Their mode has the words of `INTEROP_MIRROR`, and `joined`, `no-backups`,
+ * `slow-disk` (20 ms per fsync) or `distant` (round trips of 100 ms between servers that have not joined).
  */
 import assert from 'node:assert/strict'
 import { readdirSync, rmSync } from 'node:fs'
@@ -27,7 +27,7 @@ export class ModeServers implements AsyncDisposable {
 
   /** @param testWords further words that the caller understands */
   constructor(name: string, testWords: readonly string[] = []) {
-    const ownWords = new Set(['joined', 'slow-disk', 'distant', ...testWords])
+    const ownWords = new Set(['joined', 'no-backups', 'slow-disk', 'distant', ...testWords])
     this.#words = name.split(',')
     this.mode = mirrorMode(this.#words.filter((word) => !ownWords.has(word)).join())
     this.#conditions = new Conditions({ fsyncMs: this.has('slow-disk') ? 20 : 0, rttMs: 100 })
@@ -41,15 +41,16 @@ export class ModeServers implements AsyncDisposable {
     lines: readonly string[],
     programs: readonly QuorateProgram[] = [quorate, quorate, quorate],
   ): Promise<ServerGroup<ServerProcess>> {
-    const configuration = [
+    const backups = [`quorate.backup.dir=${this.backups}`, 'quorate.backup.interval=1m']
+const defaults = [
       ...this.mode.configuration.filter(
         (line) => !/^(?:tickTime|snap|autopurge|quorate\.storage\.)/.test(line),
       ),
-      `quorate.backup.dir=${this.backups}`,
+...(this.has('no-backups') ? [] : backups),
       ...Object.entries(adminSettings).map((setting) => setting.join('=')),
       ...(this.has('joined') ? promptAutopilot : []),
-      ...withDefaults(['quorate.backup.interval=1m'], lines),
-    ]
+]
+const configuration = withDefaults(defaults, lines)
     const options = { configuration, wrapper: await this.#conditions.wrapper('libc') }
     await (this.has('joined')
       ? this.#join(options, programs)

@@ -29,7 +29,6 @@ const modes =
   process.env['INTEROP_UNDO'] ??
   'zab,joined,wiped raft,rocksdb,tls,distant,slow-disk paxos,partitions,watched zab,partitions,rocksdb,wiped'
 const timeout = 900_000
-const keepsValues = 'quorate.history.keepDeletedValues=true'
 const root = '/tenants'
 const units = ['a', 'b', 'c', 'd'].map((name) => `${root}/${name}`)
 const id = { scheme: 'digest', id: digestId('app:secret') }
@@ -139,12 +138,7 @@ for (const name of modes.split(' '))
     async (t) => {
       await using servers = new ModeServers(name, ['watched', 'wiped'])
       const { mode, backups } = servers
-      // The default budget does not cover many reads of the store, or more than 4 MiB of long values.
-      const needsSetting = servers.has('rocksdb') || nodeCount > 40_000
-      const ensemble = await servers.start([
-        'znode.container.checkIntervalMs=50',
-        ...(needsSetting ? [keepsValues] : []),
-      ])
+const ensemble = await servers.start(['znode.container.checkIntervalMs=50'])
       const wiped = servers.has('wiped') ? ensemble.members[2] : undefined
       const zk = servers.connect({ onExpired: 'renew' })
       await using operator = new PartitionOperator(ensemble.connectString)
@@ -212,7 +206,7 @@ for (const name of modes.split(' '))
 
 test("Keeper's recursive remove of 10 MB of old values is undone", { timeout }, async () => {
   await using server = await startQuorate({
-    configuration: ['quorate.keeperApi=true', 'quorate.storage=rocksdb', keepsValues],
+    configuration: ['quorate.keeperApi=true', 'quorate.storage=rocksdb'],
   })
   await using zk = new ZooKeeper(server.address, { onExpired: 'renew' })
   await zk.create(root)

@@ -13,6 +13,7 @@ interface Status {
   readonly code: number
   readonly health: string
   readonly members: readonly Readonly<Record<string, unknown>>[]
+  readonly undoFromMs?: number | null
   readonly notes: readonly string[]
   readonly autopilot: Readonly<Record<string, unknown>> | null
 }
@@ -81,6 +82,7 @@ describe('quorate status', () => {
     })
     const secure = await status(ensemble.connectString, ...flags)
     assert.deepEqual([secure.code, column(secure, 'engine')], [0, ['raft', 'raft']])
+assert.ok(secure.undoFromMs! > 0)
 
     const partial = await status((await ensemble.leader()).connectString, ...flags)
     assert.deepEqual(
@@ -114,7 +116,7 @@ describe('quorate status', () => {
     assert.deepEqual([code, autopilot?.['enabled'], autopilot?.['isFromLeader']], [0, true, true])
     const { output } = await runTool(run, [connectString, '--timeout', '30000'])
     assert.match(output, /\n\nAutopilot: [\w-]+\. .+\nVoters: 2 \(target 3\)\. Observers: 0\./)
-    assert.match(output, /\n\nHealthy: 2 of 2 servers are ok\.\n$/)
+    assert.match(output, /\n\nUndo: .*\nHealthy: 2 of 2 servers are ok\.\n$/)
   })
 
   it('prints a table for a standalone server', async (t) => {
@@ -124,8 +126,15 @@ describe('quorate status', () => {
     assert.equal(code, 0)
     assert.match(
       output,
-      /^ID +ADDRESS +ROLE +ENGINE +VERSION +ZXID +LAG +HEALTH\n- +127\.0\.0\.1:\d+ +standalone +standalone +quorate-\S+ +0x0 +- +ok\n\nHealthy: 1 of 1 server is ok\.\n$/,
+      /^ID +ADDRESS +ROLE +ENGINE +VERSION +ZXID +LAG +HEALTH\n- +127\.0\.0\.1:\d+ +standalone +standalone +quorate-\S+ +0x0 +- +ok\n\nUndo: reaches back \d+ s, to 20\S+Z\.\nHealthy: 1 of 1 server is ok\.\n$/,
     )
+  })
+
+  it('says that an undo needs a backup if the history is off', async () => {
+    await using server = await startServer({ settings: { 'quorate.history.maxSizeMb': 0 } })
+    const { output } = await runTool(run, [server.connectString, '--timeout', '30000'])
+    assert.match(output, /^Undo: needs a backup, because the history is off/m)
+    assert.equal((await status(server.connectString)).undoFromMs, null)
   })
 
   it('reports a wrong password, also on a standalone server', async (t) => {

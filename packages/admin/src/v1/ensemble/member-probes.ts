@@ -25,6 +25,7 @@ export interface ProbeResult extends Pick<
   | 'repairCount'
 > {
   readonly role: ObservedRole
+  readonly version?: string
   readonly zxid?: Zxid
   /** This server's zxid when the answer arrived, so that the two can be compared. */
   readonly ownZxid?: Zxid

@@ -20,6 +20,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
   const reaches = new MemberPoll<UndoReach>(async ({ id }, operations) => {
+if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
     const answer = await askMember(operations, id, { type: 'srvr' })
     return typeof answer === 'string' ? undefined : answer.undoFromMs
   })
@@ -28,7 +29,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
     '/v1/ensemble',
     { schema: { summary: 'The members, with role and lag', response: { 200: ensembleSchema } } },
     async () => {
-      await Promise.all([probes, reaches].map((it) => it.refresh(context.requireOperations())))
+      for (const poll of [probes, reaches]) await poll.refresh(context.requireOperations())
       const operations = context.requireOperations()
       const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
       const undoFromMs = bestUndoReach([operations.inspection.undoFromMs, ...others])
