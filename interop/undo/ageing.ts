@@ -7,16 +7,25 @@ import type { ModeServers } from '../mode-servers.ts'
 
 /** Returns when no replica's history has a change from before the call. */
 export async function pushOutHistory(servers: ModeServers, fillers: readonly string[]): Promise<void> {
-  const sinceMs = Date.now()
+  const clients = servers.group.members.map(({ address }) => servers.connect({}, address))
+  const zk = clients[0]!
   const value = 'x'.repeat(500_000)
-  for (const { address } of servers.group.members) {
-    await using zk = servers.connect({}, address)
-    for (const [group, path] of fillers.entries()) {
-      const request = { path, group, sinceMs: Number.MAX_SAFE_INTEGER, before: null }
-      while ((await readSubtreePage(zk, request)).beginsAtMs <= sinceMs)
-        await Promise.all(Array.from({ length: 16 }, () => zk.set(path, value)))
-    }
+  for (const [group, path] of fillers.entries()) {
+    // A history that nobody reads leaves these values in the log, which then cannot be purged for two minutes.
+    const signal = await zk.create(`${path}/signal`)
+    await Promise.all(clients.map((it) => it.sync(signal)))
+    const streams = clients.map((it) => it.changes(signal))
+    await Promise.all(clients.map((it) => it.exists(signal)))
+    const readers = streams.map((it) => it[Symbol.asyncIterator]())
+    const read = () => Promise.all([zk.set(signal, ''), ...readers.map((it) => it.next())])
+    await read()
+    const sinceMs = Date.now()
+    const request = { path, group, sinceMs: Number.MAX_SAFE_INTEGER, before: null }
+    for (const client of clients)
+      while ((await readSubtreePage(client, request)).beginsAtMs <= sinceMs)
+        await Promise.all([read(), ...Array.from({ length: 8 }, () => zk.set(path, value))])
   }
+  await Promise.all(clients.map((it) => it.close()))
 }
 
 /** Returns when each running replica has enough newer snapshots for a purge to remove every file that exists now. */
@@ -38,7 +47,9 @@ export async function takeSnapshots(servers: ModeServers, fillers: readonly stri
 
 /** The snapshots, logs and checkpoints from which the server could recover. */
 export function recoveryFiles({ dataDirectory }: ServerProcess): string[] {
-  return globSync(`${dataDirectory}/{.,groups/*}/{version-2/{snapshot,log},store/*/checkpoint}.*`)
+const files = globSync(`${dataDirectory}/{.,groups/*}/{version-2/{snapshot,log},store/*/checkpoint}.*`)
+// This file only marks the directory's format.
+return files.filter((it) => !it.endsWith('log.1fffffffffffff'))
 }
 
 /** Restarts each member, because a start purges, and waits until none of `files` is left. The leader is killed. */

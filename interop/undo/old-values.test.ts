@@ -59,11 +59,11 @@ async function plant(zk: ZooKeeper, unit: string, count: number): Promise<string
 
 /** @returns a node outside `/app` in each group */
 async function spread(servers: ModeServers, zk: ZooKeeper): Promise<string[]> {
-  const fillers = [await zk.create('/other')]
+  const fillers = [await zk.create('/filler')]
   if (!servers.mode.isPartitioned) return fillers
   await using operator = new PartitionOperator(servers.group.connectString)
   for (const group of [1, 2]) {
-    fillers.push(await zk.create(`/other/${group}`))
+    fillers.push(await zk.create(`/other/${group}`, '', { createParents: true }))
     await operator.place(fillers[group]!, group)
   }
   return fillers
@@ -159,7 +159,7 @@ console.error(new Date(), 'deleted') //DBG
 console.error(new Date(), 'snapshots') //DBG
     if (servers.has('behind')) {
       await last.restart()
-      assert.match(last.log(), /SNAPSHOT_RECEIVING/)
+      assert.match(last.log(), /using SNAP/)
     }
     await purge(servers, oldFiles)
 console.error(new Date(), 'purged') //DBG
