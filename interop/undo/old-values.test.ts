@@ -108,7 +108,7 @@ async function assertPrivate(servers: ModeServers, groupCount: number, sinceMs: 
   if (!servers.has('grants')) return
   for (const path of [jobs, workers])
     await adminRequest(server, '/v1/access/grants', { subject: 'everyone', path, allow: 'write' }, 'PUT')
-  await adminRequest(server, '/v1/access/mode', { mode: 'enforce', force: true }, 'PUT')
+  await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
   await assert.rejects(lengthOf(other, open), { code: 'NoAuth' })
   assert.match((await quorate.run(args, { environment })).errors, /UNDO_DENIED/)
   await adminRequest(server, '/v1/access/mode', { mode: 'off' }, 'PUT')
