@@ -186,8 +186,11 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/terminal', 5, 'light', interop('install/terminal')],
   ['interop/testkit', 90, 'heavy', interop('testkit/*')],
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
-  ['interop/undo', 230, 'heavy', { ...interop('undo/*'), ...interopPart('undo/*', '^(?!.*partitions).*(backup:|undone)') }],
-  ['interop/undo-partitions', 230, 'heavy', interopPart('undo/*', 'partitions')],
+  ['interop/undo', 230, 'heavy', { ...interop('undo/undo'), ...interopPart('undo/undo', '^(?!.*partitions).*(backup:|undone)') }],
+  ['interop/undo-partitions', 230, 'heavy', interopPart('undo/undo', 'partitions')],
+  ['interop/undo-old', 240, 'heavy', { ...interop('undo/old-values'), ...interopPart('undo/old-values', 'back: (?!full)') }],
+  ['interop/undo-full', 300, 'heavy', interopPart('undo/old-values', 'full,(?!partitions)')],
+  ['interop/undo-full-groups', 250, 'heavy', interopPart('undo/old-values', 'full,partitions')],
   ['interop/memory', 110, 'heavy', interop('storage/memory')],
   ['interop/volumes', 200, 'heavy', interop('volumes/*')],
 ]

@@ -42,15 +42,15 @@ export class ModeServers implements AsyncDisposable {
     programs: readonly QuorateProgram[] = [quorate, quorate, quorate],
   ): Promise<ServerGroup<ServerProcess>> {
     const backups = [`quorate.backup.dir=${this.backups}`, 'quorate.backup.interval=1m']
-const defaults = [
+    const defaults = [
       ...this.mode.configuration.filter(
         (line) => !/^(?:tickTime|snap|autopurge|quorate\.storage\.)/.test(line),
       ),
-...(this.has('no-backups') ? [] : backups),
+      ...(this.has('no-backups') ? [] : backups),
       ...Object.entries(adminSettings).map((setting) => setting.join('=')),
       ...(this.has('joined') ? promptAutopilot : []),
-]
-const configuration = withDefaults(defaults, lines)
+    ]
+    const configuration = withDefaults(defaults, lines)
     const options = { configuration, wrapper: await this.#conditions.wrapper('libc') }
     await (this.has('joined')
       ? this.#join(options, programs)

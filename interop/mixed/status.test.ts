@@ -14,8 +14,8 @@ it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 },
   assert.equal(healthy.status, 0, healthy.output + healthy.errors)
   assert.match(healthy.output, /^1 +\S+ +follower +zab +3\.\d+\.\d+\S* +0x\w+ +\d+ +ok$/m)
   assert.match(healthy.output, /^Healthy: 3 of 3/m)
-assert.match(healthy.output, /^Undo: reaches back/m)
-assert.doesNotMatch((await quorate.run([...args, '--no-discover'])).output, /Undo/)
+  assert.match(healthy.output, /^Undo: reaches back/m)
+  assert.doesNotMatch((await quorate.run([...args, '--no-discover'])).output, /Undo/)
   t.diagnostic(healthy.output)
 
   await ensemble.members.find(({ id }) => id === 2)!.kill()

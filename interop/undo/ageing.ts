@@ -6,7 +6,10 @@ import { eventually } from '../../harness/wait.ts'
 import type { ModeServers } from '../mode-servers.ts'
 
 /** Returns when no replica's history has a change from before the call. */
-export async function pushOutHistory(servers: ModeServers, fillers: readonly string[]): Promise<void> {
+export async function pushOutHistory(
+  servers: ModeServers,
+  fillers: readonly string[],
+): Promise<void> {
   const clients = servers.group.members.map(({ address }) => servers.connect({}, address))
   const zk = clients[0]!
   const value = 'x'.repeat(500_000)
@@ -29,7 +32,10 @@ export async function pushOutHistory(servers: ModeServers, fillers: readonly str
 }
 
 /** Returns when each running replica has enough newer snapshots for a purge to remove every file that exists now. */
-export async function takeSnapshots(servers: ModeServers, fillers: readonly string[]): Promise<void> {
+export async function takeSnapshots(
+  servers: ModeServers,
+  fillers: readonly string[],
+): Promise<void> {
   await using zk = servers.connect({}, (await servers.group.awaitLeader()).address)
   for (const [group, path] of fillers.entries()) {
     const folder = group === 0 ? '' : `groups/${group}`
@@ -47,9 +53,11 @@ export async function takeSnapshots(servers: ModeServers, fillers: readonly stri
 
 /** The snapshots, logs and checkpoints from which the server could recover. */
 export function recoveryFiles({ dataDirectory }: ServerProcess): string[] {
-const files = globSync(`${dataDirectory}/{.,groups/*}/{version-2/{snapshot,log},store/*/checkpoint}.*`)
-// This file only marks the directory's format.
-return files.filter((it) => !it.endsWith('log.1fffffffffffff'))
+  const files = globSync(
+    `${dataDirectory}/{.,groups/*}/{version-2/{snapshot,log},store/*/checkpoint}.*`,
+  )
+  // This file only marks the directory's format.
+  return files.filter((it) => !it.endsWith('log.1fffffffffffff'))
 }
 
 /** Restarts each member, because a start purges, and waits until none of `files` is left. The leader is killed. */

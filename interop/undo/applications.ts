@@ -43,7 +43,10 @@ export async function startApplications(servers: ModeServers): Promise<Applicati
       await zk.sync(jobs)
       for (const path of [jobs, workers]) assert.equal(await zk.get(path), `settings of ${path}`)
       for (let left = (await zk.exists(jobs))!.numChildren; left > 0; left--) await consume()
-      assert.deepEqual(consumed.toSorted((a, b) => a - b), Array.from({ length: producedCount }, (_, i) => i))
+      assert.deepEqual(
+        consumed.toSorted((a, b) => a - b),
+        Array.from({ length: producedCount }, (_, i) => i),
+      )
       assert.equal(await zk.get(`${workers}/a`), 'idle')
     },
   }

@@ -1,6 +1,6 @@
 /**
  * Values that are older than the history come back after a `deleteall`, snapshots, a purge and a leader change, without backups.
- * `INTEROP_UNDO` has modes of `ModeServers`, separated by spaces, with these further words:
+ * `INTEROP_OLD_VALUES` has modes of `ModeServers`, separated by spaces, with these further words:
  *
  * - `full`: 200 MB with default settings. Otherwise it is 22 MB, with a short history and frequent snapshots.
  * - `overwritten`: the values are overwritten instead of deleted.
@@ -25,8 +25,8 @@ import { ModeServers } from '../mode-servers.ts'
 import { purge, pushOutHistory, recoveryFiles, takeSnapshots } from './ageing.ts'
 import { jobs, repeat, startApplications, workers } from './applications.ts'
 
-const modes = process.env['INTEROP_UNDO']?.split(' ') ?? [
-  'full,memory',
+const modes = process.env['INTEROP_OLD_VALUES']?.split(' ') ?? [
+  'full,zab',
   'full,rocksdb',
   'full,partitions',
   'raft,tls,distant,slow-disk,behind',
@@ -34,7 +34,7 @@ const modes = process.env['INTEROP_UNDO']?.split(' ') ?? [
   'zab,joined,wiped,grants',
   'raft,partitions,rocksdb,wiped,grants',
 ]
-const words = ['full', 'memory', 'overwritten', 'behind', 'wiped', 'grants']
+const words = ['full', 'overwritten', 'behind', 'wiped', 'grants']
 const timeoutMs = 1_200_000
 const owned = [{ perms: Perms.all, id: { scheme: 'digest', id: digestId('app:secret') } }]
 const environment = { QUORATE_DIGEST_USER: 'app', QUORATE_DIGEST_PASSWORD: 'secret' }
@@ -53,7 +53,11 @@ function valueOf(path: string): Buffer {
 async function plant(zk: ZooKeeper, unit: string, count: number): Promise<string[]> {
   for (let i = 0; i < 10; i++) await zk.create(`${unit}/${i}`, '', { createParents: true })
   const paths = Array.from({ length: count }, (_, i) => `${unit}/${i % 10}/${i}`)
-  await inParallel(paths, async (path) => void (await zk.create(path, valueOf(path), { acl: aclOf(path), codec: 'bytes' })))
+  await inParallel(
+    paths,
+    async (path) =>
+      void (await zk.create(path, valueOf(path), { acl: aclOf(path), codec: 'bytes' })),
+  )
   return paths
 }
 
@@ -76,38 +80,54 @@ async function move(servers: ModeServers, unit: string): Promise<void> {
 
 async function deleteAll({ group, mode }: ModeServers, zk: ZooKeeper): Promise<void> {
   const command = zkCliCommand(['-waitforconnection', '-server', group.connectString])
-// The transactions of zkCli cannot span units.
-const tops = mode.isPartitioned ? [small, large, jobs, workers, '/app'] : ['/app']
-const input = `addauth digest app:secret\n${tops.map((it) => `deleteall ${it}\n`).join('')}quit\n`
+  // The transactions of zkCli cannot span units.
+  const tops = mode.isPartitioned ? [small, large, jobs, workers, '/app'] : ['/app']
+  const input = `addauth digest app:secret\n${tops.map((it) => `deleteall ${it}\n`).join('')}quit\n`
   const { output, errors } = await runProgram({ ...command, input, timeoutMs })
   await zk.sync()
-  for (const unit of [small, large]) assert.equal(await zk.exists(`${unit}/0/0`), null, output + errors)
+  for (const unit of [small, large])
+    assert.equal(await zk.exists(`${unit}/0/0`), null, output + errors)
 }
 
 /** Asks for values that only the files have, as their owner and without a login. */
-async function assertPrivate(servers: ModeServers, groupCount: number, sinceMs: number, args: readonly string[]): Promise<void> {
+async function assertPrivate(
+  servers: ModeServers,
+  groupCount: number,
+  sinceMs: number,
+  args: readonly string[],
+): Promise<void> {
   const server = servers.group.members[0]!
   const [owner, other] = [servers.connect({}, server.address), servers.connect({}, server.address)]
   await owner.addAuth('digest', 'app:secret')
   const requests = []
   for (let group = 0; group < groupCount; group++) {
     const request = { path: large, group, sinceMs, before: null }
-    for (let before: Uint8Array | null = null; ; ) {
+    for (let before: Uint8Array | null = null; ;) {
       const page = await readSubtreePage(owner, { ...request, before })
       for (const { path, zxid, flags } of page.records)
-        if (flags === ChangeFlag.valueMissing && /\/\d+\/\d+$/.test(path)) requests.push({ ...request, wanted: [{ path, zxid }] })
+        if (flags === ChangeFlag.valueMissing && /\/\d+\/\d+$/.test(path))
+          requests.push({ ...request, wanted: [{ path, zxid }] })
       if (page.isComplete || (before = page.next) === null) break
     }
   }
   const secret = requests.find(({ wanted }) => isPrivate(wanted[0]!.path))
   const open = requests.find(({ wanted }) => !isPrivate(wanted[0]!.path))
   assert.ok(secret && open, 'the journal lacks values')
-  const lengthOf = async (zk: ZooKeeper, request: typeof open) => (await readSubtreePage(zk, request)).records[0]!.value?.length
-  assert.deepEqual([await lengthOf(owner, secret), await lengthOf(other, open), await lengthOf(other, secret)], [100_000, 100_000, undefined])
+  const lengthOf = async (zk: ZooKeeper, request: typeof open) =>
+    (await readSubtreePage(zk, request)).records[0]!.value?.length
+  assert.deepEqual(
+    [await lengthOf(owner, secret), await lengthOf(other, open), await lengthOf(other, secret)],
+    [100_000, 100_000, undefined],
+  )
   assert.match((await quorate.run(args, { timeoutMs })).errors, /UNDO_DENIED/)
   if (!servers.has('grants')) return
   for (const path of [jobs, workers])
-    await adminRequest(server, '/v1/access/grants', { subject: 'everyone', path, allow: 'write' }, 'PUT')
+    await adminRequest(
+      server,
+      '/v1/access/grants',
+      { subject: 'everyone', path, allow: 'write' },
+      'PUT',
+    )
   await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
   await assert.rejects(lengthOf(other, open), { code: 'NoAuth' })
   assert.match((await quorate.run(args, { environment })).errors, /UNDO_DENIED/)
@@ -115,13 +135,19 @@ async function assertPrivate(servers: ModeServers, groupCount: number, sinceMs: 
 }
 
 /** @returns the duration of `work`, and what it has cost other clients and the servers */
-async function measured(servers: ModeServers, path: string, work: () => Promise<void>): Promise<string> {
+async function measured(
+  servers: ModeServers,
+  path: string,
+  work: () => Promise<unknown>,
+): Promise<string> {
+  const startMs = performance.now()
   const { members } = servers.group
   const clients = members.map(({ address }) => servers.connect({}, address))
+  const writer = servers.connect()
+  await writer.sync()
   const read = () => Promise.all(clients.map((zk) => zk.get(path)))
   const before = await peakMebibytes(members, read)
-  const [reads, writes] = [repeat(10, read), repeat(10, () => clients[0]!.set(path, ''))]
-  const startMs = performance.now()
+  const [reads, writes] = [repeat(10, read), repeat(10, () => writer.set(path, ''))]
   const peaks = await peakMebibytes(members, work)
   return `${Math.round(performance.now() - startMs)} ms; slowest read ${await reads()} ms, write ${await writes()} ms; ${before.join('/')} MiB grew to ${peaks.join('/')}`
 }
@@ -132,17 +158,22 @@ for (const name of modes)
     const { mode } = servers
     const [isFull, overwrites] = [servers.has('full'), servers.has('overwritten')]
     const ensemble = await servers.start([
-      ...(mode.isPartitioned ? ['quorate.partitions=/app/*,/other/*', 'quorate.partitions.groups=2'] : []),
-      ...(isFull ? [] : ['quorate.history.maxSizeMb=32', 'snapCount=2000', 'snapshotSizeFactor=-1']),
+      ...(mode.isPartitioned
+        ? ['quorate.partitions=/app/*,/other/*', 'quorate.partitions.groups=2']
+        : []),
+      ...(isFull
+        ? []
+        : ['quorate.history.maxSizeMb=32', 'snapCount=2000', 'snapshotSizeFactor=-1']),
     ])
     const zk = servers.connect()
     await zk.addAuth('digest', 'app:secret')
     await zk.create('/app', 'settings')
-    const paths = [...(await plant(zk, small, isFull ? 100_000 : 1_800)), ...(await plant(zk, large, isFull ? 1_000 : 200))]
-console.error(new Date(), 'planted') //DBG
+    const paths = [
+      ...(await plant(zk, small, isFull ? 100_000 : 1_800)),
+      ...(await plant(zk, large, isFull ? 1_000 : 200)),
+    ]
     const fillers = await spread(servers, zk)
     await pushOutHistory(servers, fillers)
-console.error(new Date(), 'pushed') //DBG
     if (mode.isPartitioned) await move(servers, large)
     const applications = await startApplications(servers)
 
@@ -150,22 +181,20 @@ console.error(new Date(), 'pushed') //DBG
     const overwritten = paths.filter((path) => path.startsWith(large))
     if (overwrites) await Promise.all(overwritten.map((path) => zk.set(path, 'wrong')))
     else await applications.withBacklog(() => deleteAll(servers, zk))
-console.error(new Date(), 'deleted') //DBG
     const oldFiles = new Set(ensemble.members.flatMap(recoveryFiles))
     assert.ok(oldFiles.size >= 6 * fillers.length)
     const last = ensemble.members[2]!
     if (servers.has('behind')) await last.stop()
     await takeSnapshots(servers, fillers)
-console.error(new Date(), 'snapshots') //DBG
     if (servers.has('behind')) {
       await last.restart()
       assert.match(last.log(), /using SNAP/)
     }
     await purge(servers, oldFiles)
-console.error(new Date(), 'purged') //DBG
     if (servers.has('wiped')) await servers.wipe(last)
 
-    const hosts = servers.has('behind') || servers.has('wiped') ? last.address : ensemble.connectString
+    const hosts =
+      servers.has('behind') || servers.has('wiped') ? last.address : ensemble.connectString
     const flags = ['--server', hosts, ...mode.commandFlags]
     const status = await quorate.run(['status', '--json', ...flags])
     const { undoFromMs } = JSON.parse(status.output) as { undoFromMs: number }
@@ -173,17 +202,19 @@ console.error(new Date(), 'purged') //DBG
     const target = overwrites ? [large, '--to-time', time] : ['/app', '--deleted']
     const args = ['undo', ...target, '--yes', ...flags]
     if (!isFull) await assertPrivate(servers, fillers.length, Date.parse(time), args)
-    const cost = await measured(servers, fillers.at(-1)!, async () => {
-      const run = await quorate.run(args, { timeoutMs, environment })
-console.error(new Date(), run.output, run.errors) //DBG
-      assert.equal(run.status, 0, run.output + run.errors)
-    })
-    t.diagnostic(`the undo took ${cost}`)
+    await using undo = await quorate.start(args, { environment })
+    const costOf = (work: Promise<unknown>) => measured(servers, fillers.at(-1)!, () => work)
+    t.diagnostic(`reading took ${await costOf(undo.awaitOutput(/To undo this undo/, timeoutMs))}`)
+    t.diagnostic(`writing took ${await costOf(undo.exited)}`)
+    assert.equal((await undo.exited).code, 0, undo.output + undo.errors)
 
     await zk.sync()
     assert.equal(await zk.get('/app'), 'settings')
     await inParallel(paths, async (path) => {
-      const [value, { acl }] = await Promise.all([zk.get(path, { codec: 'bytes' }), zk.getAcl(path)])
+      const [value, { acl }] = await Promise.all([
+        zk.get(path, { codec: 'bytes' }),
+        zk.getAcl(path),
+      ])
       assert.ok(valueOf(path).equals(value!), path)
       assert.deepEqual(acl, aclOf(path), path)
     })

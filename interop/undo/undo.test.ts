@@ -138,7 +138,7 @@ for (const name of modes.split(' '))
     async (t) => {
       await using servers = new ModeServers(name, ['watched', 'wiped'])
       const { mode, backups } = servers
-const ensemble = await servers.start(['znode.container.checkIntervalMs=50'])
+      const ensemble = await servers.start(['znode.container.checkIntervalMs=50'])
       const wiped = servers.has('wiped') ? ensemble.members[2] : undefined
       const zk = servers.connect({ onExpired: 'renew' })
       await using operator = new PartitionOperator(ensemble.connectString)

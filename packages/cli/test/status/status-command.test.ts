@@ -82,7 +82,7 @@ describe('quorate status', () => {
     })
     const secure = await status(ensemble.connectString, ...flags)
     assert.deepEqual([secure.code, column(secure, 'engine')], [0, ['raft', 'raft']])
-assert.ok(secure.undoFromMs! > 0)
+    assert.ok(secure.undoFromMs! > 0)
 
     const partial = await status((await ensemble.leader()).connectString, ...flags)
     assert.deepEqual(

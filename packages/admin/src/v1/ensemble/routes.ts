@@ -20,7 +20,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
   const reaches = new MemberPoll<UndoReach>(async ({ id }, operations) => {
-if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
+    if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
     const answer = await askMember(operations, id, { type: 'srvr' })
     return typeof answer === 'string' ? undefined : answer.undoFromMs
   })
