@@ -196,7 +196,12 @@ for (const name of modes)
     const hosts =
       servers.has('behind') || servers.has('wiped') ? last.address : ensemble.connectString
     const flags = ['--server', hosts, ...mode.commandFlags]
-    const status = await quorate.run(['status', '--json', ...flags])
+    const status = await quorate.run([
+      'status',
+      '--json',
+      ensemble.connectString,
+      ...mode.commandFlags,
+    ])
     const { undoFromMs } = JSON.parse(status.output) as { undoFromMs: number }
     assert.ok(undoFromMs > 0 && undoFromMs <= Date.parse(time), `${time} ${status.output}`)
     const target = overwrites ? [large, '--to-time', time] : ['/app', '--deleted']
