@@ -18,6 +18,8 @@ import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
 import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
 import { undoCommandOf } from './undo-words.ts'
 
+const rollback = 'To undo this undo and also discard every later write, preview this'
+
 export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
   withSession(
     options,
@@ -32,10 +34,12 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
       const applied = writes && undo.hasWork
       const undoCommand = applied ? reverseOf(undo, options) : null
       for (const warning of plan.warnings) messages.warn(warning)
-      for (const line of deletionLines(plan, options)) (deleted ? say : tell)(line)
+      for (const line of deletionLines(plan, options))
+        (deleted && !undo.ambiguity ? say : tell)(line)
+      if (undo.ambiguity && writes) throw undo.ambiguity
       for (const line of planLines(plan)) say(line)
       // It comes first, because the command may be killed.
-      if (undoCommand !== null) tell(`To undo this undo: ${undoCommand}`)
+      if (undoCommand !== null) tell(`${deleted ? rollback : 'To undo this undo'}: ${undoCommand}`)
       if (applied) {
         const progress = startProgress('Undoing')
         await undo
@@ -54,6 +58,7 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
         say(
           `Nothing to undo: ${root} is missing at ${toTime ?? 'that point'} too. Check the path, or search for its delete: ${undoCommandOf(root, { deleted: true }, options.sharedWords)}`,
         )
+      if (undo.ambiguity) tell(undo.ambiguity.message)
       if (writes) checkComplete(report, options)
     },
     { onExpired: 'renew' },
@@ -85,11 +90,15 @@ function prepare(
 
 function reverseOf(
   { hasHistory, reverseMs }: PreparedUndo,
-  { root, from, isFromFile, sharedWords }: UndoArguments,
+  { root, from, isFromFile, sharedWords, deleted }: UndoArguments,
 ): string | null {
   if (!hasHistory && isFromFile) return null
   const source = !hasHistory && from !== undefined ? ['--from', from] : []
-  return undoCommandOf(root, { toTimeMs: reverseMs }, [...source, ...sharedWords, '--yes'])
+  return undoCommandOf(root, { toTimeMs: reverseMs }, [
+    ...source,
+    ...sharedWords,
+    ...(deleted ? [] : ['--yes']),
+  ])
 }
 
 function checkComplete(
@@ -97,7 +106,7 @@ function checkComplete(
   { deleted }: UndoArguments,
 ): void {
   const repeat = deleted
-    ? 'brings back those whose names are free by then'
+    ? 'that selects exactly this delete brings back those whose names are free by then'
     : 'also overwrites the changes that other clients have made so far'
   const problems = [
     conflicts.length > 0 &&

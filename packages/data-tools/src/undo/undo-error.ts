@@ -4,6 +4,8 @@ import { CodedError } from '../reporting.ts'
 export type UndoErrorCode =
   /** The source lacks that time, or a value from it. Pass a time that the message names, `--from` or `--partial`. */
   | 'UNDO_NOT_COVERED'
+  /** Several deletes may be the mistake. Run the printed command of each one that you want to undo. */
+  | 'UNDO_AMBIGUOUS'
   /** The backups belong to another ensemble. */
   | 'UNDO_FOREIGN_BACKUP'
   /** The user may not read a node or its ACL, then or now. Log in as its owner or an administrator. */
@@ -15,6 +17,11 @@ export type UndoErrorCode =
 
 export class UndoError extends CodedError<UndoErrorCode> {
   override readonly name = 'UndoError'
+}
+
+export function ambiguous(): UndoError {
+  const remedy = 'Undo each one that you want back with its own command from the preview'
+  return new UndoError('UNDO_AMBIGUOUS', `Several deletes may be the mistake. ${remedy}.`)
 }
 
 export function denied(what: string): UndoError {
