@@ -82,8 +82,7 @@ export class ChangeJournal extends JournalQueries {
     this.#chunkBytes = parts.settings.chunkBytes
     this.#writer = new ChunkWriter(
       parts.platform,
-      parts.settings,
-      this.chunks,
+      parts.settings.referredBytesMin,
       group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
     )
     this.#writer.deleteRuns.isGroup = group !== undefined
@@ -146,9 +145,7 @@ export class ChangeJournal extends JournalQueries {
   }
 
   /** The next tick removes what exceeds the new limits. */
-  setRetention(
-    limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax' | 'keepsDeletedValues'>,
-  ): void {
+  setRetention(limits: Pick<JournalSettings, 'bytesMax' | 'ageMsMax'>): void {
     const { chunkBytes, heavyBytesPerSecond } = journalSettingsOf(limits)
     Object.assign(this.parts.settings, limits, { chunkBytes, heavyBytesPerSecond })
     this.#chunkBytes = chunkBytes
