@@ -11,6 +11,7 @@ import {
   encode,
   type HistoryPage,
   historyPage,
+  JuteWriter,
   type SubtreePage,
   subtreePage,
   utf8Decode,
@@ -30,7 +31,7 @@ import {
   refusalOfCursor,
 } from './cursor.ts'
 import { CursorCheck, type CursorProblem } from './cursor-check.ts'
-import { HistoryBuilder, type HistoryQuery } from './history-builder.ts'
+import { HistoryBuilder, type HistoryQuery, recordBytes } from './history-builder.ts'
 import { IdleStreams } from './idle-streams.ts'
 import type { PageQuery } from './page-builder.ts'
 import { asPending, emptyPage } from './page-writer.ts'
@@ -189,7 +190,15 @@ export class ChangeService {
     const { journal } = this.#source
     let isCancelled = false
     const answer = (page: SubtreePage): void => {
-      if (!isCancelled) done(encode(subtreePage, page))
+      if (isCancelled) return
+      // A growing buffer would leave several times the page's size as garbage.
+      const bytes = page.records.reduce(
+        (sum, it) => sum + 2 * recordBytes + (it.value?.length ?? 0),
+        recordBytes,
+      )
+      const writer = new JuteWriter(bytes, this.#source.options.platform)
+      subtreePage.encode(writer, page)
+      done(writer.written())
     }
     const archive = query.wanted?.length ? journal.archive : undefined
     const cancel = this.#readBackwards<SubtreePage>(query, {
@@ -217,6 +226,9 @@ export class ChangeService {
       scheduler.cancel(job)
       refused(ChangeStatus.later)
     }
+    // A timer that was made in `run` would keep the unfinished page and its chunks in memory.
+    const giveUpLater = (count: number): void =>
+      this.#parts.clock.after(diskWaitMs, () => giveUp(count))
     const run = (): void => {
       const count = ++runCount
       const builder = newBuilder()
@@ -225,7 +237,7 @@ export class ChangeService {
         return typeof from === 'string' ? from : builder.build(from)
       }, job)
       scheduler.charge(builder.costBytes)
-      if (page === 'missed') return this.#parts.clock.after(diskWaitMs, () => giveUp(count))
+      if (page === 'missed') return giveUpLater(count)
       if (typeof page === 'object') built(page)
       else if (page === 'ahead' && !job.isSynced) scheduler.enqueueAfterSync(job)
       else refused(this.#statusOf(page))

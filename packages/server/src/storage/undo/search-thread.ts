@@ -4,7 +4,6 @@
  * 1. A caller waits at most a second, because its client's pings wait too. The search continues, and a repeated request gets its result.
  * 2. The searches that wait, and the threads of all replicas together, are limited.
  */
-import { setTimeout as delay } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { FoundValues } from '@quorate/replica/internal'
 import type { SourceFiles } from './kept-files.ts'
@@ -52,7 +51,11 @@ export class SearchThread {
     if (!results.has(key) && results.size >= searchCountMax) return 'later'
     const result = results.get(key) ?? this.#run(search, listFiles)
     results.set(key, result)
-    const found = await Promise.race([result, delay(waitMs, undefined, { ref: false })])
+    const late = Promise.withResolvers<undefined>()
+    const timer = setTimeout(() => late.resolve(undefined), waitMs)
+    const found = await Promise.race([result, late.promise])
+    // The timer would keep the values in memory.
+    clearTimeout(timer)
     if (found !== undefined) results.delete(key)
     clearTimeout(this.#idleTimer)
     this.#idleTimer = setTimeout(() => this.forget(), idleMs).unref()
