@@ -34,6 +34,8 @@ interface OpenRun extends Omit<DeleteRun, 'session' | 'path'> {
   keptAtCount: number
 }
 
+type Origin = Pick<TxnMoment, 'sessionHigh' | 'sessionLow' | 'timeMs'>
+
 /** A longer pause ends a run. */
 export const deleteGapMs = 10_000
 const countMin = 10
@@ -47,6 +49,8 @@ export class DeleteRuns {
   #olderByKey = new Map<number, OpenRun>()
   readonly #kept: OpenRun[] = []
   #lastZxid = 0
+  #lastParent = rootNode
+  #lastRun: OpenRun | undefined
   #replayedZxid = 0
 
   leaveTree(): void {
@@ -55,7 +59,7 @@ export class DeleteRuns {
 
   add(
     tree: Tree,
-    txn: Pick<TxnMoment, 'sessionHigh' | 'sessionLow' | 'timeMs'>,
+    txn: Origin,
     node: number,
     bytes: Uint8Array,
     start: number,
@@ -65,6 +69,40 @@ export class DeleteRuns {
     const { sessionHigh, sessionLow, timeMs } = txn
     if (zxid <= this.#replayedZxid || (sessionHigh | sessionLow) === 0) return
     if (end - start > pathBytesMax) return
+    const parent = tree.znodes.parent(node)
+    // Most of a batch are siblings, which need no look at their paths once the run covers their parent.
+    const isCovered =
+      zxid === this.#lastZxid && parent === this.#lastParent && !this.#lastRun!.isPathDeleted
+    const run = isCovered
+      ? this.#lastRun!
+      : (this.#lastRun = this.#runOf(txn, bytes, start, end, zxid))
+    this.#lastParent = parent
+    const acl = tree.acl(node)
+    if (run.acls?.includes(acl) === false && run.acls.push(acl) > aclsMax) run.acls = undefined
+    if (tree.znodes.czxid(node) >= run.firstZxid) run.freshCount++
+    run.isQueue &&= zxid !== this.#lastZxid && isSequential(bytes, end)
+    run.lastMs = timeMs
+    this.#lastZxid = zxid
+    if (++run.count >= run.keptAtCount && !isRoutine(run)) this.#keep(run, tree, node)
+  }
+
+  list(platform: Platform): DeleteRun[] {
+    return this.#kept
+      .filter((run) => !isRoutine(run))
+      .map(({ sessionHigh, sessionLow, top, ...run }) => ({
+        ...run,
+        session: formatSessionId(sessionIdOf(sessionHigh, sessionLow)),
+        path: platform.utf8Decode(top, 0, top.length),
+      }))
+  }
+
+  #runOf(
+    { sessionHigh, sessionLow, timeMs }: Origin,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    zxid: Zxid,
+  ): OpenRun {
     let key = Math.imul(sessionLow, 0x9e3779b1) ^ sessionHigh
     for (let at = start + 1; at < end && bytes[at] !== slash; at++)
       key = Math.imul(key ^ bytes[at]!, 0x1000193)
@@ -91,23 +129,7 @@ export class DeleteRuns {
       }
     if (run !== known && this.#openByKey.set(key, run).size >= openMax)
       [this.#olderByKey, this.#openByKey] = [this.#openByKey, new Map()]
-    const acl = tree.acl(node)
-    if (run.acls?.includes(acl) === false && run.acls.push(acl) > aclsMax) run.acls = undefined
-    if (tree.znodes.czxid(node) >= run.firstZxid) run.freshCount++
-    run.isQueue &&= zxid !== this.#lastZxid && isSequential(bytes, end)
-    run.lastMs = timeMs
-    this.#lastZxid = zxid
-    if (++run.count >= run.keptAtCount && !isRoutine(run)) this.#keep(run, tree, node)
-  }
-
-  list(platform: Platform): DeleteRun[] {
-    return this.#kept
-      .filter((run) => !isRoutine(run))
-      .map(({ sessionHigh, sessionLow, top, ...run }) => ({
-        ...run,
-        session: formatSessionId(sessionIdOf(sessionHigh, sessionLow)),
-        path: platform.utf8Decode(top, 0, top.length),
-      }))
+    return run
   }
 
   /** The smallest run of the older half makes space. It returns if it doubles. */
