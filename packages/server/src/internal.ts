@@ -28,7 +28,7 @@ export type { ConnectedSession, MemberQuestion } from './diagnosis/member-report
 export type { RolePeriod } from './diagnosis/role-history.ts'
 export type { NoAnswer } from './ensemble/peer-questions.ts'
 export { callInBackground, openReadable, type ReadableFile } from './disk/background-files.ts'
-export { bestUndoReach, type UndoReach } from './monitoring/undo-reach.ts'
+export { type MemberReach, type UndoReach, undoReachOf } from './monitoring/undo-reach.ts'
 export { revealingWords } from './four-letter-words/answer.ts'
 export { memoryBudgetOf, structureBytesOf } from './memory/memory-budget.ts'
 export { freeMemoryBytes } from './memory/memory-limit.ts'

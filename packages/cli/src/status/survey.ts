@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import type { Autopilot } from '@quorate/admin/contract'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { askWord, autopilotReport, type MemberProbe, probeMember, zxidLag } from '@quorate/server'
-import { bestUndoReach, parseAdminListing, type UndoReach } from '@quorate/server/internal'
+import { parseAdminListing, type UndoReach, undoReachOf } from '@quorate/server/internal'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { clientAddressOf, discover, type Discovery } from './discovery.ts'
@@ -164,9 +164,9 @@ export async function surveyUndo(
       return undefined
     const options = tls && tlsConnectOptions(address, tls)
     const { text = '' } = await askWord(address, 'admn', options, timeoutMs)
-    return parseAdminListing(text)?.undoFromMs
+    return parseAdminListing(text)?.undoFromMsByGroup
   })
-  return bestUndoReach(await Promise.all(reaches))
+  return undoReachOf(await Promise.all(reaches))
 }
 
 /**

@@ -58,7 +58,7 @@ interface MemberAnswers {
   readonly srvr: {
     readonly text: string
     readonly risks: readonly string[] | undefined
-    readonly undoFromMs?: number | null | undefined
+    readonly undoFromMsByGroup?: Readonly<Record<string, number>> | null | undefined
   }
   readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
@@ -165,7 +165,7 @@ export class MemberReports {
       return {
         text: srvrAnswer(inspection),
         risks: inspection.openRisks,
-        undoFromMs: inspection.undoFromMs,
+        undoFromMsByGroup: inspection.undoReach,
       }
     if (type === 'can-enforce') return {}
     if (type === 'lagging') {

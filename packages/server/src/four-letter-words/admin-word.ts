@@ -1,6 +1,6 @@
 /** The word `admn`, which tells the `quorate` command where the server's admin port is, and how far back an undo reaches. Its answer is one line of JSON. */
 import type { AdminConfig } from '@quorate/config'
-import type { UndoReach } from '../monitoring/undo-reach.ts'
+import type { MemberReach } from '../monitoring/undo-reach.ts'
 
 export interface AdminListing {
   /** The ports on which the server listens for clients. A caller that has dialled another one is behind a port mapping. */
@@ -13,13 +13,13 @@ export interface AdminListing {
     readonly acceptsHttps: boolean
     readonly commandUrl: string
   } | null
-  readonly undoFromMs?: UndoReach
+  readonly undoFromMsByGroup?: MemberReach
 }
 
 export function admn(
   config: AdminConfig | undefined,
   ports: readonly (number | undefined)[],
-  undoFromMs?: UndoReach,
+  undoFromMsByGroup?: MemberReach,
 ): string {
   const listing: AdminListing = {
     clientPorts: ports.filter((port) => port !== undefined),
@@ -33,7 +33,7 @@ export function admn(
             acceptsHttps: config.https !== undefined,
             commandUrl: config.commandUrl,
           },
-    undoFromMs,
+    undoFromMsByGroup,
   }
   return `${JSON.stringify(listing)}\n`
 }
@@ -42,8 +42,9 @@ export function admn(
 export function parseAdminListing(text: string): AdminListing | undefined {
   try {
     const listing = JSON.parse(text) as AdminListing
-    const { clientPorts, admin, undoFromMs } = listing
-    if (Number.isNaN(new Date(undoFromMs ?? 0).getTime())) return undefined
+    const { clientPorts, admin, undoFromMsByGroup } = listing
+    const times = Object.values(undoFromMsByGroup ?? {})
+    if (times.some((it) => new Date(it).getTime() !== Math.trunc(it))) return undefined
     const isValid =
       admin === null ||
       (/^[\w.:-]+$/.test(admin.address) &&

@@ -141,7 +141,7 @@ export interface InspectedServer {
   /** The codes of the ways around the grants that this server leaves open. */
   readonly openRisks?: readonly string[] | undefined
   /** The earliest time to which this server can undo any change. Null if its history is off. */
-  readonly undoFromMs?: number | null | undefined
+  readonly undoReach?: Readonly<Record<string, number>> | null | undefined
   readonly configuration: ConfigurationView
   /** Undefined for a server that runs standalone. */
   readonly ensemble: EnsembleView | undefined

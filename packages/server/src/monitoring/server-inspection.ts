@@ -38,7 +38,7 @@ import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
 import type { ServerMeters, SummaryView } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
-import type { UndoReach } from './undo-reach.ts'
+import type { MemberReach } from './undo-reach.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import { GroupDirectories, realDirectoryTree } from '../storage/group-directories.ts'
 import type { Directories } from '../storage/log-marker.ts'
@@ -144,12 +144,15 @@ export class ServerInspection implements InspectedServer {
     return exposure && ownRisks(config, exposure)
   }
 
-  /** A subtree may span all groups, so the worst of them counts. */
-  get undoFromMs(): UndoReach {
+  get undoReach(): MemberReach {
     if (!this.isServing) return undefined
     const journal = this.#sources.driver.replica.changeJournal
     if (journal === undefined) return null
-    return Math.max(...[journal.status(), ...this.groupFigures()].map((it) => it.undoFromMs ?? 0))
+    const groups = [
+      ...this.groupFigures().filter((it) => it.serving),
+      { group: 0, ...journal.status() },
+    ]
+    return Object.fromEntries(groups.map((it) => [it.group, it.undoFromMs ?? 0]))
   }
 
   get enforcesGrants(): boolean {

@@ -90,7 +90,7 @@ const schemas = {
   srvr: z.object({
     text: z.string(),
     risks: listOf(z.string()).optional(),
-    undoFromMs: z.number().nullish(),
+    undoFromMsByGroup: z.record(z.string(), z.number()).nullish(),
   }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),
   roles: z.object({ nowMs: z.number(), periods: listOf(periodSchema) }),

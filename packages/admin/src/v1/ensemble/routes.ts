@@ -1,6 +1,6 @@
 /** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
 import { autopilotReport, type Member, type ServerOperations } from '@quorate/server'
-import { bestUndoReach, loadIntervalMs, type UndoReach } from '@quorate/server/internal'
+import { loadIntervalMs, type MemberReach, undoReachOf } from '@quorate/server/internal'
 import { requireUser } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'
@@ -22,10 +22,10 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const deletes = new LargeDeletes(context)
   const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
-  const reaches = new MemberPoll<UndoReach>(async ({ id }, operations) => {
+  const reaches = new MemberPoll<MemberReach>(async ({ id }, operations) => {
     if (probes.resultOf(id)?.version?.includes('quorate') !== true) return undefined
     const answer = await askMember(operations, id, { type: 'srvr' })
-    return typeof answer === 'string' ? undefined : answer.undoFromMs
+    return typeof answer === 'string' ? undefined : answer.undoFromMsByGroup
   })
 
   app.get(
@@ -35,7 +35,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
       for (const poll of [probes, reaches]) await poll.refresh(context.requireOperations())
       const operations = context.requireOperations()
       const others = memberIdsOf(operations).map((id) => reaches.resultOf(id, 3 * intervalMs))
-      const undoFromMs = bestUndoReach([operations.inspection.undoFromMs, ...others])
+      const undoFromMs = undoReachOf([operations.inspection.undoReach, ...others])
       return { ...ensembleView(context, operations, probes), undoFromMs }
     },
   )
