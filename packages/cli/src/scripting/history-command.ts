@@ -164,8 +164,8 @@ async function listTable(
   const more = last!.next === undefined ? '' : ' Raise --limit to look for older changes.'
   say(beginning(last!) + more)
   if (deletion !== undefined) {
-    // The servers' own delete of an empty container belongs to no run.
-    const target = { deleted: true, toZxid: deletion.sessionId ? deletion.zxid - 1 : undefined }
+    // Another partition group may have the same zxid.
+    const target = { deleted: true, toZxid: deletion.zxid - 1, toTimeMs: deletion.timeMs - 1 }
     say(
       `To preview bringing back the deleted subtree: ${undoCommandOf(options.path, target, options.sessionWords)}`,
     )

@@ -1,9 +1,12 @@
 /** Finds the earlier state of a subtree in backups, as `quorate restore` does, and checks that they belong to the ensemble. */
 import { tmpdir } from 'node:os'
+import { resolve } from 'node:path'
 import { childPath, type Stat } from '@quorate/client'
 import { loadSource } from '@quorate/data-tools'
+import { backupPorts } from '@quorate/data-tools/files'
 import { formatTime } from '@quorate/data-tools/reporting'
 import { BackupError } from '@quorate/log'
+import { findBackups } from '@quorate/log/internal'
 import { ScratchStore } from '@quorate/server'
 import { defaultBudgetBytes } from '@quorate/server/internal'
 import { absent, type Tree } from '@quorate/tree'
@@ -35,7 +38,7 @@ export async function compareWithBackup(
   zk: Client,
   scope: Scope,
   options: UndoArguments,
-  { warn }: Messages,
+  { warn }: Pick<Messages, 'warn'>,
 ): Promise<{ readonly past: PastNodes; readonly live: LiveNodes }> {
   const { from, toTimeMs, toZxid, isFromFile, deleted, storage } = options
   const store = storage === 'rocksdb' ? new ScratchStore(tmpdir(), defaultBudgetBytes) : undefined
@@ -70,6 +73,15 @@ export async function compareWithBackup(
       warn(`No remaining node confirms that ${from} belongs to this ensemble.`)
     return { past, live }
   } catch (error) {
+    const isUncovered = error instanceof BackupError && error.code === 'BACKUP_POINT_UNREACHABLE'
+    if (deleted && isUncovered && toTimeMs !== undefined) {
+      // Values are matched by identity, so the latest earlier state will do. A data directory has no list of backups, and is read to its end.
+      const ends = findBackups(backupPorts.disk, resolve(from!)).backups.map(
+        (it) => it.manifest.untilMs,
+      )
+      const earlierMs = Math.max(0, ...ends.filter((it) => it < toTimeMs)) || undefined
+      return await compareWithBackup(zk, scope, { ...options, toTimeMs: earlierMs }, { warn })
+    }
     // Unlike a restore, an undo from a directory needs a time or a zxid.
     if (error instanceof BackupError) error.message = error.message.replace(/,? or omit [^.]*/, '')
     throw error

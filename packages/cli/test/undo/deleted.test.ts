@@ -1,6 +1,6 @@
 /** How `quorate undo` finds a delete and its values, beside running applications. */
 import assert from 'node:assert/strict'
-import { globSync } from 'node:fs'
+import { cpSync, globSync } from 'node:fs'
 import { after, test, type TestContext } from 'node:test'
 import { type Acl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import { prepareUndo } from '@quorate/data-tools/undo'
@@ -11,7 +11,7 @@ import { HistoryPages } from '../../../data-tools/src/undo/history-pages.ts'
 import { SubtreeHistory } from '../../../replica/src/change-streams/serving/subtree-history.ts'
 import { run as history } from '../../src/scripting/history-command.ts'
 import { run } from '../../src/undo/undo-command.ts'
-import { BackedUpServer } from '../restore/backed-up-server.ts'
+import { BackedUpServer, partitioned } from '../restore/backed-up-server.ts'
 import { runTool } from '../tool-run.ts'
 import { assertState, mark, stateOf, type UndoResult } from './undo-scene.ts'
 
@@ -277,6 +277,39 @@ test('history offers the undo, also for a node that exists again', async () => {
   await assertState(zk, '/y', state)
 })
 
+for (const container of [false, true])
+  test(`history pins a delete without ADMIN${container ? ', also if the servers ended it' : ''}`, async () => {
+    const [root, acl] = [`/pin-${container}`, local(Perms.all & ~Perms.admin)]
+    await zk.create(root, '', { acl, container })
+    const child = await zk.create(`${root}/a`, '', { acl })
+    await remove(container ? child : root)
+    await until(async () => (await zk.exists(root)) === null)
+    await mark()
+    await zk.create(root)
+    await produce(`${root}/later`, 12)
+    await remove(`${root}/later`)
+    await follow((await runTool(history, [root, '--server', server.connectString])).output)
+    assert.deepEqual(await zk.children(root), ['a'])
+  })
+
+test('with partitions, history names a delete by its zxid and its time', async (t) => {
+  const own = await BackedUpServer.start(t, partitioned)
+  await own.write(2)
+  await using client = new ZooKeeper(own.address)
+  for (const path of ['/t/u/1', '/t/u', '/t']) {
+    await client.delete(path, { recursive: true })
+    const { output } = await runTool(history, [path, '--server', own.address])
+    assert.match(output, /--to-zxid \S+ --to-time/)
+    assert.equal((await follow(output)).code, 0)
+    assert.equal(await client.allChildrenNumber('/t'), 3)
+  }
+})
+
+test('a history that is too short suggests another server', async () => {
+  await refused(/another --server/, '/never', '--deleted')
+  await refused(/Another --server/, '/never', '--to-time', '2020-01-01T00:00:00Z')
+})
+
 test('a zxid, or a time by either clock, finds the state before a clock was set back', async (t) => {
   await using own = await startServer()
   const client = await own.client()
@@ -391,3 +424,22 @@ test('a backup file needs no time, and supplies the values that --deleted lacks'
   await refused(/only one state/, ...words, '--to-time', early)
   assert.deepEqual((await undone(0, ...words)).create, ['/t/u/1'])
 })
+
+for (const source of ['stopped backups', 'backups with a gap', 'a copied data directory'])
+  test(`--deleted takes values from ${source}`, async (t) => {
+    const own = await BackedUpServer.start(t)
+    await own.write(2)
+    await own.backUp()
+    await own.stop()
+    const from = source.includes('backups') ? `${own.root}/copy` : own.copyData()
+    const copy = (path: string): void =>
+      cpSync(path, path.replace(own.directory, from), { recursive: true })
+    if (source.includes('backups')) copy(own.directory)
+    await own.start()
+    await using client = new ZooKeeper(own.address)
+    await client.delete('/t', { recursive: true })
+    if (source.includes('gap')) copy((await own.backUp()).path)
+    loseValues(t, () => true)
+    const { create } = await undone(0, '/t', '--deleted', '--from', from, '--server', own.address)
+    assert.equal(create.length, 4)
+  })

@@ -154,6 +154,7 @@ export function gapError(fromMs: number, timeMs: number): UndoError {
     fromMs > timeMs
       ? `The retained history covers only the times from ${formatTime(fromMs)} until now`
       : 'A part of the retained history is unavailable on this server',
+    'Another --server may reach further back. To use backups, pass --from BACKUP_DIR',
   )
 }
 

@@ -41,6 +41,8 @@ class GroupSurvey {
   /** How far the clock was set back after the oldest change. */
   stepMs = 0
   isStepped = false
+  /** The request names the servers' own delete of an empty container, which stands for the runs before it. */
+  isCleanupPinned = false
   readonly #request: UndoRequest
   readonly #lastZxid: Zxid
   /** The earliest time that is known to matter. Without a requested point, the whole history does. */
@@ -71,6 +73,8 @@ class GroupSurvey {
       const isAlone = this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid
       const run = this.finder.add(change, timeMs - this.stepMs, isAlone)
       this.oldest = change
+      this.isCleanupPinned ||=
+        change.session === 0n && zxid - 1 === toZxid && timeMs - 1 === toTimeMs
       if (this.before === undefined) this.afterMs = timeMs
       if (timeMs < (this.#neededMs ?? 0) - retryMsMax) this.#extraCount++
       else if (run !== undefined) {
@@ -142,7 +146,8 @@ export async function surveyHistory(
   if (gapMs !== undefined) return await surveyHistory(pages, request, gapMs)
   const groups = [...byGroup.values()]
   const runs = joinBursts(groups.flatMap(({ finder }) => finder.finish()))
-  const pinned = deleted ? runs.filter(({ isPinned }) => isPinned) : []
+  const cleanupMs = groups.some((it) => it.isCleanupPinned) ? toTimeMs! + 1 : 0
+  const pinned = runs.filter((it) => deleted && (it.isPinned || firstOf(it).timeMs! <= cleanupMs))
   if (pinned.length === 0) checkPoint(groups, request, fromMs)
   const isAfter = ({ group, zxid }: Change): boolean => zxid > byGroup.get(group)!.zxid
   const later = runs.filter(({ bursts }) => bursts.some(({ last }) => isAfter(last)))
@@ -165,7 +170,7 @@ export async function surveyHistory(
   if (run === undefined)
     throw notCovered(
       `The retained history has no ${isLatest ? '' : 'later '}delete by a client at or below ${root}`,
-      'Check the path. For an older delete, replace --deleted with --to-time TIME --from BACKUP_DIR',
+      'Check the path. For an older delete, try another --server, or replace --deleted with --to-time TIME --from BACKUP_DIR',
     )
   const firsts = run.bursts.map(({ first }) => first).toSorted((a, b) => b.zxid - a.zxid)
   const zxidByGroup = new Map(firsts.map(({ group, zxid }) => [group, zxid - 1]))
@@ -187,7 +192,7 @@ function checkPoint(
   if (toZxid === undefined) return
   if (toTimeMs !== undefined)
     throw notCovered(
-      `No delete in ${root} directly follows that zxid and that time`,
+      `No delete by a client in ${root} directly follows that zxid and that time`,
       'Pass only one of them',
     )
   const lastZxid = Math.max(...groups.map(({ page }) => page.extent!.lastZxid))
