@@ -98,9 +98,10 @@ export class ChangeJournal extends JournalQueries {
     return this.#writer.timeMs || (this.open?.lastMs ?? 0)
   }
 
-  /** The larger runs of deletes that this process has applied. */
+  /** The larger runs of deletes that this process has applied, while an undo can find them. */
   deleteRuns(): DeleteRun[] {
-    return this.#writer.deleteRuns.list(this.parts.platform)
+    const runs = this.#writer.deleteRuns.list(this.parts.platform)
+    return runs.filter(({ sample }) => sample!.zxid > this.begin.zxid)
   }
 
   /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */

@@ -61,3 +61,13 @@ test('a run with too many ACLs keeps none', () => {
   server.commit(...paths.map((it) => create(it, '', aclOf(it))), ...paths.toReversed().map(remove))
   assert.equal(server.journal.deleteRuns()[0].acls, undefined)
 })
+
+test('a run expires with its changes', () => {
+  const server = serverWith([...subtree('/old'), ...subtree('/new')])
+  for (const top of ['/old', '/new']) {
+    server.commit(...subtree(top).toReversed().map(remove))
+    server.wallMs += 4 * 86_400_000
+    server.journal.ticked()
+  }
+  assert.deepEqual(runsOf(server), ['/new 13 true'])
+})
