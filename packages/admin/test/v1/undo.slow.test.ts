@@ -132,3 +132,14 @@ test('an undo needs a valid target and a writable admin server', async () => {
   assert.equal(await post(server, '/a&toZxid=0xffffffffffffffff'), 'UNDO_NOT_COVERED')
   assert.equal(await post(readOnly, '/a&toTime=1'), 'ADMIN_READ_ONLY')
 })
+
+test('a preview without a target is refused if several deletes may be the mistake', async () => {
+  await using server = await startAdminServer()
+  for (const count of [120, 12]) {
+    await using zk = await server.client()
+    await fill(zk, `/app/${count}`, { count })
+    await zk.delete(`/app/${count}`, { recursive: true })
+  }
+  const { status, json } = await send(`${server.adminUrl}/v1/undo?path=/app`)
+  assert.deepEqual([status, json['code']], [409, 'UNDO_AMBIGUOUS'])
+})

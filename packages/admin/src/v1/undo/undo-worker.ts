@@ -39,6 +39,7 @@ const zk = new ZooKeeper('in-process', { ...limits, codec: 'bytes' }, { ...nodeW
 async function run(): Promise<UndoAnswer> {
   if (job.digest !== undefined) await zk.addAuth('digest', job.digest)
   const undo = await prepareUndo(zk, job)
+  if (undo.ambiguity) throw undo.ambiguity
   if (job.writes && undo.hasWork) await undo.apply()
   const { deletion, create, change, conflicts, ephemerals, lost, warnings } = undo.report()
   if (deletion === undefined)
