@@ -85,6 +85,7 @@ async function createAndDelete(shared: Shared, zk: ZooKeeper): Promise<void> {
   await button(page, 'Delete').click()
   await dialog.getByText('and 1 descendant').waitFor()
   assert.ok(await button(dialog, 'Delete').isDisabled())
+  await dialog.getByText('can bring back nodes that are not ephemeral').waitFor()
   await dialog.getByLabel('to confirm').fill('delete')
   await screenshot(page, 'tree-delete')
   await page.keyboard.press('Enter')

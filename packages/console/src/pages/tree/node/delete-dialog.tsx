@@ -49,7 +49,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
             <UserText text={path} />
           </code>
           {recursive && <strong> and {formatPlural(descendantCount, 'descendant')}</strong>}. While
-          the history lasts, <code>quorate undo</code> can bring it back.
+          the history lasts, <code>quorate undo</code> can bring back nodes that are not ephemeral.
         </p>
         {stat.ephemeralOwner !== null && (
           <Notice tone="warning">
