@@ -71,11 +71,13 @@ async function remove(...paths: string[]): Promise<void> {
 function loseValues(
   t: TestContext,
   isLost: (path: string, isOtherServer: boolean) => boolean,
+  askingFiles = (): void => {},
 ): void {
   t.mock.method(
     HistoryPages.prototype,
     'page',
     async function (this: HistoryPages, ...[request, client]: Parameters<typeof page>) {
+      if (request.wanted?.length) askingFiles()
       const found = await page.call(this, request, client)
       for (const it of found.records)
         if (!request.wanted?.length || isLost(it.path, client !== this.zk))
@@ -351,19 +353,14 @@ test('--partial lists lost values, and leaves a lost parent empty for a later un
 test('the wait for the files outlasts --timeout, also below a chroot', async (t) => {
   const state = await plant('/w', '/w/a')
   await remove('/w/a')
-  loseValues(t, () => false)
-  const lossy = Reflect.get(HistoryPages.prototype, 'page')
-  t.mock.method(
-    HistoryPages.prototype,
-    'page',
-    function (this: HistoryPages, ...args: Parameters<typeof page>) {
-      if (args[0].wanted?.length) {
-        const { mock } = t.mock.method(SubtreeHistory.prototype, 'build', () =>
-          emptySubtreePage(ChangeStatus.later),
-        )
-        setTimeout(() => mock.restore(), 1_600)
-      }
-      return lossy.apply(this, args)
+  loseValues(
+    t,
+    () => false,
+    () => {
+      const { mock } = t.mock.method(SubtreeHistory.prototype, 'build', () =>
+        emptySubtreePage(ChangeStatus.later),
+      )
+      setTimeout(() => mock.restore(), 1_600)
     },
   )
   await undone(0, '/a', '--deleted', '--timeout', '1500', '--server', `${server.connectString}/w`)
