@@ -89,4 +89,9 @@ export const corrections: readonly Correction[] = [
     releases: ['0.6.0'],
     results: [[/^recipe resumed persistentTtlNode as reader$/, 'after']],
   },
+  {
+    reason: 'The status did not say how far back an undo reaches.',
+    releases: ['0.5.0', '0.6.0'],
+    results: [[/^json status --json \.undoFromMs$/, 'number']],
+  },
 ]

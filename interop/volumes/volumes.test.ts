@@ -86,6 +86,8 @@ async function checkVolumes(context: TestContext, mode: string): Promise<void> {
     }
     const problems = member
       .log()
+      // The test's kills can interrupt a peer's handshake.
+      .replaceAll(/^.*PEER_TLS_FAILED.*closed during the handshake.*/gm, '')
       .match(/^.*(DISK_FULL|DISK_LOW|(?<!CONNECT)_FAILED|DAMAGED|ENOSPC).*/gm)
     assert.deepEqual(problems, null)
   }
