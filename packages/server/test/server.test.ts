@@ -274,6 +274,8 @@ describe('Server', () => {
         assert.equal((await client.create(`/n${i}`, '')).err, 0)
         for (const file of snapshots()) seen.add(file)
       }
+      // A purge runs in the background.
+      if (purges) await log.until('PURGED')
       assert.equal(
         log.lines.some((line) => line.code === 'PURGED'),
         purges,
