@@ -150,8 +150,8 @@ export class ZabEngine {
     const handlers = [...(this.#role?.handlers ?? [])]
     return [...this.learners()].map((view) => {
       const handler = handlers.find(({ serverId }) => serverId === view.serverId)!
-      const { ackedZxid, lastHeardMs, connectedAtMs, isCaughtUp, isReconfigurable } = handler
-      const progress = { ackedZxid, lastContactMs: lastHeardMs, connectedAtMs, isCaughtUp }
+      const { ackedZxid, watch, connectedAtMs, isCaughtUp, isReconfigurable } = handler
+      const progress = { ackedZxid, lastContactMs: watch.heardMs, connectedAtMs, isCaughtUp }
       return { ...view, ...progress, isReconfigurable }
     })
   }

@@ -10,7 +10,9 @@ import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
-import { DiskLag } from '../../parts/liveness/disk-lag.ts'
+import { Handover } from '../../parts/leading/handover.ts'
+import type { LeadingServer } from '../../parts/leading/leading-server.ts'
+import { LeadingTerm } from '../../parts/leading/leading-term.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import { QuorumContact, reconnectGraceMs } from '../../parts/liveness/quorum-contact.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
@@ -21,7 +23,7 @@ import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messa
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
 import { Admission } from './admission.ts'
-import { LeadingTerm } from './leading-term.ts'
+import { LogReplicator } from './log-replicator.ts'
 import type { Peer, PeerOwner } from './peer.ts'
 import { Peers } from './peers.ts'
 import { ReadIndex } from './read-index.ts'
@@ -41,30 +43,39 @@ export class Leader implements Activity, PeerOwner {
   readonly leader: { readonly id: number; readonly epoch: number }
   host: LeaderHost | undefined
   readonly #server: Server
+  readonly #leading: LeadingServer
   readonly #parts: LeaderParts
   readonly #rule: CommitRule
   readonly #peers: Peers
   readonly #reads: ReadIndex
   readonly #admission: Admission
-  readonly #diskLag: DiskLag
+  readonly #handover: Handover
   readonly #contact: QuorumContact
   readonly #queueLimit = new QueueLimit((serverId) => this.#needs(serverId))
   readonly #startedMs: number
   #progressedMs: number
   #isDelivering = false
-  #handingOver: { readonly sinceMs: number; readonly end: RoleEnd } | undefined
 
   constructor(server: Server, parts: LeaderParts) {
     this.#server = server
     this.#parts = parts
-    const { options, ports } = server
+    const { options, ports, log, channels } = server
+    const { window, syncs: logSync } = log
+    this.#leading = { options, ports, window, logSync, grants: channels.grants }
     this.leader = { id: options.serverId, epoch: parts.epoch }
     this.#startedMs = ports.clock.nowMs
     this.#progressedMs = this.#startedMs
     this.#peers = new Peers(server, this)
     this.#reads = new ReadIndex(server, this.#peers)
     this.#admission = new Admission(server, this.#peers, this.#reads)
-    this.#diskLag = new DiskLag(options.leaderDiskLagMs, this.#startedMs)
+    this.#handover = new Handover(this.#leading, {
+      followers: () =>
+        this.#peers.all.filter(
+          (it) => it.isCounted && it.isToldToServe && !this.#contact.isSilent(it.serverId),
+        ),
+      isQuorum: (isIn) => server.configurations.latest.quorums.isQuorum(isIn),
+      alwaysNamesSuccessor: true,
+    })
     this.#contact = new QuorumContact({
       serverId: options.serverId,
       clock: ports.clock,
@@ -130,15 +141,11 @@ export class Leader implements Activity, PeerOwner {
     if (this.host === undefined || this.#isDelivering) return
     this.#deliverCommitted(this.host)
     if (this.#parts.life.isOver) return
-    this.#diskLag.observe({
-      committed: log.window.lastDelivered,
-      durable: log.syncs.durable,
-      nowMs: ports.clock.nowMs,
-    })
     this.#reads.turnEnded()
     this.#admission.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
-    this.#tryHandOver()
+    const end = this.#handover.turnEnded()
+    if (end !== undefined) return this.#handOver(end)
     this.#queueLimit.enforce(this.#peers.all, ports.host, log.window.lastDelivered)
   }
 
@@ -158,19 +165,7 @@ export class Leader implements Activity, PeerOwner {
 
   /** See `Engine.transferLeadership`. */
   transfer(successorId: number | undefined, isStopping = false): boolean {
-    if (isStopping && !this.#haveOthersQuorum()) return false
-    const successors = this.#successors().filter(
-      ({ serverId, maySucceed }) => serverId === (successorId ?? serverId) && maySucceed,
-    )
-    if (this.host === undefined || this.#handingOver !== undefined || successors.length === 0)
-      return false
-    this.#beginHandOver({
-      code: 'LEADER_HANDED_OVER',
-      reason: 'a leadership transfer was requested',
-      givesWay: true,
-      ...(successorId === undefined ? {} : { designatedLeader: successorId }),
-    })
-    return true
+    return this.host !== undefined && this.#handover.transfer(successorId, isStopping)
   }
 
   peerStreaming(peer: Peer): void {
@@ -196,10 +191,7 @@ export class Leader implements Activity, PeerOwner {
     this.host?.learnerLeft(peer)
     this.#server.ports.host.requestTurnEnd()
     if (this.host === undefined || peer.join.isObserver) return
-    this.#parts.life.after(reconnectGraceMs, () => {
-      const end = this.#failureToLead()
-      if (end !== undefined) this.#parts.ended(end)
-    })
+    this.#parts.life.after(reconnectGraceMs, this.#requireQuorum)
   }
 
   readonly #ackedBy = (serverId: number): Zxid => {
@@ -234,18 +226,13 @@ export class Leader implements Activity, PeerOwner {
       life.every(heartbeatTiming(options).leaderIntervalMs, () => this.#beat())
     termStarting(epoch)
     this.host = ports.host.leadingStarted(
-      new LeadingTerm(this.#server, {
+      new LeadingTerm(this.#leading, {
         epoch,
         life,
-        peers: this.#peers,
-        reads: this.#reads,
+        handover: this.#handover,
+        replicator: new LogReplicator(this.#server, this.#peers),
+        confirmation: this.#reads,
         turnEnded,
-        isHandingOver: () => this.#handingOver !== undefined,
-        zxidsExhausted: () =>
-          this.#beginHandOver({
-            code: 'ZXID_ROLLOVER',
-            reason: 'the epoch has run out of zxids, so an election will start a new one',
-          }),
       }),
     )
     this.#leaveIfReplaced(before)
@@ -299,13 +286,15 @@ export class Leader implements Activity, PeerOwner {
   }
 
   #ticked(stalledMs: number): void {
-    this.#diskLag.excludeStall({ stalledMs, nowMs: this.#server.ports.clock.nowMs })
+    const { options, ports } = this.#server
+    const { life, ended } = this.#parts
     for (const peer of this.#peers.all) peer.ticked(stalledMs)
+    for (const { watch } of this.#peers.all) watch.timeSilence(options, life, this.#requireQuorum)
     this.#reads.pingAll()
-    this.#server.ports.host.requestTurnEnd()
-    const end = this.host === undefined ? this.#failureToStart() : this.#failureToLead()
-    if (end !== undefined) this.#parts.ended(end)
-    else if (this.host !== undefined) this.#leaveIfDiskIsSlow()
+    ports.host.requestTurnEnd()
+    const end = this.host === undefined ? this.#failureToStart() : this.#handover.ticked(stalledMs)
+    if (end === undefined) this.#requireQuorum()
+    else ended(end)
   }
 
   #failureToStart(): RoleEnd | undefined {
@@ -324,45 +313,18 @@ export class Leader implements Activity, PeerOwner {
     }
   }
 
-  #failureToLead(): RoleEnd | undefined {
-    const { options, ports } = this.#server
-    if (!this.#peers.isQuorum(() => true))
-      return { code: 'LEADER_WITHOUT_QUORUM', reason: 'a quorum is no longer in sync' }
-    const handingOver = this.#handingOver
-    if (handingOver === undefined || ports.clock.nowMs - handingOver.sinceMs < options.tickTimeMs)
-      return undefined
-    const { code, reason } = handingOver.end
-    return { code, reason: `${reason}; no successor had caught up within one tick` }
-  }
-
-  #leaveIfDiskIsSlow(): void {
-    const slowness = this.#diskLag.slowness(this.#server.ports.clock.nowMs)
-    if (slowness === undefined || !this.#haveOthersQuorum()) return
-    this.#beginHandOver({
-      code: 'LEADER_DISK_SLOW',
-      reason: `${slowness}, so another server should lead`,
-      givesWay: true,
-    })
+  readonly #requireQuorum = (): void => {
+    if (this.host !== undefined && !this.#peers.isQuorum(() => true))
+      this.#parts.ended({ code: 'LEADER_WITHOUT_QUORUM', reason: 'a quorum is no longer in sync' })
   }
 
   #leaveIfReplaced(before: Membership): void {
     if (staysLeader(this.leader.id, before, this.#server.configurations.committed)) return
-    this.#beginHandOver({
+    this.#handover.begin({
       code: 'LEADER_HANDED_OVER',
       reason: 'another server leads the new configuration',
       givesWay: true,
     })
-  }
-
-  #successors(): Peer[] {
-    const { quorums } = this.#server.configurations.latest
-    return this.#peers.all.filter(
-      ({ isCounted, isToldToServe, serverId }) =>
-        isCounted &&
-        isToldToServe &&
-        quorums.isVoter(serverId) &&
-        !this.#contact.isSilent(serverId),
-    )
   }
 
   #needs(id: number): boolean {
@@ -371,28 +333,9 @@ export class Leader implements Activity, PeerOwner {
     return this.#server.configurations.latest.quorums.isVoter(id) && !this.#peers.isQuorum(remains)
   }
 
-  #haveOthersQuorum(): boolean {
-    const inSync = this.#successors().filter(({ isInSync }) => isInSync)
-    const ids = new Set(inSync.map(({ serverId }) => serverId))
-    return this.#server.configurations.latest.quorums.isQuorum((id) => ids.has(id))
-  }
-
-  #beginHandOver(end: RoleEnd): void {
-    this.#handingOver ??= { sinceMs: this.#server.ports.clock.nowMs, end }
-    this.#server.ports.host.requestTurnEnd()
-  }
-
-  /** Steps down once everything is committed and the successor, which then campaigns at once, has the whole log. */
-  #tryHandOver(): void {
-    const { log } = this.#server
-    if (this.#handingOver === undefined || log.window.head !== undefined) return
-    const { code, reason, designatedLeader, givesWay } = this.#handingOver.end
-    const candidates = this.#successors().filter(
-      ({ serverId }) => serverId === (designatedLeader ?? serverId),
-    )
-    const successor = candidates.find(({ ackedZxid }) => ackedZxid === log.lastZxid)
-    if (successor === undefined && candidates.length > 0) return
-    this.#peers.broadcast(Message.stepDown, successor?.serverId ?? -1)
-    this.#parts.ended({ code, reason, givesWay: givesWay === true && successor !== undefined })
+  /** The successor campaigns at once. */
+  #handOver({ code, reason, designatedLeader = -1, givesWay = false }: RoleEnd): void {
+    this.#peers.broadcast(Message.stepDown, designatedLeader)
+    this.#parts.ended({ code, reason, givesWay })
   }
 }

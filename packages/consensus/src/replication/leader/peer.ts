@@ -7,7 +7,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LeaderHost, Learner } from '../../engine/terms.ts'
-import { AckLag } from '../../parts/liveness/ack-lag.ts'
+import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import { disklessIdOf } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
@@ -59,16 +59,13 @@ export class Peer implements Learner, ChannelHandler {
   /** The last zxid that was committed when the peer was told to serve. */
   readyZxid: Zxid = Infinity
   answeredRound = 0
-  lastContactMs: number
+  readonly watch: LearnerWatch
+  /** A peer answers pings in every phase. */
+  readonly isWaiting = false
+  readonly followsSuccessor = true
   readonly connectedAtMs: number
   readonly #server: Server
   readonly #owner: PeerOwner
-  readonly #lag = new AckLag()
-  /** The peer must acknowledge this zxid within the time limit. */
-  #awaitedZxid: Zxid = 0
-  #awaitedSinceMs: number
-  /** {@link lastContactMs} plus this server's stalls since then. */
-  #excusedToMs = -Infinity
 
   constructor(server: Server, { owner, channel, join, ...sending }: PeerParts) {
     this.#server = server
@@ -78,8 +75,7 @@ export class Peer implements Learner, ChannelHandler {
     this.serverId = join.isDiskless ? disklessIdOf(channel.peerId) : channel.peerId
     this.isCounted = !join.isDiskless && !join.isJoining
     this.connectedAtMs = server.ports.clock.nowMs
-    this.lastContactMs = this.connectedAtMs
-    this.#awaitedSinceMs = this.lastContactMs
+    this.watch = new LearnerWatch(this, server.ports.clock)
     this.sender = new LogSender(server, {
       channel,
       serverId: this.serverId,
@@ -102,13 +98,25 @@ export class Peer implements Learner, ChannelHandler {
     return this.isCounted && (this.phase === 'serving' || this.ackedZxid >= this.readyZxid)
   }
 
+  /** Its confirmation that it serves may still be in flight. */
   get isCaughtUp(): boolean {
-    return this.isCounted && this.phase === 'serving' && this.#lag.isCaughtUp(this.ackedZxid)
+    return this.isCounted && this.isToldToServe && this.watch.keepsUp
   }
 
-  /** Like {@link isCaughtUp}, but its confirmation that it serves may still be in flight. */
-  get maySucceed(): boolean {
-    return this.isCounted && this.isToldToServe && this.#lag.isCaughtUp(this.ackedZxid)
+  get isGone(): boolean {
+    return this.channel.packets.isOver
+  }
+
+  get acknowledges(): boolean {
+    return this.phase !== 'matching'
+  }
+
+  get lastContactMs(): number {
+    return this.watch.contactMs
+  }
+
+  get capabilities(): number {
+    return this.channel.capabilities
   }
 
   get hasHeartbeats(): boolean {
@@ -127,24 +135,10 @@ export class Peer implements Learner, ChannelHandler {
 
   /** Called every half tick. Disconnects a peer that is silent or too slow, not counting this server's own stall. */
   ticked(stalledMs: number): void {
-    const { options, ports, log } = this.#server
-    const { nowMs } = ports.clock
-    const isServing = this.phase === 'serving'
-    const limitMs = options.tickTimeMs * (isServing ? options.syncLimit : options.initLimit)
-    this.#lag.sample({ lastZxid: log.lastZxid, ackedZxid: this.ackedZxid })
-    if (this.ackedZxid >= this.#awaitedZxid || this.phase === 'matching') {
-      this.#awaitedZxid = log.lastZxid
-      this.#awaitedSinceMs = nowMs
-    }
-    this.#awaitedSinceMs = Math.min(nowMs, this.#awaitedSinceMs + stalledMs)
-    this.#excusedToMs = Math.min(nowMs, Math.max(this.lastContactMs, this.#excusedToMs) + stalledMs)
-    if (nowMs - this.#excusedToMs > limitMs)
-      this.channel.fail(`received nothing from it for ${limitMs} ms`)
-    else if (nowMs - this.#awaitedSinceMs > limitMs)
-      this.channel.fail(
-        `it did not acknowledge an entry within ${limitMs} ms; its disk may be slow`,
-      )
-    else if (this.feed.isOverfull) this.channel.fail('its send queue is full')
+    const { options, log } = this.#server
+    this.watch.excludeStall(stalledMs)
+    if (this.acknowledges) this.watch.sent(log.lastZxid)
+    this.watch.ticked(options, log.lastZxid)
   }
 
   dismiss(reason: string): void {
@@ -152,10 +146,7 @@ export class Peer implements Learner, ChannelHandler {
   }
 
   packetReceived(packet: ReceivedPacket): void {
-    const { nowMs } = this.#server.ports.clock
-    if (packet.type === Message.heartbeat && packet.zxid === busyHeartbeat)
-      this.#awaitedSinceMs += nowMs - this.lastContactMs
-    this.lastContactMs = nowMs
+    this.watch.received(packet.type === Message.heartbeat && packet.zxid === busyHeartbeat)
     switch (packet.type) {
       case Message.ack:
         return this.#takeAck(packet)
@@ -169,7 +160,7 @@ export class Peer implements Learner, ChannelHandler {
       case Message.position:
         return this.sender.takePosition(packet)
       case Message.alive:
-        this.#awaitedSinceMs = this.lastContactMs
+        this.watch.progressed()
         return this.#owner.peerProgressed(this, true)
       case Message.admit:
         return this.#owner.peerAdmitted(this)
@@ -177,7 +168,7 @@ export class Peer implements Learner, ChannelHandler {
         if (this.phase !== 'ready') return this.channel.unexpected(packet)
         this.phase = 'serving'
         this.backlog.isEnabled = includesBacklogs(this.features)
-        this.#awaitedSinceMs = this.lastContactMs
+        this.watch.progressed()
         return
       default:
         return this.#takeClientWork(packet)
@@ -198,6 +189,7 @@ export class Peer implements Learner, ChannelHandler {
       return this.channel.fail(`it acknowledged zxid ${hex(zxid)}, which was not sent to it`)
     if (zxid <= this.ackedZxid) return
     this.ackedZxid = zxid
+    this.watch.acknowledged()
     this.#owner.peerProgressed(this, false)
   }
 

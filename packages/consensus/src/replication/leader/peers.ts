@@ -1,7 +1,6 @@
 /** The followers and observers that are connected to this leader. Each server has one connection, its newest. */
 import type { Zxid } from '@quorate/protocol'
 import type { LearnerStatus } from '../../engine/engine.ts'
-import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
@@ -77,11 +76,8 @@ export class Peers {
   }
 
   /** Whether this server and the peers that satisfy `isIn` are a majority of the voters. */
-  isQuorum(
-    isIn: (peer: Peer) => boolean,
-    quorums: QuorumSystem = this.#server.configurations.latest.quorums,
-  ): boolean {
-    return quorums.isQuorum((serverId) => {
+  isQuorum(isIn: (peer: Peer) => boolean): boolean {
+    return this.#server.configurations.latest.quorums.isQuorum((serverId) => {
       if (serverId === this.#server.options.serverId) return true
       const peer = this.get(serverId)
       return peer !== undefined && peer.isCounted && isIn(peer)
@@ -98,7 +94,7 @@ export class Peers {
       ackedZxid: peer.ackedZxid,
       lastContactMs: peer.lastContactMs,
       connectedAtMs: peer.connectedAtMs,
-      isCaughtUp: peer.isCaughtUp,
+      isCaughtUp: peer.isCaughtUp && peer.phase === 'serving',
     }))
   }
 

@@ -34,7 +34,7 @@ export class ReadIndex {
     return this.#reads.filter(({ after }) => after >= 0).length
   }
 
-  ask(confirmed: () => void, after: Zxid = this.#server.log.lastZxid): void {
+  ask(confirmed: () => void, after: Zxid): void {
     this.#reads.push({ round: this.round + 1, after, confirmed })
   }
 

@@ -12,7 +12,8 @@ import {
   PacketType,
   type Zxid,
 } from '@quorate/protocol'
-import type { Proposal } from '../../engine/terms.ts'
+import type { Learner, Proposal } from '../../engine/terms.ts'
+import type { Replicator } from '../../parts/leading/leading-term.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { LearnerHandler } from './learner-handler.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -29,7 +30,7 @@ export interface BroadcastParts extends Pick<RoleParts, 'ports' | 'window' | 'lo
   readonly reconfigured: (membership: Membership, designated: number) => void
 }
 
-export class Broadcast {
+export class Broadcast implements Replicator {
   readonly #parts: BroadcastParts
   /** The reconfiguration that is proposed and not committed. */
   #pending: { readonly zxid: Zxid; readonly membership: Membership } | undefined
@@ -39,6 +40,10 @@ export class Broadcast {
 
   constructor(parts: BroadcastParts) {
     this.#parts = parts
+  }
+
+  get learners(): ReadonlySet<LearnerHandler> {
+    return this.#parts.handlers
   }
 
   get hasPendingReconfiguration(): boolean {
@@ -60,7 +65,20 @@ export class Broadcast {
     if (membership !== undefined) this.#promoteObservers(membership, epochOf(zxid))
   }
 
-  /** Whether the server is an observer that would acknowledge a reconfiguration that makes it a voter. */
+  answerSync(learner: Learner): void {
+    ;(learner as LearnerHandler).feed.send(PacketType.sync, 0)
+  }
+
+  answerRevalidation(learner: Learner, reply: Uint8Array): void {
+    ;(learner as LearnerHandler).feed.send(PacketType.revalidate, -1, reply)
+  }
+
+  isInSync(serverId: number): boolean {
+    for (const handler of this.#parts.handlers)
+      if (handler.serverId === serverId && handler.isInSync && !handler.isObserver) return true
+    return serverId === this.#parts.serverId
+  }
+
   isPromotable(serverId: number, epoch: number): boolean {
     for (const handler of this.#parts.handlers)
       if (handler.serverId === serverId && handler.isPromotableIn(epoch)) return true

@@ -16,10 +16,10 @@ export class Departures {
     this.#parts = parts
   }
 
-  left({ serverId, syncedTo, connectedAtMs, lastHeardMs }: LearnerHandler): void {
+  left({ serverId, syncedTo, connectedAtMs, watch }: LearnerHandler): void {
     const { ports, options } = this.#parts
     if (syncedTo < 0 || !this.#quorums.isVoter(serverId)) return
-    this.#leftAtMsByServerId.set(serverId, lastHeardMs)
+    this.#leftAtMsByServerId.set(serverId, watch.heardMs)
     if (ports.clock.nowMs - connectedAtMs > options.tickTimeMs) this.#stalledIds.add(serverId)
   }
 

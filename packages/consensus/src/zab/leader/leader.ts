@@ -27,12 +27,12 @@ import { Broadcast } from './broadcast.ts'
 import { Departures } from './departures.ts'
 import { Discovery } from './discovery.ts'
 import { isEmptied, waitingForVoters } from '../emptied-voters.ts'
-import { Handover } from './handover.ts'
+import { Handover } from '../../parts/leading/handover.ts'
 import { HistoryFetch } from '../history-transfer/history-fetch.ts'
 import { VotersAhead } from '../history-transfer/voters-ahead.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
 import { LeadershipConfirmation } from './leadership-confirmation.ts'
-import { LeadingTerm } from './leading-term.ts'
+import { LeadingTerm } from '../../parts/leading/leading-term.ts'
 import type { HandlerOwner, LearnerHandler, AcceptedPeers } from './learner-handler.ts'
 import { LearnerSync } from './learner-sync.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
@@ -83,9 +83,12 @@ export class Leader implements HandlerOwner {
     this.#learners = new ServedLearners(parts, this, (id) => this.#needs(id))
     this.#departures = new Departures(parts)
     this.#handover = new Handover(parts, {
-      handlers: this.#learners.handlers,
+      followers: () =>
+        [...this.#learners.handlers].filter(
+          (it) => it.isInSync && !it.isObserver && !this.#contact.isSilent(it.serverId),
+        ),
       isQuorum: (isIn) => this.#broadcast.isQuorum(isIn),
-      isResponsive: (id) => this.#isInSync(id) && !this.#contact.isSilent(id),
+      alwaysNamesSuccessor: false,
     })
     this.#discovery = new Discovery({
       serverId,
@@ -471,13 +474,10 @@ export class Leader implements HandlerOwner {
       new LeadingTerm(this.#parts, {
         epoch: this.#epoch,
         life: this.#life,
-        broadcast: this.#broadcast,
+        handover: this.#handover,
+        replicator: this.#broadcast,
         confirmation: this.#confirmation,
-        handlers: this.#learners.handlers,
-        isInSync: (serverId) => this.#isInSync(serverId),
         turnEnded: () => this.turnEnded(),
-        zxidsExhausted: () => this.#handover.zxidsExhausted(),
-        isHandingOver: () => this.#handover.hasBegun,
       }),
     )
     if (!options.reconfigEnabled || !isNewer) return
@@ -509,7 +509,7 @@ export class Leader implements HandlerOwner {
   }
 
   #ticked(stalledMs: number): void {
-    for (const handler of this.#learners.handlers) handler.excludeStall(stalledMs)
+    for (const { watch } of this.#learners.handlers) watch.excludeStall(stalledMs)
     this.#learners.ticked(this.#parts.window.lastZxid, ({ serverId }) => {
       if (this.#quorums.isVoter(serverId)) this.#progressed()
     })
@@ -518,7 +518,8 @@ export class Leader implements HandlerOwner {
     const overdue = this.#isEstablished ? this.#handover.ticked(stalledMs) : undefined
     if (overdue !== undefined) this.#end(overdue.code, overdue.reason)
     this.#requireQuorum()
-    this.#learners.watchSilence(this.#life, () => this.#requireQuorum())
+    for (const { watch } of this.#learners.handlers)
+      watch.timeSilence(this.#parts.options, this.#life, () => this.#requireQuorum())
   }
 
   #beat(): void {
@@ -529,15 +530,15 @@ export class Leader implements HandlerOwner {
 
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
-    if (this.#broadcast.isQuorum((serverId) => this.#isInSync(serverId))) return
+    if (this.#broadcast.isQuorum((serverId) => this.#broadcast.isInSync(serverId))) return
     const { givesWayMs } = this.#departures
     this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })
   }
 
   #handOver({ code, reason, ...next }: RoleEnd): void {
     const { designatedLeader } = next
-    for (const { phase, followsSuccessor, feed } of this.#learners.handlers)
-      if (designatedLeader !== undefined && phase === 'serving' && followsSuccessor)
+    for (const { followsSuccessor, feed } of this.#learners.handlers)
+      if (designatedLeader !== undefined && followsSuccessor)
         feed.send(PacketType.stepDown, designatedLeader)
     // Send the pending commits before disconnecting the learners.
     this.#learners.flush()
@@ -553,12 +554,8 @@ export class Leader implements HandlerOwner {
 
   #needs(serverId: number): boolean {
     const remains = (id: number): boolean =>
-      id !== serverId && this.#isInSync(id) && !this.#contact.isSilent(id)
+      id !== serverId && this.#broadcast.isInSync(id) && !this.#contact.isSilent(id)
     return this.#quorums.isVoter(serverId) && !this.#quorums.isQuorum(remains)
-  }
-
-  #isInSync(serverId: number): boolean {
-    return serverId === this.#parts.options.serverId || this.#learners.hasFollower(serverId)
   }
 
   #end(code: LogCode, reason: string, next: Omit<RoleEnd, 'code' | 'reason'> = {}): void {

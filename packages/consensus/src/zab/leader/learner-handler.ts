@@ -27,7 +27,7 @@ import {
 import type { TransferLimits } from '../../engine/transfer-limits.ts'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
-import { AckLag } from '../../parts/liveness/ack-lag.ts'
+import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
@@ -116,14 +116,11 @@ export class LearnerHandler implements Learner, ChannelOwner {
   isReconfigurable = false
   /** The learner offers to exchange heartbeats once it serves. */
   hasHeartbeats = false
-  /** The learner accepts STEPDOWN. */
-  followsSuccessor = false
   /** The highest epoch that the learner had accepted when it connected. */
   acceptedEpoch = 0
   /** Set while the leader fetches this learner's history. The receiver gets all input. */
   fetch: HistoryReceiver | undefined
   phase: LearnerPhase = 'connected'
-  lastHeardMs: number
   readonly connectedAtMs: number
   /** All of this leader's proposals up to here are on the learner's disk. */
   ackedZxid: Zxid = -1
@@ -137,17 +134,11 @@ export class LearnerHandler implements Learner, ChannelOwner {
   pingsAnswered = 0
   readonly channel: PacketChannel
   readonly feed: LearnerFeed
-  readonly lag: AckLag = new AckLag()
+  readonly watch: LearnerWatch
   readonly backlog: BacklogExchange = new BacklogExchange()
   readonly #owner: HandlerOwner
   readonly #accepts: AcceptedPeers
-  /** An unacknowledged proposal, and since when it has been in flight. */
-  #watched: { readonly zxid: Zxid; readonly sinceMs: number } | undefined
-  #lastSent: Zxid = -1
   #takenBytes = 0
-  #receivedAtMs: number | undefined
-  /** {@link lastHeardMs} plus this server's stalls since then. */
-  #excusedToMs = -Infinity
   /** The learner has sent a keep-alive since the last {@link noteProgress}. */
   #isLoading = false
 
@@ -155,7 +146,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.#owner = owner
     this.#accepts = accepts
     this.connectedAtMs = owner.nowMs
-    this.lastHeardMs = owner.nowMs
+    this.watch = new LearnerWatch(this, owner)
     this.channel = new PacketChannel(link, this, earlyLimits)
     this.feed = new LearnerFeed({
       channel: this.channel,
@@ -174,9 +165,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
     return !this.isQuorate
   }
 
-  /** When its last packet arrived. Unlike {@link lastHeardMs}, this ignores the progress of a transfer, which may be noticed late. */
   get lastContactMs(): number {
-    return this.#receivedAtMs ?? this.connectedAtMs
+    return this.watch.contactMs
   }
 
   get receivedBytes(): number {
@@ -193,8 +183,21 @@ export class LearnerHandler implements Learner, ChannelOwner {
     return this.phase === 'syncing' || this.isInSync
   }
 
+  get isWaiting(): boolean {
+    return this.phase === 'awaits-epoch' || this.phase === 'awaits-sync' || this.phase === 'in-sync'
+  }
+
+  get acknowledges(): boolean {
+    return this.isInSync
+  }
+
   get isCaughtUp(): boolean {
-    return this.phase === 'serving' && this.lag.isCaughtUp(this.ackedZxid)
+    return this.phase === 'serving' && this.watch.keepsUp
+  }
+
+  /** The learner accepts STEPDOWN. */
+  get followsSuccessor(): boolean {
+    return this.phase === 'serving' && (this.capabilities & PeerCapability.followsSuccessor) !== 0
   }
 
   /** Whether this observer can acknowledge proposals of the epoch. One that has accepted a later epoch has promised not to. */
@@ -209,8 +212,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   sendProposal(zxid: Zxid, bytes: Uint8Array): void {
     this.feed.send(PacketType.proposal, zxid, bytes)
-    this.#lastSent = zxid
-    if (this.#watched === undefined) this.#watched = { zxid, sinceMs: this.#owner.nowMs }
+    this.watch.sent(zxid)
   }
 
   sendCommit(zxid: Zxid): void {
@@ -236,19 +238,6 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.feed.send(PacketType.ping, zxid)
   }
 
-  /** How long the learner has neither sent an expected answer nor read its synchronisation data, in ms. 0 while it waits for the leader. */
-  silentMs(nowMs: number): number {
-    switch (this.phase) {
-      case 'awaits-epoch':
-      case 'awaits-sync':
-      case 'in-sync':
-      case 'gone':
-        return 0
-      default:
-        return nowMs - Math.max(this.lastHeardMs, this.#excusedToMs)
-    }
-  }
-
   /**
    * Called every half tick. Returns whether the learner has read more of its synchronisation data, or is waiting for a snapshot to open.
    * That data includes the packets queued meanwhile: UPTODATE follows them, and many learners acknowledge nothing before UPTODATE.
@@ -260,28 +249,14 @@ export class LearnerHandler implements Learner, ChannelOwner {
     const isMoving = isCatchingUp && (takenBytes > this.#takenBytes || this.#isLoading)
     this.#isLoading = false
     this.#takenBytes = takenBytes
-    if (!isMoving) return false
-    this.lastHeardMs = this.#owner.nowMs
-    this.#restartAckTimer()
-    return true
+    if (isMoving) this.watch.progressed()
+    return isMoving
   }
 
-  /** One of the two servers has not read its input for this long, which does not count against the learner. */
-  excludeStall(stalledMs: number): void {
-    const excused = (sinceMs: number): number => Math.min(this.#owner.nowMs, sinceMs + stalledMs)
-    this.#excusedToMs = excused(Math.max(this.lastHeardMs, this.#excusedToMs))
-    this.#watched &&= { zxid: this.#watched.zxid, sinceMs: excused(this.#watched.sinceMs) }
-  }
-
-  /** Starts a phase in which the learner is expected to answer, see {@link silentMs}. */
+  /** Starts a phase in which the learner is expected to answer. */
   beginPhase(phase: LearnerPhase): void {
     this.phase = phase
-    this.lastHeardMs = this.#owner.nowMs
-  }
-
-  /** A lower bound on how long the learner's oldest unacknowledged proposal has been in flight, in ms. */
-  unacknowledgedMs(nowMs: number): number {
-    return this.#watched === undefined || !this.isInSync ? 0 : nowMs - this.#watched.sinceMs
+    this.watch.heardMs = this.#owner.nowMs
   }
 
   /** Ends the connection from this side. */
@@ -293,10 +268,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   packetReceived(packet: ReceivedPacket): void {
     if (this.isGone) return
-    if (packet.type === PacketType.heartbeat && packet.zxid === busyHeartbeat)
-      this.excludeStall(this.#owner.nowMs - this.lastHeardMs)
-    this.lastHeardMs = this.#owner.nowMs
-    this.#receivedAtMs = this.lastHeardMs
+    this.watch.received(packet.type === PacketType.heartbeat && packet.zxid === busyHeartbeat)
     if (this.fetch !== undefined) return this.fetch.packetReceived(packet)
     switch (this.phase) {
       case 'connected':
@@ -365,7 +337,6 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.sendsHistory = (capabilities & PeerCapability.sendsHistory) !== 0
     this.isReconfigurable = (capabilities & PeerCapability.reconfigurable) !== 0
     this.hasHeartbeats = (capabilities & PeerCapability.heartbeats) !== 0
-    this.followsSuccessor = (capabilities & PeerCapability.followsSuccessor) !== 0
     this.backlog.isEnabled = (capabilities & PeerCapability.backlogs) !== 0
     this.acceptedEpoch = epochOf(zxid)
     this.phase = 'awaits-epoch'
@@ -389,14 +360,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
     if (counterOf(zxid) !== 0) return this.#takeAck(zxid)
     this.phase = 'in-sync'
     this.channel.limit(establishedLimits)
-    // Restart the timer: the learner could not acknowledge proposals during a long synchronisation.
-    this.#restartAckTimer()
+    this.watch.progressed()
     this.#owner.newLeaderAcknowledged(this, zxid)
-  }
-
-  #restartAckTimer(): void {
-    if (this.#watched !== undefined)
-      this.#watched = { zxid: this.#watched.zxid, sinceMs: this.#owner.nowMs }
   }
 
   #take({ type, zxid, bytes, start, end, authinfo }: ReceivedPacket): void {
@@ -433,10 +398,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     // The ACK of UPTODATE has a zero counter and acknowledges nothing new.
     if (counterOf(zxid) === 0 || zxid <= this.ackedZxid) return
     this.ackedZxid = zxid
-    if (this.#watched !== undefined && zxid >= this.#watched.zxid) {
-      this.#watched =
-        this.#lastSent > zxid ? { zxid: this.#lastSent, sinceMs: this.#owner.nowMs } : undefined
-    }
+    this.watch.acknowledged()
     this.#owner.proposalsAcknowledged(this)
   }
 }

@@ -19,7 +19,6 @@ import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { cannotEnforceReason } from '../../parts/peers/grant-gate.ts'
 import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
-import type { RoleLife } from '../../parts/role-life.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
 
@@ -48,13 +47,6 @@ export class ServedLearners {
   /** Whether a learner's send queue may still refer to the bytes of proposals in memory. */
   get hasQueuedProposals(): boolean {
     for (const { feed } of this.#handlers) if (!feed.isLive) return true
-    return false
-  }
-
-  /** Whether the server follows, and is in sync. */
-  hasFollower(serverId: number): boolean {
-    for (const handler of this.#handlers)
-      if (handler.serverId === serverId && handler.isInSync && !handler.isObserver) return true
     return false
   }
 
@@ -132,36 +124,10 @@ export class ServedLearners {
 
   /** Called every half tick: dismisses learners that are silent or too slow, and pings the others. */
   ticked(pingZxid: Zxid, moved: (handler: LearnerHandler) => void): void {
-    const { tickTimeMs, initLimit, syncLimit } = this.#parts.options
-    const { nowMs } = this.#parts.ports.clock
     for (const handler of this.#handlers) {
-      handler.lag.sample({ lastZxid: pingZxid, ackedZxid: handler.ackedZxid })
       if (handler.noteProgress()) moved(handler)
-      const limitMs = tickTimeMs * (handler.phase === 'serving' ? syncLimit : initLimit)
-      if (handler.silentMs(nowMs) > limitMs) dismissSilent(handler, limitMs)
-      else if (handler.unacknowledgedMs(nowMs) > tickTimeMs * syncLimit)
-        handler.dismiss('it did not acknowledge a proposal within syncLimit; its disk may be slow')
-      else if (handler.feed.isOverfull) handler.dismiss('its send queue is full')
-      else handler.ping(pingZxid)
-    }
-  }
-
-  /** Dismisses a learner exactly when its silence reaches syncLimit, if that happens before the next {@link ticked}. */
-  watchSilence(life: RoleLife, dismissed: () => void): void {
-    const { tickTimeMs, syncLimit } = this.#parts.options
-    const { clock } = this.#parts.ports
-    const limitMs = tickTimeMs * syncLimit
-    for (const handler of this.#handlers) {
-      const heardAtMs = (): number => clock.nowMs - handler.silentMs(clock.nowMs)
-      const sinceMs = heardAtMs()
-      const leftMs = sinceMs + limitMs - clock.nowMs
-      if (handler.phase !== 'serving' || leftMs >= tickTimeMs / 2) continue
-      life.after(leftMs, () => {
-        const hasStalled = clock.nowMs - sinceMs - limitMs > tickTimeMs / 2
-        if (handler.isGone || heardAtMs() > sinceMs || hasStalled) return
-        dismissSilent(handler, limitMs)
-        dismissed()
-      })
+      handler.watch.ticked(this.#parts.options, pingZxid)
+      handler.ping(pingZxid)
     }
   }
 
@@ -202,8 +168,4 @@ export class ServedLearners {
       ({ serverId }) => serverId !== -1 && !isMember(memberships, serverId),
     ).length
   }
-}
-
-function dismissSilent(handler: LearnerHandler, limitMs: number): void {
-  handler.dismiss(`received nothing from it for ${limitMs} ms`)
 }

@@ -492,7 +492,7 @@ export class Learner implements ChannelOwner {
   // Timers.
 
   #ticked(stalledMs: number): void {
-    for (const handler of this.handlers) handler.excludeStall(stalledMs)
+    for (const { watch } of this.handlers) watch.excludeStall(stalledMs)
     this.#observerMaster?.ticked(this.#hasEpoch)
     this.#sender?.ticked()
   }

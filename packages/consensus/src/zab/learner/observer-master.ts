@@ -168,7 +168,7 @@ export class ObserverMaster implements HandlerOwner {
   #dismissWaiting(): void {
     const { tickTimeMs } = this.#parts.options
     for (const handler of this.#learners.handlers)
-      if (handler.phase === 'awaits-epoch' && this.nowMs - handler.lastHeardMs >= tickTimeMs)
+      if (handler.phase === 'awaits-epoch' && this.nowMs - handler.watch.heardMs >= tickTimeMs)
         handler.dismiss(
           'the leader has no quorum yet and may need this observer to connect directly',
         )

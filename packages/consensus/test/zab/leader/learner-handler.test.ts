@@ -10,6 +10,6 @@ test('the progress of a transfer excuses a learner’s silence, but is no contac
   Object.defineProperty(handler.channel, 'takenBytes', { value: 1 })
   owner.nowMs = 900
   assert.ok(handler.noteProgress())
-  assert.equal(handler.silentMs(owner.nowMs), 0)
+  assert.equal(handler.watch.silentMs, 0)
   assert.equal(handler.lastContactMs, 100)
 })

@@ -57,8 +57,8 @@ export const autopilotFaults: readonly PlantedFault[] = [
       },
       // The engine makes a check of its own, which would refuse the change.
       {
-        file: 'consensus/src/replication/leader/leading-term.ts',
-        original: 'if (!this.#parts.peers.isQuorum((peer) => peer.isInSync, membership.quorums))',
+        file: 'consensus/src/parts/leading/leading-term.ts',
+        original: 'if (!membership.quorums.isQuorum(canVote))',
         planted: 'if (false)',
       },
     ],

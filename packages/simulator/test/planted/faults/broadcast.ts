@@ -56,9 +56,9 @@ export const broadcastFaults: readonly PlantedFault[] = [
         planted: 'return true',
       },
       {
-        file: 'consensus/src/zab/leader/leading-term.ts',
+        file: 'consensus/src/parts/leading/leading-term.ts',
         original:
-          '    if (!plan.membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum\n',
+          '    if (!membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum\n',
         planted: '',
       },
     ],

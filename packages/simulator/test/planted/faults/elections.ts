@@ -19,7 +19,7 @@ export const electionFaults: readonly PlantedFault[] = [
       'A stopping leader hands over to a server that has no quorum without it, and that server leads until its next tick.',
     edits: [
       {
-        file: 'consensus/src/zab/leader/handover.ts',
+        file: 'consensus/src/parts/leading/handover.ts',
         original: 'if (isStopping && ',
         planted: 'if (false && ',
       },

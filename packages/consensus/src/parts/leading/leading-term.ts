@@ -1,0 +1,161 @@
+/**
+ * The replica's interface to a leader, from when it starts to serve until it steps down. Later calls have no effect. It guards
+ * proposals, confirmations and reconfigurations, and leaves the messages to the engine's {@link Replicator}.
+ */
+import {
+  counterOf,
+  encode,
+  ErrorCode,
+  makeZxid,
+  revalidationReply,
+  type SessionId,
+  type Zxid,
+} from '@quorate/protocol'
+import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
+import type { Membership } from '../../quorum/membership.ts'
+import { planReconfiguration } from '../../quorum/reconfiguration.ts'
+import { type BacklogLearner, shareBacklogWith } from '../liveness/backlogs.ts'
+import { allowsSlicedEnds } from '../peers/sliced-ends.ts'
+import type { RoleLife } from '../role-life.ts'
+import type { Handover } from './handover.ts'
+import type { LeadingServer } from './leading-server.ts'
+
+export interface TermLearner extends Learner, BacklogLearner {
+  /** Bits of `PeerCapability`. */
+  readonly capabilities: number
+}
+
+export interface Replicator {
+  readonly learners: Iterable<TermLearner>
+  readonly hasPendingReconfiguration: boolean
+  /** Whether the voter counts towards a commit now. The leader does. */
+  isInSync(serverId: number): boolean
+  /** Whether the server is not in sync as a voter, but would acknowledge a reconfiguration that makes it one. */
+  isPromotable?(serverId: number, epoch: number): boolean
+  /** Whether the engine cannot move to this configuration. It reports the reason. */
+  refusesChange?(membership: Membership): boolean
+  propose(proposal: Proposal, membership: Membership | undefined): void
+  /** Answers follow the commits of everything delivered so far. */
+  answerSync(learner: Learner): void
+  answerRevalidation(learner: Learner, reply: Uint8Array): void
+}
+
+export interface LeadingTermParts {
+  readonly epoch: number
+  readonly life: RoleLife
+  readonly handover: Handover
+  readonly replicator: Replicator
+  /** Calls `confirmed` when a quorum has followed this leader, and everything up to `after` has been delivered. */
+  readonly confirmation: { ask(confirmed: () => void, after: Zxid): void }
+  readonly turnEnded: () => void
+}
+
+export class LeadingTerm implements LeaderTerm {
+  readonly role = 'leading'
+  readonly epoch: number
+  readonly #server: LeadingServer
+  readonly #parts: LeadingTermParts
+  #planned: Membership | undefined
+
+  constructor(server: LeadingServer, parts: LeadingTermParts) {
+    this.#server = server
+    this.#parts = parts
+    this.epoch = parts.epoch
+  }
+
+  get lastZxid(): Zxid {
+    return this.#server.window.lastZxid
+  }
+
+  nextZxid(): Zxid {
+    return Math.max(this.lastZxid, makeZxid(this.epoch, 0)) + 1
+  }
+
+  submit(proposal: Proposal, membershipText?: string): void {
+    const { life, replicator, handover } = this.#parts
+    if (life.isOver || handover.hasBegun) return
+    if (proposal.zxid !== this.nextZxid())
+      throw new Error(`a proposal has zxid ${proposal.zxid}; expected ${this.nextZxid()}`)
+    // The counter would overflow into the epoch (ZOOKEEPER-1277). An election starts the next epoch instead, and the client has to retry
+    // its request.
+    if (counterOf(proposal.zxid) > this.#server.options.zxidCounterMax) {
+      const reason = 'the epoch has run out of zxids, so an election will start a new one'
+      return handover.begin({ code: 'ZXID_ROLLOVER', reason })
+    }
+    const membership = membershipText === undefined ? undefined : this.#planned
+    this.#planned = undefined
+    replicator.propose(proposal, membership)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  turnEnded(): void {
+    if (!this.#parts.life.isOver) this.#parts.turnEnded()
+  }
+
+  confirmLeadership(confirmed: () => void): void {
+    // A handover drops proposals, and a confirmation would claim that they have been delivered.
+    if (!this.#parts.handover.hasBegun) this.#confirm(confirmed, this.lastZxid)
+  }
+
+  confirmQuorum(confirmed: () => void): void {
+    this.#confirm(confirmed, -1)
+  }
+
+  allowsSlicedEnds(): boolean {
+    const { options, ports } = this.#server
+    const { replicator } = this.#parts
+    if (replicator.hasPendingReconfiguration) return false
+    // A connection that has not introduced itself may be a health check.
+    const learners = [...replicator.learners].filter(({ phase }) => phase !== 'connected')
+    return allowsSlicedEnds(options.serverId, ports.memberships.committed, learners)
+  }
+
+  answerSync(learner: Learner): void {
+    this.#parts.replicator.answerSync(learner)
+  }
+
+  answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void {
+    const reply = encode(revalidationReply, { session, isValid })
+    this.#parts.replicator.answerRevalidation(learner, reply)
+  }
+
+  shareBacklog(isBehind: boolean): boolean {
+    const { learners } = this.#parts.replicator
+    const bytesMax = this.#server.ports.host.backlogBytesMax
+    if (this.#parts.life.isOver) return false
+    return shareBacklogWith(learners, isBehind, this.#hasPromptQuorum, bytesMax)
+  }
+
+  planReconfiguration(request: ReconfigurationRequest): string | number {
+    const { ports, options, grants } = this.#server
+    const { replicator } = this.#parts
+    if (!options.reconfigEnabled) return ErrorCode.ReconfigDisabled
+    if (replicator.hasPendingReconfiguration) return ErrorCode.ReconfigInProgress
+    const plan = planReconfiguration(ports.memberships.committed, request, options)
+    if ('error' in plan) return plan.error
+    const { membership } = plan
+    if (grants.refusesChange(membership)) return ErrorCode.NewConfigNoQuorum
+    if (replicator.refusesChange?.(membership) === true) return ErrorCode.BadArguments
+    // Without a quorum of the new configuration, neither this change nor any later write could be committed.
+    const canVote = (id: number): boolean =>
+      replicator.isInSync(id) || replicator.isPromotable?.(id, this.epoch) === true
+    if (!membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum
+    this.#planned = membership
+    return membership.text
+  }
+
+  #confirm(confirmed: () => void, after: Zxid): void {
+    if (this.#parts.life.isOver) return
+    this.#parts.confirmation.ask(confirmed, after)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  readonly #hasPromptQuorum = (): boolean => {
+    const { replicator } = this.#parts
+    const slow = [...replicator.learners].filter((it) => it.backlog.isReported)
+    const { quorums } = this.#server.ports.memberships.committed
+    return quorums.isQuorum(
+      (id) => replicator.isInSync(id) && slow.every((it) => it.serverId !== id),
+    )
+  }
+}
