@@ -46,6 +46,8 @@ export interface EngineOptions {
   readonly learnerQueueBytesMax: number
   /** For tests: the pace at which a learner catches up. */
   readonly transferLimits?: TransferLimits | undefined
+  /** For tests: the shortest round trip at which a follower commits early. Default: 5 ms. */
+  readonly distantRoundTripMs?: number | undefined
   /** The highest zxid counter that a transaction can get in an epoch. Rollover tests lower it. */
   readonly zxidCounterMax: number
   /** How long a peer on the election port may take to identify itself. */

@@ -78,6 +78,8 @@ export interface ProposalSink {
 export interface LeaderTerm extends ProposalSink {
   readonly role: 'leading'
   readonly epoch: number
+  /** Followers may deliver the proposals up to here before this server does (ADR 72). Default: none. */
+  readonly offeredZxid?: Zxid
   /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
   /**

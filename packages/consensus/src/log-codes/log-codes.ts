@@ -268,6 +268,7 @@ const table = {
 
   SYNCHRONISING: { area: 'replication', level: 'info', meaning: 'This learner is synchronising with server `serverId`. `kind` is DIFF, TRUNC or SNAP.' },
   LEARNER_SYNC: { area: 'replication', level: 'info', meaning: 'This server is synchronising the learner `serverId`. `kind` gives the method.' },
+  EARLY_COMMITS: { area: 'replication', level: 'info', meaning: 'The follower `serverId` is `roundTripMs` away from this leader, and commits writes without waiting for a second round trip.' },
   LEARNER_LEFT: { area: 'replication', level: 'info', meaning: 'The follower or observer `serverId` has disconnected.', action: 'Unless you stopped it, check its log.' },
   HISTORY_FETCHING: { area: 'replication', level: 'info', meaning: 'This elected server or Paxos proposer is fetching a voter’s newer history (`serverId`, `lastZxid`, and with Zab `currentEpoch`).' },
   SERVER_ADMITTED: { area: 'replication', level: 'info', meaning: 'The Raft or Paxos server `serverId` started empty and has caught up. A voter now counts towards quorums.' },

@@ -74,6 +74,8 @@ export const PeerCapability = {
   needsGrants: 524_288,
   /** The server treats a session whose logged timeout is 0 as ended, and passes transactions on to no other server. */
   slicedEnds: 1_048_576,
+  /** The follower accepts COMMITOFFER, and passes transactions on to no other server. */
+  earlyCommits: 2_097_152,
   /** In a notification: the sender has been in sync with a leader. */
   hasData: 16_777_216,
   /** In a notification: the sender's data is damaged, and it waits for a repair. */

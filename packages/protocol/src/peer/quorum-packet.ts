@@ -45,6 +45,11 @@ export const PacketType = {
    * is behind with its writes, or while the leader asks for fewer writes, and otherwise 0.
    */
   backlog: 610,
+  /**
+   * Quorate extension: the proposals up to this zxid are committed as soon as the follower has them on disk. Sent only to followers that
+   * announced PeerCapability.earlyCommits.
+   */
+  commitOffer: 611,
 } as const
 
 export interface QuorumPacket {

@@ -83,8 +83,9 @@ export class ConnectHandler {
     connection: ClientConnection,
     bytes: Uint8Array,
     frame: { readonly start: number; readonly end: number },
-    { isReadOnly, epochZxid }: Pick<Authority, 'isReadOnly' | 'epochZxid'>,
+    authority: Pick<Authority, 'isReadOnly' | 'epochZxid' | 'offeredZxid'>,
   ): ConnectOutcome {
+    const { isReadOnly, epochZxid, offeredZxid = 0 } = authority
     const { start, end } = frame
     const settings =
       end - start === plainRequestBytes && keeperSettingsByVersion.get(readInt32(bytes, start))
@@ -114,7 +115,11 @@ export class ConnectHandler {
       const reason = 'The server is read-only, and the client does not accept a read-only server'
       return { type: 'close', reason }
     }
-    const lastZxid = Math.max(this.#tree.lastZxid, epochZxid)
+    const lastZxid = Math.max(
+      this.#tree.lastZxid,
+      epochZxid,
+      attempt === 'reattach' ? offeredZxid : 0,
+    )
     if (request.lastZxidSeen > lastZxid) {
       return {
         type: 'close',

@@ -33,6 +33,8 @@ export interface Authority {
    * transaction has it.
    */
   readonly epochZxid: Zxid
+  /** On a leader: what followers may have applied. {@link reattach} waits for as much. */
+  readonly offeredZxid?: Zxid | undefined
   /** Requests of the server's own clients that have not been answered. */
   readonly inFlightCount: number
   /** The memory that those requests hold. */

@@ -143,6 +143,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return makeZxid(this.#term.epoch, 0)
   }
 
+  get offeredZxid(): Zxid | undefined {
+    return this.#term.offeredZxid
+  }
+
   get inFlightCount(): number {
     return this.#pipeline.requestCount + this.#barriers.waitingCount
   }

@@ -133,6 +133,11 @@ export class LeaderSessions implements SessionExpiryHost {
     return session?.isClosing === true && isEnding(this.#parts.tree, id) ? undefined : session
   }
 
+  /** A follower may have answered a write that is not applied here. A session that moves must still see it. */
+  get #mayTrail(): boolean {
+    return (this.#term.offeredZxid ?? -1) > this.#parts.tree.lastZxid
+  }
+
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) {
@@ -142,7 +147,7 @@ export class LeaderSessions implements SessionExpiryHost {
     // One process has one set of bounds, so here a shorter timeout is what the client has asked for.
     if (this.#parts.isStandalone && session.owner !== undefined && timeoutMs < session.timeoutMs)
       this.#sessions.replaceTimeout(session, this.#host.nowMs, timeoutMs)
-    const mustWait = this.#moveTo(connection, session, timeoutMs)
+    const mustWait = this.#moveTo(connection, session, timeoutMs) || this.#mayTrail
     session.timeoutMs = timeoutMs
     session.needsTakeoverFence = true
     if (!mustWait) return this.#host.welcome(connection, session)
@@ -176,7 +181,8 @@ export class LeaderSessions implements SessionExpiryHost {
       term.answerRevalidation(learner, id, isAlive && this.#unended(id) !== undefined),
     )
     if (id === receiptSession && term.confirmQuorum !== undefined) term.confirmQuorum(answer)
-    else if (!isAlive || this.#moveTo(learner, session, timeoutMs)) term.confirmLeadership(answer)
+    else if (!isAlive || this.#moveTo(learner, session, timeoutMs) || this.#mayTrail)
+      term.confirmLeadership(answer)
     else answer()
   }
 

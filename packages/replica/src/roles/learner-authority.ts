@@ -509,6 +509,9 @@ export class LearnerAuthority implements Authority, LearnerHost {
 
   /** Closes the connection of a session that has ended. If that connection asked for the close, it is closed after its reply instead. */
   #sessionClosed(id: SessionId, asker: ClientConnection | undefined): void {
+    // After an early commit, the leader may still answer that the session is alive.
+    const reconnecting = this.#revalidations.latestOf(id)
+    if (reconnecting !== undefined) this.#host.refuse(reconnecting.connection, id)
     const connection = this.#host.connectionOf(id)
     if (connection === undefined) return
     if (connection.session !== undefined) this.#touched.delete(connection.session)

@@ -25,6 +25,10 @@ export class Revalidations {
     return asked.at(-2)
   }
 
+  latestOf(id: SessionId): Revalidation | undefined {
+    return this.#askedBySession.get(id)?.at(-1)
+  }
+
   /** Removes and returns the oldest revalidation of this session, which the leader's next answer is for. */
   take(id: SessionId): Revalidation | undefined {
     const asked = this.#askedBySession.get(id)

@@ -17,8 +17,7 @@ interface Asked {
  * Writes, linearizable reads and syncs take effect between their request and their reply. Their zxids show when they took effect.
  *
  * 1. A write has a higher zxid than every reply and event that arrived before it was sent.
- * 2. A linearizable read, a sync, and therefore any read after a sync, has at least as high a zxid. (Any state that a client has seen is
- *    committed, and the leader delivers before all other servers.)
+ * 2. A linearizable read, a sync, and therefore any read after a sync, has at least as high a zxid.
  *
  * This is the same guarantee that the linearizability checker verifies, but it relies on the servers' zxids and covers all operations.
  */

@@ -32,6 +32,8 @@ const timeoutBounds: readonly Partial<ReplicaOptions>[] = [
   { minSessionTimeoutMs: 2_000 },
   { minSessionTimeoutMs: 3_000 },
 ]
+/** Calm round trips take up to 4 ms, so the followers of a leader with 1 stop committing early after a while. */
+const distantRoundTripsMs = [0, 0, 0, 0, 1, 5]
 
 export function drawTuning(world: World, host: Host): ServerTuning {
   if (world.variesServers !== true) return {}
@@ -41,9 +43,10 @@ export function drawTuning(world: World, host: Host): ServerTuning {
   const own = random.chance(ownChance) ? drawOwnSettings(random) : {}
   const hasOwnBounds = world.random.fork('timeout bounds').chance(ownBoundsChance)
   const bounds = hasOwnBounds ? random.fork('timeout bounds').pick(timeoutBounds) : {}
+  const distantRoundTripMs = random.fork('distance').pick(distantRoundTripsMs)
   const tuning = {
     replica: { ...own.replica, ...bounds, ...drawClientService(random) },
-    engine: { ...own.engine, ...drawCatchUp(random) },
+    engine: { ...own.engine, ...drawCatchUp(random), distantRoundTripMs },
     indexDistanceBytes: random.pick([1, 1_000, 1_048_576]),
   }
   host.note('is tuned with %', JSON.stringify(tuning))

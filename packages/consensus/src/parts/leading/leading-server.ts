@@ -7,7 +7,7 @@ import type { GrantGate } from '../peers/grant-gate.ts'
 
 export interface LeadingServer {
   readonly options: Omit<EngineOptions, 'electionHandshakeTimeoutMs' | 'saysAllAddresses'>
-  readonly ports: Pick<EnginePorts, 'clock' | 'host' | 'memberships'>
+  readonly ports: Pick<EnginePorts, 'clock' | 'host' | 'memberships' | 'report'>
   readonly window: ProposalWindow
   readonly logSync: LogSync
   readonly grants: GrantGate

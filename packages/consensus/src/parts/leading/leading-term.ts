@@ -14,37 +14,20 @@ import {
 import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
-import { type BacklogLearner, shareBacklogWith } from '../liveness/backlogs.ts'
+import { shareBacklogWith } from '../liveness/backlogs.ts'
 import { allowsSlicedEnds } from '../peers/sliced-ends.ts'
 import type { RoleLife } from '../role-life.ts'
+import type { CommitOffers } from './commit-offers.ts'
 import type { Handover } from './handover.ts'
 import type { LeadingServer } from './leading-server.ts'
-
-export interface TermLearner extends Learner, BacklogLearner {
-  /** Bits of `PeerCapability`. */
-  readonly capabilities: number
-}
-
-export interface Replicator {
-  readonly learners: Iterable<TermLearner>
-  readonly hasPendingReconfiguration: boolean
-  /** Whether the voter counts towards a commit now. The leader does. */
-  isInSync(serverId: number): boolean
-  /** Whether the server is not in sync as a voter, but would acknowledge a reconfiguration that makes it one. */
-  isPromotable?(serverId: number, epoch: number): boolean
-  /** Whether the engine cannot move to this configuration. It reports the reason. */
-  refusesChange?(membership: Membership): boolean
-  propose(proposal: Proposal, membership: Membership | undefined): void
-  /** Answers follow the commits of everything delivered so far. */
-  answerSync(learner: Learner): void
-  answerRevalidation(learner: Learner, reply: Uint8Array): void
-}
+import type { Replicator } from './replicator.ts'
 
 export interface LeadingTermParts {
   readonly epoch: number
   readonly life: RoleLife
   readonly handover: Handover
   readonly replicator: Replicator
+  readonly offers: CommitOffers
   /** Calls `confirmed` when a quorum has followed this leader, and everything up to `after` has been delivered. */
   readonly confirmation: { ask(confirmed: () => void, after: Zxid): void }
   readonly turnEnded: () => void
@@ -65,6 +48,10 @@ export class LeadingTerm implements LeaderTerm {
 
   get lastZxid(): Zxid {
     return this.#server.window.lastZxid
+  }
+
+  get offeredZxid(): Zxid {
+    return this.#parts.offers.lastZxid
   }
 
   nextZxid(): Zxid {

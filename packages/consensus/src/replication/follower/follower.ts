@@ -16,6 +16,7 @@ import {
 import type { EngineState } from '../../engine/engine.ts'
 import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
+import { isCommittedEarly } from '../../parts/leading/commit-offers.ts'
 import { heartbeatTiming } from '../../parts/liveness/heartbeats.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
@@ -59,6 +60,7 @@ export class Follower implements Activity, ReceiverOwner {
   #clusterId = ''
   #startZxid: Zxid = 0
   #ackedZxid: Zxid = -1
+  #offeredZxid: Zxid = -1
   #isLeaderEstablished = false
 
   constructor(server: Server, parts: FollowerParts) {
@@ -99,7 +101,10 @@ export class Follower implements Activity, ReceiverOwner {
   }
 
   turnEnded(): void {
-    this.#server.log.syncs.request()
+    const { syncs, window } = this.#server.log
+    syncs.request()
+    while (this.isServing && isCommittedEarly(window.head, this.#offeredZxid, this.#ackedZxid))
+      this.committed(window.head!.zxid)
   }
 
   dropRefusedPeers(): void {
@@ -164,6 +169,7 @@ export class Follower implements Activity, ReceiverOwner {
       return type === Message.ready ? this.#serve(channel, zxid) : channel.unexpected(packet)
     if (type === Message.heartbeat) return
     if (type === Message.backlog) return this.#takeBacklog(zxid)
+    if (type === Message.commitOffer) return this.#takeOffer(zxid)
     if (type === Message.sync) return host.syncAnswered()
     if (type !== Message.revalidate) return channel.unexpected(packet)
     const { session, isValid } = dataOf(revalidationReply, packet)
@@ -227,6 +233,11 @@ export class Follower implements Activity, ReceiverOwner {
 
   #takeBacklog(state: Zxid): void {
     this.#backlog.received(state)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  #takeOffer(zxid: Zxid): void {
+    this.#offeredZxid = zxid
     this.#server.ports.host.requestTurnEnd()
   }
 

@@ -10,6 +10,7 @@ import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
+import { CommitOffers } from '../../parts/leading/commit-offers.ts'
 import { Handover } from '../../parts/leading/handover.ts'
 import type { LeadingServer } from '../../parts/leading/leading-server.ts'
 import { LeadingTerm } from '../../parts/leading/leading-term.ts'
@@ -47,6 +48,8 @@ export class Leader implements Activity, PeerOwner {
   readonly #parts: LeaderParts
   readonly #rule: CommitRule
   readonly #peers: Peers
+  readonly #replicator: LogReplicator
+  readonly #offers: CommitOffers
   readonly #reads: ReadIndex
   readonly #admission: Admission
   readonly #handover: Handover
@@ -66,6 +69,8 @@ export class Leader implements Activity, PeerOwner {
     this.#startedMs = ports.clock.nowMs
     this.#progressedMs = this.#startedMs
     this.#peers = new Peers(server, this)
+    this.#replicator = new LogReplicator(server, this.#peers)
+    this.#offers = new CommitOffers(this.#leading, this.#replicator)
     this.#reads = new ReadIndex(server, this.#peers)
     this.#admission = new Admission(server, this.#peers, this.#reads)
     this.#handover = new Handover(this.#leading, {
@@ -142,6 +147,7 @@ export class Leader implements Activity, PeerOwner {
     this.#deliverCommitted(this.host)
     if (this.#parts.life.isOver) return
     this.#reads.turnEnded()
+    this.#offers.turnEnded()
     this.#admission.review()
     for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
     const end = this.#handover.turnEnded()
@@ -166,6 +172,10 @@ export class Leader implements Activity, PeerOwner {
   /** See `Engine.transferLeadership`. */
   transfer(successorId: number | undefined, isStopping = false): boolean {
     return this.host !== undefined && this.#handover.transfer(successorId, isStopping)
+  }
+
+  pingVoters(): void {
+    this.#reads.pingVoters()
   }
 
   peerStreaming(peer: Peer): void {
@@ -230,7 +240,8 @@ export class Leader implements Activity, PeerOwner {
         epoch,
         life,
         handover: this.#handover,
-        replicator: new LogReplicator(this.#server, this.#peers),
+        replicator: this.#replicator,
+        offers: this.#offers,
         confirmation: this.#reads,
         turnEnded,
       }),

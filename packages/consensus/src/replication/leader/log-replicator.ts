@@ -1,6 +1,6 @@
 /** Carries out the proposals and answers of a leader's term in Raft and Paxos. */
 import type { Learner, Proposal } from '../../engine/terms.ts'
-import type { Replicator } from '../../parts/leading/leading-term.ts'
+import type { Replicator } from '../../parts/leading/replicator.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { unsupportedChange } from '../configurations.ts'
 import { Message } from '../network/messages.ts'

@@ -2,12 +2,14 @@
 import {
   decodeRequestData,
   OpCode,
+  PeerCapability,
   readTouches,
   revalidationRequest,
   type Zxid,
 } from '@quorate/protocol'
 import type { LeaderHost, Learner } from '../../engine/terms.ts'
 import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
+import { LinkDistance } from '../../parts/leading/link-distance.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import { disklessIdOf } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
@@ -24,6 +26,7 @@ export interface PeerOwner {
   readonly host: LeaderHost | undefined
   /** The last round of pings that was sent. */
   readonly round: number
+  pingVoters(): void
   peerStreaming(peer: Peer): void
   /** The peer has acknowledged entries, answered a ping, or is still catching up. */
   peerProgressed(peer: Peer, isCatchingUp: boolean): void
@@ -59,6 +62,7 @@ export class Peer implements Learner, ChannelHandler {
   /** The last zxid that was committed when the peer was told to serve. */
   readyZxid: Zxid = Infinity
   answeredRound = 0
+  distance: LinkDistance | undefined
   readonly watch: LearnerWatch
   /** A peer answers pings in every phase. */
   readonly isWaiting = false
@@ -129,6 +133,11 @@ export class Peer implements Learner, ChannelHandler {
       this.feed.send(Message.heartbeat, 0)
   }
 
+  ping(round: number): void {
+    this.distance?.pinged(round, this.#server.ports.clock.nowMs)
+    this.feed.send(Message.ping, round)
+  }
+
   get receivedBytes(): number {
     return this.channel.packets.receivedBytes
   }
@@ -168,6 +177,8 @@ export class Peer implements Learner, ChannelHandler {
         if (this.phase !== 'ready') return this.channel.unexpected(packet)
         this.phase = 'serving'
         this.backlog.isEnabled = includesBacklogs(this.features)
+        if ((this.capabilities & PeerCapability.earlyCommits) !== 0 && !this.join.isObserver)
+          this.distance = new LinkDistance(this.#server.options.distantRoundTripMs)
         this.watch.progressed()
         return
       default:
@@ -197,6 +208,7 @@ export class Peer implements Learner, ChannelHandler {
     const { zxid: round, bytes, start, end } = packet
     if (round > this.#owner.round) return this.channel.unexpected(packet)
     this.answeredRound = Math.max(this.answeredRound, round)
+    if (this.distance?.answered(round, this.lastContactMs)) this.#owner.pingVoters()
     if (this.phase === 'serving')
       readTouches(bytes, start, end, (session, timeoutMs) =>
         this.#owner.host?.sessionTouched(this, session, timeoutMs),

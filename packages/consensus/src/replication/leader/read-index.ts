@@ -5,7 +5,6 @@
  * sent after a read arrived, no other leader existed at that time. Reads that arrive while a round is in flight share the next one.
  */
 import type { Zxid } from '@quorate/protocol'
-import { Message } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'
 import type { Peers } from './peers.ts'
 
@@ -41,7 +40,7 @@ export class ReadIndex {
   /** Pings every peer. This is also the heartbeat. @returns the round */
   pingAll(): number {
     this.round++
-    for (const peer of this.#peers.all) peer.feed.send(Message.ping, this.round)
+    for (const peer of this.#peers.all) peer.ping(this.round)
     return this.round
   }
 
@@ -57,7 +56,7 @@ export class ReadIndex {
       ({ round }) => round > this.#confirmedRound && round <= this.round,
     )
     if (!isInFlight && this.#reads.at(-1)!.round > this.round) {
-      this.#pingVoters()
+      this.pingVoters()
       this.#advance()
     }
     const { lastDelivered } = this.#server.log.window
@@ -76,10 +75,9 @@ export class ReadIndex {
     }
   }
 
-  #pingVoters(): void {
+  pingVoters(): void {
     const { quorums } = this.#server.configurations.latest
     this.round++
-    for (const peer of this.#peers.all)
-      if (quorums.isVoter(peer.serverId)) peer.feed.send(Message.ping, this.round)
+    for (const peer of this.#peers.all) if (quorums.isVoter(peer.serverId)) peer.ping(this.round)
   }
 }

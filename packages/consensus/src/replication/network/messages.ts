@@ -27,7 +27,7 @@
  *     > alive       -           the follower is still catching up
  *     < stepDown    server ID   the leader ends its term and names a successor, or −1
  *
- * `request`, `sync`, `revalidate` and `backlog` are as in Zab. `backlog` is an optional feature.
+ * `request`, `sync`, `revalidate`, `backlog` and `commitOffer` are as in Zab. The last two are optional.
  */
 import {
   boolean,
@@ -55,6 +55,7 @@ export const Message = {
   revalidate: 6,
   sync: 7,
   backlog: 610,
+  commitOffer: 611,
   question: 700,
   answer: 701,
   join: 702,

@@ -125,7 +125,8 @@ export class PeerChannels implements ChannelManager {
     return {
       serverId: this.#options.serverId,
       ...this.#state.identity,
-      capabilities: this.grants.capability | PeerCapability.slicedEnds,
+      capabilities:
+        this.grants.capability | PeerCapability.slicedEnds | PeerCapability.earlyCommits,
     }
   }
 

@@ -13,7 +13,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Learner, Proposal } from '../../engine/terms.ts'
-import type { Replicator } from '../../parts/leading/leading-term.ts'
+import type { Replicator } from '../../parts/leading/replicator.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { LearnerHandler } from './learner-handler.ts'
 import type { RoleParts } from '../role-parts.ts'

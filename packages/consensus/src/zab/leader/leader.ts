@@ -27,6 +27,7 @@ import { Broadcast } from './broadcast.ts'
 import { Departures } from './departures.ts'
 import { Discovery } from './discovery.ts'
 import { isEmptied, waitingForVoters } from '../emptied-voters.ts'
+import { CommitOffers } from '../../parts/leading/commit-offers.ts'
 import { Handover } from '../../parts/leading/handover.ts'
 import { HistoryFetch } from '../history-transfer/history-fetch.ts'
 import { VotersAhead } from '../history-transfer/voters-ahead.ts'
@@ -52,6 +53,7 @@ export class Leader implements HandlerOwner {
   /** This server's history is being replaced. The role ends when that succeeds or fails. */
   #isFetching = false
   readonly #broadcast: Broadcast
+  readonly #offers: CommitOffers
   readonly #confirmation: LeadershipConfirmation
   /** This server's own history and epoch are on disk. */
   #hasOwnAck = false
@@ -110,6 +112,7 @@ export class Leader implements HandlerOwner {
       delivered: (proposal) => this.#host?.deliver(proposal),
       reconfigured: (membership, designated) => this.#reconfigured(membership, designated),
     })
+    this.#offers = new CommitOffers(parts, this.#broadcast)
     this.#contact = new QuorumContact({
       serverId,
       clock: ports.clock,
@@ -207,6 +210,7 @@ export class Leader implements HandlerOwner {
     if (end !== undefined) return this.#handOver(end)
     this.#confirmation.progressed()
     this.#confirmation.turnEnded()
+    this.#offers.turnEnded()
     this.#learners.flush()
   }
 
@@ -439,7 +443,7 @@ export class Leader implements HandlerOwner {
       'a leader that has fetched a history does not go on in that epoch',
     )
     applyTail(this.#parts.window, ports.history)
-    this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished)
+    this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished, this.#offers)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#sync.begin(handler)
     this.#tryEstablish()
@@ -476,6 +480,7 @@ export class Leader implements HandlerOwner {
         life: this.#life,
         handover: this.#handover,
         replicator: this.#broadcast,
+        offers: this.#offers,
         confirmation: this.#confirmation,
         turnEnded: () => this.turnEnded(),
       }),

@@ -28,6 +28,7 @@ import type { TransferLimits } from '../../engine/transfer-limits.ts'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { LearnerWatch } from '../../parts/leading/learner-watch.ts'
+import type { LinkDistance } from '../../parts/leading/link-distance.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { busyHeartbeat } from '../../parts/liveness/heartbeats.ts'
@@ -130,6 +131,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   syncedTo: Zxid = -1
   /** Cancels the wait for a snapshot. */
   cancelSnapshot: (() => void) | undefined
+  distance: LinkDistance | undefined
   pingsSent = 0
   pingsAnswered = 0
   readonly channel: PacketChannel
@@ -234,6 +236,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     if (this.phase === 'serving') this.pingsSent++
     else if (this.phase !== 'in-sync' && !(this.phase === 'awaits-sync' && this.#acceptsEarlyPings))
       return
+    this.distance?.pinged(this.pingsSent, this.#owner.nowMs)
     // Send through the queue: answers are counted, and a learner would not answer a ping that overtook UPTODATE.
     this.feed.send(PacketType.ping, zxid)
   }
@@ -375,6 +378,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
         return this.#owner.backlogReported?.()
       case PacketType.ping:
         if (zxid !== unrequestedPing) this.pingsAnswered++
+        if (this.distance?.answered(this.pingsAnswered, this.#owner.nowMs)) this.ping(zxid)
         readTouches(bytes, start, end, (session, timeoutMs) =>
           this.#owner.sessionTouched(this, session, timeoutMs),
         )

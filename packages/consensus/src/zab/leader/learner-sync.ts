@@ -5,17 +5,27 @@ import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { OlderLog, StateImage } from '../../engine/engine-ports.ts'
 import { maySendLog, surveyLog } from '../../parts/catch-up/log-or-snapshot.ts'
 import { openImageFor } from '../../parts/catch-up/state-transfer.ts'
+import type { CommitOffers } from '../../parts/leading/commit-offers.ts'
 import type { RoleParts } from '../role-parts.ts'
+
+const offerRecheckMs = 10
 
 export class LearnerSync {
   readonly #parts: RoleParts
   readonly #epoch: number
   readonly #isEstablished: () => boolean
+  readonly #offers: CommitOffers | undefined
   /** Learners for which the log on disk ended before the in-memory window began. They get snapshots. */
   readonly #needingSnapshot = new Set<number>()
 
   /** @param isEstablished whether a quorum has the epoch's initial history */
-  constructor(parts: RoleParts, epoch: number, isEstablished: () => boolean) {
+  constructor(
+    parts: RoleParts,
+    epoch: number,
+    isEstablished: () => boolean,
+    offers?: CommitOffers,
+  ) {
+    this.#offers = offers
     this.#parts = parts
     this.#epoch = epoch
     this.#isEstablished = isEstablished
@@ -48,6 +58,13 @@ export class LearnerSync {
       mayKeepOutstanding: this.#mayKeepOutstanding(handler),
       isDiskAllowed: log !== undefined && this.#isDiskAllowed(handler, log, after),
     })
+    // The other plans can take the learner back to this server's last commit, which would erase what it has committed early.
+    if (plan.kind !== 'diff' && this.#offers?.mayBeAhead(handler.serverId) === true) {
+      ports.clock.after(offerRecheckMs, () => {
+        if (!handler.isGone) this.begin(handler)
+      })
+      return
+    }
     switch (plan.kind) {
       case 'diff':
       case 'trunc':

@@ -18,6 +18,7 @@ import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
 import { cannotEnforceReason } from '../../parts/peers/grant-gate.ts'
 import { offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
+import { LinkDistance } from '../../parts/leading/link-distance.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peers/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -102,6 +103,8 @@ export class ServedLearners {
   /** Sends UPTODATE, once both the learner and this server are in sync. */
   serve(handler: LearnerHandler): void {
     handler.beginPhase('serving')
+    if ((handler.capabilities & PeerCapability.earlyCommits) !== 0)
+      handler.distance = new LinkDistance(this.#parts.options.distantRoundTripMs)
     handler.feed.endHandshake(PacketType.upToDate, -1)
     this.#parts.ports.host.requestTurnEnd()
   }

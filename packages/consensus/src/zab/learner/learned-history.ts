@@ -13,6 +13,7 @@ import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../../quorum/parse-membership.ts'
+import { isCommittedEarly } from '../../parts/leading/commit-offers.ts'
 import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/log/txn-bytes.ts'
 import type { RoleParts } from '../role-parts.ts'
 
@@ -35,6 +36,8 @@ export class LearnedHistory {
   isCumulative = false
   /** Bytes logged since the last fsync completed. They wait in memory for the next one. */
   waitingBytes = 0
+  /** The leader's latest commit offer. */
+  offeredZxid: Zxid = -1
   /** Everything up to here has been acknowledged; undefined before the leader is accepted. */
   #ackedZxid: Zxid | undefined
 
@@ -98,6 +101,14 @@ export class LearnedHistory {
     }
     this.#deliver(window.deliverNext())
     ports.host.requestTurnEnd()
+  }
+
+  /** Delivers what the leader has offered and this server has acknowledged. */
+  commitEarly(): void {
+    const { window } = this.#parts
+    const acked = this.#ackedZxid ?? -1
+    while (!this.#owner.life.isOver && isCommittedEarly(window.head, this.offeredZxid, acked))
+      this.commitOne(window.head!.zxid)
   }
 
   /** Logs and delivers a transaction that is already committed, which is how observers receive them. */

@@ -35,6 +35,7 @@ export function introduceLearner(
       capabilities |
       grants.capability |
       (options.hasObserverMasters ? 0 : PeerCapability.slicedEnds) |
+      (options.hasObserverMasters || isObserver ? 0 : PeerCapability.earlyCommits) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
       (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),

@@ -180,6 +180,7 @@ export class Learner implements ChannelOwner {
   turnEnded(): void {
     if (this.#life.isOver) return
     this.#parts.logSync.request()
+    this.#history.commitEarly()
     this.#observerMaster?.turnEnded()
     this.#connection.channel?.flush()
   }
@@ -454,6 +455,9 @@ export class Learner implements ChannelOwner {
         return this.#term?.takeRevalidation(bytes, start, end)
       case PacketType.backlog:
         this.#term?.backlog.received(zxid)
+        return this.#parts.ports.host.requestTurnEnd()
+      case PacketType.commitOffer:
+        this.#history.offeredZxid = zxid
         return this.#parts.ports.host.requestTurnEnd()
       case PacketType.sessionMoved:
         return this.#term?.takeMove(bytes, start, end)

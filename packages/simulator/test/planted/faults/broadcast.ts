@@ -102,4 +102,48 @@ export const broadcastFaults: readonly PlantedFault[] = [
       },
     ],
   },
+  {
+    name: 'offered-before-leader-fsync',
+    explanation: 'A follower commits early what is not yet on its leader’s disk.',
+    edits: [
+      {
+        file: 'consensus/src/parts/leading/commit-offers.ts',
+        original: 'this.#server.logSync.durable',
+        planted: 'this.#server.window.lastZxid',
+      },
+    ],
+  },
+  {
+    name: 'offer-taken-before-fsync',
+    explanation: 'A follower commits early what is not yet on its own disk.',
+    edits: [
+      {
+        file: 'consensus/src/parts/leading/commit-offers.ts',
+        original: 'Math.min(offered, acked)',
+        planted: 'offered',
+      },
+    ],
+  },
+  {
+    name: 'offered-without-quorum',
+    explanation: 'A follower commits early although it and its leader are not a quorum.',
+    edits: [
+      {
+        file: 'consensus/src/parts/leading/commit-offers.ts',
+        original: '!this.#isQuorumWith(serverId)',
+        planted: 'false',
+      },
+    ],
+  },
+  {
+    name: 'early-commit-truncated',
+    explanation: 'A leader takes a returning follower back past what it has committed early.',
+    edits: [
+      {
+        file: 'consensus/src/parts/leading/commit-offers.ts',
+        original: 'offered > this.#server.window.lastDelivered',
+        planted: 'false',
+      },
+    ],
+  },
 ]

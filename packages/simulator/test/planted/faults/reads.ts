@@ -15,6 +15,29 @@ export const readFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'sync-misses-early-commit',
+    explanation: 'A leader answers a `sync` before it has applied what a follower committed early.',
+    edits: [
+      {
+        file: 'consensus/src/parts/leading/leading-term.ts',
+        original: 'this.#confirm(confirmed, this.lastZxid)',
+        planted: 'this.#confirm(confirmed, this.offeredZxid < 0 ? this.lastZxid : -1)',
+      },
+    ],
+  },
+  {
+    name: 'handshake-misses-early-commit',
+    explanation:
+      'A leader resumes a session before it has applied what the client saw at a follower.',
+    edits: [
+      {
+        file: 'replica/src/roles/leader-sessions.ts',
+        original: '(this.#term.offeredZxid ?? -1) > this.#parts.tree.lastZxid',
+        planted: 'false',
+      },
+    ],
+  },
+  {
     name: 'commit-overtakes-sync',
     explanation: 'A leader commits a write before it answers a `sync` that was forwarded earlier.',
     edits: [
