@@ -204,7 +204,11 @@ export class ChangeJournal extends JournalQueries {
   /** The tree of a term is exact, even if no digest has shown that. */
   termStarting(tree: Tree): void {
     this.#follow(tree)
-    if (this.open === undefined) this.#resume(this.parts.driver.wallMs)
+    if (this.open === undefined) {
+      this.#resume(this.parts.driver.wallMs)
+      // After a restart, only this chunk would show that recording can resume here.
+      if (!this.#isTreeExact && this.#isUnsealed()) this.#writeOpenChunk()
+    }
     if (this.keeper.loans !== undefined) this.keeper.loans.isLogOpen = true
   }
 

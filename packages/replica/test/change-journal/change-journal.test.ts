@@ -281,6 +281,18 @@ test('nothing is recorded over a fuzzy snapshot until the tree is exact', () => 
   assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [2, 1])
 })
 
+test('a member that is killed soon after a received snapshot keeps the changes that follow it', (t) => {
+  const server = new JournalServer()
+  const received = treeOf([proposalOf(1, create('/a'))])
+  // A snapshot that ends with a transaction without a digest cannot show that it is exact.
+  t.mock.getter(Object.getPrototypeOf(received), 'isExact', () => false)
+  server.test.replace(received)
+  server.journal.termStarting(server.test.history.tree)
+  server.test.log([proposalOf(2, create('/b'))])
+  server.killAndStart()
+  assert.deepEqual([server.journal.begin.zxid, shown(server.journal).length], [1, 1])
+})
+
 test('notes survive a kill after a tick, although the transactions are replayed', () => {
   const server = new JournalServer()
   server.commit(create('/a'))
