@@ -101,16 +101,19 @@ export class ModeServers implements AsyncDisposable {
 
   async #startStatic(options: ServerOptions, voters: readonly QuorateProgram[]): Promise<void> {
     const ensemble = (this.group = await Ensemble.create({ ...options, voters }))
-    for (const { id, address, settings } of this.has('distant') ? ensemble.members : []) {
-      const ports = await Promise.all(
-        [settings.quorumPort, settings.electionPort].map((port) =>
-          this.#conditions.distantPort(port),
-        ),
-      )
-      for (const other of ensemble.members)
-        if (other.id !== id)
-          other.configure(`server.${id}`, `127.0.0.1:${ports.join(':')};${address}`)
-    }
+    if (this.has('distant')) await separate(ensemble, this.#conditions)
     await ensemble.startInOrder([1, 2, 3])
+  }
+}
+
+/** Routes the links between members that have not started through the proxies of `conditions`. */
+export async function separate({ members }: Ensemble, conditions: Conditions): Promise<void> {
+  for (const { id, address, settings } of members) {
+    const ports = await Promise.all(
+      [settings.quorumPort, settings.electionPort].map((port) => conditions.distantPort(port)),
+    )
+    for (const other of members)
+      if (other.id !== id)
+        other.configure(`server.${id}`, `127.0.0.1:${ports.join(':')};${address}`)
   }
 }

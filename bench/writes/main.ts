@@ -22,6 +22,7 @@ const places = {
   'fsync-2': { servers: 3, fsyncMs: 2 },
   'fsync-20': { servers: 3, fsyncMs: 20 },
   'rtt-2': { servers: 3, rttMs: 2 },
+  'rtt-10': { servers: 3, rttMs: 10 },
   'rtt-100': { servers: 3, rttMs: 100 },
 }
 const loads = {
@@ -79,9 +80,12 @@ function besideLightWriter(cluster: Cluster, workload: Workload): Workload {
 async function start(place: string, cluster: Cluster): Promise<Contender> {
   await timedStart(cluster)
   const version = await cluster.version()
+  const leader = await cluster.leader()
+  const follower = cluster.members.find((member) => member !== leader) ?? cluster.first
   return cluster.contender(
     options.loads.map((name) => {
-      const load = { name: `${place}, ${name}`, ...writes, ...loads[name] }
+      const hosts = name === '1x1' ? { hosts: follower.address } : {}
+      const load = { name: `${place}, ${name}`, ...writes, ...loads[name], ...hosts }
       const workload = workloadOf(cluster, load, (figures) => ({ version, ...rateOf(figures) }))
       return name.endsWith('+light') ? besideLightWriter(cluster, workload) : workload
     }),

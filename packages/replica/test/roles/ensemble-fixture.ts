@@ -74,6 +74,10 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     this.world.settle()
   }
 
+  deliver(proposal: Proposal): void {
+    if (proposal.zxid > this.tree.lastZxid) this.learner!.deliver(proposal)
+  }
+
   requestTurnEnd(): void {
     this.isTurnEndWanted = true
   }
@@ -127,6 +131,7 @@ class TestLeaderTerm implements LeaderTerm {
   readonly role = 'leading'
   readonly epoch: number
   lastZxid: Zxid
+  offeredZxid = -1
   /** Submitted and not yet delivered. */
   readonly outstanding: Proposal[] = []
   readonly confirmations: { readonly after: Zxid; readonly confirmed: () => void }[] = []
@@ -302,6 +307,14 @@ export class TestEnsemble {
     this.settle()
   }
 
+  /** The follower applies what has been submitted, before the leader does. */
+  commitEarly(follower: TestServer): void {
+    this.#term.offeredZxid = this.#term.lastZxid
+    for (const proposal of this.#term.outstanding)
+      follower.fromLeader.push(() => follower.deliver(proposal))
+    this.settle()
+  }
+
   #step(): boolean {
     let isBusy = false
     for (const server of this.servers) if (server.endTurn()) isBusy = true
@@ -331,8 +344,7 @@ export class TestEnsemble {
       this.leading.service.authority.deliver(proposal)
       this.leading.isTurnEndWanted = true
       for (const server of this.servers)
-        if (server.learner !== undefined)
-          server.fromLeader.push(() => server.learner!.deliver(proposal))
+        if (server.learner !== undefined) server.fromLeader.push(() => server.deliver(proposal))
     }
     return delivered.length > 0
   }

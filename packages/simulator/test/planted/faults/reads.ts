@@ -19,9 +19,9 @@ export const readFaults: readonly PlantedFault[] = [
     explanation: 'A leader answers a `sync` before it has applied what a follower committed early.',
     edits: [
       {
-        file: 'consensus/src/parts/leading/leading-term.ts',
-        original: 'this.#confirm(confirmed, this.lastZxid)',
-        planted: 'this.#confirm(confirmed, this.offeredZxid < 0 ? this.lastZxid : -1)',
+        file: 'replica/src/roles/leader-barriers.ts',
+        original: 'this.#term.confirmLeadership(',
+        planted: "this.#term[this.#term.offeredZxid >= 0 ? 'confirmQuorum' : 'confirmLeadership'](",
       },
     ],
   },
