@@ -7,7 +7,8 @@ import {
   type LeaderTerm,
   type LearnerTerm,
 } from '@quorate/consensus'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { encode, OpCode, type SessionId, txn, type TxnBody } from '@quorate/protocol'
+import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
 import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
@@ -133,5 +134,26 @@ test('a short link that is busy from the start is not mistaken for a long one', 
     distance.pinged(number, 0)
     assert.equal(distance.answered(number, roundTripMs), number < 32)
     assert.equal(distance.isLong, false)
+  }
+})
+
+const remove = (path: string) => ({ type: OpCode.delete, path }) as const
+
+function isEarly(body: TxnBody) {
+  const header = { clientId: request.session, cxid: 1, zxid: 1, time: 0, type: body.type }
+  return isCommittedEarly(
+    { zxid: 1, bytes: encode(txn, { header, body, digest: undefined }) },
+    1,
+    1,
+  )
+}
+
+test('a change of a quota waits for the commit message, also in a multi', () => {
+  for (const [path, expected] of [
+    ['/zookeeper/quota/a/zookeeper_limits', false],
+    ['/zookeepers/a', true],
+  ] as const) {
+    assert.equal(isEarly(remove(path)), expected)
+    assert.equal(isEarly({ type: OpCode.multi, txns: [remove('/a'), remove(path)] }), expected)
   }
 })

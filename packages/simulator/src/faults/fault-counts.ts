@@ -13,6 +13,7 @@ export const faultKinds = [
   'network.forsake-leader',
   'network.slow-link',
   'network.withhold',
+  'network.hide-acks',
   'network.cut-in-sync',
   'network.reorder',
   'network.duplicate-dial',

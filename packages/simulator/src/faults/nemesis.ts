@@ -8,6 +8,7 @@ import { crashInSync } from './crash-in-sync.ts'
 import { cutInSync } from './cut-in-sync.ts'
 import { diskFaults } from './disk-faults.ts'
 import type { Fault, FaultTargets } from './fault.ts'
+import { hideAcks } from './hide-acks.ts'
 import { leaderChangeFaults } from './leader-changes.ts'
 import { linkFaults } from './link-faults.ts'
 import { lull } from './lull.ts'
@@ -26,6 +27,7 @@ export const allFaults: readonly Fault[] = [
   cutInSync,
   lull,
   withhold,
+  hideAcks,
   blockQuorumPort,
   ...leaderChangeFaults,
   ...sessionFaults,

@@ -8,11 +8,15 @@
  * Compatibility: an Apache ZooKeeper follower applies a transaction only after its leader has committed it. A distant Quorate follower
  * may be first, so a plain read at the leader can miss an acknowledged write.
  */
-import { OpCode, PacketType, txnType, type Zxid } from '@quorate/protocol'
+import { OpCode, PacketType, txnType, utf8Encode, type Zxid } from '@quorate/protocol'
 import type { Proposal } from '../../engine/terms.ts'
 import { serverOfLearner } from '../peers/diskless-id.ts'
 import type { LeadingServer } from './leading-server.ts'
 import type { Replicator } from './replicator.ts'
+
+const systemPath = utf8Encode('/zookeeper/')
+/** A record's path follows the transaction's header and its own length. */
+const pathOffset = 36
 
 export class CommitOffers {
   /** The highest zxid that any follower has been offered. */
@@ -49,11 +53,9 @@ export class CommitOffers {
   }
 
   #isQuorumWith(followerId: number): boolean {
-    const { options, ports } = this.#server
+    const { options } = this.#server
     const isIn = (id: number): boolean => id === options.serverId || id === followerId
-    return (
-      this.#replicator.isInSync(followerId) && ports.memberships.committed.quorums.isQuorum(isIn)
-    )
+    return this.#replicator.isInSync(followerId) && this.#replicator.isQuorum(isIn)
   }
 
   #report(serverId: number, roundTripMs: number): void {
@@ -66,11 +68,21 @@ export class CommitOffers {
   }
 }
 
-/**
- * The follower's side: whether it may deliver its oldest outstanding proposal. The commands of a partitioned ensemble wait for their
- * commit message, because a group's leader checks each command against the applied result of the previous one.
- */
+/** The follower's side: whether it may deliver its oldest outstanding proposal. */
 export function isCommittedEarly(head: Proposal | undefined, offered: Zxid, acked: Zxid): boolean {
-  if (head === undefined || head.zxid > Math.min(offered, acked)) return false
-  return txnType(head.bytes) !== OpCode.partition
+  return head !== undefined && head.zxid <= Math.min(offered, acked) && !mayChangeRules(head.bytes)
+}
+
+/**
+ * A leader judges writes by the quotas, grants and partitions that it has applied, so changes of those wait for their commit message.
+ * A multi is searched as a whole, because a match in a value costs only a round trip.
+ */
+function mayChangeRules(txn: Uint8Array): boolean {
+  const type = txnType(txn)
+  const isSystemPathAt = (at: number): boolean =>
+    systemPath.every((byte, i) => txn[at + i] === byte)
+  if (type !== OpCode.multi) return type === OpCode.partition || isSystemPathAt(pathOffset)
+  for (let at = pathOffset; at >= 0; at = txn.indexOf(systemPath[0]!, at + 1))
+    if (isSystemPathAt(at)) return true
+  return false
 }

@@ -56,16 +56,14 @@ export class Handover {
   /** @returns whether the handover has begun with this call */
   transfer(successorId: number | undefined, isStopping = false): boolean {
     if (isStopping && !this.#haveOthersQuorum()) return false
-    const targets = this.#candidates().filter(
-      (it) => it.serverId === (successorId ?? it.serverId) && it.isCaughtUp,
-    )
+    const isWanted = (it: HandoverFollower): boolean => it.serverId === (successorId ?? it.serverId)
+    const targets = this.#candidates().filter((it) => isWanted(it) && it.isCaughtUp)
     if (this.hasBegun || targets.length === 0) return false
-    const successors = targets.filter(({ followsSuccessor }) => followsSuccessor)
-    const isNamed = successors.length > 0 && this.#wouldQuorumFollow()
+    const isNamed = targets.some((it) => it.followsSuccessor) && this.#wouldQuorumFollow()
     if (!isNamed && !this.#haveOthersQuorum()) return false
     const reason = 'a leadership transfer was requested'
     const end = { code: 'LEADER_HANDED_OVER', reason, givesWay: true } as const
-    this.begin(end, isNamed ? (it) => successors.includes(it) : undefined)
+    this.begin(end, isNamed ? (it) => isWanted(it) && it.followsSuccessor : undefined)
     return true
   }
 

@@ -140,8 +140,7 @@ export class LeadingTerm implements LeaderTerm {
   readonly #hasPromptQuorum = (): boolean => {
     const { replicator } = this.#parts
     const slow = [...replicator.learners].filter((it) => it.backlog.isReported)
-    const { quorums } = this.#server.ports.memberships.committed
-    return quorums.isQuorum(
+    return replicator.isQuorum(
       (id) => replicator.isInSync(id) && slow.every((it) => it.serverId !== id),
     )
   }

@@ -1,7 +1,7 @@
 /**
  * Dismisses a learner that is silent, does not acknowledge proposals, or does not read what it is sent.
  *
- * 1. The limit is syncLimit for a learner that serves, and initLimit before that.
+ * 1. The limit is syncLimit for a learner that serves or waits to, and otherwise initLimit.
  * 2. Time during which either server did not read its input does not count.
  */
 import type { Zxid } from '@quorate/protocol'
@@ -88,7 +88,7 @@ export class LearnerWatch {
   ticked(limits: Limits, lastZxid: Zxid): void {
     const learner = this.#learner
     const { nowMs } = this.#clock
-    const name = learner.phase === 'serving' ? 'syncLimit' : 'initLimit'
+    const name = learner.phase === 'serving' || learner.isWaiting ? 'syncLimit' : 'initLimit'
     const limitMs = limits.tickTimeMs * limits[name]
     this.#lag.sample({ lastZxid, ackedZxid: learner.ackedZxid })
     if (this.silentMs > limitMs) this.#dismissSilent(limitMs)

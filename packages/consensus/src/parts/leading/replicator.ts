@@ -14,6 +14,8 @@ export interface TermLearner extends Learner, BacklogLearner {
 export interface Replicator {
   readonly learners: Iterable<TermLearner>
   readonly hasPendingReconfiguration: boolean
+  /** Whether these servers can commit the next proposal. */
+  isQuorum(isIn: (serverId: number) => boolean): boolean
   /** Whether the voter counts towards a commit now. The leader does. */
   isInSync(serverId: number): boolean
   /** Whether the server is not in sync as a voter, but would acknowledge a reconfiguration that makes it one. */

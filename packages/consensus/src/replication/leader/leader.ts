@@ -78,7 +78,7 @@ export class Leader implements Activity, PeerOwner {
         this.#peers.all.filter(
           (it) => it.isCounted && it.isToldToServe && !this.#contact.isSilent(it.serverId),
         ),
-      isQuorum: (isIn) => server.configurations.latest.quorums.isQuorum(isIn),
+      isQuorum: (isIn) => this.#replicator.isQuorum(isIn),
       alwaysNamesSuccessor: true,
     })
     this.#contact = new QuorumContact({
@@ -86,7 +86,7 @@ export class Leader implements Activity, PeerOwner {
       clock: ports.clock,
       timing: heartbeatTiming(options),
       contacts: () => this.#peers.all.filter(({ isCounted }) => isCounted),
-      isQuorum: (isIn) => server.configurations.latest.quorums.isQuorum(isIn),
+      isQuorum: (isIn) => this.#replicator.isQuorum(isIn),
     })
     // A snapshot must cover the inherited entries, which a peer may have acknowledged to an earlier leader.
     server.log.applyUpTo(server.log.lastZxid)
@@ -303,9 +303,10 @@ export class Leader implements Activity, PeerOwner {
     for (const { watch } of this.#peers.all) watch.timeSilence(options, life, this.#requireQuorum)
     this.#reads.pingAll()
     ports.host.requestTurnEnd()
+    this.#requireQuorum()
+    if (life.isOver) return
     const end = this.host === undefined ? this.#failureToStart() : this.#handover.ticked(stalledMs)
-    if (end === undefined) this.#requireQuorum()
-    else ended(end)
+    if (end !== undefined) ended(end)
   }
 
   #failureToStart(): RoleEnd | undefined {

@@ -25,6 +25,10 @@ export class LogReplicator implements Replicator {
     return this.#server.configurations.isChanging
   }
 
+  isQuorum(isIn: (serverId: number) => boolean): boolean {
+    return this.#server.configurations.latest.quorums.isQuorum(isIn)
+  }
+
   isInSync(serverId: number): boolean {
     return (
       serverId === this.#server.options.serverId || this.#peers.get(serverId)?.isInSync === true

@@ -138,7 +138,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
   {
     name: 'early-commit-truncated',
     explanation: 'A leader takes a returning follower back past what it has committed early.',
-    faultNames: ['network.withhold'],
+    faultNames: ['network.hide-acks'],
     edits: [
       {
         file: 'consensus/src/parts/leading/commit-offers.ts',

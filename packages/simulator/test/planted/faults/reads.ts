@@ -17,9 +17,15 @@ export const readFaults: readonly PlantedFault[] = [
   {
     name: 'sync-misses-early-commit',
     explanation: 'A leader answers a `sync` before it has applied what a follower committed early.',
+    consensus: 'raft',
     edits: [
       {
         file: 'replica/src/roles/leader-barriers.ts',
+        original: 'this.#term.confirmLeadership(',
+        planted: "this.#term[this.#term.offeredZxid >= 0 ? 'confirmQuorum' : 'confirmLeadership'](",
+      },
+      {
+        file: 'replica/src/roles/leader-authority.ts',
         original: 'this.#term.confirmLeadership(',
         planted: "this.#term[this.#term.offeredZxid >= 0 ? 'confirmQuorum' : 'confirmLeadership'](",
       },

@@ -1,0 +1,45 @@
+/**
+ * Lets a follower that commits early get ahead of its leader, again and again. Its traffic to the leader is delayed, while the other
+ * followers have slow disks and so answer only pings. Sometimes its connection breaks, and the acknowledgements are lost.
+ */
+import type { Appointment } from '../scheduler.ts'
+import { usPerMs } from '../world.ts'
+import type { Fault } from './fault.ts'
+import { disconnect, slowDown } from './withhold.ts'
+
+const name = 'network.hide-acks'
+const resetChance = 0.2
+
+export const hideAcks: Fault = {
+  name,
+  weight: 24,
+  durationLeastMs: 1_000,
+  durationMostMs: 2_000,
+  begin(targets, random) {
+    const { ensemble, network, world } = targets
+    const leader = ensemble?.leader
+    const followers = ensemble?.servers.filter(({ role }) => role === 'following') ?? []
+    if (leader === undefined || followers.length < 2) return undefined
+    const ahead = random.pick(followers)
+    const link = [ahead.host.name, leader.host.name, name] as const
+    const hasten = slowDown(followers.filter((it) => it !== ahead))
+    let next: Appointment
+    const later = (what: string, run: () => void): void => {
+      next = world.scheduler.after(random.between(60, 260) * usPerMs, 'nemesis', what, run)
+    }
+    const hide = (): void => {
+      network.block(...link)
+      later('lets acknowledgements through', () => {
+        if (random.chance(resetChance)) disconnect(targets, ahead, leader.host.name)
+        network.unblock(...link)
+        later('hides acknowledgements', hide)
+      })
+    }
+    hide()
+    return () => {
+      next.cancel()
+      network.unblock(...link)
+      hasten()
+    }
+  },
+}
