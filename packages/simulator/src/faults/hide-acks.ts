@@ -1,14 +1,19 @@
 /**
  * Lets a follower that commits early get ahead of its leader, again and again. Its traffic to the leader is delayed, while the other
  * followers have slow disks and so answer only pings. Sometimes its connection breaks, and the acknowledgements are lost.
+ * Meanwhile idle clients read, sync or move, because most others are waiting for their writes.
  */
+import { SimulatedClient } from '../client/simulated-client.ts'
+import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
 import { usPerMs } from '../world.ts'
-import type { Fault } from './fault.ts'
+import type { Fault, FaultTargets } from './fault.ts'
 import { disconnect, slowDown } from './withhold.ts'
 
 const name = 'network.hide-acks'
-const resetChance = 0.2
+const resetChance = 0.35
+const moveChance = 0.15
+const lookUs = 10 * usPerMs
 
 export const hideAcks: Fault = {
   name,
@@ -35,11 +40,29 @@ export const hideAcks: Fault = {
         later('hides acknowledgements', hide)
       })
     }
+    let looking: Appointment
+    const look = (): void => {
+      if (ahead.lastZxid > leader.lastZxid && leader.role === 'leading') prompt(targets, random)
+      looking = world.scheduler.after(lookUs, 'nemesis', 'looks for an early commit', look)
+    }
     hide()
+    look()
     return () => {
       next.cancel()
+      looking.cancel()
       network.unblock(...link)
       hasten()
     }
   },
+}
+
+function prompt({ clients }: FaultTargets, random: Prng): void {
+  for (const client of clients) {
+    if (!(client instanceof SimulatedClient) || !client.isIdle) continue
+    client.host.after(0, 'timer', 'is prompted', () => {
+      if (random.chance(moveChance)) client.reconnect()
+      else if (random.chance(0.3)) client.ask({ type: 'sync', path: '/' })
+      else client.ask({ type: 'exists', path: '/', watch: false })
+    })
+  }
 }
