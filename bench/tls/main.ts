@@ -1,16 +1,18 @@
-/** Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS. */
+/** Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS, and its reads with a bare Node TLS server. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DevelopmentCa } from '@quorate/server'
 import { freePort } from '../../harness/ports.ts'
-import type { ServerProcess } from '../../harness/server-process.ts'
-import { compareLoads, unmixedLoads } from '../load/standard-loads.ts'
+import { serverKind, ServerProcess } from '../../harness/server-process.ts'
+import { unmixedLoads } from '../load/standard-loads.ts'
+import { cpuUsPerOperation, startAll, workloadOf } from '../load/zkbench.ts'
 import { parseOptions, positive } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
-import { warmOptions } from '../runner/warm-comparison.ts'
+import { compareWarm, type Contender, warmOptions } from '../runner/warm-comparison.ts'
+import { type Cluster, withClusters } from '../servers/cluster.ts'
 import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems.ts'
-import { renderTlsTable } from './tls-report.ts'
+import { echoName, renderTlsTable } from './tls-report.ts'
 
 const options = parseOptions({
   ...warmOptions,
@@ -59,11 +61,56 @@ function overTls(system: System): System {
   }
 }
 
+const echo: System = {
+  name: echoName,
+  async create(size, directory) {
+    const program = join(import.meta.dirname, 'echo-server.ts')
+    const ports = await Promise.all(Array.from({ length: size }, () => freePort()))
+    return ports.map((port) => {
+      const kind = serverKind(echoName, [
+        process.execPath,
+        program,
+        `${port}`,
+        keyStore,
+        trustStore,
+      ])
+      return new ServerProcess(kind, { port }, { directory: join(directory, `${port}`) })
+    })
+  },
+  zkbenchOptions: () => ({ 'key-store': keyStore, 'trust-store': trustStore }),
+  isLeader: async () => false,
+  version: async () => process.versions.node,
+  fsyncCount: async () => 0,
+}
+
+/** The echo server has no keys to create, and no disk or peers that would make it a limit for writes. */
+function contenderOf(cluster: Cluster): Contender {
+  const isEcho = cluster.system === echo
+  const loads = unmixedLoads.filter(({ reads }) => !isEcho || reads === 100)
+  return cluster.contender(
+    loads.map((load, i) => {
+      const setup = isEcho || i > 0 ? { nosetup: 1 } : undefined
+      return workloadOf(cluster, { ...load, ...setup, size: 1_024 }, (figures) => ({
+        operationsPerSecond: figures['ops_s']!,
+        p99Ms: figures['p99']! / 1_000,
+        cpuUsPerOperation: cpuUsPerOperation(figures),
+        generatorCpus: figures['client_util']!,
+        otherCpus: figures['sys_other_util']!,
+        memoryMb: figures['rss_kb']! / 1_024,
+      }))
+    }),
+  )
+}
+
 const systems = [
   overTls(quorate('Quorate', { settings })),
   overTls(zooKeeper(options, { settings })),
   quorate('Quorate without TLS'),
+  echo,
 ]
 await record(options, { folder: 'tls', render: renderTlsTable }, (reporter) =>
-  compareLoads(options, { systems, loads: unmixedLoads }, reporter),
+  withClusters(options, systems, 3, async (clusters) => {
+    await startAll(clusters, reporter)
+    await compareWarm(options, clusters.map(contenderOf), reporter)
+  }),
 )

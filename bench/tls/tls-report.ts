@@ -2,6 +2,8 @@
 import { unmixedLoads } from '../load/standard-loads.ts'
 import { type Medians, table } from '../runner/medians.ts'
 
+export const echoName = 'Node TLS echo'
+
 export function renderTlsTable(medians: Medians): string {
   const [own, other, plain] = medians.servers as [string, string, string]
   const shares = medians.relativeTo(plain)
@@ -12,6 +14,7 @@ export function renderTlsTable(medians: Medians): string {
       medians.withRange(own, rate),
       medians.withRange(other, rate),
       shares.withRange(own, rate),
+      shares.withRange(echoName, rate),
     ]
   })
   const heading = [
@@ -19,6 +22,7 @@ export function renderTlsTable(medians: Medians): string {
     medians.label(own),
     medians.label(other),
     'Quorate, TLS ÷ plaintext',
+    `${echoName} ÷ plaintext`,
   ]
   return `${medians.conditions}\n\n${table([heading, ...rows])}`
 }
