@@ -48,9 +48,8 @@ export class TlsCarrier extends Duplex {
     super()
     this.tcp = tcp
     tcp.allowHalfOpen = true
+    readInPlace(tcp, (bytes, end) => this.#received(bytes.subarray(0, end)))
     tcp.on('data', (chunk) => {
-      if (tcp.readableLength === 0)
-        readInPlace(tcp, (bytes, end) => this.#received(bytes.subarray(0, end)))
       if (!this.push(chunk)) tcp.pause()
     })
     tcp.on('end', () => this.push(null))

@@ -1,6 +1,6 @@
 /** Accepts connections as raw handles, before Node wraps them in sockets. Falls back to sockets on runtimes without such handles. */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net'
-import { type Receiver, socketAround, type TcpHandle } from './tcp-handle.ts'
+import { readInPlace, type Receiver, socketAround, type TcpHandle } from './tcp-handle.ts'
 
 /** A connection from which nothing has been read. */
 export type Accepted = TcpHandle | Socket
@@ -47,6 +47,7 @@ export function readingSocket(connection: Accepted, receiver: Receiver): Socket 
   // Pass a plain Uint8Array, because a Buffer's `slice` does not copy.
   const received = ({ buffer, byteOffset, length }: Buffer): void =>
     receiver(new Uint8Array(buffer, byteOffset, length), length)
+  readInPlace(connection, receiver)
   return connection.on('data', received).resume()
 }
 

@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net'
 import { type Accepted, readingSocket } from './acceptance.ts'
 import type { ClientSocket, SocketListener, SocketPeer } from './client-socket.ts'
-import { plainDescriptorOf, unsentBytes, writeAtOnce } from './tcp-handle.ts'
+import { encryptAtOnce, plainDescriptorOf, unsentBytes, writeAtOnce } from './tcp-handle.ts'
 import { WaitingOutput } from './waiting-output.ts'
 
-/** A TLS write always completes asynchronously. Up to this size, copying is cheaper than giving up the caller's buffer. */
+/** A TLS write must wait while another is in flight. Up to this size, copying is cheaper than giving up the caller's buffer. */
 const copiedBytesMax = 65_536
 
 export class StreamSocket implements ClientSocket {
@@ -66,6 +66,8 @@ export class StreamSocket implements ClientSocket {
       this.#waiting.append(bytes, start, end)
       return true
     }
+    if (this.#isEncrypted && socket.writableLength === 0)
+      return encryptAtOnce(socket, bytes, start, end)
     if (this.#isEncrypted && end - start <= copiedBytesMax) {
       socket.write(Buffer.from(bytes.subarray(start, end)))
       return true

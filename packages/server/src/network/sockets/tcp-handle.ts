@@ -1,18 +1,23 @@
 /**
- * The TCP handle beneath a Node socket. It is not part of Node's public API, so all assumptions about it are in this file. If they do not
- * hold, callers fall back to the public API, which sends the same bytes a little more slowly (ADR 17).
+ * The TCP or TLS handle beneath a Node socket. It is not part of Node's public API, so all assumptions about it are in this file. If they
+ * do not hold, callers fall back to the public API, which sends the same bytes a little more slowly (ADR 17).
  */
 import { writeSync } from 'node:fs'
 import { Socket, type SocketConstructorOpts } from 'node:net'
 
 /** The most that one read takes from a peer. A longer burst needs several reads. */
 const readBufferBytes = 262_144
+/** The longest content of a TLS record. */
+const recordBytesMax = 16_384
 
 /**
  * The read buffer that all sockets of this thread share, across ports and servers. Reads never overlap, and each receiver consumes or
  * copies the bytes before it returns.
  */
 export const readBuffer: Uint8Array<ArrayBuffer> = new Uint8Array(readBufferBytes)
+
+/** The same for the content of one TLS record. `readBuffer` may still hold the records that follow it. */
+const decryptedBuffer = new Uint8Array(recordBytesMax)
 
 /** Receives `bytes[0, end)`, which are valid only during the call. */
 export type Receiver = (bytes: Uint8Array, end: number) => void
@@ -28,7 +33,7 @@ export interface TcpHandle {
   /** How many of `bytesWritten` the kernel has not accepted yet. */
   readonly writeQueueSize: number
   /** Called after every read, even one without data. A return value would become the next read buffer. */
-  onread: () => undefined
+  onread: (allocated?: ArrayBuffer) => undefined
   useUserBuffer(buffer: Uint8Array): void
   readStart(): number
   readStop(): number
@@ -65,6 +70,8 @@ export function plainDescriptorOf(socket: Socket): number {
 export function unsentBytes(socket: Socket): number {
   const { writableLength } = socket
   if (writableLength === 0) return 0
+  // A TLS write is always in flight for a moment, and the exact count is too slow to take after every reply.
+  if (writableLength <= recordBytesMax && 'encrypted' in socket) return writableLength
   const { bytesWritten, writeQueueSize } = handleOf(socket) ?? {}
   if (bytesWritten === undefined || writeQueueSize === undefined) return writableLength
   // The queue of a TLS handle holds records, which are a little longer than their content.
@@ -84,17 +91,41 @@ export function socketAround(handle: TcpHandle, receiver: Receiver): Socket {
   return new Socket(options as unknown as SocketConstructorOpts).resume()
 }
 
-/** Gives an existing socket the `onread` option, if this runtime allows it. The socket must have no buffered input. */
+/**
+ * Passes the input of a TCP or TLS socket to the receiver without an allocation, if this runtime allows it. The caller must still listen
+ * for `data`: TLS goes on decrypting after a pause, so the stream gets that input, and all further input until its buffer is empty.
+ */
 export function readInPlace(socket: Socket, receiver: Receiver): void {
-  const symbols = Object.getOwnPropertySymbols(socket)
-  const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) =>
-    symbols.find((it) => it.description === name),
-  )
-  const handle = plainHandleOf(socket)
-  if (buffer === undefined || callback === undefined || handle?.useUserBuffer === undefined) return
-  Reflect.set(socket, buffer, readBuffer)
-  Reflect.set(socket, callback, (length: number) => receiver(readBuffer, length))
-  handle.useUserBuffer(readBuffer)
+  const handle = handleOf(socket) ?? {}
+  const { onread: toStream } = handle
+  if (!toStream || !handle.useUserBuffer || handle.bytesRead === undefined) return
+  const buffer = 'encrypted' in socket ? decryptedBuffer : readBuffer
+  let readBytes = handle.bytesRead
+  handle.onread = () => {
+    const length = handle.bytesRead! - readBytes
+    readBytes += length
+    const isFlowing = socket.readableFlowing === true && socket.readableLength === 0
+    if (length > 0 && isFlowing && !socket.destroyed) receiver(buffer, length)
+    else toStream.call(handle, buffer.buffer.slice(0, length))
+  }
+  handle.useUserBuffer(buffer)
+}
+
+/**
+ * Writes to a TLS socket. Node completes such a write later, but encrypts it during the call unless another is in flight.
+ *
+ * @returns whether the records have appeared in the handle's queue, so that the caller may reuse `bytes`
+ */
+export function encryptAtOnce(
+  socket: Socket,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  const handle = handleOf(socket)
+  const earlierBytes = handle?.writeQueueSize ?? 0
+  socket.write(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start))
+  return (handle?.writeQueueSize ?? 0) - earlierBytes >= end - start
 }
 
 /**

@@ -274,6 +274,16 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.match(await fourLetterWord(port, 'mntr'), /outstanding_tls_handshake\t0\n/)
   })
 
+  it('closes an established connection that renegotiates', async (t) => {
+    const { secure } = await start(t, `${securePort}nio.sessionlessCnxnTimeout=600000`)
+    const tls = connectTls({ ...alice, port: secure, host: '127.0.0.1', maxVersion: 'TLSv1.2' })
+    await once(tls, 'secureConnect')
+    assert.equal(await fourLetterWord(secure, 'ruok', { tls: alice }), 'imok')
+    tls.on('error', () => {}).resume()
+    assert.ok(tls.renegotiate({}, () => {}))
+    await new Promise((resolve) => tls.once('close', resolve))
+  })
+
   it('closes an established connection that sends a damaged record', async (t) => {
     const { secure } = await start(t, `${securePort}nio.sessionlessCnxnTimeout=600000`)
     const tcp = connect(secure, '127.0.0.1')
