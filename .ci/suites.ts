@@ -159,7 +159,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/crash', 110, 'light', interop('{crash,ensemble}/!(stall|slow-disk)')],
   ['interop/cuts', 55, 'heavy', interop('cuts/*')],
   ['interop/differential', 125, 'light', interop('differential/*')],
-  ['interop/distance', 170, 'light', interop('mixed/distance')],
+  ['interop/distance', 100, 'light', interop('mixed/distance')],
   ['interop/floods', 70, 'alone', interop('floods/*')],
   ['interop/foreign', 330, 'light', interop('foreign/*')],
   ['interop/image', 85, 'light', interop('deploy/image')],
