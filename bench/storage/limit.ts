@@ -1,9 +1,11 @@
 /** An ensemble whose tree is several times the memory limit of each server: fill, serve, copy to a new member, restart. */
+import { readFileSync } from 'node:fs'
 import { ZooKeeper } from '@quorate/client'
 import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { ignoreConnectionLoss, slowestWriteMs } from '../load/writes.ts'
 import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
+import { sum } from '../runner/medians.ts'
 import type { Report } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
@@ -62,7 +64,7 @@ class PhaseError extends Error {}
 
 async function measure(cluster: Cluster, watch: Watch, plan: Plan, report: Report): Promise<void> {
   const { members } = cluster
-  const size = plan.valueBytes
+  const { valueBytes: size, seconds } = plan
   const nodeCount = Math.ceil((plan.treeMb * 2 ** 20) / size)
   await timedStart(cluster, members.slice(0, -1))
   report('version', { version: await cluster.version() })
@@ -94,7 +96,7 @@ async function measure(cluster: Cluster, watch: Watch, plan: Plan, report: Repor
   const load = async (options: Figures, timeout: AbortSignal): Promise<Figures> => {
     const tree = { tree: 1, nosetup: 1, keys: nodeCount, size, random: 1, serializable: 1 }
     const figures = await zkbench(cluster, 'load', { ...tree, pipeline: 4, ...options }, timeout)
-    return { perSecond: figures['ops_s']!, p99Ms: figures['p99']! / 1_000 }
+    return { count: figures['ops']!, perSecond: figures['ops_s']!, p99Ms: figures['p99']! / 1_000 }
   }
   const killAndStart = async (server: ServerProcess): Promise<Figures> => {
     await server.kill()
@@ -103,9 +105,15 @@ async function measure(cluster: Cluster, watch: Watch, plan: Plan, report: Repor
   }
 
   await phase('fill', fill)
-  await phase('reads', (it) => load({ conns: 20, reads: 100, secs: 2 * plan.seconds }, it))
-  // Long enough to include compactions.
-  await phase('writes', (it) => load({ conns: 20, reads: 0, secs: 6 * plan.seconds }, it))
+  await phase('reads', (it) =>
+    load({ conns: 20, reads: 100, warm: seconds, secs: 5 * seconds }, it),
+  )
+  // Long enough to span several compactions of the blob files.
+  await phase('writes', (it) =>
+    withAmplification(cluster, size, () =>
+      load({ conns: 20, reads: 0, warm: 0, secs: 20 * seconds }, it),
+    ),
+  )
   await phase('copy', () => killAndStart(members.at(-1)!))
   if (watch === watchQuorate)
     report('limit', { plainCopyMs: await plainCopyMs(members.at(-1)!, plan.limitMb) })
@@ -120,6 +128,20 @@ async function measure(cluster: Cluster, watch: Watch, plan: Plan, report: Repor
   // Checks values on every server, including the new one and the restarted one.
   await load({ conns: 6, reads: 100, secs: 1 }, AbortSignal.timeout(phaseSecondsMax * 1_000))
   report('limit', { elections: (await watcher.epochOf(await cluster.awaitLeader())) - firstEpoch })
+}
+
+/** Adds the bytes that a server writes to all its files, for each byte of the `count` values that `run` stores. */
+async function withAmplification(
+  { running }: Cluster,
+  valueBytes: number,
+  run: () => Promise<Figures>,
+): Promise<Figures> {
+  const writtenBytes = (): number =>
+    sum(running.map(({ pid }) => figureIn(readFileSync(`/proc/${pid}/io`, 'utf8'), 'write_bytes:')))
+  const beforeBytes = writtenBytes()
+  const figures = await run()
+  const storedBytes = running.length * Number(figures['count']) * valueBytes
+  return { ...figures, amplification: (writtenBytes() - beforeBytes) / storedBytes }
 }
 
 const watchQuorate: Watch = async (leader) => {

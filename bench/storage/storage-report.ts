@@ -54,6 +54,10 @@ function renderLimit(medians: Medians): string {
     row(title, (server) =>
       String(failure(name, server) ?? rounded(ratio(value(name, figure, server), unit))),
     )
+  const ratioToEtcd = (name: string): Row =>
+    row(`Random ${name} ÷ etcd`, (server) =>
+      rounded(ratio(value(name, 'perSecond', server), value(name, 'perSecond', 'etcd'))),
+    )
   const total = (figure: string, server?: string): string => count(value('limit', figure, server))
   const slowestWrite = (server: string): string =>
     rounded(Math.max(...medians.cases.map((name) => value(name, 'slowestWriteMs', server) ?? 0)))
@@ -67,6 +71,9 @@ function renderLimit(medians: Medians): string {
     phase('Fill (creates per second)', 'fill', 'perSecond'),
     phase('Random reads per second', 'reads', 'perSecond'),
     phase('Random writes per second', 'writes', 'perSecond'),
+    ratioToEtcd('reads'),
+    ratioToEtcd('writes'),
+    phase('Bytes written per byte stored', 'writes', 'amplification'),
     phase('Copy to a new member (s)', 'copy', 'milliseconds', 1_000),
     phase('Restart of a follower (s)', 'restart', 'milliseconds', 1_000),
     row('Slowest write (ms)', slowestWrite),

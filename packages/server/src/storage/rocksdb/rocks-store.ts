@@ -49,6 +49,7 @@ const verifySliceMs = 10
 const sequentialRead = { readaheadSize: 1_048_576, asyncIO: false }
 
 export class RocksStore implements KeyValueStore {
+  readonly copiesBatches = true
   readonly #parts: RocksStoreOptions
   readonly #database: NativeDatabase
   readonly #reads = new ReadQueue((keys) => this.#run(() => this.#database.getManyBinary(keys)))

@@ -83,6 +83,8 @@ export class TreeStorage {
   #encoded = new WriteBatch()
   #encodedRecordBytes = 0
   #frozen: WriteBatch | undefined
+  /** Batches that a view or a transfer may still read after they are written. */
+  readonly #shared = new WeakSet<WriteBatch>()
   #storedZxid: Zxid
   #flushes = 0
   #flushedBytes = 0
@@ -256,7 +258,9 @@ export class TreeStorage {
   /** Every change after {@link storedZxid}, oldest first. Later changes may be added to the last batch. */
   unstoredBatches(): readonly WriteBatch[] {
     const encoded = this.#encodeChanges()
-    return this.#frozen === undefined ? [encoded] : [this.#frozen, encoded]
+    const batches = this.#frozen === undefined ? [encoded] : [this.#frozen, encoded]
+    for (const batch of batches) this.#shared.add(batch)
+    return batches
   }
 
   #encodeChanges(): WriteBatch {
@@ -276,5 +280,6 @@ export class TreeStorage {
     this.#storedZxid = zxid
     this.#flushes++
     this.#flushedBytes += batch.bytes
+    if (this.#store.copiesBatches === true && !this.#shared.has(batch)) this.#encoded.reuse(batch)
   }
 }

@@ -74,6 +74,8 @@ export interface ExportedFiles {
 }
 
 export interface KeyValueStore extends KeyValueReader {
+  /** Whether the caller may reuse the memory of `batch.changes()` after a successful write. Default false. */
+  readonly copiesBatches?: boolean
   /** Reads keys without blocking. `values` has one element for each key, as `get` returns it at some moment before the callback. */
   prefetch(
     keys: readonly Uint8Array[],

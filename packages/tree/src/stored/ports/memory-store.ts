@@ -46,6 +46,7 @@ export interface StoreMedium {
 }
 
 export class MemoryStore implements KeyValueStore {
+  readonly copiesBatches = true
   readonly files: StoreFiles
   readonly #medium: StoreMedium
   #entries: SortedEntries

@@ -16,8 +16,9 @@ export class WriteBatch {
   #count = 0
   /** Each is cut to its used length. */
   readonly #fullChunks: Uint8Array[] = []
-  #chunk = new Uint8Array(0)
+  #chunk: Uint8Array = new Uint8Array(0)
   #usedBytes = 0
+  #spareChunks: Uint8Array[] = []
   #unpacked:
     | { readonly keys: Uint8Array[]; readonly values: (Uint8Array | undefined)[] }
     | undefined
@@ -53,6 +54,16 @@ export class WriteBatch {
     this.#append(key, -1)
   }
 
+  /**
+   * Lets later changes overwrite the memory of a batch that nobody will read again. Otherwise only a full garbage collection would free
+   * that memory, and a stream of batches would cause several each second.
+   */
+  reuse(finished: WriteBatch): void {
+    this.#spareChunks = [...finished.#fullChunks, finished.#chunk]
+      .map(({ buffer }) => new Uint8Array(buffer))
+      .filter(({ length }) => length === chunkBytesMax)
+  }
+
   /** In order, as views of the batch. An undefined value deletes its key. */
   *changes(): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array | undefined }> {
     for (const chunk of [...this.#fullChunks, this.#chunk.subarray(0, this.#usedBytes)])
@@ -71,7 +82,8 @@ export class WriteBatch {
     if (this.#usedBytes + headLength + length > this.#chunk.length) {
       this.#fullChunks.push(this.#chunk.subarray(0, this.#usedBytes))
       const chunkBytes = Math.min(2 * this.#chunk.length, chunkBytesMax)
-      this.#chunk = new Uint8Array(Math.max(chunkBytes, headLength + length))
+      const spare = headLength + length <= chunkBytesMax ? this.#spareChunks.pop() : undefined
+      this.#chunk = spare?.fill(0) ?? new Uint8Array(Math.max(chunkBytes, headLength + length))
       this.#usedBytes = 0
     }
     const at = this.#usedBytes

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { JuteWriter, OpCode, utf8Encode } from '@quorate/protocol'
 import { absent, Tree } from '@quorate/tree'
 import { NodeStore } from '../../../src/store/node-store.ts'
-import { nodeKey } from '../../../src/stored/format/keys.ts'
+import { dataKey, nodeKey } from '../../../src/stored/format/keys.ts'
 import { WriteBatch } from '../../../src/stored/ports/key-value-store.ts'
 import type { NaiveOp } from '../../naive-tree.ts'
 import { Leader } from '../../tree-fixture.ts'
@@ -209,4 +209,28 @@ test('a view that cannot be opened is a failure of the store', (t) => {
     throw new Error('EIO')
   })
   assert.throws(() => stored.tree.openImage(), failed)
+})
+
+test('a flush reuses the memory of the previous batch, unless a view reads it', (t) => {
+  const paths = Array.from({ length: 200 }, (_, index) => `/n${index}`)
+  const stored = coldTree(paths)
+  const { mock } = t.mock.method(stored.store, 'write')
+  const setAll = (byte: number): void => {
+    const data = new Uint8Array(4_096).fill(byte)
+    for (const path of paths) write(stored, { type: OpCode.setData, path, data })
+  }
+  const flushedBuffers = (): ArrayBufferLike[] => {
+    stored.flush()
+    return [...mock.calls.at(-1)!.arguments[0].changes()].map(({ key }) => key.buffer)
+  }
+  setAll(1)
+  const first = flushedBuffers()
+  setAll(2)
+  const view = stored.storage.openView()
+  assert.ok(first.includes(flushedBuffers()[0]!))
+  setAll(3)
+  stored.flush()
+  for (const path of paths)
+    assert.deepEqual(view.get(dataKey(nodeKey(utf8Encode(path)))), new Uint8Array(4_096).fill(2))
+  view.close()
 })
