@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { toArguments } from '../runner/options.ts'
+import { watchThreads } from '../runner/process-usage.ts'
 import type { Reporter } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
@@ -92,7 +93,7 @@ export async function startAll(clusters: readonly Cluster[], reporter: Reporter)
 
 /**
  * Runs `zkbench load` with these options. The first run creates the keys, unless `nosetup` is set.
- * @param figuresOf chooses what the results file keeps
+ * @param figuresOf chooses what the results file keeps, besides the CPU time of the busiest thread of all servers
  */
 export function workloadOf(
   cluster: Cluster,
@@ -103,10 +104,12 @@ export function workloadOf(
   return {
     name,
     async run(secs) {
+      const busiestShare = watchThreads(cluster.running.map(({ pid }) => pid))
       // The unmeasured start fills the pipelines.
       const figures = await zkbench(cluster, 'load', { nosetup, ...load, secs, warm: secs / 3 })
       nosetup = 1
-      return { rate: figures['ops_s']!, figures: figuresOf(figures) }
+      const threadUsPerOperation = busiestShare() * cpuUsPerOperation(figures)
+      return { rate: figures['ops_s']!, figures: { ...figuresOf(figures), threadUsPerOperation } }
     },
   }
 }

@@ -1,17 +1,19 @@
-/** Compares Quorate with Apache ZooKeeper and etcd. bench/README.md describes the method. */
+/** Compares Quorate with Apache ZooKeeper and etcd, or with another build. bench/README.md describes the method. */
+import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { compareLoads, loads } from '../load/standard-loads.ts'
+import { compareLoads, loads, unmixedLoads } from '../load/standard-loads.ts'
 import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
 import { count, parseOptions, positive, someOf } from '../runner/options.ts'
-import { recordParts } from '../runner/record.ts'
+import { record, recordParts } from '../runner/record.ts'
 import { warmOptions, type Workload } from '../runner/warm-comparison.ts'
 import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
 import { administeredQuorate, etcd, javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
 import { failover, leaderChanges } from './leader-changes.ts'
-import { peerTables } from './peer-report.ts'
+import { peerTables, renderBuildTables } from './peer-report.ts'
 
 const options = parseOptions({
   only: someOf(['comparison', 'leader-changes']),
+  other: '',
   ...warmOptions,
   seconds: positive(2),
   nodes: count(1_000_000),
@@ -54,10 +56,24 @@ const largeTree: Measure = {
 
 const others = [zooKeeper(options), etcd(options.etcd)]
 const recording = { folderPrefix: 'peers', tables: peerTables }
-await recordParts(options, recording, async (part, reporter) => {
-  if (part === 'leader-changes')
-    return compare(options, [administeredQuorate('Quorate'), ...others], leaderChanges, reporter)
-  const systems = [quorate('Quorate'), ...others]
-  await compareLoads(options, { systems, loads, furtherWorkloads: sessionWorkloads }, reporter)
-  return compare(options, systems, [failover, startUp, largeTree], reporter)
-})
+if (options.other === '')
+  await recordParts(options, recording, async (part, reporter) => {
+    if (part === 'leader-changes')
+      return compare(options, [administeredQuorate('Quorate'), ...others], leaderChanges, reporter)
+    const systems = [quorate('Quorate'), ...others]
+    await compareLoads(options, { systems, loads, furtherWorkloads: sessionWorkloads }, reporter)
+    return compare(options, systems, [failover, startUp, largeTree], reporter)
+  })
+else
+  await record(
+    { ...options, save: false },
+    { folder: 'peers-builds', render: renderBuildTables },
+    (reporter) => {
+      const systems = [
+        quorate('Quorate'),
+        quorate('Other build', { checkout: resolve(options.other) }),
+      ]
+      const chosen = unmixedLoads.filter(({ reads, pipeline }) => reads === 0 || pipeline > 1)
+      return compareLoads(options, { systems, loads: chosen }, reporter)
+    },
+  )

@@ -27,10 +27,36 @@ export function renderLoadTables(
   ]
 }
 
+/** The CPU time of the busiest thread bounds the rate on a machine with many cores. Older results lack it. */
+function renderRatios(medians: Medians, chosen: readonly Load[], base: string): readonly string[] {
+  const threadRows = loadRows(chosen, 'threadUsPerOperation')
+  if (medians.median(base, threadRows[0]!) === undefined) return []
+  const ratios = medians.relativeTo(base)
+  return [
+    medians.table('Busiest thread, µs per operation', threadRows),
+    ratios.table(`Busiest thread ÷ ${base}`, threadRows, { showsRange: true }),
+    ratios.table(`Rate ÷ ${base}`, loadRows(chosen, 'operationsPerSecond'), { showsRange: true }),
+  ]
+}
+
+export function renderBuildTables(medians: Medians): string {
+  const chosen = loads.filter(({ name }) => medians.cases.includes(name))
+  return [
+    medians.conditions,
+    ...renderLoadTables(medians, chosen),
+    ...renderRatios(medians, chosen, medians.servers[1]!),
+  ].join('\n\n')
+}
+
 function renderPeerTables(medians: Medians): string {
   return [
     medians.conditions,
     ...renderLoadTables(medians, loads),
+    ...renderRatios(
+      medians,
+      loads.filter(({ reads }) => reads === 0),
+      'ZooKeeper',
+    ),
     medians.table(
       'Three servers',
       [
