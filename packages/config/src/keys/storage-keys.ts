@@ -88,7 +88,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'preAllocSize',
     kind: integer(0, 4_194_304, 'KiB'),
     default: '65536',
-    doc: 'Maximum step by which a log file is extended in advance. Quorate never uses steps above 64 KiB.',
+    doc: 'Maximum step by which a log file is extended in advance. Quorate never uses steps above 384 KiB.',
   },
   {
     name: 'txnLogSizeLimitInKb',

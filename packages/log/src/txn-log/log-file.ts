@@ -10,10 +10,10 @@ import { assertInvariant } from '@quorate/protocol'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { asError } from '../log-error.ts'
 import { sectorBytes, unsyncedBytesMax } from './log-format.ts'
-import { type Preallocation, preallocationStep } from './preallocation.ts'
+import { type Preallocation, preallocationStepMax } from './preallocation.ts'
 import { handOver } from '../disk/steps.ts'
 
-const zeros = new Uint8Array(preallocationStep)
+const zeros = new Uint8Array(preallocationStepMax)
 
 export class LogFile {
   readonly path: string

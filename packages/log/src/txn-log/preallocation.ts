@@ -4,7 +4,8 @@
  * An fsync of a file that grew, or whose blocks were never written, makes the file system journal the new size or extent. An fsync of
  * blocks that already hold zeros does not, and takes half the time. The log therefore writes zeros ahead of the records:
  *
- * 1. In small steps, because the next fsync also waits for the zeros: about 20 ms per megabyte on a busy disk.
+ * 1. In small steps, because the next fsync also waits for the zeros: about 20 ms per megabyte on a busy disk. A step grows with the
+ *    writes, or a busy log would extend its file at every third fsync.
  * 2. Only for small writes. The kernel copies zeros just as it copies records, and a large write needs only one journal entry whatever its
  *    size. With large writes, the zeros would cost a sixth of a busy leader's CPU time.
  *
@@ -16,14 +17,16 @@ export interface PreallocationOptions {
   readonly preallocateBytes: number
 }
 
-/** The bytes that one step adds. Writes of this size or more gain nothing from preallocation. */
+/** The bytes that the smallest step adds. Writes of this size or more gain nothing from preallocation. */
 export const preallocationStep: number = 64 * 1_024
+export const preallocationStepMax: number = 6 * preallocationStep
+const writesPerStep = 16
 
 export class Preallocation {
-  readonly #step: number
+  readonly #stepMax: number
 
   constructor(options: PreallocationOptions) {
-    this.#step = Math.min(options.preallocateBytes, preallocationStep)
+    this.#stepMax = Math.min(options.preallocateBytes, preallocationStepMax)
   }
 
   /**
@@ -31,7 +34,8 @@ export class Preallocation {
    * write was too large to benefit.
    */
   nextStep(position: number, size: number, lastWriteBytes: number): number {
-    if (this.#step <= 0 || lastWriteBytes >= preallocationStep) return 0
-    return size - position < this.#step / 2 ? this.#step : 0
+    if (this.#stepMax <= 0 || lastWriteBytes >= preallocationStep) return 0
+    if (size - position >= Math.min(this.#stepMax, preallocationStep) / 2) return 0
+    return Math.min(this.#stepMax, Math.max(preallocationStep, writesPerStep * lastWriteBytes))
   }
 }

@@ -265,3 +265,16 @@ test('no zeros are written ahead of large writes', () => {
   assert.ok(disk.contents(`${directory}/log.1`).length > length + 60_000, 'small ones again')
   assert.deepEqual(readZxids(disk), [1, 2])
 })
+
+test('a busy log extends its file at few of its fsyncs', () => {
+  const disk = new MemoryDisk()
+  const log = new TxnLog(disk, directory)
+  const sizes = new Set<number>()
+  for (let zxid = 1; zxid <= 40; zxid++) {
+    log.append(zxid, createTxn(zxid, new Uint8Array(20_000)))
+    log.sync(rethrow)
+    sizes.add(disk.contents(`${directory}/log.1`).length)
+  }
+  assert.equal(sizes.size, 3)
+  assert.equal(readZxids(disk).length, 40)
+})

@@ -7,13 +7,8 @@
  * 3. Preallocated zeros are only counted, not buffered. They are therefore the only writes allowed while a sync uses the buffer.
  */
 import { constants, ftruncateSync, openSync, write, writeSync } from 'node:fs'
-import {
-  type DiskFile,
-  type Done,
-  handOver,
-  preallocationStep,
-  unsyncedBytesMax,
-} from '@quorate/log'
+import { type DiskFile, type Done, handOver, unsyncedBytesMax } from '@quorate/log'
+import { preallocationStepMax } from '@quorate/log/internal'
 import { assertInvariant } from '@quorate/protocol'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDiskFull } from './disk-full.ts'
@@ -21,7 +16,7 @@ import type { SyncMode, SyncOptions } from './sync-mode.ts'
 
 /** The alignment of offsets, lengths and addresses. If a device needs a larger one, the file falls back to the page cache. */
 const blockBytes = 4_096
-const zeros = Buffer.alloc(preallocationStep)
+const zeros = Buffer.alloc(preallocationStepMax)
 const durableWrites = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC
 
 /**
