@@ -28,7 +28,8 @@ export {
   type OutcomeTable,
 } from './outcomes/outcome-table.ts'
 export { outcomesPerSession } from './outcomes/outcome-rings.ts'
-export { type OutcomeBounds, outcomeHeadBytes, type OutcomeImage } from './outcomes/outcome-walk.ts'
+export { outcomeHeadBytes } from './outcomes/outcome-rings.ts'
+export type { OutcomeBounds, OutcomeImage } from './outcomes/outcome-walk.ts'
 export { seedPathHash } from './store/path-hash.ts'
 export type { ControlChange, ControlListener, ControlView } from './partition/control-table.ts'
 export type { PartitionChange } from './partition/partition-change.ts'

@@ -4,18 +4,21 @@
  *
  * Short bodies, such as a Stat or a path, are stored inline. A longer body has its own block.
  */
-import { highHalf, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
+import { highHalf, type JuteWriter, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
 import { ByteSlab } from '../store/byte-slab.ts'
+import { viewSlackBytes } from '../store/node-digest.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
 
 /** A client can recover the outcome of at most this many unanswered writes per session. */
 export const outcomesPerSession = 256
 export const entryBytes = 96
+/** The encoded size of an entry without its body. */
+export const outcomeHeadBytes = 40
 const entryWords = entryBytes / 4
 /** Rings start with one entry and grow by this factor. */
 const growth = 4
 
-/** The 32-bit fields of an entry. */
+/** The 32-bit fields of an entry. Up to `seconds`, they are in the order of their encoding. */
 export const EntryField = {
   cxid: 0,
   zxidHigh: 1,
@@ -162,6 +165,47 @@ export class OutcomeRings {
     return { bytes: this.#chunkOf(session), start, end: start + length }
   }
 
+  /** Appends the session's entries, as `OutcomeImage.writeNext` describes them. They can be most of a snapshot, so it copies whole words. */
+  write(writer: JuteWriter, session: number): void {
+    const sessions = this.#sessions
+    const count = sessions.get(session, SessionField.count)
+    if (count === 0) return
+    const words = this.#wordsOf(session)
+    const idHigh = sessions.get(session, SessionField.idHigh)
+    const idLow = sessions.get(session, SessionField.idLow)
+    let beforeHigh = sessions.get(session, SessionField.forgottenHigh)
+    let beforeLow = sessions.get(session, SessionField.forgottenLow)
+    let viewed = writer.bytes
+    let view = viewOf(viewed)
+    for (let index = 0; index < count; index++) {
+      const from = this.#wordOf(session, index)
+      const length = words[from + EntryField.bodyLength]!
+      const at = writer.reserve(outcomeHeadBytes + inlineBytes + viewSlackBytes)
+      if (viewed !== writer.bytes) view = viewOf((viewed = writer.bytes))
+      view.setInt32(at, idHigh)
+      view.setInt32(at + 4, idLow)
+      for (let i = 0; i <= EntryField.seconds; i++) view.setInt32(at + 8 + 4 * i, words[from + i]!)
+      view.setInt32(at + 28, beforeHigh)
+      view.setInt32(at + 32, beforeLow)
+      view.setInt32(at + 36, length)
+      beforeHigh = words[from + EntryField.zxidHigh]!
+      beforeLow = words[from + EntryField.zxidLow]!
+      writer.position = at + outcomeHeadBytes
+      if (length > inlineBytes) {
+        const { bytes, start, end } = this.body(session, index)!
+        writer.writeBytes(bytes, start, end)
+      } else if (length > 0) {
+        for (let i = 0; 4 * i < length; i++)
+          view.setInt32(
+            at + outcomeHeadBytes + 4 * i,
+            words[from + EntryField.body + i]!,
+            isLittleEndian,
+          )
+        writer.position += length
+      }
+    }
+  }
+
   /** The chunk that the session's ring is in. */
   #chunkOf(session: number): Uint8Array {
     return this.#slab.chunkOf(this.#sessions.get(session, SessionField.ring))
@@ -232,8 +276,12 @@ export class OutcomeRings {
   #viewOf(bytes: Uint8Array): DataView {
     if (bytes !== this.#viewed) {
       this.#viewed = bytes
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+      this.#view = viewOf(bytes)
     }
     return this.#view
   }
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -29,15 +29,19 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { type OutcomeMoment, OutcomeBuffer, type OutcomeResult } from './outcome-buffer.ts'
-import { type ByteSpan, entryBytes, type OutcomeEntry, OutcomeRings } from './outcome-rings.ts'
+import {
+  type ByteSpan,
+  entryBytes,
+  type OutcomeEntry,
+  outcomeHeadBytes,
+  OutcomeRings,
+} from './outcome-rings.ts'
 import { noSession, OutcomeSessions, SessionField } from './outcome-sessions.ts'
 import {
   type OutcomeBounds,
   type OutcomeHead,
-  outcomeHeadBytes,
   type OutcomeImage,
   OutcomeWalk,
-  writeSessionOutcomes,
 } from './outcome-walk.ts'
 
 /** Three times the longest practical session timeout. */
@@ -237,8 +241,7 @@ export class OutcomeTable {
     this.#settle()
     const sessions = this.#sessions
     const session = sessions.find(sessionIdHigh(id), sessionIdLow(id))
-    if (session !== noSession)
-      writeSessionOutcomes(writer, { sessions, rings: this.#rings }, session)
+    if (session !== noSession) this.#rings.write(writer, session)
   }
 
   #beforeChange(session: number): void {

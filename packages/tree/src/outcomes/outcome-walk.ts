@@ -2,7 +2,7 @@
  * Serialises the outcome table as it was at one moment, in slices, while it keeps changing, as {@link SnapshotWalk} does for the tree. A
  * session that is about to change before the walk reaches it is serialised early, into a buffer.
  */
-import { JuteWriter, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
+import { JuteWriter, type Zxid } from '@quorate/protocol'
 import type { OutcomeRings } from './outcome-rings.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
 
@@ -34,9 +34,6 @@ export interface OutcomeImage extends OutcomeBounds {
   writeNext(writer: JuteWriter, lengthTarget: number): boolean
   close(): void
 }
-
-/** The encoded size of an entry without its body. */
-export const outcomeHeadBytes = 40
 
 export interface WalkedTable {
   readonly sessions: OutcomeSessions
@@ -92,35 +89,6 @@ export class OutcomeWalk implements OutcomeImage {
     const { sessions, number } = this.#table
     if (sessions.get(session, SessionField.writtenTo) === number) return
     sessions.set(session, SessionField.writtenTo, number)
-    writeSessionOutcomes(writer, this.#table, session)
-  }
-}
-
-/** Appends the entries of one session, as {@link OutcomeImage.writeNext} describes them. */
-export function writeSessionOutcomes(
-  writer: JuteWriter,
-  { sessions, rings }: Pick<WalkedTable, 'sessions' | 'rings'>,
-  session: number,
-): void {
-  const count = sessions.get(session, SessionField.count)
-  const idHigh = sessions.get(session, SessionField.idHigh)
-  const idLow = sessions.get(session, SessionField.idLow)
-  let before = rings.forgotten(session)
-  for (let index = 0; index < count; index++) {
-    const { cxid, zxid, err, seconds } = rings.entry(session, index)
-    const body = rings.body(session, index)
-    // A snapshot has many entries, so reserve space once per entry, not per field.
-    const at = writer.reserve(outcomeHeadBytes)
-    const { bytes } = writer
-    writeInt32(bytes, at, idHigh)
-    writeInt32(bytes, at + 4, idLow)
-    writeInt32(bytes, at + 8, cxid)
-    writeLong(bytes, at + 12, zxid)
-    writeInt32(bytes, at + 20, err)
-    writeInt32(bytes, at + 24, seconds)
-    writeLong(bytes, at + 28, before)
-    writeInt32(bytes, at + 36, body === undefined ? -1 : body.end - body.start)
-    if (body !== undefined) writer.writeBytes(body.bytes, body.start, body.end)
-    before = zxid
+    this.#table.rings.write(writer, session)
   }
 }

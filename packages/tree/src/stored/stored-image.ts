@@ -3,7 +3,8 @@
  * follows its parent. The live tree is not involved, and any number of images may be open.
  */
 import type { JuteWriter, Zxid } from '@quorate/protocol'
-import { outcomeHeadBytes, type OutcomeImage } from '../outcomes/outcome-walk.ts'
+import { outcomeHeadBytes } from '../outcomes/outcome-rings.ts'
+import type { OutcomeImage } from '../outcomes/outcome-walk.ts'
 import type { DigestHalves, SnapshotImage } from '../snapshot/snapshot-image.ts'
 import { readAcls } from './format/acl-records.ts'
 import { outcomesIn, readOutcomeRecords } from './format/outcome-records.ts'

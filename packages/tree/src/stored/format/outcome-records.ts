@@ -11,7 +11,7 @@ import {
   sessionIdLow,
 } from '@quorate/protocol'
 import { decodeOutcome, type KeptOutcome, type OutcomeTable } from '../../outcomes/outcome-table.ts'
-import { outcomeHeadBytes } from '../../outcomes/outcome-walk.ts'
+import { outcomeHeadBytes } from '../../outcomes/outcome-rings.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { idKey, KeyKind, kindRange } from './keys.ts'
