@@ -150,7 +150,10 @@ export class TrafficMeter {
     let cut = start + 1
     let at = cut
     for (let depth = 1; at < end && at < start + pathBytesMax && depth <= depthMax; at++)
-      if (bytes[at] === slash) [cut, depth] = [at, depth + 1]
+      if (bytes[at] === slash) {
+        cut = at
+        depth++
+      }
     // The path of a sequential create may end in a slash.
     return this.#platform.utf8Decode(
       bytes,

@@ -2,6 +2,8 @@
  * Distinguishes a busy thread from a stuck one (ADR 57). No timer fires during a long event-loop iteration, so the work itself reports its
  * progress, and the listeners send heartbeats. A stopped process or a blocked system call reports nothing.
  */
+// The global of this name is a getter, which would run several times per request.
+import { performance } from 'node:perf_hooks'
 
 /** @param blockedMs a lower bound on how long the current event-loop iteration has lasted */
 export type ProgressListener = (blockedMs: number) => void

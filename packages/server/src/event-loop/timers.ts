@@ -6,6 +6,7 @@
  * sockets: once if the timer is on time, and several times after a stall, because a connection that is waiting to be accepted is read one
  * iteration later. A stall can also happen in the middle of an iteration, after the poll.
  */
+import { performance } from 'node:perf_hooks'
 import type { Appointment } from '@quorate/consensus'
 
 /** A timer that fires later than this indicates a process stall. */
