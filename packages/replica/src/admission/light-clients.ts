@@ -31,6 +31,8 @@ export class LightClients {
   #periodEndMs = -Infinity
   #seenAtMs = -Infinity
   #hasHeavy = false
+  /** The slots that looked light in the last period. A heavy client does so too in the periods in which it begins and ends. */
+  readonly #candidates: number[] = []
 
   /** @param key any integer that identifies the client or its session */
   add(key: number, cost: number): void {
@@ -50,9 +52,15 @@ export class LightClients {
     this.#hasHeavy = heaviest >= lightCostMax
     // Clients that are all being held back send little too, but none sends much less than the others.
     const costMax = (this.#costMax = Math.min(lightCostMax, heaviest / 8))
-    // In the period in which a load begins, its clients still look light.
-    if (hadHeavy && this.#costs.some((cost) => cost > 0 && cost < costMax)) this.#seenAtMs = nowMs
-    this.isActive = nowMs - this.#seenAtMs <= rememberedMs
+    if (this.#candidates.splice(0).some((slot) => this.#costs[slot]! < lightCostMax))
+      this.#seenAtMs = this.#periodEndMs - periodMs
+    if (hadHeavy)
+      for (let slot = 0; slot < this.#costs.length; slot++) {
+        const cost = this.#costs[slot]!
+        if (cost > 0 && cost < costMax && this.#lastCosts[slot]! < lightCostMax)
+          this.#candidates.push(slot)
+      }
+    this.isActive = this.#candidates.length > 0 || nowMs - this.#seenAtMs <= rememberedMs
     this.slack = hadHeavy && this.#hasHeavy && !this.isActive ? slackFactor : 1
     this.#periodEndMs = nowMs + periodMs
     this.#lastCosts.set(this.#costs)

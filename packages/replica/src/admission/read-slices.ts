@@ -52,7 +52,7 @@ export class ReadSlices {
       : this.#light.take(client.readShare, cost, hasRoom, this.#lightCost < iterationCostMax)
     if (!isTaken) this.#awaitTurnEnd()
     else if (isHeavy) this.#heavyCost += cost
-    else this.#lightCost += cost
+    else this.#addLight(cost)
     return isTaken
   }
 
@@ -80,6 +80,13 @@ export class ReadSlices {
     this.#light.serve(this.#hasLightRoom)
     this.#heavy.serve(this.#hasHeavyRoom)
     if (!this.#light.isEmpty || !this.#heavy.isEmpty) this.#awaitTurnEnd()
+  }
+
+  /** Reads alone request no end of the iteration. Without one, the costs of many iterations would fill the slice and pause clients. */
+  #addLight(cost: number): void {
+    this.#lightCost += cost
+    if (2 * this.#lightCost >= sliceCost * this.#clients.slack && this.#renewalAtMs !== Infinity)
+      this.#awaitTurnEnd()
   }
 
   /** It happens at most once per iteration, because a long iteration makes a slice old too. */
