@@ -92,16 +92,22 @@ async function start(place: string, cluster: Cluster): Promise<Contender> {
   )
 }
 
-await record(
-  { ...options, save: options.other === '' },
-  { folder: 'writes', render: renderWriteTable },
-  async (reporter) => {
-    for (const place of options.only) {
-      const setup = { ...options, ...places[place] }
-      await withClusters(setup, [own, other], setup.servers, async (clusters) => {
-        const contenders = await Promise.all(clusters.map((cluster) => start(place, cluster)))
-        await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
-      })
-    }
-  },
-)
+const folderOf = (place: string): string =>
+  place.startsWith('rtt-') ? 'writes-distance' : 'writes'
+for (const [folder, chosen] of Map.groupBy(
+  options.only,
+  options.output ? () => 'writes' : folderOf,
+))
+  await record(
+    { ...options, save: options.other === '' },
+    { folder, render: renderWriteTable },
+    async (reporter) => {
+      for (const place of chosen) {
+        const setup = { ...options, ...places[place] }
+        await withClusters(setup, [own, other], setup.servers, async (clusters) => {
+          const contenders = await Promise.all(clusters.map((cluster) => start(place, cluster)))
+          await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
+        })
+      }
+    },
+  )

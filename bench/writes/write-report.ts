@@ -1,9 +1,11 @@
 /** The table of the `writes` benchmark. */
 import { type Medians, table } from '../runner/medians.ts'
 
-/** Omits the loads for which `peers` and `storage` give the manual's figure. */
+/** Omits the loads for which other tables give the manual's figure. */
 export function renderPublishedWrites(medians: Medians): string {
-  const cases = medians.cases.filter((name) => !/^(?:local|standalone), (?:50x1|20x64)$/.test(name))
+  const cases = medians.cases.filter(
+    (name) => !/^rtt-|^(?:local|standalone), (?:50x1|20x64)$/.test(name),
+  )
   return renderWriteTable(medians, cases)
 }
 

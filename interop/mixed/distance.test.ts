@@ -54,7 +54,7 @@ for (const [name, voters] of cases) {
       }
     }
 
-    await clients[0].create('/counter', '')
+    await clients[0]!.create('/counter', '')
     for (let term = 0; term < 2; term++) {
       const leader = await ensemble.awaitLeader()
       const isCurrent = (id: number) => voters[id - 1] === 'quorate'
@@ -70,7 +70,7 @@ for (const [name, voters] of cases) {
       for (let round = 0; round < 3; round++) await writeEverywhere()
       assert.deepEqual(early(), expected)
       // The leader dies before the acknowledgement of an early commit reaches it.
-      await clients[(expected[0] ?? 1) - 1].set('/counter', 'last', { version: version++ })
+      await clients[(expected[0] ?? 1) - 1]!.set('/counter', 'last', { version: version++ })
       await ensemble.killAndRestart(leader)
       await assertVisible()
     }

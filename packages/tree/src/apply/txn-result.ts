@@ -10,7 +10,7 @@ import {
   statLength,
   writeMultiHeader,
 } from '@quorate/protocol'
-import { viewSlackBytes } from '../store/node-digest.ts'
+import { viewSlackBytes } from '../store/view-slack.ts'
 import { absent, IntField } from '../store/node-store.ts'
 import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'
 import type { TreeState } from '../store/tree-state.ts'

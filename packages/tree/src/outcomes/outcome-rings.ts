@@ -6,7 +6,7 @@
  */
 import { highHalf, type JuteWriter, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
 import { ByteSlab } from '../store/byte-slab.ts'
-import { viewSlackBytes } from '../store/node-digest.ts'
+import { viewSlackBytes } from '../store/view-slack.ts'
 import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
 
 /** A client can recover the outcome of at most this many unanswered writes per session. */

@@ -9,6 +9,7 @@
  */
 import { crc32OfWords, highHalf, lowHalf, type Platform } from '@quorate/protocol'
 import type { DigestHalves } from '../snapshot/snapshot-image.ts'
+import { viewSlackBytes } from './view-slack.ts'
 
 /** The fields of a node that its digest covers. */
 export interface DigestedStat {
@@ -23,12 +24,6 @@ export interface DigestedStat {
   readonly ownerHigh: number
   readonly ownerLow: number
 }
-
-/**
- * The bytes to leave unused at the end of a frequently written DataView. V8's Maglev compiler takes a write there to be out of bounds, and
- * that call is then never inlined again.
- */
-export const viewSlackBytes = 8
 
 export class NodeDigester {
   readonly #platform: Platform

@@ -227,7 +227,7 @@ test('a flush reuses the memory of the previous batch, unless a view reads it', 
   const first = flushedBuffers()
   setAll(2)
   const view = stored.storage.openView()
-  assert.ok(first.includes(flushedBuffers()[0]!))
+  assert.ok(first.includes(flushedBuffers()[0]))
   setAll(3)
   stored.flush()
   for (const path of paths)
