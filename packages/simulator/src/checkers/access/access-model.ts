@@ -13,6 +13,8 @@ export interface Need {
   readonly isOnTheWay?: boolean
 }
 
+const configGrant = { subject: 'everyone', path: '/zookeeper/config', allow: 'read' } as const
+
 export function needsOf(operation: Operation | WriteOperation): readonly Need[] {
   if (operation.type === 'multi') return operation.operations.flatMap((it) => needsOf(it))
   if (operation.type === 'multiRead') return operation.paths.map((path) => ({ path }))
@@ -47,7 +49,7 @@ export function allows(
     subjects.push(`user:${user.name}`, ...user.roles.map((role) => `role:${role}`))
   }
   const isMet = ({ path, isWrite = false, isOnTheWay = false }: Need): boolean =>
-    rules.grants.some(
+    [configGrant, ...rules.grants].some(
       (grant) =>
         subjects.includes(grant.subject) &&
         (grant.allow === 'write' || !isWrite) &&

@@ -36,8 +36,14 @@ export class OneHolder implements Checker {
 
   #add(holding: Holding): string | undefined {
     const { client, session, pathPrefix } = holding
-    const last = this.#committed.now.changes.findLast(
-      ({ path, node }) => node.owner === session && path.startsWith(pathPrefix),
+    const { changes } = this.#committed.now
+    // The node of an abandoned attempt may be deleted after the next attempt has created its own.
+    const newest = changes.findLast(
+      ({ type, path, node }) =>
+        type === 'created' && node.owner === session && path.startsWith(pathPrefix),
+    )
+    const last = changes.findLast(
+      ({ path, node }) => node.owner === session && path === newest?.path,
     )
     if (last === undefined)
       return holding.isBelieved()

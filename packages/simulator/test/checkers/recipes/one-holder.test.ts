@@ -39,3 +39,14 @@ test('one-holder: only a deletion by another client may surprise a holder', () =
   assert.equal(problemOf(holding(true), deletionBy((session + 1n) as SessionId)), undefined)
   assert.match(problemOf(holding(true), deletionBy(session))!, /it has deleted that node/)
 })
+
+test('one-holder: a holder is judged by its newest node, not by that of an abandoned attempt', () => {
+  const history = [
+    applied(txnOf(3, { ...createBody('/lock2'), ephemeral: true } as TxnBody)),
+    applied(txnOf(4, { type: OpCode.delete, path })),
+    holding(true),
+  ]
+  assert.equal(problemOf(...history), undefined)
+  const deletion = applied(txnOf(5, { type: OpCode.delete, path: '/lock2' }))
+  assert.match(problemOf(...history, deletion)!, /holds \/lock2, although it has deleted/)
+})
