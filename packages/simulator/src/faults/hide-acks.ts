@@ -6,6 +6,7 @@
 import { SimulatedClient } from '../client/simulated-client.ts'
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
+import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 import { disconnect, slowDown } from './withhold.ts'
@@ -17,13 +18,14 @@ const lookUs = 10 * usPerMs
 
 export const hideAcks: Fault = {
   name,
-  weight: 24,
-  durationLeastMs: 1_000,
-  durationMostMs: 2_000,
+  weight: 6,
+  durationLeastMs: 500,
+  durationMostMs: 1_200,
+  preempts: (targets, random) => followersOf(targets).length >= 2 && random.chance(0.25),
   begin(targets, random) {
     const { ensemble, network, world } = targets
     const leader = ensemble?.leader
-    const followers = ensemble?.servers.filter(({ role }) => role === 'following') ?? []
+    const followers = followersOf(targets)
     if (leader === undefined || followers.length < 2) return undefined
     const ahead = random.pick(followers)
     const link = [ahead.host.name, leader.host.name, name] as const
@@ -54,6 +56,11 @@ export const hideAcks: Fault = {
       hasten()
     }
   },
+}
+
+function followersOf({ ensemble }: FaultTargets): EnsembleServer[] {
+  if (ensemble?.leader === undefined) return []
+  return ensemble.servers.filter(({ role }) => role === 'following')
 }
 
 function prompt({ clients }: FaultTargets, random: Prng): void {
