@@ -145,6 +145,12 @@ export const broadcastFaults: readonly PlantedFault[] = [
         original: 'offered > this.#server.window.lastDelivered',
         planted: 'false',
       },
+      // This is a valid setting, which few seeds draw. Without it, the bug needs a pending reconfiguration.
+      {
+        file: 'consensus/src/zab/leader/learner-sync.ts',
+        original: 'options.forceSnapshotSync',
+        planted: 'true',
+      },
     ],
   },
 ]
