@@ -20,7 +20,7 @@ import type { Render } from '../bench/runner/record.ts'
 import { newestResults } from '../bench/runner/results.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTable } from '../bench/tls/tls-report.ts'
-import { renderPublishedWrites } from '../bench/writes/write-report.ts'
+import { renderPublishedWrites, renderWriteTable } from '../bench/writes/write-report.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 const mainPage = 'docs/performance.md'
@@ -30,10 +30,9 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
   [mainPage]: {
     'peers-comparison': peerTables.comparison,
     tls: renderTlsTable,
+    'writes-distance': renderWriteTable,
     writes: renderPublishedWrites,
     'peers-leader-changes': peerTables['leader-changes'],
-    'recovery-cuts': renderRecovery,
-    'recovery-election': renderRecovery,
     'floods-fairness': floodTables.fairness,
     'storage-restart': storageTables.restart,
     'storage-limit': storageTables.limit,
@@ -43,7 +42,11 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
   'README.md': { 'peers-comparison': renderHeadlineFigures },
   'docs/images/performance.svg': { 'peers-comparison': renderPeerChart },
   'docs/images/engines.svg': { engines: renderEngineChart },
-  'docs/reference/engine-comparison.md': { engines: renderEngineTables },
+  'docs/reference/engine-comparison.md': {
+    engines: renderEngineTables,
+    'recovery-cuts': renderRecovery,
+    'recovery-election': renderRecovery,
+  },
   'docs/reference/limits.md': { large: renderLoads },
   'docs/reference/partitioning.md': {
     'partitions-throughput': partitionTables.throughput,
