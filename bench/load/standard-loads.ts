@@ -63,7 +63,7 @@ export function compareLoads(
   })
 }
 
-function figuresOf(figures: ZkbenchFigures): Figures {
+export function figuresOf(figures: ZkbenchFigures): Figures {
   return {
     operationsPerSecond: figures['ops_s']!,
     p99Ms: figures['p99']! / 1_000,

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { DevelopmentCa } from '@quorate/server'
 import { freePort } from '../../harness/ports.ts'
 import { serverKind, ServerProcess } from '../../harness/server-process.ts'
-import { unmixedLoads } from '../load/standard-loads.ts'
-import { cpuUsPerOperation, startAll, workloadOf } from '../load/zkbench.ts'
+import { figuresOf, unmixedLoads } from '../load/standard-loads.ts'
+import { startAll, workloadOf } from '../load/zkbench.ts'
 import { parseOptions, positive } from '../runner/options.ts'
 import { record } from '../runner/record.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
@@ -90,14 +90,7 @@ function contenderOf(cluster: Cluster): Contender {
   return cluster.contender(
     loads.map((load, i) => {
       const setup = isEcho || i > 0 ? { nosetup: 1 } : undefined
-      return workloadOf(cluster, { ...load, ...setup, size: 1_024 }, (figures) => ({
-        operationsPerSecond: figures['ops_s']!,
-        p99Ms: figures['p99']! / 1_000,
-        cpuUsPerOperation: cpuUsPerOperation(figures),
-        generatorCpus: figures['client_util']!,
-        otherCpus: figures['sys_other_util']!,
-        memoryMb: figures['rss_kb']! / 1_024,
-      }))
+      return workloadOf(cluster, { ...load, ...setup, size: 1_024 }, figuresOf)
     }),
   )
 }

@@ -3,9 +3,7 @@ import { type Medians, table } from '../runner/medians.ts'
 
 /** Omits the loads for which other tables give the manual's figure. */
 export function renderPublishedWrites(medians: Medians): string {
-  const cases = medians.cases.filter(
-    (name) => !/^rtt-|^(?:local|standalone), (?:50x1|20x64)$/.test(name),
-  )
+  const cases = medians.cases.filter((name) => !/^(?:local|standalone), (?:50x1|20x64)$/.test(name))
   return renderWriteTable(medians, cases)
 }
 
