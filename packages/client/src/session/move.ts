@@ -12,7 +12,7 @@
  */
 import type { WatcherEvent, Zxid } from '@quorate/protocol'
 import type { Connection } from '../connection/connection.ts'
-import { describeServer } from '../world.ts'
+import { describeServer, type ServerAddress } from '../world.ts'
 import { Dial, type DialListener, type DialParts } from './dial.ts'
 
 export interface MoveOwner {
@@ -65,6 +65,8 @@ export class Move {
   readonly #old = new Reports()
   #new = new Reports()
   #stage: Stage = { type: 'pausing' }
+  /** The next dial goes to any server but this one. */
+  #avoided: ServerAddress
   #untilMs = 0
   #failureCount = 0
   #lastCause: unknown
@@ -74,6 +76,7 @@ export class Move {
 
   constructor(parts: DialParts, from: Dial, connection: Connection, owner: MoveOwner) {
     this.from = from
+    this.#avoided = from.server
     // A read-only server would change the state that the application sees.
     this.#parts = { ...parts, options: { ...parts.options, acceptsReadOnly: false } }
     this.#owner = owner
@@ -156,7 +159,9 @@ export class Move {
       inputHandled: () => this.#advance(),
       closed: (cause) => this.#dialFailed(cause),
     }
-    const server = start.servers.nextOtherThan(this.from.server)
+    const server = start.servers.nextOtherThan(this.#avoided)
+    // The old server may serve again before the only other one does, so the two take turns once the old connection is closed.
+    if (this.from.isClosed && start.servers.size === 2) this.#avoided = server
     const dial: Dial = new Dial(this.#parts, server, listener)
     this.#new = reports
     this.#enter({ type: 'dialing', dial }, times.moveMs / 2)

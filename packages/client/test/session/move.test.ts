@@ -362,6 +362,24 @@ describe('a client that finds no other server', () => {
       await set
     })
 
+  it('returns to the old server if that connection has closed and the only other server refuses', async () => {
+    const scene = await Scene.start({ servers: 'a,b' })
+    const { world, old } = scene
+    await scene.notice()
+    old.break(new Error('reset'))
+    for (const pauseMs of [25, 50]) {
+      assert.notEqual(world.lastLink.server.host, old.server.host)
+      world.lastLink.break(new Error('refused'))
+      await world.advance(pauseMs)
+    }
+    assert.equal(world.lastLink.server.host, old.server.host)
+    await world.accept(quorate)
+    const set = scene.zk.set('/a', '1')
+    await world.replyToNext({ body: statBody })
+    await set
+    assert.deepEqual(scene.states, [])
+  })
+
   it('reports the disconnect after a third of the session timeout if no server answers', async () => {
     const scene = await Scene.start()
     await scene.notice()
