@@ -298,12 +298,13 @@ export class ChunkKeeper {
     const { chunks } = this
     this.#pausedUntilMs = nowMs + diskFullPauseMs
     const count = chunks.all.findLastIndex(({ content }) => content === undefined) + 1
-    if (count > 0) this.#reportDropped(chunks.all[count - 1]!, 'the disk is full')
+    const lastDropped = chunks.all[count - 1]
     chunks.removeFirst(count)
     for (const chunk of chunks.all) chunk.place = undefined
     this.isGapOpen = false
     this.files!.roll('own')
     this.#removeUnusedFiles()
+    if (lastDropped !== undefined) this.#reportDropped(lastDropped, 'the disk is full')
   }
 
   #reportDropped({ to: { zxid } }: Chunk, reason: string): void {

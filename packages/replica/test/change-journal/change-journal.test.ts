@@ -368,9 +368,11 @@ test('on a full disk the journal removes its files, keeps the newest changes, an
   const disk = new MemoryDisk(space)
   const server = new JournalServer({ disk })
   const first = server.commit(create('/a'))
+  const firstState = () => (server.journal.begin.zxid > first.zxid ? 'dropped' : 'kept')
+  server.report = ({ code }) => void server.codes.push(`${code}: ${firstState()}`)
   const recent = server.commit(...writes(30))
   server.commit(set('/a', 'latest'))
-  assert.deepEqual(server.codes, ['CHANGES_DISK_FAILED', 'CHANGES_DROPPED'])
+  assert.deepEqual(server.codes, ['CHANGES_DISK_FAILED: kept', 'CHANGES_DROPPED: dropped'])
   assert.deepEqual([disk.usedBytes(), disk.openCount], [0, 0])
   assert.deepEqual([server.journal.check(first), server.journal.check(recent)], ['expired', 'ok'])
   server.monotonicMs += 60_000
