@@ -1,84 +1,68 @@
-/** Upgrades of the Helm chart with the real StatefulSet controller. Needs what chart.test.ts needs, and kube-controller-manager. */
+/** Upgrades of the Helm chart while pods fail, under the real Kubernetes control plane. See chart/local-cluster.ts. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, describe, test, type TestContext } from 'node:test'
+import { describe, test, type TestContext } from 'node:test'
 import type { ProgramResult } from '../../harness/run-program.ts'
-import { ApiServer, outputOf } from './chart/api-server.ts'
-import { chartDirectory } from './chart/local-release.ts'
+import { outputOf } from './chart/api-server.ts'
+import { EnsembleView } from './chart/ensemble-view.ts'
+import { useCluster } from './chart/local-cluster.ts'
+import type { LocalPod } from './chart/local-pod.ts'
+import { chartDirectory, LocalRelease } from './chart/local-release.ts'
 import type { KubernetesObject, StatefulSet } from './chart/objects.ts'
-import { SimulatedNode, type SimulatedPod } from './chart/simulated-node.ts'
 
 const charts = {
   current: chartDirectory,
   /** The chart of release 0.2.0, as `helm package` writes it. */
   previous: join(import.meta.dirname, 'chart', 'previous-chart.tgz'),
 }
-const directory = mkdtempSync(join(tmpdir(), 'interop-upgrade-'))
-const api = new ApiServer(directory)
+const cluster = useCluster()
+const { api } = cluster
 
-before(async () => {
-  await api.start()
-  await api.startController()
-})
-after(async () => {
-  await api.stop()
-  rmSync(directory, { recursive: true, force: true })
-})
-
-class Release {
-  readonly node: SimulatedNode
-  readonly #namespace: string
-
-  constructor(namespace: string) {
-    this.#namespace = namespace
-    this.node = new SimulatedNode(api, namespace, directory)
+class Release extends LocalRelease {
+  set(values: string): Promise<ProgramResult> {
+    return this.helm('upgrade', [chartDirectory, '--reuse-values', '--set', values])
   }
 
-  helm(...args: readonly string[]): Promise<ProgramResult> {
-    return api.helm([...args, '--namespace', this.#namespace])
-  }
-
-  upgrade(values: string): Promise<ProgramResult> {
-    return this.helm('upgrade', 'zk', chartDirectory, '--reuse-values', '--set', values)
-  }
-
-  async breakPods(...ordinals: readonly number[]): Promise<void> {
-    this.node.isBroken = (pod) => ordinals.includes(pod.ordinal)
-    await this.node.until('the change of readiness', () => true)
+  /** Repairs all pods, and then breaks these. */
+  async breakOnly(...ordinals: readonly number[]): Promise<void> {
+    await this.#breakOnly((pod) => ordinals.includes(pod.ordinal))
   }
 
   /** The pod is down until it gets another tickTime. */
   async breakOldPod(ordinal: number): Promise<void> {
-    this.node.isBroken = (pod) => pod.ordinal === ordinal && tickTimeOf(pod) === 2000
-    await this.node.until('the change of readiness', () => true)
+    await this.#breakOnly((pod) => pod.ordinal === ordinal && tickTimeOf(pod) === 2000)
+  }
+
+  async #breakOnly(isBroken: (pod: LocalPod) => boolean): Promise<void> {
+    this.isBroken = () => false
+    await this.until('the pods to recover', () => this.pods.every((pod) => pod.isReady))
+    await this.breakPods(isBroken)
   }
 
   /** Waits until all pods are ready and have this tickTime. */
   async rollsOut(tickTime: number, count = 3): Promise<void> {
-    const isDone = (pod: SimulatedPod): boolean =>
-      pod.isReady && pod.hook === undefined && tickTimeOf(pod) === tickTime
-    const { node } = this
-    await node.until(`tickTime=${tickTime}`, () => node.pods.filter(isDone).length === count)
+    const isDone = (pod: LocalPod): boolean =>
+      pod.isReady && !pod.isDeleted && tickTimeOf(pod) === tickTime
+    await this.until(`tickTime=${tickTime}`, () => this.pods.filter(isDone).length === count)
   }
 
   async holds(ordinal: number): Promise<void> {
-    const isHeld = (pod: SimulatedPod): boolean =>
-      pod.ordinal === ordinal && pod.local.log.includes('CHART_STOP_DELAYED')
-    await this.node.until(`pod ${ordinal} to wait`, () => this.node.pods.some(isHeld))
+    const isHeld = (pod: LocalPod): boolean =>
+      pod.ordinal === ordinal && pod.sandbox.log.includes('CHART_STOP_DELAYED')
+    await this.until(`pod ${ordinal} to wait`, () => this.pods.some(isHeld))
   }
 
   async assertFilesUnchanged(): Promise<void> {
-    const configMaps = await this.node.list<KubernetesObject>('configmaps')
-    for (const { name, configMap } of this.node.pods) {
+    const configMaps = await api.list<KubernetesObject>(this.namespace, 'configmaps')
+    for (const { name, sandbox } of this.pods) {
+      const configMap = sandbox.configMap!
       const live = configMaps.find(({ metadata }) => metadata.name === configMap.metadata.name)
       assert.deepEqual(live?.data, configMap.data, `the files of ${name}`)
     }
   }
 
   assertQuorumKept(size = 2): void {
-    const { stops } = this.node
+    const { stops } = this
     assert.ok(
       stops.length > 0 && stops.every(({ readyCount }) => readyCount >= size),
       JSON.stringify(stops),
@@ -86,8 +70,8 @@ class Release {
   }
 }
 
-function tickTimeOf(pod: SimulatedPod): number {
-  return Number(/^tickTime=(\d+)$/m.exec(pod.configMap.data!['zoo.cfg']!)![1])
+function tickTimeOf(pod: LocalPod): number {
+  return Number(/^tickTime=(\d+)$/m.exec(pod.sandbox.configMap?.data!['zoo.cfg'] ?? '')?.[1])
 }
 
 async function install(
@@ -95,62 +79,63 @@ async function install(
   namespace: string,
   { chart = chartDirectory, count = 3 } = {},
 ): Promise<Release> {
-  const release = new Release(namespace)
-  t.after(() => release.node.dispose())
-  await api.createNamespace(namespace)
-  outputOf(await release.helm('install', 'zk', chart, '--set', `replicas=${count},voters=${count}`))
-  await release.rollsOut(2000, count)
+  const release = await new Release(cluster, namespace).open()
+  t.after(() => release[Symbol.asyncDispose]())
+  await release.install({ replicas: count, voters: count }, chart)
+  await new EnsembleView(release).settles(count)
   return release
 }
 
 describe('an upgrade', { concurrency: 3 }, () => {
   test("without the chart's guards takes the quorum away while a pod is down", async (t) => {
     const release = await install(t, 'unguarded', { chart: charts.previous })
-    await release.breakPods(0)
-    outputOf(await release.helm('upgrade', 'zk', charts.previous, '--set', 'config.tickTime=3000'))
-    await release.node.until('a pod to stop', () => release.node.stops.length > 0)
-    assert.deepEqual(release.node.stops[0], { ordinal: 2, readyCount: 1 })
+    await release.breakOnly(0)
+    outputOf(await release.helm('upgrade', [charts.previous, '--set', 'config.tickTime=3000']))
+    await release.until('a pod to stop', () => release.stops.length > 0)
+    assert.deepEqual(release.stops[0], { ordinal: 2, readyCount: 1 })
   })
 
   test('is refused while a pod is down, unless the controller replaces that pod first', async (t) => {
     const release = await install(t, 'down')
     for (const ordinal of [0, 1]) {
-      await release.breakPods(ordinal)
-      const { errors } = await release.upgrade('config.tickTime=3000')
-      assert.match(errors, new RegExp(`not ready: zk-quorate-${ordinal}\\..*CHART_UPGRADE_UNSAFE`))
+      await release.breakOnly(ordinal)
+      const { errors } = await release.set('config.tickTime=3000')
+      assert.match(errors, new RegExp(`not ready: quorate-${ordinal}\\..*CHART_UPGRADE_UNSAFE`))
     }
     // This restarts no pod.
-    outputOf(await release.upgrade('service.annotations.note=a'))
+    outputOf(await release.set('service.annotations.note=a'))
     await release.breakOldPod(2)
-    outputOf(await release.upgrade('config.tickTime=3000'))
+    outputOf(await release.set('config.tickTime=3000'))
     await release.rollsOut(3000)
     release.assertQuorumKept()
   })
 
   test('waits for a pod that fails during the rollout, and then continues', async (t) => {
     const release = await install(t, 'during')
-    outputOf(await release.upgrade('config.tickTime=3000'))
-    await release.breakPods(0)
+    release.isLagging = true
+    outputOf(await release.set('config.tickTime=3000'))
+    await release.breakOnly(0)
+    release.isLagging = false
     await release.holds(2)
-    assert.deepEqual(release.node.stops, [])
-    await release.breakPods()
+    assert.deepEqual(release.stops, [])
+    await release.breakOnly()
     await release.rollsOut(3000)
     release.assertQuorumKept()
 
-    await release.breakPods(1)
-    outputOf(await release.helm('rollback', 'zk'))
+    await release.breakOnly(1)
+    outputOf(await release.helm('rollback'))
     await release.holds(2)
-    await release.breakPods()
+    await release.breakOnly()
     await release.rollsOut(2000)
     release.assertQuorumKept()
   })
 
   test('of five voters goes on with one pod down, but not with two', async (t) => {
     const release = await install(t, 'five', { count: 5 })
-    await release.breakPods(0, 1)
-    assert.match((await release.upgrade('config.tickTime=3000')).errors, /CHART_UPGRADE_UNSAFE/)
+    await release.breakOnly(0, 1)
+    assert.match((await release.set('config.tickTime=3000')).errors, /CHART_UPGRADE_UNSAFE/)
     await release.breakOldPod(0)
-    outputOf(await release.upgrade('config.tickTime=3000'))
+    outputOf(await release.set('config.tickTime=3000'))
     await release.rollsOut(3000, 5)
     release.assertQuorumKept(3)
   })
@@ -158,31 +143,27 @@ describe('an upgrade', { concurrency: 3 }, () => {
   for (const [name, chart] of Object.entries(charts))
     test(`of the ${name} chart can repair a pod first, with OnDelete`, async (t) => {
       const release = await install(t, `repair-${name}`, { chart })
-      const { node } = release
       await release.breakOldPod(0)
-      assert.match(
-        (await release.upgrade('config.tickTime=3000')).errors,
-        /updateStrategy=OnDelete/,
-      )
+      assert.match((await release.set('config.tickTime=3000')).errors, /updateStrategy=OnDelete/)
       if (chart === charts.previous) {
-        const { errors } = await release.upgrade('updateStrategy=OnDelete')
+        const { errors } = await release.set('updateStrategy=OnDelete')
         const [, command] = /First run: kubectl (.*)'/.exec(errors) ?? assert.fail(errors)
         outputOf(await api.kubectl(command!.replace("'", '').split(' ')))
       }
       outputOf(
-        await release.upgrade(
+        await release.set(
           'config.tickTime=3000,updateStrategy=OnDelete,podLabels=null,tls.client=null',
         ),
       )
       assert.match(
-        (await release.upgrade('updateStrategy=RollingUpdate')).errors,
+        (await release.set('updateStrategy=RollingUpdate')).errors,
         /CHART_UPGRADE_UNSAFE/,
       )
-      await node.deletePod(node.pods[0]!)
+      await api.request('DELETE', release.pods[0]!.path)
       await release.rollsOut(3000, 1)
       await release.assertFilesUnchanged()
       // With --reuse-values, the earlier nulls reach the schema and the templates too.
-      outputOf(await release.upgrade('updateStrategy=RollingUpdate'))
+      outputOf(await release.set('updateStrategy=RollingUpdate'))
       await release.rollsOut(3000)
       release.assertQuorumKept()
     })
@@ -190,41 +171,43 @@ describe('an upgrade', { concurrency: 3 }, () => {
   for (const [name, chart] of Object.entries(charts))
     test(`of the ${name} chart keeps a bad value from the old pods, and can be rolled back`, async (t) => {
       const release = await install(t, name, { chart })
-      const { node } = release
       const joinSecret = async (): Promise<string | undefined> =>
-        (await node.list<KubernetesObject>('secrets')).find(
-          ({ metadata }) => metadata.name === 'zk-quorate-join',
+        (await api.list<KubernetesObject>(name, 'secrets')).find(
+          ({ metadata }) => metadata.name === 'quorate-join',
         )?.data?.['join-secret']
       const secret = await joinSecret()
       const metadata = { name: 'own', namespace: name }
       await api.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { key: 'a' } })
-      node.isBroken = (pod) => tickTimeOf(pod) < 2000
+      release.isBroken = (pod) => tickTimeOf(pod) < 2000
       for (const [tickTime, change] of ['key=key', 'existingSecret=own'].entries()) {
-        outputOf(await release.upgrade(`config.tickTime=${tickTime},joinSecret.${change}`))
-        await node.until('the bad pod', () => node.pods.some((pod) => tickTimeOf(pod) === tickTime))
+        outputOf(await release.set(`config.tickTime=${tickTime},joinSecret.${change}`))
+        await release.until('the bad pod', () =>
+          release.pods.some((pod) => tickTimeOf(pod) === tickTime),
+        )
         await release.assertFilesUnchanged()
         assert.equal(await joinSecret(), secret)
       }
-      outputOf(await release.helm('rollback', 'zk', '1'))
+      outputOf(await release.helm('rollback', ['1']))
       await release.rollsOut(2000)
       await release.assertFilesUnchanged()
       assert.equal(await joinSecret(), secret)
-      assert.deepEqual(new Set(node.stops.map(({ ordinal }) => ordinal)), new Set([2]))
+      assert.deepEqual(new Set(release.stops.map(({ ordinal }) => ordinal)), new Set([2]))
     })
 
   test('does not keep all pods from stopping, or from starting together', async (t) => {
     const release = await install(t, 'all')
-    const { node } = release
-    const old = node.pods
-    node.isBroken = (pod) => !old.includes(pod)
-    for (const pod of old) await node.deletePod(pod)
-    await node.until('three new pods', () => node.pods.filter(node.isBroken).length === 3)
+    const old = release.pods
+    release.isBroken = (pod) => !old.includes(pod)
+    for (const pod of old) await api.request('DELETE', pod.path)
+    await release.until('three new pods', () => release.pods.filter(release.isBroken).length === 3)
 
     // In a rollout, pods that are deleted together take turns.
-    await release.breakPods()
-    node.stops.length = 0
-    outputOf(await release.upgrade('config.tickTime=3000'))
-    for (const pod of node.pods.toReversed()) await node.deletePod(pod)
+    await release.breakOnly()
+    release.stops.length = 0
+    release.isLagging = true
+    outputOf(await release.set('config.tickTime=3000'))
+    for (const pod of release.pods.toReversed()) await api.request('DELETE', pod.path)
+    release.isLagging = false
     await release.rollsOut(3000)
     release.assertQuorumKept()
   })
@@ -232,17 +215,17 @@ describe('an upgrade', { concurrency: 3 }, () => {
   for (const [name, flags] of Object.entries({ server: [], client: ['--server-side=false'] }))
     test(`keeps the number of observers under autoscaling, with ${name}-side apply`, async () => {
       const namespace = `autoscaling-${name}`
-      const release = new Release(namespace)
-      const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/zk-quorate-observer`
+      const release = new Release(cluster, namespace)
+      const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/quorate-observer`
       const count = async (): Promise<number> =>
-        (JSON.parse(await api.request('GET', path)) as StatefulSet).spec.replicas
+        (await api.request<StatefulSet>('GET', path)).spec.replicas
       await api.createNamespace(namespace)
       const values = ['--set', 'observers.replicas=3']
-      outputOf(await release.helm('install', 'zk', chartDirectory, ...values, ...flags))
-      outputOf(await release.upgrade('observers.autoscaling.enabled=true'))
+      outputOf(await release.helm('install', [chartDirectory, ...values, ...flags]))
+      outputOf(await release.set('observers.autoscaling.enabled=true'))
       assert.equal(await count(), 3)
       await api.request('PATCH', `${path}/scale`, { spec: { replicas: 4 } })
-      outputOf(await release.upgrade('config.tickTime=3000'))
+      outputOf(await release.set('config.tickTime=3000'))
       assert.equal(await count(), 4)
     })
 })

@@ -159,6 +159,8 @@ describe('a value that cannot work is refused by name', { concurrency: 2 }, () =
     [{ config: { 'datadir.autocreate': false } }, /config\.datadir\.autocreate keeps/],
     [{ config: { 'quorate.backup.dir': '/backup' } }, /quorate\.backup\.dir is "\/backup"/],
     [{ restore: { enabled: true } }, /Set backup\.enabled/],
+    [{ join: 'old:2181' }, /Set joinSecret\.existingSecret/],
+    [{ join: 'old:2181', restore: { enabled: true } }, /join names the existing one/],
     [{ extraArgs: ['--bootstrap'] }, /extraArgs contains --bootstrap/],
     [{ extraEnv: [{ name: 'POD_NAME', value: 'a' }] }, /extraEnv sets POD_NAME/],
     [{ extraVolumes: [{ name: 'config', emptyDir: {} }] }, /extraVolumes has the name config/],

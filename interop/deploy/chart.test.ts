@@ -1,26 +1,20 @@
-/** The Helm chart against a real kube-apiserver, with its pods as local processes. Needs helm, kubectl, kube-apiserver and etcd on PATH. */
+/** The Helm chart under the real Kubernetes control plane, with its pods running the image. See chart/local-cluster.ts. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { CertificateAuthority } from '../../harness/certificates.ts'
-import { freePort } from '../../harness/ports.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import type { ProgramResult } from '../../harness/run-program.ts'
-import { ApiServer, outputOf } from './chart/api-server.ts'
-import { EnsembleView } from './chart/ensemble-view.ts'
+import { outputOf } from './chart/api-server.ts'
+import { EnsembleView, serverIdOf, underLoad } from './chart/ensemble-view.ts'
+import { useCluster } from './chart/local-cluster.ts'
+import type { LocalPod } from './chart/local-pod.ts'
 import { chartDirectory, LocalRelease } from './chart/local-release.ts'
 import type { KubernetesObject, StatefulSet } from './chart/objects.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'interop-chart-'))
-const api = new ApiServer(directory)
-
-before(() => api.start())
-after(async () => {
-  await api.stop()
-  rmSync(directory, { recursive: true, force: true })
-})
+const cluster = useCluster()
+const { api, directory } = cluster
 
 describe('the objects of the chart', () => {
   const namespace = 'objects'
@@ -137,10 +131,12 @@ describe('the objects of the chart', () => {
 // Each step continues with the state that the previous one left.
 describe('the life of a release', () => {
   const namespace = 'life'
-  const release = new LocalRelease(api, namespace, directory)
+  const release = new LocalRelease(cluster, namespace)
   const ensemble = new EnsembleView(release)
-  after(() => release.dispose())
+  after(() => release[Symbol.asyncDispose]())
 
+  const service = `quorate.${namespace}`
+  const withoutApi = { KUBERNETES_SERVICE_PORT: '1' }
   const backup = { enabled: true }
   let isIntact = true
   function step(name: string, run: () => Promise<void>): void {
@@ -153,12 +149,24 @@ describe('the life of a release', () => {
   }
 
   step('an installation forms one ensemble of three voters', async () => {
-    await api.createNamespace(namespace)
+    await release.open()
     await release.install({ podLabels: { 'topology.kubernetes.io/zone': 'a' } })
     await ensemble.settles(3)
     await ensemble.write()
     for (const pod of release.pods)
       assert.ok((await pod.passes('startupProbe')) && (await pod.passes('livenessProbe')))
+    assert.equal(new Set(release.pods.map((pod) => pod.object.spec.nodeName)).size, 3)
+  })
+
+  step('a rollout under load moves every server to a new address', async () => {
+    await underLoad(service, async () => {
+      await release.upgrade({ config: { snapCount: 50_000 } })
+      await ensemble.settles(3)
+    })
+    assert.deepEqual(
+      release.stops,
+      [2, 1, 0].map((ordinal) => ({ ordinal, readyCount: 2 })),
+    )
   })
 
   step('more replicas join, and neither the pod template nor a secret changes', async () => {
@@ -168,20 +176,33 @@ describe('the life of a release', () => {
     assert.deepEqual(await templateAndSecret(namespace), installed)
   })
 
-  step('an evicted pod stays a member', async () => {
+  step('an evicted pod stays a member, and the budget refuses a second eviction', async () => {
     const membership = await ensemble.membership()
-    // The pod with the highest ordinal is the one that a scale-down would remove.
-    await release.deletePod(release.pod('3'))
-    await release.reconcile()
-    await ensemble.settles(3)
+    await underLoad(service, async () => {
+      // The pod with the highest ordinal is the one that a scale-down would remove.
+      const last = release.pod('3')
+      release.isBroken = (pod) => pod.ordinal === 3 && pod !== last
+      await release.until('the eviction', () =>
+        evict(last).then(
+          () => true,
+          () => false,
+        ),
+      )
+      await release.until('the pod to stop', () => !release.pods.includes(last))
+      await assert.rejects(evict(release.pod('0')), /disruption budget/)
+      release.isBroken = () => false
+      await ensemble.settles(3)
+    })
     assert.deepEqual(await ensemble.membership(), membership)
   })
 
   step('a scale-down to one replica removes several voters at once', async () => {
-    await release.upgrade({ replicas: 1 })
-    await ensemble.settles(1)
-    await release.scale('quorate-observer', 0)
-    await ensemble.settles(1)
+    await underLoad(service, async () => {
+      await release.upgrade({ replicas: 1 })
+      await ensemble.settles(1)
+      await release.scale('quorate-observer', 0)
+      await ensemble.settles(1)
+    })
     await ensemble.write()
   })
 
@@ -194,28 +215,32 @@ describe('the life of a release', () => {
   // The chart's values still say one replica.
   step('a first pod without its volume waits for the other pods, and then rejoins', async () => {
     const first = release.pod('0')
-    await Promise.all(release.pods.map((pod) => pod.kill()))
-    first.loseVolume()
+    const { sandbox } = first
+    await release.breakPods(() => true)
+    loseVolume(first)
 
-    await first.start({ KUBERNETES_SERVICE_PORT: String(await freePort()) })
-    await release.until('the first pod to give up without the API server', () => !first.isRunning)
-    assert.match(first.log, /CHART_SCALE_UNKNOWN/)
+    sandbox.overrides = withoutApi
+    release.isBroken = (pod) => pod !== first
+    await release.until('the first pod to give up without the API', () => first.crashCount > 0)
+    assert.match(sandbox.log, /CHART_SCALE_UNKNOWN/)
 
-    const logged = first.log.length
-    await first.start()
-    await release.until('the first pod to wait', () => first.log.includes('JOIN_WAITING', logged))
+    const logged = sandbox.log.length
+    sandbox.overrides = {}
+    await release.until('the first pod to wait', () => sandbox.log.includes('JOIN_WAITING', logged))
+    first.crashCount = 0
     await release.until('the liveness probe', () => first.passes('livenessProbe'))
     assert.equal(await first.passes('readinessProbe'), false)
-    assert.equal(first.serverId, undefined)
+    assert.equal(serverIdOf(first), undefined)
 
-    await Promise.all([release.pod('1').start(), release.pod('2').start()])
+    release.isBroken = () => false
     await ensemble.settles(3)
   })
 
   step('a member restarts without the API server', async () => {
     const first = release.pod('0')
-    await first.kill()
-    await first.start({ KUBERNETES_SERVICE_PORT: String(await freePort()) })
+    await release.breakPods((pod) => pod === first)
+    first.sandbox.overrides = withoutApi
+    release.isBroken = () => false
     await ensemble.settles(3)
   })
 
@@ -236,7 +261,7 @@ describe('the life of a release', () => {
       const { pods } = release
       const password = atob((await secretOf(namespace, 'quorate-admin'))['password']!)
       const response = await fetch(
-        `http://${pods[2]!.address}:${pods[2]!.port('admin')}/v1/backups`,
+        `http://${pods[2]!.sandbox.address}:${pods[2]!.port('admin')}/v1/backups`,
         {
           method: 'POST',
           headers: { authorization: `digest admin:${password}` },
@@ -244,22 +269,18 @@ describe('the life of a release', () => {
       )
       assert.equal(response.status, 200, await response.text())
       await release.uninstall()
-      for (const pod of pods) pod.loseVolume()
+      const claims = ['pvc', '--selector=app.kubernetes.io/component=server']
+      outputOf(await api.kubectl(['delete', ...claims, '--namespace', namespace]))
       await release.install({ backup, restore: { enabled: true } })
       await ensemble.settles(3)
-
-      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
-      const metadata = { name: 'data-quorate-0', namespace }
-      await api.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec })
       await assert.rejects(release.upgrade({}), /the claim data-quorate-0 exists/)
     },
   )
 })
 
-test('with TLS on every port and Raft, pods join and leave', async (t) => {
+test('with TLS on every port and Raft, pods join and leave', async () => {
   const namespace = 'tls'
-  const release = new LocalRelease(api, namespace, directory)
-  t.after(() => release.dispose())
+  await using release = await new LocalRelease(cluster, namespace).open()
   mkdirSync(join(directory, 'release-pki'))
   const authority = new CertificateAuthority(join(directory, 'release-pki'))
   const { cert, key, store } = authority.issue('quorate', [
@@ -270,7 +291,6 @@ test('with TLS on every port and Raft, pods join and leave', async (t) => {
     'tls-combined.pem': readFileSync(store, 'utf8'),
     'ca.crt': readFileSync(authority.cert, 'utf8'),
   }
-  await api.createNamespace(namespace)
   const metadata = { name: 'stores', namespace }
   await api.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData })
 
@@ -289,6 +309,27 @@ test('with TLS on every port and Raft, pods join and leave', async (t) => {
   await release.upgrade({ replicas: 2 })
   await ensemble.settles(2)
 })
+
+test('a pod that is deleted while its server starts does not wait out its grace period', async () => {
+  await using release = await new LocalRelease(cluster, 'early').open()
+  await release.install({ replicas: 1, voters: 1 })
+  for (let count = 1; count <= 5; count++) {
+    await release.until('the container', () => release.logs().includes('Container started'))
+    const pod = release.pod('0')
+    await api.request('DELETE', pod.path)
+    await release.until(`stop ${count}`, () => !release.pods.includes(pod))
+  }
+})
+
+function evict({ name, path }: LocalPod): Promise<unknown> {
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
+  return api.request('POST', `${path}/eviction`, eviction)
+}
+
+function loseVolume(pod: LocalPod): void {
+  const volume = pod.sandbox.directoryByVolume.get('data')!
+  for (const name of readdirSync(volume)) rmSync(join(volume, name), { recursive: true })
+}
 
 /** Fails on unknown fields, and on the warning for a pod template that violates the namespace's security standard. */
 function submit(manifest: string): Promise<ProgramResult> {

@@ -21,7 +21,7 @@ const exemptions = [
     page: 'kubernetes',
     pattern: /(?:helm|kubectl) /,
     reason:
-      'It needs a cluster. interop/chart and interop/chart-upgrade do these tasks with commands of their own.',
+      'It needs a cluster. long/chart and long/chart-upgrade do these tasks with commands of their own.',
   },
 ] as const
 

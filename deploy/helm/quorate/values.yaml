@@ -25,6 +25,10 @@ config:
   maxClientCnxns: 0
   4lw.commands.whitelist: srvr,ruok,mntr
 
+# HOST:PORT of a Quorate ensemble outside this release. The servers join it, and never create an ensemble of their own.
+# joinSecret.existingSecret must hold that ensemble's secret. Remove this value once the other servers have left.
+join: ''
+
 joinSecret:
   # Name of a Secret that holds the join secret. Default: the chart generates one.
   existingSecret: ''

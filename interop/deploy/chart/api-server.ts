@@ -1,25 +1,27 @@
-/** A real kube-apiserver with its etcd on the loopback interface. It has no nodes, so no pod runs. */
+/** The real control plane: etcd, kube-apiserver, the scheduler, the controllers and CoreDNS. It needs the network of `local-cluster.ts`. */
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { CertificateAuthority } from '../../../harness/certificates.ts'
 import { ChildProgram } from '../../../harness/child-program.ts'
 import { eventually } from '../../../harness/wait.ts'
-import { freePorts } from '../../../harness/ports.ts'
 import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
 
+export const nodeAddress = '10.0.0.1'
+export const apiPort = 6443
 const timeoutMs = 180_000
 
 export class ApiServer {
   readonly authority: CertificateAuthority
-  port = 0
   readonly #directory: string
   readonly #token = randomUUID()
   readonly #programs: ChildProgram[] = []
+  #isStopped = false
 
   /** @param directory an empty directory for all files */
   constructor(directory: string) {
@@ -29,22 +31,14 @@ export class ApiServer {
   }
 
   async start(): Promise<void> {
-    const [port, etcdPort, etcdPeerPort] = await freePorts(3)
-    this.port = port!
-    const etcdUrl = `http://127.0.0.1:${etcdPort}`
-    await this.#launch('etcd', {
-      'data-dir': this.#file('etcd'),
-      'listen-client-urls': etcdUrl,
-      'advertise-client-urls': etcdUrl,
-      'listen-peer-urls': `http://127.0.0.1:${etcdPeerPort}`,
-    })
+    await this.#launch('etcd', { 'data-dir': this.#file('etcd') })
     this.#writeCredentials()
-    const { cert, key } = this.authority.issue('kube-apiserver')
+    const { cert, key } = this.authority.issue('kube-apiserver', ['kubernetes.test'])
     await this.#launch('kube-apiserver', {
-      'etcd-servers': etcdUrl,
-      'bind-address': '127.0.0.1',
-      'advertise-address': '127.0.0.1',
-      'secure-port': String(port),
+      'etcd-servers': 'http://127.0.0.1:2379',
+      'advertise-address': nodeAddress,
+      'secure-port': String(apiPort),
+      'disable-admission-plugins': 'TaintNodesByCondition',
       'tls-cert-file': cert,
       'tls-private-key-file': key,
       'token-auth-file': this.#file('tokens.csv'),
@@ -58,21 +52,27 @@ export class ApiServer {
     const explain = (): string => this.#programs.map((program) => program.logTail()).join('\n')
     await eventually({ what: 'kube-apiserver', timeoutMs, explain }, async () => {
       if (!this.#programs.every((program) => program.isRunning)) assert.fail(explain())
-      return await this.request('GET', '/readyz').catch(() => undefined)
+      return await this.#send('GET', '/readyz').then(text, () => undefined)
     })
-  }
-
-  /** Starts the real StatefulSet controller, which creates and deletes pod objects. */
-  async startController(): Promise<void> {
+    const kubeconfig = this.#file('kubeconfig')
+    const common = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' }
+    await this.#launch('kube-scheduler', common)
     await this.#launch('kube-controller-manager', {
-      kubeconfig: this.#file('kubeconfig'),
-      controllers: 'statefulset',
-      'leader-elect': 'false',
-      'secure-port': '0',
+      ...common,
+      controllers:
+        'statefulset,disruption,endpointslice,endpoint,garbagecollector,serviceaccount,persistentvolume-binder,pvc-protection',
     })
+    const zones = `.:53 {
+      bind ${nodeAddress}
+      hosts /dev/null test {\n${nodeAddress} kubernetes.test\n}
+      kubernetes cluster.local in-addr.arpa {\nkubeconfig ${kubeconfig} test\n}
+    }`
+    writeFileSync(this.#file('Corefile'), zones)
+    await this.#launch('coredns', { conf: this.#file('Corefile') })
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true
     await Promise.all(this.#programs.map((program) => program.kill()))
   }
 
@@ -89,38 +89,55 @@ export class ApiServer {
   }
 
   /** Much faster than kubectl. A PATCH is a merge patch. @returns the body of a successful response */
-  async request(method: string, path: string, body?: object): Promise<string> {
+  async request<Reply>(method: string, path: string, body?: object): Promise<Reply> {
+    return JSON.parse(await text(await this.#send(method, path, body))) as Reply
+  }
+
+  /** Reports the objects of a collection and their changes, one at a time, until the server stops. */
+  async watch<Item>(
+    path: string,
+    changed: (item: Item, event: string) => Promise<void> | void,
+  ): Promise<void> {
+    const input = await this.#send('GET', `${path}?watch=true&resourceVersion=0`)
+    const follow = async (): Promise<void> => {
+      for await (const line of createInterface({ input }).on('error', () => {})) {
+        const { object, type } = JSON.parse(line) as { object: Item; type: string }
+        await changed(object, type)
+      }
+    }
+    follow().catch((error: unknown) => this.#isStopped || assert.ifError(error))
+  }
+
+  async #send(method: string, path: string, body?: object): Promise<IncomingMessage> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const options = {
       method,
       ca: readFileSync(this.authority.cert),
       headers: { authorization: `Bearer ${this.#token}`, 'content-type': type },
-      signal: AbortSignal.timeout(30_000),
     }
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(`https://127.0.0.1:${this.port}${path}`, options, resolve)
+      request(`https://127.0.0.1:${apiPort}${path}`, options, resolve)
         .on('error', reject)
         .end(JSON.stringify(body))
     })
-    const answer = await text(response)
-    assert.ok(response.statusCode! < 300, `${method} ${path}: ${answer}`)
-    return answer
+    if (response.statusCode! >= 300) assert.fail(`${method} ${path}: ${await text(response)}`)
+    return response
   }
 
   /** Creates a namespace that enforces the strictest Pod Security Standard. */
   async createNamespace(name: string): Promise<void> {
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
-    await this.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } })
+    await this.request('POST', '/api/v1/namespaces', { metadata: { name, labels } })
   }
 
   async create(object: object, ...args: readonly string[]): Promise<void> {
     outputOf(await this.kubectl(['create', '--filename=-', ...args], JSON.stringify(object)))
   }
 
-  /** @param kinds separated by commas */
-  async list<Item>(namespace: string, kinds: string): Promise<readonly Item[]> {
-    const result = await this.kubectl(['get', kinds, '--namespace', namespace, '--output=json'])
-    return (JSON.parse(outputOf(result)) as { items: Item[] }).items
+  async list<Item>(namespace: string, resource: string): Promise<readonly Item[]> {
+    const group = resource === 'statefulsets' ? 'apis/apps' : 'api'
+    const path = `/${group}/v1/namespaces/${namespace}/${resource}`
+    return (await this.request<{ items: Item[] }>('GET', path)).items
   }
 
   #writeCredentials(): void {
@@ -128,7 +145,7 @@ export class ApiServer {
     writeFileSync(this.#file('accounts.key'), privateKey.export({ type: 'sec1', format: 'pem' }))
     writeFileSync(this.#file('tokens.csv'), `${this.#token},admin,admin,system:masters\n`)
     const cluster = {
-      server: `https://127.0.0.1:${this.port}`,
+      server: `https://127.0.0.1:${apiPort}`,
       'certificate-authority': this.authority.cert,
     }
     const kubeconfig = {

@@ -1,5 +1,7 @@
 /** What clients see of the ensemble of a release. */
 import assert from 'node:assert/strict'
+import { existsSync, readFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
 import type { LocalPod } from './local-pod.ts'
 import type { LocalRelease } from './local-release.ts'
@@ -29,6 +31,7 @@ export class EnsembleView {
 
   /** Waits until the members are exactly the pods, with `voterCount` voters, and checks that each pod has all the data. */
   async settles(voterCount: number): Promise<void> {
+    await this.#release.ready()
     const { pods } = this.#release
     await this.#release.until(`${pods.length} members with ${voterCount} voters`, async () => {
       await this.#release.ready()
@@ -36,7 +39,7 @@ export class EnsembleView {
       const voters = lines.filter((line) => line.includes(':participant'))
       assert.ok(!voters.some((line) => line.includes('-observer-')), 'an observer pod votes')
       const isMember = (pod: LocalPod): boolean =>
-        lines.some((line) => line.startsWith(`server.${pod.serverId}=${pod.name}.`))
+        lines.some((line) => line.startsWith(`server.${serverIdOf(pod)}=${pod.name}.`))
       return voters.length === voterCount && lines.length === pods.length && pods.every(isMember)
     })
     for (const pod of pods) {
@@ -49,6 +52,39 @@ export class EnsembleView {
 
   #connect(pod: LocalPod): ZooKeeper {
     const port = pod.port('client') ?? pod.port('secure-client')
-    return new ZooKeeper(`${pod.address}:${port}`, { timeout: 40_000, ...this.#options })
+    return new ZooKeeper(`${pod.sandbox.address}:${port}`, { timeout: 40_000, ...this.#options })
+  }
+}
+
+/** Undefined until the server has joined. */
+export function serverIdOf(pod: LocalPod): number | undefined {
+  const file = `${pod.sandbox.directoryByVolume.get('data')}/myid`
+  return existsSync(file) ? Number(readFileSync(file, 'utf8')) : undefined
+}
+
+/** Runs `change` while four sessions write through a Service. None may expire or lose an acknowledged write. */
+export async function underLoad(service: string, change: () => Promise<void>): Promise<void> {
+  await using stack = new AsyncDisposableStack()
+  const writers = await Promise.all(
+    Array.from({ length: 4 }, async () => {
+      const zk = stack.use(new ZooKeeper(`${service}.svc.cluster.local:2181`, { timeout: 30_000 }))
+      const root = await zk.create(`/load-${crypto.randomUUID()}`, '')
+      await zk.create(`${root}/session`, '', { ephemeral: true })
+      return { zk, root, written: ['session'] }
+    }),
+  )
+  const done = new AbortController()
+  const writing = writers.map(async ({ zk, root, written }) => {
+    for (let count = 0; !done.signal.aborted; count++, await delay(50))
+      if (await zk.create(`${root}/${count}`, '').catch(() => false)) written.push(String(count))
+  })
+  await change().finally(() => done.abort())
+  await Promise.all(writing)
+  for (const { zk, root, written } of writers) {
+    await zk.sync()
+    const found = new Set(await zk.children(root))
+    const lost = written.filter((name) => !found.has(name))
+    assert.deepEqual(lost, [])
+    assert.ok(written.length > 10, `only ${written.length} writes succeeded`)
   }
 }

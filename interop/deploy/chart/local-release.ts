@@ -1,184 +1,138 @@
-/**
- * A release of the chart in a real API server, with its pods as local processes.
- *
- * This class stands in for the StatefulSet controller and the cluster's DNS. Each pod has a loopback address of its own.
- */
+/** A Helm release in a namespace of its own. Every pod that the scheduler places in that namespace runs as a `LocalPod`. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually } from '../../../harness/wait.ts'
 import { repositoryRoot } from '../../../harness/repository.ts'
-import { freePorts } from '../../../harness/ports.ts'
-import { type ApiServer, outputOf } from './api-server.ts'
-import { LocalPod } from './local-pod.ts'
-import { isStatefulSet, type KubernetesObject, type StatefulSet } from './objects.ts'
+import type { ProgramResult } from '../../../harness/run-program.ts'
+import { until } from '../../../harness/wait.ts'
+import { outputOf } from './api-server.ts'
+import type { LocalCluster } from './local-cluster.ts'
+import { LocalPod, type PodControl } from './local-pod.ts'
+import type { Pod, StatefulSet } from './objects.ts'
 
 export const chartDirectory: string = join(repositoryRoot, 'deploy', 'helm', 'quorate')
 
 /** The name of the release, and so of its StatefulSet and Service. */
 const name = 'quorate'
 
-export class LocalRelease {
-  readonly #api: ApiServer
-  readonly #namespace: string
-  readonly #directory: string
-  readonly #pods = new Map<string, LocalPod>()
-  readonly #hosts: Record<string, string> = {}
-  readonly #addresses = new Map<string, string>()
-  #token: string | undefined
+export class LocalRelease implements PodControl, AsyncDisposable {
+  isBroken: (pod: LocalPod) => boolean = () => false
+  isLagging = false
+  isDisposed = false
+  readonly namespace: string
+  /** For each pod that has stopped, in order: its ordinal, and how many pods were still ready. */
+  readonly stops: { readonly ordinal: number; readonly readyCount: number }[] = []
+  readonly #cluster: LocalCluster
+  readonly #podByUid = new Map<string, LocalPod>()
+  readonly #runByUid = new Map<string, Promise<unknown>>()
+  #failure: unknown
 
-  constructor(api: ApiServer, namespace: string, directory: string) {
-    this.#api = api
-    this.#namespace = namespace
-    this.#directory = join(directory, namespace)
-    mkdirSync(this.#directory)
+  constructor(cluster: LocalCluster, namespace: string) {
+    this.#cluster = cluster
+    this.namespace = namespace
   }
 
   get pods(): readonly LocalPod[] {
-    return [...this.#pods.values()]
+    return [...this.#podByUid.values()].toSorted((a, b) => a.name.localeCompare(b.name))
   }
 
   /** @param suffix as in "0" or "observer-0" */
   pod(suffix: string): LocalPod {
-    return this.#pods.get(`${name}-${suffix}`) ?? assert.fail(`there is no pod ${name}-${suffix}`)
+    return this.pods.find((pod) => pod.name === `${name}-${suffix}`) ?? assert.fail(suffix)
   }
 
-  async install(values: Readonly<Record<string, unknown>>): Promise<void> {
-    const file = join(this.#directory, 'local-values.json')
-    // A reinstallation keeps the ports, which are part of the membership.
-    if (!existsSync(file)) writeFileSync(file, JSON.stringify(await localValues('tls' in values)))
-    await this.#helm(['install', '--values', file], values)
+  /** Creates the namespace, and starts to run its pods. */
+  async open(): Promise<this> {
+    const { api } = this.#cluster
+    await api.createNamespace(this.namespace)
+    await api.watch<Pod>(`/api/v1/namespaces/${this.namespace}/pods`, (object) => {
+      const { uid } = object.metadata
+      const known = this.#podByUid.get(uid)
+      if (known !== undefined) known.object = object
+      if (this.#runByUid.has(uid) || object.spec.nodeName === undefined || this.isDisposed) return
+      const run = this.#run(object).catch((error: unknown) => (this.#failure ??= error))
+      this.#runByUid.set(uid, run)
+    })
+    return this
   }
 
-  upgrade(values: object): Promise<void> {
-    return this.#helm(['upgrade', '--reuse-values'], values)
+  helm(verb: string, args: readonly string[] = [], input = ''): Promise<ProgramResult> {
+    return this.#cluster.api.helm([verb, name, ...args, '--namespace', this.namespace], input)
+  }
+
+  async install(values: object, chart: string = chartDirectory): Promise<void> {
+    const args = [chart, '--values=-', '--set=config.quorate\\.autopilot\\.stableAfterMs=200']
+    outputOf(await this.helm('install', args, JSON.stringify(values)))
+  }
+
+  async upgrade(values: object): Promise<void> {
+    const args = [chartDirectory, '--reuse-values', '--values=-']
+    outputOf(await this.helm('upgrade', args, JSON.stringify(values)))
   }
 
   /** Scales without Helm, as an autoscaler does. */
   async scale(statefulSet: string, replicas: number): Promise<void> {
-    await this.#kubectl('scale', `statefulset/${statefulSet}`, `--replicas=${replicas}`)
-    await this.reconcile()
+    const args = ['scale', `statefulset/${statefulSet}`, `--replicas=${replicas}`]
+    outputOf(await this.#cluster.api.kubectl([...args, '--namespace', this.namespace]))
+    await this.ready()
   }
 
   async uninstall(): Promise<void> {
-    outputOf(await this.#api.helm(['uninstall', name, '--namespace', this.#namespace]))
-    await this.reconcile()
-    // The token ends with its service account.
-    this.#token = undefined
+    outputOf(await this.helm('uninstall'))
+    await this.ready()
   }
 
-  /** Deletes a pod, as an eviction or a rolling update does. The next reconciliation replaces it. */
-  async deletePod(pod: LocalPod): Promise<void> {
-    await pod.terminate()
-    this.#pods.delete(pod.name)
-    for (const [host, address] of Object.entries(this.#hosts))
-      if (address === pod.address) delete this.#hosts[host]
-    this.#publishHosts()
+  /** Kills these pods' containers, and lets all others start. */
+  async breakPods(isBroken: (pod: LocalPod) => boolean): Promise<void> {
+    this.isBroken = isBroken
+    await this.until('pods to fail', () => !this.pods.some((pod) => pod.isReady && isBroken(pod)))
   }
 
-  /** Creates the missing pods and deletes the surplus ones, all at once as with the policy Parallel. */
-  async reconcile(): Promise<void> {
-    const kinds = 'statefulsets,configmaps,secrets'
-    const objects = await this.#api.list<KubernetesObject>(this.#namespace, kinds)
-    const wanted = new Map<string, StatefulSet>()
-    for (const set of objects.filter(isStatefulSet))
-      for (let ordinal = 0; ordinal < set.spec.replicas; ordinal++)
-        wanted.set(`${set.metadata.name}-${ordinal}`, set)
-    const surplus = this.pods.filter((pod) => !wanted.has(pod.name))
-    await Promise.all(surplus.map((pod) => this.deletePod(pod)))
-    for (const [podName, set] of wanted)
-      if (!this.#pods.has(podName)) await this.#createPod(podName, set, objects)
-  }
-
-  /** Waits until every pod is ready. Meanwhile it points the Service at a ready pod. */
+  /** Waits until the StatefulSets have exactly their pods, all current and ready. No container may have crashed. */
   async ready(): Promise<void> {
     await this.until('all pods to be ready', async () => {
-      let readyCount = 0
-      for (const pod of this.pods) {
-        assert.ok(pod.isRunning, `${pod.name} has ended:\n${pod.log.slice(-4000)}`)
-        if (!(await pod.passes('readinessProbe'))) continue
-        readyCount++
-        this.#hosts[`${name}.${this.#namespace}.svc.cluster.local`] = pod.address
-      }
-      this.#publishHosts()
-      return readyCount === this.#pods.size
+      const { pods } = this
+      for (const pod of pods)
+        assert.equal(pod.crashCount, 0, `${pod.name} has ended:\n${pod.sandbox.log.slice(-4000)}`)
+      if (pods.some((pod) => !pod.isReady || pod.isDeleted)) return false
+      const sets = await this.#cluster.api.list<StatefulSet>(this.namespace, 'statefulsets')
+      const isCurrent = ({ metadata, spec, status }: StatefulSet): boolean =>
+        status.observedGeneration === metadata.generation &&
+        (status.updatedReplicas ?? 0) === spec.replicas
+      const wanted = sets.reduce((sum, { spec }) => sum + spec.replicas, 0)
+      return sets.every(isCurrent) && pods.length === wanted
     })
   }
 
   async until(what: string, isMet: () => Promise<boolean> | boolean): Promise<void> {
-    const explain = (): string =>
-      this.pods.map((pod) => `--- ${pod.name}\n${pod.log.slice(-4000)}`).join('\n')
-    await eventually(
-      { what, timeoutMs: 120_000, explain },
-      async () => (await isMet()) || undefined,
-    )
+    const check = (): Promise<boolean> | boolean => {
+      assert.ifError(this.#failure)
+      return isMet()
+    }
+    await until(check, { what, timeoutMs: 180_000, explain: () => this.logs() })
   }
 
-  async dispose(): Promise<void> {
-    await Promise.all(this.pods.map((pod) => pod.kill()))
+  logs(): string {
+    return this.pods.map((pod) => `--- ${pod.name}\n${pod.sandbox.log.slice(-4000)}`).join('\n')
   }
 
-  async #createPod(
-    podName: string,
-    { spec }: StatefulSet,
-    objects: readonly KubernetesObject[],
-  ): Promise<void> {
-    this.#token ??= await this.#kubectl('create', 'token', spec.template.spec.serviceAccountName)
-    const address = this.#addresses.get(podName) ?? `127.0.0.${this.#addresses.size + 2}`
-    this.#addresses.set(podName, address)
-    const pod = new LocalPod({
-      name: podName,
-      address,
-      root: join(this.#directory, podName),
-      template: spec.template,
-      objects,
-      serviceAccountFiles: {
-        token: this.#token,
-        'ca.crt': readFileSync(this.#api.authority.cert, 'utf8'),
-      },
-      environment: {
-        KUBERNETES_SERVICE_HOST: '127.0.0.1',
-        KUBERNETES_SERVICE_PORT: String(this.#api.port),
-        CLUSTER_HOSTS: this.#hostsFile,
-      },
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.isDisposed = true
+    await Promise.all(this.#runByUid.values())
+  }
+
+  async #run(object: Pod): Promise<void> {
+    const pod = new LocalPod(this.#cluster, object, this)
+    this.#podByUid.set(object.metadata.uid, pod)
+    const lastOutput = await pod.run()
+    if (this.isDisposed) return
+    // Not the exit code: SIGTERM may reach a server that has left while its process is already exiting.
+    if (lastOutput !== undefined && pod.name.startsWith(name))
+      assert.match(lastOutput, /SERVER_STOPPED/)
+    this.stops.push({
+      ordinal: pod.ordinal,
+      readyCount: this.pods.filter((it) => it.isReady).length,
     })
-    this.#pods.set(podName, pod)
-    this.#hosts[`${podName}.${spec.serviceName}.${this.#namespace}.svc.cluster.local`] = address
-    this.#publishHosts()
-    await pod.start()
-  }
-
-  #publishHosts(): void {
-    writeFileSync(`${this.#hostsFile}.new`, JSON.stringify(this.#hosts))
-    renameSync(`${this.#hostsFile}.new`, this.#hostsFile)
-  }
-
-  get #hostsFile(): string {
-    return join(this.#directory, 'hosts.json')
-  }
-
-  async #helm(args: readonly string[], values: object): Promise<void> {
-    const target = [name, chartDirectory, '--namespace', this.#namespace, '--values=-']
-    outputOf(await this.#api.helm([...args, ...target], JSON.stringify(values)))
-    await this.reconcile()
-  }
-
-  async #kubectl(...args: readonly string[]): Promise<string> {
-    return outputOf(await this.#api.kubectl([...args, '--namespace', this.#namespace]))
-  }
-}
-
-/** The pods share one network stack, so each binds only its own address. */
-async function localValues(usesTls: boolean): Promise<object> {
-  const [client, secureClient, quorum, election, admin] = await freePorts(5)
-  const addressKeys = [
-    usesTls ? 'secureClientPortAddress' : 'clientPortAddress',
-    'admin.serverAddress',
-  ]
-  return {
-    ports: { client, secureClient, quorum, election, admin },
-    config: { quorumListenOnAllIPs: false, 'quorate.autopilot.stableAfterMs': 200 },
-    extraEnv: [{ name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }],
-    extraArgs: addressKeys.flatMap((key) => ['--set', `${key}=$(POD_IP)`]),
+    await this.#cluster.api.request('DELETE', `${pod.path}?gracePeriodSeconds=0`)
+    this.#podByUid.delete(object.metadata.uid)
   }
 }

@@ -3,6 +3,7 @@
  *
  * Only pod 0 may start a new ensemble, and the server does so only after every other pod has answered that it has no data either.
  * The number of pods comes from the Kubernetes API, because the chart's values do not reflect `kubectl scale`.
+ * With the value `join`, the ensemble exists elsewhere, so no pod starts one.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,7 +22,10 @@ function serverAddresses(count) {
 function joinArguments() {
   // The Service reaches the servers beyond the first few, once they are ready.
   const service = `${release.serviceHost}:${ports.join}`
-  return ['--join', [...serverAddresses(release.voters), service].join(',')]
+  return [
+    '--join',
+    [...serverAddresses(release.voters), service, release.join].filter(Boolean).join(','),
+  ]
 }
 
 /** Until the server has created the ensemble, each start repeats the restore, which also finishes an interrupted one. */
@@ -74,7 +78,9 @@ process.execve(
     command,
     'server',
     configFile,
-    ...(ordinal === 0 && !isObserver ? await firstPodArguments() : joinArguments()),
+    ...(ordinal === 0 && !isObserver && !release.join
+      ? await firstPodArguments()
+      : joinArguments()),
     ...podSettings,
     ...process.argv.slice(2),
   ],

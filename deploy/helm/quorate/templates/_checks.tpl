@@ -1,7 +1,7 @@
 {{/* Refuses values that cannot work together. values.schema.json checks each value by itself. */}}
 {{- define "quorate.check" -}}
 {{- $settings := include "quorate.settings" . | fromJson -}}
-{{- range $check := list "Admin" "Addresses" "Ports" "Stores" "Directories" "Pod" "Restore" "Drain" "Resources" -}}
+{{- range $check := list "Admin" "Addresses" "Ports" "Stores" "Directories" "Pod" "Join" "Restore" "Drain" "Resources" -}}
   {{- include (print "quorate.check" $check) (dict "root" $ "values" $.Values "settings" $settings) -}}
 {{- end -}}
 {{- end -}}
@@ -163,6 +163,14 @@
       {{- include "quorate.refuse" (list "restore.enabled needs new volumes, but the claim %v exists. To restore, set replicas=0, keep a copy of the volumes, and delete the servers' claims first. If the restore has finished, set restore.enabled=false." .metadata.name) -}}
     {{- end -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "quorate.checkJoin" -}}
+{{- if and .values.join .values.restore.enabled -}}
+  {{- include "quorate.refuse" (list "restore.enabled creates a new ensemble, but join names the existing one at %v. Remove one of them." .values.join) -}}
+{{- else if and .values.join (not .values.joinSecret.existingSecret) -}}
+  {{- include "quorate.refuse" (list "join needs the join secret of the ensemble at %v. Set joinSecret.existingSecret." .values.join) -}}
 {{- end -}}
 {{- end -}}
 

@@ -73,6 +73,7 @@
   "namespace" .Release.Namespace
   "domain" (include "quorate.domain" .)
   "serviceHost" (include "quorate.serviceHost" .)
+  "join" (.Values.join | default "")
   "voters" .Values.voters
   "tolerance" (include "quorate.tolerance" . | int)
   "ports" (dict "join" $joinPort "quorum" .Values.ports.quorum "election" .Values.ports.election)
