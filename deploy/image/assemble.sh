@@ -35,6 +35,14 @@ add_directories() {
   printf '%s\n' 'root:x:0:0::/:/bin/sh' 'zookeeper:x:1000:1000::/:/bin/sh' >"$root/etc/passwd"
   printf '%s\n' 'root:x:0:' 'zookeeper:x:1000:' >"$root/etc/group"
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
+  # The paths of Bitnami's and Confluent's images. A new volume gets the owner of its directory.
+  install -d -o 1000 -g 0 -m 775 "$root"/{bitnami/zookeeper{,/data},opt/bitnami/zookeeper/{conf,logs},var/lib/zookeeper{,/data,/log},etc/zookeeper/secrets}
+  install -D -t "$root/usr/local/libexec" deploy/image/libexec/*
+  for name in {,opt/bitnami/scripts/zookeeper/}{entrypoint,run}.sh opt/bitnami/scripts/zookeeper/healthcheck.sh \
+    opt/bitnami/zookeeper/bin/zk{Cli,Server}.sh etc/confluent/docker/run usr/bin/{cub,zookeeper-shell}; do
+    mkdir -p "$(dirname "$root/$name")"
+    ln -s /usr/local/libexec/vendor-command.sh "$root/$name"
+  done
 }
 
 add_quorate() {

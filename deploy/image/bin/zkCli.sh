@@ -1,2 +1,2 @@
 #!/bin/sh
-exec quorate shell "$@"
+exec "$(dirname "$(realpath "$0")")/zkServer.sh" shell "$@"

@@ -1,20 +1,20 @@
 #!/bin/bash
-# Starts and probes the server in a container. It accepts the ZOO_* variables of ZooKeeper's official image, with the same defaults.
+# Starts and probes the server in a container. It accepts the variables and volumes of the official, Bitnami and Confluent images.
 # See docs/operations/containers.md.
 set -euo pipefail
 # The lists in ZOO_SERVERS and ZOO_CFG_EXTRA are split into words, and may contain `*`.
 set -f
 
-conf_dir=${ZOO_CONF_DIR:-/conf}
-data_dir=${ZOO_DATA_DIR:-/data}
-data_log_dir=${ZOO_DATA_LOG_DIR:-/datalog}
-# On the data volume, because the root file system may be read-only and a reconfiguration rewrites the file.
-generated=$data_dir/conf/zoo.cfg
-config=$conf_dir/zoo.cfg
-[[ -e $config ]] || config=$generated
+libexec=$(dirname "$(realpath "$0")")/../libexec
+source "$libexec/variables.sh"
+source "$libexec/volumes.sh"
+
+report() {
+  echo "zkServer.sh: $2 ($1)" >&2
+}
 
 fail() {
-  echo "zkServer.sh: $3 ($2)" >&2
+  report "$2" "$3"
   exit "$1"
 }
 
@@ -26,17 +26,12 @@ value_in() {
 # Whether the server gets its ID and its peers from the ensemble. The arguments are options of `quorate server`.
 joins() {
   local pattern='(^|[[:space:]=])(--(join([[:space:]=]|$)|bootstrap)|quorate\.(join=|bootstrap=true))'
-  local settings=${ZOO_CFG_EXTRA:-}
+  local settings="${ZOO_CFG_EXTRA:-} quorate.bootstrap=${setting[quorate.bootstrap]:-} ${setting[quorate.join]:+--join}"
   [[ $config == "$generated" ]] || settings=$(sed -E '/^[[:space:]]*[#!]/d; s/[[:space:]]*=[[:space:]]*/=/' "$config")
-  [[ "$* $settings" =~ $pattern ]] || [[ -z ${ZOO_SERVERS:-} && -e $data_dir/identity.json ]]
+  [[ "$* $settings" =~ $pattern ]] || [[ ${#members[@]} == 0 && -e $data_dir/identity.json ]]
 }
 
-ensure_writable() {
-  mkdir -p "$1" 2>/dev/null && [[ -w $1 ]] ||
-    fail 3 IMAGE_VOLUME_NOT_WRITABLE "User $(id -u) cannot write to $1. Mount a volume there. For a directory of the host, run: chown -R $(id -u) DIRECTORY"
-}
-
-# A reconfiguration replaces the server lines with dynamicConfigFile. That membership is kept until ZOO_SERVERS changes.
+# A reconfiguration replaces the server lines with dynamicConfigFile. That membership is kept until the list of members changes.
 print_membership() {
   local dynamic
   dynamic=$(value_in "$generated" dynamicConfigFile)
@@ -56,33 +51,33 @@ default_server() {
   fi
 }
 
+# Writes the lines to a file that only the user can read, because they may contain passwords.
+write_private() {
+  rm -f "$1.new"
+  (umask 077 && printf '%s\n' "${@:2}" >"$1.new")
+  sync "$1.new"
+  mv "$1.new" "$1"
+}
+
 generate_config() {
-  local servers
-  # shellcheck disable=SC2206 # split into words
-  servers=(${ZOO_SERVERS:-})
-  ((${#servers[@]} > 0)) || joins "$@" || servers=("$(default_server)")
+  local key servers=("${members[@]}")
+  if joins "$@"; then
+    setting[standaloneEnabled]=
+  elif [[ $vendor == official && ${#servers[@]} == 0 ]]; then
+    servers=("$(default_server)")
+  fi
   ensure_writable "${generated%/*}"
-  # ZOO_CFG_EXTRA may contain passwords.
   chmod 700 "${generated%/*}" 2>/dev/null || true
-  {
-    echo '# Generated from the ZOO_* variables at each start. Do not edit.'
-    print_setting dataDir "$data_dir"
-    print_setting dataLogDir "$data_log_dir"
-    print_setting tickTime "${ZOO_TICK_TIME:-2000}"
-    print_setting initLimit "${ZOO_INIT_LIMIT:-5}"
-    print_setting syncLimit "${ZOO_SYNC_LIMIT:-2}"
-    print_setting maxClientCnxns "${ZOO_MAX_CLIENT_CNXNS:-60}"
-    print_setting autopurge.purgeInterval "${ZOO_AUTOPURGE_PURGEINTERVAL:-0}"
-    print_setting autopurge.snapRetainCount "${ZOO_AUTOPURGE_SNAPRETAINCOUNT:-3}"
-    print_setting admin.enableServer "${ZOO_ADMINSERVER_ENABLED:-true}"
-    print_setting 4lw.commands.whitelist "${ZOO_4LW_COMMANDS_WHITELIST:-}"
-    joins "$@" || print_setting standaloneEnabled "${ZOO_STANDALONE_ENABLED:-true}"
-    print_membership "${servers[@]}"
-    # shellcheck disable=SC2086 # one line per word
-    printf '%s\n' ${ZOO_CFG_EXTRA:-}
-  } >"$generated.new"
-  sync "$generated.new"
-  mv "$generated.new" "$generated"
+  if ((${#jaas[@]} > 0)); then
+    write_private "$generated.jaas" "${jaas[@]}"
+    export JVMFLAGS="${JVMFLAGS:-} -Djava.security.auth.login.config=$generated.jaas"
+  else
+    rm -f "$generated.jaas"
+  fi
+  # shellcheck disable=SC2086 # one line per word
+  write_private "$generated" "# Generated from the $vendor variables at each start. Do not edit." \
+    "$(for key in "${!setting[@]}"; do [[ $key == \(* ]] || print_setting "$key" "${setting[$key]}"; done | sort)" \
+    "$(print_membership "${servers[@]}")" ${ZOO_CFG_EXTRA:-}
   echo "${servers[*]}" >"$generated.servers"
 }
 
@@ -92,10 +87,16 @@ print_setting() {
 }
 
 write_my_id() {
-  local id=${ZOO_MY_ID:-1}
-  [[ ! -s $data_dir/myid ]] || return 0
-  [[ $id =~ ^[[:space:]]*[0-9]+[[:space:]]*$ ]] ||
-    fail 2 MYID_INVALID "ZOO_MY_ID is ${id@Q}, which is not a server ID. Set it to the N of this server's server.N entry."
+  local id=${setting['(id)']} name=${variable['(id)']}
+  ((${#members[@]} > 1)) || id=${id:-1}
+  if [[ -s $data_dir/myid ]]; then
+    # Only Confluent's image lets the variable replace the file.
+    [[ $vendor != confluent || ${#members[@]} -lt 2 || $(tr -cd 0-9 <"$data_dir/myid") == "$id" ]] ||
+      fail 2 MYID_INVALID "$name is ${id@Q}, but $data_dir/myid has another ID. Correct the variable, or mount this server's own volume."
+    return 0
+  fi
+  [[ $id =~ ^[0-9]+$ ]] ||
+    fail 2 MYID_INVALID "$name is ${id@Q}, which is not a server ID. Set it to this server's number in ${variable['(members)']}."
   ensure_writable "$data_dir"
   echo "$id" >"$data_dir/myid"
 }
@@ -117,11 +118,15 @@ start() {
   trap 'exit 0' TERM INT
   [[ ! -d $config ]] ||
     fail 2 CONFIG_UNREADABLE "$config is a directory. The engine creates one when the source of a mount does not exist; check that path."
+  translate_variables
   if [[ $config == "$generated" ]]; then
     ensure_writable "$data_dir"
     ensure_writable "$data_log_dir"
     generate_config "$@"
+  else
+    check_mounted_config "$@"
   fi
+  check_volumes "$@"
   joins "$@" || write_my_id
   if [[ -n ${ZOO_ADMIN_PASSWORD_FILE:-} ]]; then
     create_password "$ZOO_ADMIN_PASSWORD_FILE"
@@ -136,8 +141,8 @@ start() {
     export SERVER_JVMFLAGS="-Dquorate.drainTimeout=7000 ${SERVER_JVMFLAGS:-}"
   fi
   export ZOOCFGDIR=${ZOOCFGDIR:-$conf_dir}
-  # These have been applied. The server warns about the variables of other images that remain.
-  unset ZOO_MY_ID ZOO_SERVERS ZOO_CFG_EXTRA ZOO_4LW_COMMANDS_WHITELIST ZOO_DATA_DIR ZOO_DATA_LOG_DIR ZOO_TICK_TIME
+  # The server would warn that it does not read these.
+  unset "${!vendors_of[@]}" "${variable[@]}" ZOO_CFG_EXTRA ZOO_DATA_DIR ZOO_DATA_LOG_DIR
   exec quorate server "$config" "$@"
 }
 
@@ -181,6 +186,10 @@ status() {
   return 1
 }
 
+read_table
+choose_vendor "$@"
+choose_directories
+
 case ${1:-} in
   start-foreground)
     shift
@@ -192,6 +201,12 @@ case ${1:-} in
     ;;
   status) status ;;
   alive) [[ -n $(ask_srvr) ]] || ask_admin /livez >/dev/null || exit 1 ;;
+  shell)
+    if [[ $vendor == bitnami && -n ${ZOO_CLIENT_USER:-} && -z ${QUORATE_SASL_USER:-} ]] && is_on ZOO_ENABLE_AUTH; then
+      export QUORATE_SASL_USER=$ZOO_CLIENT_USER QUORATE_SASL_PASSWORD=${ZOO_CLIENT_PASSWORD:-}
+    fi
+    exec quorate "$@"
+    ;;
   version) exec quorate --version ;;
   *) fail 2 COMMAND_LINE_INVALID 'usage: zkServer.sh start-foreground [ZOO.CFG] [options of quorate server] | status | alive | version' ;;
 esac

@@ -1,0 +1,93 @@
+# shellcheck shell=bash
+# Part of zkServer.sh. Finds out which image the container was configured for, and where its data is.
+#
+# 1. A vendor's directory is used only if it is a volume or has data, so new data never goes to the container's own layer.
+# 2. The server does not start while another known directory holds, or may hold, data that it would need.
+
+declare -A data_dir_of=([bitnami]=/bitnami/zookeeper/data [confluent]=/var/lib/zookeeper/data)
+bitnami_conf_dir=/opt/bitnami/zookeeper/conf
+
+has_files() { compgen -G "$1/version-2/$2.[0-9a-f]*" >/dev/null; }
+has_data() { has_files "$1" snapshot || has_files "$1" log; }
+
+is_mounted() {
+  [[ -n $1 ]] && { grep -qsE "^([^ ]+ ){4}$1 " /proc/self/mountinfo || is_mounted "${1%/*}"; }
+}
+
+is_volume() { has_data "$1" || is_mounted "$1"; }
+
+# Containers often carry variables that their image never read, so the command, the members and the volumes count first.
+choose_vendor() {
+  local name own=${ZOO_DATA_DIR:-/data}
+  vendor=${QUORATE_IMAGE_VENDOR:-}
+  [[ -z $vendor ]] || return 0
+  vendor=official
+  [[ ${ZOO_SERVERS:-} != *=* && ! -e ${ZOO_CONF_DIR:-/conf}/zoo.cfg && "$*" != start-foreground\ [!-]* ]] || return 0
+  if [[ -n ${ZOO_SERVERS:-}${ZOOKEEPER_SERVERS:-} ]]; then
+    [[ -n ${ZOO_SERVERS:-} ]] && vendor=bitnami || vendor=confluent
+    return 0
+  fi
+  ! has_data "$own" || grep -qsE '^# Generated from the (bitnami|confluent) ' "$own/conf/zoo.cfg" || return 0
+  [[ ! -e $bitnami_conf_dir/zoo.cfg ]] || { vendor=bitnami && return; }
+  for vendor in bitnami confluent; do
+    [[ -n ${ZOO_DATA_DIR:-} || ${ZOO_CFG_EXTRA:-} == *dataDir=* ]] || ! is_volume "${data_dir_of[$vendor]}" || return 0
+  done
+  for vendor in official bitnami confluent; do
+    for name in "${!ZOO@}"; do [[ -z ${!name} || ${vendors_of[$name]:-} != "$vendor" ]] || return 0; done
+  done
+  vendor=official
+}
+
+choose_directories() {
+  conf_dir=/conf data_dir=/data data_log_dir=/datalog
+  [[ $vendor != bitnami || -e /conf/zoo.cfg ]] || conf_dir=$bitnami_conf_dir
+  # A mounted zoo.cfg names the vendor's directory whether it is a volume or not.
+  if [[ $vendor != official ]] && { is_volume "${data_dir_of[$vendor]}" || [[ -e $conf_dir/zoo.cfg ]]; }; then
+    data_dir=${data_dir_of[$vendor]}
+    [[ $vendor == bitnami ]] && data_log_dir=${ZOO_DATA_DIR:-$data_dir} || data_log_dir=/var/lib/zookeeper/log
+  fi
+  conf_dir=${ZOO_CONF_DIR:-$conf_dir} data_dir=${ZOO_DATA_DIR:-$data_dir} data_log_dir=${ZOO_DATA_LOG_DIR:-$data_log_dir}
+  # On the data volume, because the root file system may be read-only and a reconfiguration rewrites the file.
+  generated=$data_dir/conf/zoo.cfg
+  config=$conf_dir/zoo.cfg
+  [[ -e $config ]] || config=$generated
+}
+
+ensure_writable() {
+  local path=$1 remedy="Mount a volume there. For a directory of the host, run: chown -R $(id -u) DIRECTORY"
+  if [[ -e $1/version-2 ]]; then
+    [[ -w $1/version-2 ]] || path=$1/version-2
+    remedy="Run the container as user $(stat -c %u:%g "$1/version-2"), who owns the data, or run: chown -R $(id -u) DIRECTORY"
+  fi
+  mkdir -p "$path" 2>/dev/null && [[ -w $path ]] || fail 3 IMAGE_VOLUME_NOT_WRITABLE "User $(id -u) cannot write to $path. $remedy"
+}
+
+# The arguments are options of `quorate server`.
+check_volumes() {
+  local data logs place path places=(/data /datalog "${data_dir_of[@]}" /var/lib/zookeeper/log)
+  local remedy='Set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR (dataDir and dataLogDir in a mounted zoo.cfg) to the right data, or unmount the other volume.'
+  data=$(value_in "$config" dataDir) logs=$(value_in "$config" dataLogDir)
+  data=${data:-$data_dir} logs=${logs:-$data}
+  if ! has_files "$logs" log; then
+    # shellcheck disable=SC2207 # one path per line
+    places+=(/bitnami /bitnami/zookeeper /var/lib/zookeeper $(compgen -G '/bitnami/zookeeper/*' || true))
+  elif [[ -n ${ZOO_DATA_DIR:-} || $data != "$data_dir" || $config != "$generated" ]]; then
+    return 0
+  fi
+  for place in "${places[@]}"; do
+    [[ ! $place -ef $data && ! $place -ef $logs && "$* " != *[\ =]"$place "* && ! $place =~ /(lost\+found|retired)$ ]] || continue
+    ! has_data "$place" ||
+      fail 3 IMAGE_DATA_ELSEWHERE "$place has ZooKeeper data, but this server would read snapshots from $data and logs from $logs. $remedy"
+    for path in "$place" "$place/version-2"; do
+      [[ ! -d $path || (-r $path && -x $path) ]] || ! is_mounted "$path" ||
+        fail 3 IMAGE_DATA_ELSEWHERE "$path may have ZooKeeper data, but user $(id -u) cannot read it. Run the container as user $(stat -c %u:%g "$path"), or unmount it."
+    done
+  done
+  [[ $vendor != official ]] || return 0
+  # Every server creates the log's version-2 before its first snapshot.
+  if { has_files "$data" snapshot && [[ ! -d $logs/version-2 ]]; } || { [[ $logs == /var/lib/zookeeper/log ]] && ! is_volume "$logs"; }; then
+    fail 3 IMAGE_LOG_MISSING "The volume with the transaction log of $data is not mounted at $logs. Mount it; it may be an anonymous volume of the old container. To start from a snapshot alone, create version-2 in an empty volume there."
+  fi
+  [[ $vendor != confluent || $data != /data ]] || has_data /data ||
+    report IMAGE_VOLUME_MISSING "No volume is mounted at ${data_dir_of[confluent]}, so this server starts without data, in /data. If Confluent's image ran here before, mount its anonymous volumes."
+}
