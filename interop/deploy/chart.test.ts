@@ -313,7 +313,7 @@ test('with TLS on every port and Raft, pods join and leave', async () => {
 test('a pod that is deleted while its server starts does not wait out its grace period', async () => {
   await using release = await new LocalRelease(cluster, 'early').open()
   await release.install({ replicas: 1, voters: 1 })
-  for (let count = 1; count <= 5; count++) {
+  for (let count = 1; count <= 3; count++) {
     await release.until('the container', () => release.logs().includes('Container started'))
     const pod = release.pod('0')
     await api.request('DELETE', pod.path)

@@ -8,6 +8,8 @@
  * fails, Kubernetes reports its output in a FailedPreStopHook event and stops the pod anyway.
  */
 import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   RefusedError,
@@ -25,6 +27,20 @@ import {
 /** An observer has no vote, so it is not worth the whole grace period. Autopilot removes one that could not leave. */
 const observerPatienceMs = 30_000
 const apiPatienceMs = 30_000
+const startPatienceMs = 30_000
+
+/**
+ * Process 1 ignores SIGTERM until it has a handler, and Kubernetes sends only one, so a server that has just started would run for the
+ * whole grace period. The server installs its handler before it opens the admin port.
+ */
+async function untilStarted() {
+  for (; performance.now() < startPatienceMs; await delay(retryDelayMs)) {
+    const socket = connect(release.ports.admin, podName)
+    const isOpen = await once(socket, 'connect').catch(() => false)
+    socket.destroy()
+    if (isOpen) return
+  }
+}
 
 /** Can fail for a while, because several pods may leave at once and the leader may be among them. */
 function tryToLeave() {
@@ -101,6 +117,7 @@ function isReady(pod) {
   return pod?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
 }
 
+await untilStarted()
 try {
   await (isObserver ? stopObserver() : stopServer())
 } catch (error) {

@@ -76,7 +76,7 @@
   "join" (.Values.join | default "")
   "voters" .Values.voters
   "tolerance" (include "quorate.tolerance" . | int)
-  "ports" (dict "join" $joinPort "quorum" .Values.ports.quorum "election" .Values.ports.election)
+  "ports" (dict "join" $joinPort "quorum" .Values.ports.quorum "election" .Values.ports.election "admin" .Values.ports.admin)
   "dataDir" "/data"
   "restore" (.Values.restore.enabled | default false | ternary $restore nil)
   "serviceAccountDir" "/var/run/secrets/kubernetes.io/serviceaccount"
