@@ -3,13 +3,22 @@
  *
  * Every run starts empty: a leader would continue an earlier copy with a fitting zxid, even one from another ensemble.
  */
-import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DataLock } from '@quorate/server'
 import { ShadowError } from './shadow-error.ts'
 
 const markerName = 'quorate.shadow'
+const markerText = 'quorate/1 shadow'
 
 export function copyDirectoryOf(directory: string): string {
   return join(directory, 'copy')
@@ -17,12 +26,13 @@ export function copyDirectoryOf(directory: string): string {
 
 /**
  * Locks the directory, makes it private and removes the previous copy.
- * @throws ShadowError SHADOW_DIRECTORY_FOREIGN or ServerError DATA_DIRECTORY_IN_USE, before any change
+ * @throws ShadowError SHADOW_DIRECTORY_FOREIGN or SHADOW_DIRECTORY_VERSION, or ServerError DATA_DIRECTORY_IN_USE, before any change
  */
 export function claimShadowDirectory(directory: string): DataLock {
   const copy = copyDirectoryOf(directory)
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const names = readdirSync(directory)
+  if (names.includes(markerName)) checkVersion(join(directory, markerName))
   const foreign = names.includes(markerName)
     ? ['version-2', 'myid', 'copy/myid'].find((name) => existsSync(join(directory, name)))
     : names.find((name) => name !== 'lost+found')
@@ -32,11 +42,19 @@ export function claimShadowDirectory(directory: string): DataLock {
   }
   DataLock.checkFree(copy)
   chmodSync(directory, 0o700)
-  writeFileSync(join(directory, markerName), '')
+  writeFileSync(join(directory, markerName), `${markerText}\n`)
   const lock = DataLock.acquire(directory, { create: false })
   rmSync(copy, { recursive: true, force: true })
   mkdirSync(copy)
   return lock
+}
+
+function checkVersion(marker: string): void {
+  const text = readFileSync(marker, 'utf8').trim()
+  // An empty marker is from release 0.6.0, which has the same layout, or from an interrupted write.
+  if (text === markerText || text === '') return
+  const message = `${marker} contains ${JSON.stringify(text.slice(0, 40))}, but this release knows only "${markerText}". Use the release that wrote it, or pass an empty directory as --data-dir.`
+  throw new ShadowError('SHADOW_DIRECTORY_VERSION', message)
 }
 
 /** The disk space of the copy. Files that a purge removes meanwhile count as empty. */

@@ -4,6 +4,8 @@ import { CodedError } from '@quorate/data-tools/reporting'
 export type ShadowErrorCode =
   /** `--data-dir` has files that no shadow wrote. Choose an empty directory. */
   | 'SHADOW_DIRECTORY_FOREIGN'
+  /** `--data-dir` has a format that this release does not know. Use the release that wrote it, or choose an empty directory. */
+  | 'SHADOW_DIRECTORY_VERSION'
   /** The servers are standalone, partitioned, or do not run Zab. */
   | 'SHADOW_UNSUPPORTED'
   /** No leader was found. List every member in `--server`. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
@@ -30,4 +30,32 @@ test('a directory is private, has one shadow at a time, and starts empty in each
   lock.release()
   claimShadowDirectory(directory).release()
   assert.deepEqual(readdirSync(copy), [])
+})
+
+function usedDirectory(marker: string) {
+  const directory = scratchDirectory('shadow')
+  const [file, copy] = [join(directory, 'quorate.shadow'), copyDirectoryOf(directory)]
+  writeFileSync(file, marker)
+  mkdirSync(join(copy, 'version-2'), { recursive: true })
+  return { directory, state: () => [readFileSync(file, 'utf8'), readdirSync(copy)] }
+}
+
+test('a directory of version 1, or with the empty marker of 0.6.0, is reused', () => {
+  const fixture = readFileSync(
+    new URL('../fixtures/shadow-v1/quorate.shadow', import.meta.url),
+    'utf8',
+  )
+  for (const marker of [fixture, '']) {
+    const { directory, state } = usedDirectory(marker)
+    claimShadowDirectory(directory).release()
+    assert.deepEqual(state(), [fixture, []])
+  }
+})
+
+test('a directory of another version is refused and left unchanged', () => {
+  for (const marker of ['quorate/2 shadow\n', 'quorate/10 shadow\n', '{}']) {
+    const { directory, state } = usedDirectory(marker)
+    assert.throws(() => claimShadowDirectory(directory), { code: 'SHADOW_DIRECTORY_VERSION' })
+    assert.deepEqual(state(), [marker, ['version-2']])
+  }
 })
