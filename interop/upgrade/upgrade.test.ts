@@ -1,11 +1,13 @@
 /**
  * Follows docs/operations/upgrade.md from the previous release, back to it and forward again, while clients write. `INTEROP_UPGRADE` has
- * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients.
+ * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients, and `0.5.0`
+ * starts from that release.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openAcl, type ZooKeeper } from '@quorate/client'
 import { hasCode } from '@quorate/data-tools/undo'
+import { packageVersion } from '@quorate/server'
 import { adminRequest } from '../../harness/admin-api.ts'
 import type { Command } from '../../harness/child-program.ts'
 import { quorateAt } from '../../harness/earlier-release.ts'
@@ -17,17 +19,24 @@ import { untilArchived } from '../../packages/cli/test/restore/archive.ts'
 import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
 import { StockClients } from '../continuity/stock-clients.ts'
 import { ModeServers } from '../mode-servers.ts'
+import { commitsByRelease } from '../releases/differences.ts'
 import { Ledger } from './ledger.ts'
 
-const modes = process.env['INTEROP_UPGRADE'] ?? 'zab,joined,tls,stock raft,partitions paxos,rocksdb'
-const released = await quorateAt('fc11eed2')
+const modes =
+  process.env['INTEROP_UPGRADE'] ??
+  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0'
 /** Its value names the stage of the test. */
 const stagePath = '/tenants/stage'
 
 /** The command on one member's machine. */
 class Installation extends QuorateProgram {
-  #program = released
+  #program: QuorateProgram
   #serverArgs: readonly string[] = []
+
+  constructor(program: QuorateProgram) {
+    super([])
+    this.#program = program
+  }
 
   override commandLine(args: readonly string[], options?: ServerOptions): Command {
     this.#serverArgs = args
@@ -77,8 +86,8 @@ class UpgradeRun {
         await member.restart()
         await this.#untilHealthy()
         assert.equal(
-          (await serverMetrics(member.port)).get('version')!.includes('0.5.0'),
-          program === released,
+          (await serverMetrics(member.port)).get('version')!.includes(packageVersion),
+          program === quorate,
         )
       })
       await Promise.all(this.ledgers.map((ledger) => ledger.awaitProgress()))
@@ -124,16 +133,16 @@ async function valueAfter(zk: ZooKeeper, { cursor }: Stage): Promise<unknown> {
   throw new Error('the stream has ended')
 }
 
-/** Leaves the state of grants, and a chunk of the history that the previous release cannot read. */
-async function useNewFeatures({ group }: ModeServers, zk: ZooKeeper): Promise<void> {
-  const leader = await group.awaitLeader()
+/** Enforces grants, unless the rollback forbids that, and leaves a chunk of the history that 0.5.0 cannot read. */
+async function useNewFeatures(servers: ModeServers, zk: ZooKeeper): Promise<void> {
+  const leader = await servers.group.awaitLeader()
   await adminRequest(
     leader,
     '/v1/access/grants',
     { subject: 'everyone', path: '/', allow: 'write' },
     'PUT',
   )
-  for (const mode of ['enforce', 'off'])
+  for (const mode of servers.has('0.5.0') ? ['enforce', 'off'] : ['enforce'])
     await adminRequest(leader, '/v1/access/mode', { mode }, 'PUT')
   await Promise.all([1, 2, 3].map(() => zk.setAcl(stagePath, openAcl)))
 }
@@ -143,8 +152,9 @@ for (const name of modes.split(' '))
     `an upgrade, a rollback and another upgrade lose no write or session: ${name}`,
     { timeout: 600_000 },
     async (t) => {
-      await using servers = new ModeServers(name, ['stock'])
-      const installations = [1, 2, 3].map(() => new Installation([]))
+      await using servers = new ModeServers(name, ['stock', '0.5.0'])
+      const released = await quorateAt(commitsByRelease[servers.has('0.5.0') ? '0.5.0' : '0.6.0'])
+      const installations = [1, 2, 3].map(() => new Installation(released))
       const group = await servers.start(['tickTime=2000', 'snapCount=1000'], installations)
       const zk = servers.connect()
       await zk.create(stagePath, '', { createParents: true })
@@ -162,12 +172,17 @@ for (const name of modes.split(' '))
       await run.roll(released, 'leader first')
       await untilArchived(servers.backups)
       const rolledBack = await enterStage(zk, 'rolled back')
-      await assert.rejects(valueAfter(zk, upgraded), { code: /^Cursor(?:Expired|Foreign)$/ })
-      // The history survives if a member rebuilds it from its log. If not, the stream must fail rather than skip the change.
-      await valueAfter(zk, original).then(
-        (value) => assert.equal(value, upgraded.value),
-        (error: unknown) => assert.ok(hasCode(error, 'CursorExpired'), String(error)),
-      )
+      if (servers.has('0.5.0')) {
+        await assert.rejects(valueAfter(zk, upgraded), { code: /^Cursor(?:Expired|Foreign)$/ })
+        // The history survives if a member rebuilds it from its log. If not, the stream must fail rather than skip the change.
+        await valueAfter(zk, original).then(
+          (value) => assert.equal(value, upgraded.value),
+          (error: unknown) => assert.ok(hasCode(error, 'CursorExpired'), String(error)),
+        )
+      } else {
+        assert.equal(await valueAfter(zk, original), upgraded.value)
+        assert.equal(await valueAfter(zk, upgraded), rolledBack.value)
+      }
 
       await run.roll(quorate, 'leader first')
       const last = await enterStage(zk, 'upgraded again')
