@@ -28,8 +28,8 @@ export function readGuide(path: string): Guide {
       commands.set(section, [...(commands.get(section) ?? []), line])
     } else if (language === 'ini') {
       files.push(line)
-    } else if (line.startsWith('## ')) {
-      section = line.slice(3)
+    } else if (line.startsWith('##')) {
+      section = line.replace(/^#+ /, '')
     }
   }
   return { commands, files }

@@ -1,15 +1,18 @@
 /**
  * The guide to migration, followed to the letter: its commands are read from it and run in their order, server by server, under
- * load. What differs from what the guide says stands in {@link placesOf} (paths, the port) and {@link serviceCommands}.
+ * load. What differs from what the guide says stands in {@link placesOf} (paths, the port, the user) and {@link serviceCommands}.
  */
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
+import { writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import type { EnsembleMember, KindName } from '../../../harness/ensemble-member.ts'
 import { Ensemble } from '../../../harness/ensemble.ts'
 import { quorate } from '../../../harness/quorate-server.ts'
 import { repositoryRoot } from '../../../harness/repository.ts'
-import { runProgram } from '../../../harness/run-program.ts'
+import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
+import type { ServerKind } from '../../../harness/server-process.ts'
 import { assertEqualTrees } from '../equal-trees.ts'
 import { KazooLoad } from '../migration/kazoo-load.ts'
 import { awaitNothingShortLived, verifyWriters } from '../migration/load-outcome.ts'
@@ -20,23 +23,40 @@ const timeout = 300_000
 const commandTimeoutMs = 60_000
 const guide = readGuide(join(repositoryRoot, 'docs', 'guides', 'migrate-from-apache.md'))
 
-/** Maps the guide's command, paths and port to those of a member. */
+/** Maps the guide's user, paths and port to those of a member. */
 function placesOf(member: EnsembleMember): readonly (readonly [string, string])[] {
   const { directory } = member
   return [
-    ['quorate server', `${quorate.prefix.join(' ')} server`],
     // The default limits would make the verdict depend on the speed of the machine.
-    ['quorate status', `${quorate.prefix.join(' ')} status --timeout 20000 --max-lag 1000000`],
-    ['quorate shadow', `${quorate.prefix.join(' ')} shadow`],
+    ['quorate status', 'quorate status --timeout 20000 --max-lag 1000000'],
+    ['runuser -u zookeeper -- ', ''],
+    ['-o zookeeper', `-o ${userInfo().username}`],
+    ['-R zookeeper:', `-R ${userInfo().username}:`],
+    ['~/', `${dirname(directory)}/`],
+    ['/etc/zookeeper/admin-password', join(directory, 'admin-password')],
+    ['/var/backups/quorate', join(directory, 'scheduled')],
     ['zk1,zk2,zk3', member.address],
     ['/var/lib/shadow', join(directory, 'shadow')],
     ['--for 24h', '--for 10s'],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
     ['/var/lib/zookeeper', member.dataDirectory],
     ['/var/backups/zookeeper', join(directory, 'backup')],
-    ['/var/log/quorate.log', join(directory, 'server.log')],
+    ['journalctl -u quorate', `cat ${member.logFile}`],
     ['localhost:2181', member.address],
   ]
+}
+
+const cleanup = { 'znode.container.checkIntervalMs': '2000' }
+
+/** The guide's service. It lacks the `superDigest` of the Apache members, which would replace the administrator. */
+const quorateService: ServerKind = {
+  name: 'quorate',
+  command(file) {
+    const unit = guide.files.join('\n')
+    const args = /^ExecStart=.* quorate (.*)$/m.exec(unit)![1]!.split(' ').with(1, file)
+    const [, name, value] = /^Environment="JVMFLAGS=-D(.*)=(.*)"$/m.exec(unit)!
+    return quorate.commandLine(args, { properties: { ...cleanup, [name!]: value! } })
+  },
 }
 
 /** What a member's service manager does. */
@@ -44,7 +64,7 @@ const serviceCommands: Readonly<Record<string, (member: EnsembleMember) => Promi
   'systemctl stop zookeeper': (member) => stop(member, 'apache'),
   'systemctl start zookeeper': (member) => start(member, 'apache'),
   'systemctl stop quorate': (member) => stop(member, 'quorate'),
-  'systemctl start quorate': (member) => start(member, 'quorate'),
+  'systemctl start quorate': (member) => start(member, quorateService),
 }
 
 async function stop(member: EnsembleMember, kind: KindName): Promise<void> {
@@ -53,7 +73,7 @@ async function stop(member: EnsembleMember, kind: KindName): Promise<void> {
   await member.stop()
 }
 
-function start(member: EnsembleMember, kind: KindName): Promise<void> {
+function start(member: EnsembleMember, kind: KindName | ServerKind): Promise<void> {
   member.become(kind)
   return member.start()
 }
@@ -62,13 +82,49 @@ async function run(member: EnsembleMember, command: string): Promise<void> {
   const service = serviceCommands[command]
   if (service !== undefined) return service(member)
   assert.doesNotMatch(command, /systemctl/, 'a command of the service manager that is not known')
+  const { status, output, errors } = await inShell(member, command)
+  assert.equal(status, 0, `${member.name}: ${command}\n${output}${errors}`)
+}
+
+function inShell(member: EnsembleMember, command: string): Promise<ProgramResult> {
   const placed = placesOf(member).reduce((text, [from, to]) => text.replaceAll(from, to), command)
-  const { status, output, errors } = await runProgram({
+  const script = `quorate() { ${quorate.prefix.join(' ')} "$@"; }\n${placed}`
+  return runProgram({
     command: 'bash',
-    args: ['-o', 'pipefail', '-c', placed],
+    args: ['-eo', 'pipefail', '-c', script],
     timeoutMs: commandTimeoutMs,
   })
-  assert.equal(status, 0, `${member.name}: ${command}\n${placed}\n${output}${errors}`)
+}
+
+async function followOnEach(ensemble: Ensemble, section: string, kind: KindName): Promise<void> {
+  for (const member of await leaderLast(ensemble))
+    for (const command of commandsOf(section, guide)) await run(member, command)
+  assert.deepEqual(new Set(ensemble.members.map((member) => member.kind)), new Set([kind]))
+  await ensemble.awaitServing()
+}
+
+const asOrders = '--digest-user orders --digest-password-file'
+
+/** What an operator may do between a migration and its rollback. The guide's remedy covers `/orders`, but not `/forgotten`. */
+const laterChanges = [
+  'quorate users add orders --save-password ~/retired.password',
+  `quorate create /orders/1 '' --parents --acl auth::cdrwa ${asOrders} ~/retired.password`,
+  `quorate create /forgotten '' --acl auth::cdrwa ${asOrders} ~/retired.password`,
+  'quorate users rotate orders --save-password ~/orders.password',
+  'quorate grants add everyone / --allow write',
+  'quorate grants mode enforce',
+]
+
+/** Which of the user's two passwords can read the node. */
+async function passwordsFor(member: EnsembleMember, path: string): Promise<string[]> {
+  const accepted = []
+  for (const name of ['retired', 'orders']) {
+    const read = `quorate get ${path} --server localhost:2181 ${asOrders} ~/${name}.password`
+    const { status, errors } = await inShell(member, read)
+    if (status === 0) accepted.push(name)
+    else assert.equal(status, 102, errors)
+  }
+  return accepted
 }
 
 /** Followers first, the leader of now last. */
@@ -86,22 +142,15 @@ function commandsOf(section: string, { commands }: Guide): readonly string[] {
 test('commands of the guide stand in the sections that are followed', () => {
   assert.deepEqual(
     [...guide.commands.keys()],
-    ['Run a shadow', 'Prepare', 'Migrate each server', 'Roll back'],
+    [
+      'Run a shadow',
+      'Prepare',
+      'Migrate each server',
+      'Use the administrator',
+      "Undo Quorate's features",
+      'Switch each server back',
+    ],
   )
-})
-
-/** A setting of the guide's service. */
-function value(name: string): string | undefined {
-  return guide.files.find((line) => line.startsWith(`${name}=`))?.slice(name.length + 1)
-}
-
-test("the guide's service is how members are started", () => {
-  assert.equal(value('ExecStart'), 'quorate server /etc/zookeeper/conf/zoo.cfg')
-  assert.equal(value('ExecReload'), 'quorate reload --pid $MAINPID')
-  assert.equal(value('StandardOutput'), 'append:/var/log/quorate.log')
-  const flags = /^"JVMFLAGS=(.*)"$/.exec(value('Environment') ?? '')?.[1]
-  const [name, setting] = flags!.slice('-D'.length).split('=')
-  assert.equal(mixedOptions({ voters: [] }).properties?.[name!], setting)
 })
 
 test(
@@ -111,24 +160,31 @@ test(
     const ensemble = await Ensemble.start(
       mixedOptions({
         voters: ['apache', 'apache', 'apache'],
-        properties: { 'znode.container.checkIntervalMs': '2000' },
+        configuration: ['admin.serverPort=0'],
+        properties: cleanup,
       }),
     )
     let load: KazooLoad | undefined
     try {
       load = await KazooLoad.start(ensemble.connectString)
-      for (const command of commandsOf('Run a shadow', guide))
-        await run(ensemble.member(1), command)
-      for (const [section, kind] of [
-        ['Prepare', 'apache'],
-        ['Migrate each server', 'quorate'],
-        ['Roll back', 'apache'],
-      ] as const) {
-        for (const member of await leaderLast(ensemble))
-          for (const command of commandsOf(section, guide)) await run(member, command)
-        assert.deepEqual(new Set(ensemble.members.map((member) => member.kind)), new Set([kind]))
-        await ensemble.awaitServing()
-      }
+      const first = ensemble.member(1)
+      for (const command of commandsOf('Run a shadow', guide)) await run(first, command)
+      writeFileSync(join(ensemble.directory, 'admin-password'), 'the-password-of-this-test\n')
+      await followOnEach(ensemble, 'Prepare', 'apache')
+      await followOnEach(ensemble, 'Migrate each server', 'quorate')
+
+      const [variables, ...administration] = commandsOf('Use the administrator', guide)
+      const undoing = commandsOf("Undo Quorate's features", guide)
+      for (const command of [...administration, ...laterChanges, ...undoing])
+        await run(first, `${variables}\n${command}`)
+      assert.deepEqual(await passwordsFor(first, '/forgotten'), ['orders'])
+
+      await followOnEach(ensemble, 'Switch each server back', 'apache')
+      assert.deepEqual(await passwordsFor(first, '/forgotten'), ['retired'])
+      assert.deepEqual(await passwordsFor(first, '/orders/1'), ['retired', 'orders'])
+      await run(first, `${variables}\n${undoing.at(-1)}`)
+      assert.deepEqual(await passwordsFor(first, '/orders/1'), ['orders'])
+
       const report = await load.end()
       assert.deepEqual(report.violations, [])
       for (const { created } of Object.values(report.writers)) assert.ok(created > 0)
