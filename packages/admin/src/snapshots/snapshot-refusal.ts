@@ -19,7 +19,7 @@ export type SnapshotCommandErrorCode =
   | 'SNAPSHOT_NOT_WRITTEN'
   /** 503: `admin.snapshot.enabled` or `admin.restore.enabled` is false. */
   | 'COMMAND_DISABLED'
-  /** 503: the member has no leader, or its disk is full. Use another one. */
+  /** 503: the member has no leader, or its disk is full. Use another member. */
   | 'SNAPSHOT_UNAVAILABLE'
 
 const statusByCode: Readonly<Record<SnapshotCommandErrorCode, number>> = {

@@ -57,7 +57,7 @@ role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
 const remove = subcommand({
   name: 'grants remove',
   summary: 'remove a grant',
-  description: 'Removes a grant. Name it as "quorate grants" lists it, less any chroot.',
+  description: 'Removes a grant. Name it as "quorate grants" lists it, without any chroot.',
   operands: ['SUBJECT', 'PATH'],
   example: 'orders /orders',
   run: (call, operands) => change(call, 'DELETE', 'grants', keyOf(call, operands)),
@@ -88,8 +88,8 @@ const report = subcommand({
   summary: 'show what lacks a grant, and propose grants',
   description: `Lists what lacks a grant: recorded requests, and sessions' watches and ephemeral nodes.
 Proposes commands that would allow them. Review these: any client can add to the report.
-A doubtful command is printed as a comment. The need probe checks whether a node exists,
-and parent creates it empty.`,
+A doubtful command is printed as a comment. In the report, "probe" means that a client
+checked whether a node exists, and "parent" that it created an empty node.`,
   example: '--server zk1:2181',
   async run(call) {
     const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')

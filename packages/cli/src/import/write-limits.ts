@@ -22,7 +22,7 @@ export const writeLimitOptions: ByOption<
     value: 'N',
     read: whole({ min: 0 }),
     default: '1000000',
-    help: 'the most that a sequence counter is raised one by one, as Apache ZooKeeper requires; 0 accepts counters that stay too low',
+    help: 'how far to raise a sequence counter on Apache ZooKeeper, which needs one write per number; 0 accepts counters that stay too low',
   },
 }
 

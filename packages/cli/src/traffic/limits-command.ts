@@ -100,7 +100,7 @@ about a second, and survives restarts. Needs an administrator.
 
 Each server enforces the limit on its own clients, as with maxClientCnxns. All matching
 requests share a rate, and wait when they exceed it. A request that exceeds a count or
-a size fails with QuotaExceeded. Superusers and the ensemble's agents are exempt.`,
+a size fails with QuotaExceeded. Superusers and the servers' own sessions are exempt.`,
     options: {
       ...subjectOptions,
       requests: { value: 'N', read: whole(), help: 'requests per second' },
@@ -112,7 +112,7 @@ a size fails with QuotaExceeded. Superusers and the ensemble's agents are exempt
       sessions: {
         value: 'N',
         read: whole({ min: 0 }),
-        help: 'connected sessions; each request of a further one fails',
+        help: 'connected sessions; each request of a further session fails',
       },
       watches: { value: 'N', read: whole({ min: 0 }), help: 'watches of each session' },
       'value-size': {
@@ -167,7 +167,7 @@ const remove = defineCommand(
     name: 'limits remove',
     usage: [`${subjectUsage} [options]`],
     description:
-      'Removes a limit. Name its subject as "quorate limits" lists it, less any chroot.\nNeeds an administrator.',
+      'Removes a limit. Name its subject as "quorate limits" lists it, without any chroot.\nNeeds an administrator.',
     options: { ...subjectOptions, ...adminOptions },
     examples: ['--path /jobs --digest-user admin'],
     exitCodes,

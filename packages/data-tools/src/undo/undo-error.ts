@@ -2,7 +2,7 @@ import { CodedError } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */
 export type UndoErrorCode =
-  /** The source lacks that time, or a value from it. Pass a time that the message names, `--from` or `--partial`. */
+  /** The history or backup lacks the requested time, or a value from that time. Pass a time that the message names, `--from` or `--partial`. */
   | 'UNDO_NOT_COVERED'
   /** Several deletes may be the mistake. Run the printed command of each one that you want to undo. */
   | 'UNDO_AMBIGUOUS'
