@@ -4,6 +4,7 @@ import { commandLineRegions } from './generate-command-line.ts'
 import { renderConfiguration } from './generate-configuration.ts'
 import { renderErrors } from './generate-errors.ts'
 import { figureRegions } from './generate-figures.ts'
+import { renderImageVariables } from './generate-image-variables.ts'
 import { renderLogEvents } from './generate-log-events.ts'
 import { renderMetrics } from './generate-metrics.ts'
 import { renderPackages } from './generate-packages.ts'
@@ -15,6 +16,7 @@ export const generatedRegions: readonly GeneratedRegion[] = [
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
   ...commandLineRegions,
   { page: 'docs/reference/configuration.md', name: 'keys', render: renderConfiguration },
+  { page: 'docs/reference/container-image.md', name: 'variables', render: renderImageVariables },
   { page: 'docs/reference/errors.md', name: 'error codes', render: renderErrors },
   { page: 'docs/reference/log-events.md', name: 'log codes', render: renderLogEvents },
   { page: 'docs/reference/metrics.md', name: 'metrics', render: renderMetrics },

@@ -39,7 +39,7 @@ add_directories() {
   install -d -o 1000 -g 0 -m 775 "$root"/{bitnami/zookeeper{,/data},opt/bitnami/zookeeper/{conf,logs},var/lib/zookeeper{,/data,/log},etc/zookeeper/secrets}
   install -D -t "$root/usr/local/libexec" deploy/image/libexec/*
   for name in {,opt/bitnami/scripts/zookeeper/}{entrypoint,run}.sh opt/bitnami/scripts/zookeeper/healthcheck.sh \
-    opt/bitnami/zookeeper/bin/zk{Cli,Server}.sh etc/confluent/docker/run usr/bin/{cub,zookeeper-shell}; do
+    opt/bitnami/zookeeper/bin/zk{Cli,Server}.sh etc/confluent/docker/run usr/bin/{cub,curl,pgrep,zookeeper-shell}; do
     mkdir -p "$(dirname "$root/$name")"
     ln -s /usr/local/libexec/vendor-command.sh "$root/$name"
   done

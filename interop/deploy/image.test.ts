@@ -1,57 +1,24 @@
 /** The container image, assembled from its Containerfile and run without an engine. Needs root and network namespaces. */
 import assert from 'node:assert/strict'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, afterEach, before, test } from 'node:test'
+import { test } from 'node:test'
 import { parse } from 'yaml'
-import { NamespaceNetwork } from '../faults/network/namespace-network.ts'
-import { installImageTools } from '../../harness/install.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { runProgram } from '../../harness/run-program.ts'
-import { Container, type ContainerOptions } from './image/container.ts'
-import { buildImage, type Image } from './image/containerfile.ts'
+import type { Container } from './image/container.ts'
+import {
+  type Choices,
+  hosts,
+  image,
+  outputOf,
+  scratch,
+  start,
+  status,
+} from './image/image-hosts.ts'
 
-const scratch = mkdtempSync(join(tmpdir(), 'quorate-image-'))
-const hosts = [1, 2, 3]
-const status = ['zkServer.sh', 'status']
 /** With the image's defaults, a loaded machine could cause elections. */
 const patient = { ZOO_INIT_LIMIT: 30, ZOO_SYNC_LIMIT: 30 }
-const containers: Container[] = []
-let image: Image
-let network: NamespaceNetwork
-
-before(async () => {
-  installImageTools()
-  assert.equal(NamespaceNetwork.refusal(), undefined)
-  image = await buildImage(join(scratch, 'root'))
-  network = await NamespaceNetwork.create({ voterCount: hosts.length, observerCount: 0 })
-  const names = hosts.map((host) => `${network.clientAddress(host).host} zoo${host}\n`)
-  writeFileSync(join(image.root, 'etc/hosts'), ['127.0.0.1 localhost\n', ...names].join(''))
-})
-
-afterEach(() => Promise.all(containers.splice(0).map((container) => container.kill())))
-
-after(() => {
-  network?.dispose()
-  rmSync(scratch, { recursive: true, force: true })
-})
-
-type Choices = Partial<Omit<ContainerOptions, 'image' | 'network' | 'directory'>>
-
-/** Containers with the same name and host share their volumes. */
-async function start(name: string, { host = 1, ...choices }: Choices = {}): Promise<Container> {
-  const directory = join(scratch, `${name}-${host}`)
-  const container = await Container.start({ image, network, host, directory, ...choices })
-  containers.push(container)
-  return container
-}
-
-async function outputOf(container: Container, script: string): Promise<string> {
-  const { status: code, output, errors } = await container.exec('sh', '-c', script)
-  assert.equal(code, 0, `${script}\n${output}${errors}\n${container.log}`)
-  return output
-}
 
 function modesOf(servers: readonly Container[], probe = status): Promise<readonly string[]> {
   return Promise.all(servers.map(async (server) => (await server.until(...probe)).trim()))

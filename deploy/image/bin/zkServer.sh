@@ -121,6 +121,7 @@ start() {
   translate_variables
   if [[ $config == "$generated" ]]; then
     ensure_writable "$data_dir"
+    check_log_volume
     ensure_writable "$data_log_dir"
     generate_config "$@"
   else

@@ -126,7 +126,7 @@ translate_bitnami() {
     esac
     ! is_on $name || continue
     entry=${variable[$key]} setting[$key]=
-    [[ -z ${!entry:-} || -n ${!name:-} ]] ||
+    [[ -z ${!entry:-} || -n ${!name:-} || $key == secureClientPort ]] ||
       fail 2 IMAGE_VARIABLE_UNSUPPORTED "$entry has no effect without $name. Set that to yes, or to no, which Bitnami's image assumes."
   done
   ! is_on ZOO_ENABLE_PROMETHEUS_METRICS || setting[metricsProvider.className]=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider

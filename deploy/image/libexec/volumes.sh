@@ -62,6 +62,15 @@ ensure_writable() {
   mkdir -p "$path" 2>/dev/null && [[ -w $path ]] || fail 3 IMAGE_VOLUME_NOT_WRITABLE "User $(id -u) cannot write to $path. $remedy"
 }
 
+# Every server creates the log's version-2 before its first snapshot.
+check_log_volume() {
+  [[ $vendor != official && -z ${ZOO_CFG_dataLogDir:-} && ${ZOO_CFG_EXTRA:-} != *dataLogDir=* ]] || return 0
+  if { has_files "$data_dir" snapshot && [[ ! -d $data_log_dir/version-2 ]]; } ||
+    { [[ $data_log_dir == /var/lib/zookeeper/log ]] && ! is_volume "$data_log_dir"; }; then
+    fail 3 IMAGE_LOG_MISSING "The volume with the transaction log of $data_dir is not mounted at $data_log_dir. Mount it; it may be an anonymous volume of the old container. To start from a snapshot alone, create version-2 in an empty volume there."
+  fi
+}
+
 # The arguments are options of `quorate server`.
 check_volumes() {
   local data logs place path places=(/data /datalog "${data_dir_of[@]}" /var/lib/zookeeper/log)
@@ -83,11 +92,6 @@ check_volumes() {
         fail 3 IMAGE_DATA_ELSEWHERE "$path may have ZooKeeper data, but user $(id -u) cannot read it. Run the container as user $(stat -c %u:%g "$path"), or unmount it."
     done
   done
-  [[ $vendor != official ]] || return 0
-  # Every server creates the log's version-2 before its first snapshot.
-  if { has_files "$data" snapshot && [[ ! -d $logs/version-2 ]]; } || { [[ $logs == /var/lib/zookeeper/log ]] && ! is_volume "$logs"; }; then
-    fail 3 IMAGE_LOG_MISSING "The volume with the transaction log of $data is not mounted at $logs. Mount it; it may be an anonymous volume of the old container. To start from a snapshot alone, create version-2 in an empty volume there."
-  fi
   [[ $vendor != confluent || $data != /data ]] || has_data /data ||
     report IMAGE_VOLUME_MISSING "No volume is mounted at ${data_dir_of[confluent]}, so this server starts without data, in /data. If Confluent's image ran here before, mount its anonymous volumes."
 }

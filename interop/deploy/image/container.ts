@@ -1,6 +1,7 @@
 /** Runs an image as an engine would: as process 1 in its own namespaces, as the image's user, under `chroot` in a read-only root. */
-import { chownSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { ChildProgram } from '../../../harness/child-program.ts'
 import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
 import { eventually } from '../../../harness/wait.ts'
@@ -121,9 +122,8 @@ function volumesOf({ image, directory, sharedVolumes = {} }: ContainerOptions) {
 
 function createVolume(inImage: string, volume: string): void {
   if (existsSync(volume)) return
-  const { uid, gid } = statSync(inImage)
-  cpSync(inImage, volume, { recursive: true })
-  chownSync(volume, uid, gid)
+  mkdirSync(dirname(volume), { recursive: true })
+  execFileSync('cp', ['-a', inImage, volume])
 }
 
 function variablesOf({ image, environment }: ContainerOptions): readonly string[] {

@@ -1,4 +1,4 @@
-/** Builds the image without a container engine: it runs the Containerfile's assembly step and reads its last stage. */
+/** Builds the image without a container engine: it runs the Containerfile's assembly step and reads the later stages. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -21,7 +21,7 @@ interface Instruction {
   readonly text: string
 }
 
-/** Any other instruction in the last stage would change the image without changing what the tests run. */
+/** Any other instruction in the image's stage would change the image without changing what the tests run. */
 const understood = /^(?:LABEL|EXPOSE|COPY|ENV|USER|VOLUME|HEALTHCHECK|ENTRYPOINT|CMD)$/
 
 const instructions: readonly Instruction[] = readFileSync(
@@ -33,14 +33,31 @@ const instructions: readonly Instruction[] = readFileSync(
   .filter((line) => /^[^#\s]/.test(line))
   .map((line) => ({ name: line.split(' ')[0]!, text: line.slice(line.indexOf(' ') + 1) }))
 
-const lastStageAt = instructions.findLastIndex(({ name }) => name === 'FROM')
-const lastStage = instructions.slice(lastStageAt + 1)
+const imageStageAt = instructions.findIndex(({ text }) => text === 'scratch AS quorate')
+const imageStage = stageFrom('scratch AS quorate')
+
+function stageFrom(from: string): readonly Instruction[] {
+  const rest = instructions.slice(instructions.findIndex(({ text }) => text === from) + 1)
+  return rest.slice(
+    0,
+    rest.findIndex(({ name }) => name === 'FROM'),
+  )
+}
+
+/** The image that `--target` builds. */
+export function targetOf(image: Image, target: 'bitnami' | 'confluent'): Image {
+  return stageFrom(`quorate AS ${target}`).reduce((base, { name, text }) => {
+    if (name === 'USER') return { ...base, user: text }
+    assert.equal(name, 'VOLUME')
+    return { ...base, volumes: [...base.volumes, ...(JSON.parse(text) as string[])] }
+  }, image)
+}
 
 /** @param root an empty directory. The checkout must be built. */
 export async function buildImage(root: string): Promise<Image> {
-  assert.equal(instructions[lastStageAt]!.text, 'scratch')
-  for (const { name } of lastStage) assert.match(name, understood)
-  const [script, target] = instructions[lastStageAt - 1]!.text.split(' ')
+  assert.deepEqual(instructions.at(-1), { name: 'FROM', text: 'quorate' })
+  for (const { name } of imageStage) assert.match(name, understood)
+  const [script, target] = instructions[imageStageAt - 1]!.text.split(' ')
   assert.equal(only('COPY'), `--from=build ${target} /`)
   const { status, errors } = await runProgram({
     command: 'env',
@@ -65,7 +82,7 @@ export async function buildImage(root: string): Promise<Image> {
 }
 
 function only(name: string): string {
-  const found = lastStage.filter((instruction) => instruction.name === name)
+  const found = imageStage.filter((instruction) => instruction.name === name)
   assert.equal(found.length, 1, `the number of ${name} instructions`)
   return found[0]!.text
 }

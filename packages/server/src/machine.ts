@@ -13,10 +13,11 @@ import {
 } from './membership-store/configuration-disk.ts'
 import { inPoolShare } from './disk/pool-shares.ts'
 import { NodeDisk, type NodeDiskOptions } from './disk/node-disk.ts'
+import type { ServerConfig } from '@quorate/config'
 import type { LogLine } from './logging/server-log.ts'
 import type { DirectoryTree } from './storage/group-directories.ts'
 import type { Directories } from './storage/log-marker.ts'
-import { missingDataWarnings } from './storage/missing-data.ts'
+import { checkDataPlace, missingDataWarnings } from './storage/missing-data.ts'
 import type { OpenStores } from './storage/tree-stores.ts'
 import type { MemoryGauge } from './memory/process-memory.ts'
 
@@ -28,6 +29,8 @@ export interface Machine {
   lock(directories: Parameters<typeof lockDirectories>[0]): Releasable
   /** Returns warnings if data seems to be missing from the directories or stored elsewhere. Default: no check. */
   missingDataWarnings?(directories: Directories): readonly LogLine[]
+  /** Throws if the server would begin an empty tree beside other data. Default: no check. */
+  checkDataPlace?(config: ServerConfig): void
   /** A server opens several disks, which differ in how they sync; all show the same files. */
   openDisk(options: NodeDiskOptions): Disk
   /** The key-value stores of a data directory. It changes no file. Default: RocksDB on the real disk. */
@@ -53,6 +56,7 @@ export interface Machine {
 export const thisMachine: Machine = {
   lock: lockDirectories,
   missingDataWarnings,
+  checkDataPlace,
   openDisk: (options) => new NodeDisk(options),
   configurationDisk: new NodeConfigurationDisk('threaded'),
   async freeBytes(directory) {

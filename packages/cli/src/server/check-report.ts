@@ -15,7 +15,7 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
-import { damageWarnings, restoredZxidOf } from '@quorate/server/internal'
+import { checkDataPlace, damageWarnings, restoredZxidOf } from '@quorate/server/internal'
 import { explainFileError } from '../terminal/file-error.ts'
 
 interface Finding {
@@ -57,6 +57,7 @@ export async function checkReport({
     (directory) => directoryProblem(directory, config.createsDataDir) ?? [],
   )
   const setupErrors = [...problemsOf(checkStorage, config), ...security.errors]
+  errors.push(...problemsOf(() => checkDataPlace(config), config))
   errors.push(...problemsOf(checkPartitioning, config))
   errors.push(...problemsOf(checkEngine, config), ...setupErrors)
   const verdict =

@@ -112,7 +112,7 @@ function environmentFilesIn(directory: string): readonly string[] {
 function imageNotices(environment: Environment): readonly ConfigNotice<LogCode>[] {
   const names = Object.keys(environment).filter((name) => imageVariable.test(name))
   if (names.length === 0) return []
-  const message = `The server does not read the variables of ZooKeeper container images: ${names.toSorted().join(', ')}. Put these settings in zoo.cfg. The default command of Quorate's image accepts the variables of the official ZooKeeper image.`
+  const message = `The server does not read the variables of ZooKeeper container images: ${names.toSorted().join(', ')}. Put these settings in zoo.cfg. The default command of Quorate's image accepts them.`
   return [{ level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message }]
 }
 

@@ -21,6 +21,8 @@ export type ServerErrorCode =
   | 'DATA_DIRECTORY_IN_USE'
   /** The data directory or the log directory cannot be created, read or written. */
   | 'DATA_DIRECTORY_UNUSABLE'
+  /** The server has no data, but a directory just above or below its own has some. The message gives the setting that loads it. */
+  | 'DATA_DIRECTORY_MISPLACED'
   /** The data directory belongs to another consensus engine. Correct `quorate.consensus`, or run `quorate convert`. */
   | 'DATA_ENGINE_MISMATCH'
   /** The data directory belongs to another ensemble than `quorate.clusterId` names. */

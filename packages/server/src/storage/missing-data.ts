@@ -3,12 +3,15 @@
  *
  * Each sign also has an innocent cause, such as a restore or a member that was wiped on purpose, so it leads to a warning. Recovery
  * refuses what cannot be innocent: less data than the durable mark says, logs without a snapshot, a gap in the log, and files in the
- * wrong one of the two directories.
+ * wrong one of the two directories. {@link checkDataPlace} refuses to begin an empty tree beside data that nothing explains.
  *
- * Compatibility: Quorate warns at startup when log files are missing or the data seems to be in another directory. ZooKeeper serves
- * the older or empty data without a message.
+ * Compatibility: Quorate warns at startup when log files are missing, and refuses to start empty when the data seems to be in another
+ * directory. ZooKeeper serves the older or empty data without a message.
  */
-import { basename, dirname } from 'node:path'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, dirname, resolve } from 'node:path'
+import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import {
   type Disk,
@@ -24,6 +27,7 @@ import {
 import { readDurableMark, repairNoteName } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '../disk/node-disk.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import { readEngineMarker, rejoinAdvice } from './data-engine.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
@@ -58,6 +62,61 @@ export function missingDataWarnings({
     )
   } catch {
     return []
+  }
+}
+
+/**
+ * Refuses a start that would begin an empty tree beside other data. That includes members: those that share the mistake form a quorum.
+ * @throws ServerError DATA_DIRECTORY_MISPLACED
+ */
+export function checkDataPlace(config: ServerConfig): void {
+  const problem = misplacementOf(config)
+  if (problem === undefined) return
+  const message = `${problem} To start without that data, create the file ${resolve(config.dataDir, 'initialize')}.`
+  throw new ServerError('DATA_DIRECTORY_MISPLACED', ExitCode.dataDirectory, message)
+}
+
+function misplacementOf(config: ServerConfig): string | undefined {
+  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  const [dataDir, dataLogDir] = [resolve(config.dataDir), resolve(config.dataLogDir)]
+  const own = versionDirectory(dataDir)
+  try {
+    const found = findingsIn(disk, { dataDir, dataLogDir })
+    if (!isEmpty(found) || existsSync(`${dataDir}/initialize`)) return undefined
+    // Recovery refuses or repairs a directory that has had data.
+    if (listLogs(disk, own).length > 0 || existsSync(`${own}/${repairNoteName}`)) return undefined
+    if ((readDurableMark(disk, own)?.durable ?? 0) > 0) return undefined
+    const isNew = found.newestSnapshot === undefined
+    if (isNew && isForbidden(versionDirectory(`${dataDir}/data`)))
+      return `${dataDir}/data may contain ZooKeeper data, but this user cannot read it. Correct its permissions.`
+    // The first snapshot is empty, so a server that has only that one may still be missing its logs.
+    const isSuspect = (place: string): boolean =>
+      (isNew || listSnapshots(disk, place).length === 0) && !isExplained(dirname(place), config)
+    return dataElsewhere(found, isSuspect)?.message
+  } catch {
+    // Recovery reports a directory that cannot be read.
+    return undefined
+  }
+}
+
+/** Whether a directory is known to hold set-aside files, a backup, or the data of another member or program. */
+function isExplained(directory: string, { ensemble }: ServerConfig): boolean {
+  if (/^(?:retired|replaced-\d+)$/.test(basename(directory)) || directory === tmpdir()) return true
+  if (existsSync(`${directory}/backup.json`)) return true
+  try {
+    const id = Number(readFileSync(`${directory}/myid`, 'utf8'))
+    return id !== ensemble?.serverId && ensemble?.membershipFiles.found.memberById.has(id) === true
+  } catch {
+    return false
+  }
+}
+
+function isForbidden(directory: string): boolean {
+  try {
+    readdirSync(directory)
+    return false
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES' && existsSync(dirname(directory))
   }
 }
 
@@ -139,9 +198,15 @@ function dataMissing(found: Findings): LogLine<LogCode> | undefined {
   }
 }
 
-function dataElsewhere(found: Findings): LogLine<LogCode> | undefined {
-  const { disk, dataDir, dataLogDir, newestSnapshot, newestLogZxid } = found
-  const isEmpty = newestLogZxid === undefined && (newestSnapshot?.zxid ?? 0) === 0
+function isEmpty({ newestLogZxid, newestSnapshot }: Findings): boolean {
+  return newestLogZxid === undefined && (newestSnapshot?.zxid ?? 0) === 0
+}
+
+function dataElsewhere(
+  found: Findings,
+  isSuspect: (place: string) => boolean = () => true,
+): LogLine<LogCode> | undefined {
+  const { disk, dataDir, dataLogDir } = found
   const own = [versionDirectory(dataDir), versionDirectory(dataLogDir)]
   for (const [key, directory] of [
     ['dataDir', dataDir],
@@ -149,27 +214,27 @@ function dataElsewhere(found: Findings): LogLine<LogCode> | undefined {
   ] as const) {
     // A server with data of its own may have backups nearby, but a path that ends in version-2 remains a mistake.
     const suspects = basename(directory) === 'version-2' ? [directory] : []
-    const place = (isEmpty ? placesNear(disk, directory) : suspects).find(
-      (each) => !own.includes(each) && namesIn(disk, each).some(isDataFile),
+    const place = (isEmpty(found) ? placesNear(disk, directory) : suspects).find(
+      (each) => !own.includes(each) && namesIn(disk, each).some(isDataFile) && isSuspect(each),
     )
     if (place === undefined) continue
     const remedy =
       basename(place) === 'version-2'
-        ? `set ${key}=${dirname(place)}`
+        ? `set ${listSnapshots(disk, place).length > 0 ? key : 'dataLogDir'}=${dirname(place)}`
         : `move the files to ${versionDirectory(directory)}`
     return {
       level: 'warn',
       code: 'DATA_FOUND_ELSEWHERE',
-      message: `${place} contains snapshots or transaction logs that this server does not load, because ${key} is ${directory} and data is read from its subdirectory version-2. If they are this server's data, stop the server and ${remedy}.`,
+      message: `${place} contains snapshots or transaction logs that this server does not load, because ${key} is ${directory} and data is read from its subdirectory version-2. If they are this server's data, ${remedy}.`,
       fields: { dataDir, dataLogDir, found: place },
     }
   }
   return undefined
 }
 
-/** Where the files are if the configured path is one level too deep or too shallow. */
+/** Where the files are if the configured path is one level too deep or too shallow, or is a volume that Bitnami's image had at /bitnami. */
 function placesNear(disk: Disk, directory: string): readonly string[] {
-  const children = namesIn(disk, directory).slice(0, entriesSearchedMax)
+  const children = [...namesIn(disk, directory).slice(0, entriesSearchedMax), 'zookeeper/data']
   return [
     directory,
     ...children.map((name) => versionDirectory(`${directory}/${name}`)),

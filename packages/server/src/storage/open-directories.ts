@@ -6,12 +6,13 @@ import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../logging/server-log.ts'
 
-/** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE */
+/** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE, DATA_DIRECTORY_MISPLACED */
 export function openDirectories(
   config: ServerConfig,
   machine: Machine,
   log: LogSink<LogCode>,
 ): Releasable {
+  machine.checkDataPlace?.(config)
   const lock = machine.lock(config)
   if (lock.isEnforced === false) {
     log.write({

@@ -16,7 +16,7 @@ import * as fc from 'fast-check'
 import { resolveConfig } from '@quorate/config'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
-import { missingDataWarnings } from '../../src/storage/missing-data.ts'
+import { checkDataPlace, missingDataWarnings } from '../../src/storage/missing-data.ts'
 import { TestEnsemble } from '../ensemble/test-ensemble.ts'
 import { LineLog } from '../line-log.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
@@ -164,6 +164,54 @@ describe('a standalone server', () => {
       assert.equal(warning.code, 'DATA_FOUND_ELSEWHERE')
       assert.ok(warning.message.endsWith(`set dataDir=${dataDir}.`), warning.message)
     }
+  })
+
+  const misplaced = { code: 'DATA_DIRECTORY_MISPLACED' }
+
+  it('refuses to begin an empty tree beside data in any mode, and writes nothing', async () => {
+    await run({ dataDir }, writeOnce)
+    writeFileSync(join(home, 'secret'), 'a secret that only this test uses')
+    const joins = {
+      'quorate.joinSecretFile': join(home, 'secret'),
+      'quorate.advertise': '127.0.0.1',
+    }
+    const modes: readonly Record<string, string>[] = [
+      {},
+      { 'quorate.storage': 'rocksdb' },
+      { 'quorate.partitions': '/tenants/*' },
+      { ...joins, clientPort: '1', 'quorate.bootstrap': 'true' },
+      { ...joins, clientPort: '1', 'quorate.join': '127.0.0.1:1' },
+    ]
+    for (const mode of modes)
+      for (const wrong of [join(dataDir, 'version-2'), join(dataDir, 'below'), home])
+        await assert.rejects(run({ ...mode, dataDir: wrong }), misplaced)
+    assert.deepEqual(readdirSync(home), ['data', 'secret'])
+  })
+
+  it('refuses its empty first snapshot when the log directory is left out', async () => {
+    await runUnmarked({ dataDir, dataLogDir: join(dataDir, 'log') }, writeOnce)
+    await assert.rejects(run({ dataDir }), { ...misplaced, message: /set dataLogDir=\S+\/log\./ })
+  })
+
+  it('starts and restarts beside other data once the file initialize allows it', async () => {
+    await run({ dataDir }, writeOnce)
+    writeFileSync(join(home, 'initialize'), '')
+    assert.deepEqual(await run({ dataDir: home }), ['DATA_FOUND_ELSEWHERE'])
+    assert.deepEqual(await run({ dataDir: home }), ['DATA_FOUND_ELSEWHERE'])
+  })
+
+  it("accepts set-aside data, a backup and another member's directory, but not a member's own", async () => {
+    await run({ dataDir }, writeOnce)
+    for (const name of ['retired', 'replaced-3', 'backup'])
+      cpSync(dataDir, join(home, name), { recursive: true })
+    writeFileSync(join(home, 'backup/backup.json'), '{}')
+    writeFileSync(join(home, 'myid'), '1')
+    const text = `dataDir=${home}\ninitLimit=5\nsyncLimit=2\nserver.1=a:1:2;3\nserver.2=b:1:2;3`
+    const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
+    writeFileSync(join(dataDir, 'myid'), '2\n')
+    checkDataPlace(config)
+    writeFileSync(join(dataDir, 'myid'), '1\n')
+    assert.throws(() => checkDataPlace(config), misplaced)
   })
 
   it('warns once when all of its files are gone', async () => {
