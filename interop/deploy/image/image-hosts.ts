@@ -9,9 +9,9 @@ import { NamespaceNetwork } from '../../faults/network/namespace-network.ts'
 import { Container, type ContainerOptions } from './container.ts'
 import { buildImage, type Image } from './containerfile.ts'
 
-export const scratch = mkdtempSync(join(tmpdir(), 'quorate-image-'))
-export const hosts = [1, 2, 3]
-export const status = ['zkServer.sh', 'status']
+export const scratch: string = mkdtempSync(join(tmpdir(), 'quorate-image-'))
+export const hosts: readonly number[] = [1, 2, 3]
+export const status: readonly string[] = ['zkServer.sh', 'status']
 const containers: Container[] = []
 export let image: Image
 export let network: NamespaceNetwork
