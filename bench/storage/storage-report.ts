@@ -34,7 +34,7 @@ function renderRestart(medians: Medians): string {
       ['Restart', ...medians.servers.map((server) => label(medians, server))],
       ...rows('Time to serve, % (s)', 'restartMs', 1_000),
       ...rows('Peak memory, % (MiB)', 'memoryMb'),
-      ...rows('Random reads per second, %', 'readsPerSecond'),
+      ...rows('Random reads per second just afterwards, %', 'readsPerSecond'),
       ...rows('Conversion, % (s)', 'migrationMs', 1_000),
     ],
   )
