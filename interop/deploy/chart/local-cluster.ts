@@ -65,7 +65,9 @@ export function shell(script: string): Promise<string> {
 async function addNodes(api: ApiServer): Promise<void> {
   for (const name of ['a', 'b', 'c']) {
     const labels = { 'kubernetes.io/hostname': name, 'topology.kubernetes.io/zone': name }
-    const status = { capacity: { cpu: '64', memory: '256Gi', pods: '110' } }
+    const status = {
+      capacity: { cpu: '64', memory: '256Gi', pods: '110', 'ephemeral-storage': '1Ti' },
+    }
     await api.request('POST', '/api/v1/nodes', { metadata: { name, labels }, status })
   }
 }
