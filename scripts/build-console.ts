@@ -5,7 +5,13 @@ import { build } from 'esbuild'
 import { rootDirectory } from './repository.ts'
 
 const consoleDirectory = join(rootDirectory, 'packages/console')
-const bundledLibraries = ['preact', '@preact/signals', 'uplot', 'diff']
+export const bundledLibraries: readonly string[] = [
+  'preact',
+  '@preact/signals',
+  '@preact/signals-core',
+  'uplot',
+  'diff',
+]
 
 /** Replaces the content of `outdir` with the console. */
 export async function buildConsole(outdir: string): Promise<void> {

@@ -1,0 +1,14 @@
+#!/bin/sh
+# The start of each maintainer script. A server loads code on demand, so its files must outlive an upgrade. dpkg owns `package`, but
+# processes run from `run-*`, a tree of hard links that dpkg does not replace. `current` points to the newest. See docs/adr/0073.
+set -e
+home=/usr/lib/quorate
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+# The command line of a process names its tree. The pattern goes through a pipe so that grep does not find itself.
+remove_unused_trees() {
+  for tree in "$home"/run-*; do
+    [ "$tree" -ef "$home/current" ] || echo "/${tree##*/}/" | grep -qsFf - /proc/[0-9]*/cmdline || rm -rf "$tree"
+  done
+}
