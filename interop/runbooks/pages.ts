@@ -8,8 +8,8 @@ import { filesBelow, readText } from '../../scripts/repository.ts'
 const exemptions = [
   {
     page: 'deploy',
-    pattern: /npm install -g/,
-    reason: "It needs npm's registry. long/install packs the tarball and installs it globally.",
+    pattern: /npm run dist/,
+    reason: "It needs npm's registry. long/debian builds the package and installs it.",
   },
   {
     page: 'containers',

@@ -6,7 +6,6 @@
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { until } from '../../harness/wait.ts'
-import { readText } from '../../scripts/repository.ts'
 import { Application } from './application.ts'
 import { onOneMachine, withJoinSecret, withServerLines } from './other-deployments.ts'
 import { block, inline, omissions } from './pages.ts'
@@ -226,12 +225,10 @@ step('slow.md finds and limits a path', async () => {
 })
 
 step('upgrade.md checks and restarts each server', async () => {
-  const { version } = JSON.parse(readText('package.json')) as { version: string }
-  await site.run(`touch quorate-${version}.tgz`)
   const output = await restartWith(
-    ...voters.map((host) => block('upgrade', 'npm install').replaceAll('zk1', host)),
+    ...voters.map((host) => block('upgrade', 'dpkg -i').replaceAll('zk1', host)),
   )
-  assert.equal(output.match(/\.tgz\n.*?with no warnings/gs)?.length, 3, output)
+  assert.equal(output.match(/\.deb\n.*?with no warnings/gs)?.length, 3, output)
 })
 
 step('rolling-restart.md drains a server and transfers the leadership', async () => {

@@ -31,6 +31,7 @@ const pages = [
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
+  'SECURITY.md',
   'STYLE.md',
   ...['docs', 'bench', 'examples', 'harness', 'interop'].flatMap((folder) =>
     filesBelow(folder, '.md'),

@@ -36,7 +36,8 @@ for host in operator zk{1,2,3,4} staging; do (
 ) done
 # Debian's Java, which an application needs, has links into /etc.
 cp -a /etc/alternatives /etc/java* operator/etc
-ln -s /mnt/clone/deploy operator/root/deploy
+mkdir operator/root/release
+touch "operator/root/release/quorate_$("$2" -p 'require("./clone/package.json").version')_amd64.deb"
 
 mount --rbind . /mnt
 echo ready

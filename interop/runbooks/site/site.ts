@@ -1,6 +1,6 @@
 /**
  * The machines that the manual names: zk1 to zk4, staging, and the operator's. Each has its own users, files and loopback address, in
- * namespaces without any other network, so commands keep their hosts, ports and paths. `bin/` stands in for ssh, scp, systemctl and npm.
+ * namespaces without any other network, so commands keep their hosts, ports and paths. `bin/` stands in for ssh, scp, systemctl and dpkg.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'

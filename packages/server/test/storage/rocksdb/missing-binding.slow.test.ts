@@ -30,3 +30,7 @@ test('the advice names the native package if npm runs on an old Node, and the pl
     /--global --prefix \/opt\/node \S+rocksdb-js@[\d.]+"/,
   )
 })
+
+test('the advice for a server package names the system libraries', () => {
+  assert.match(installAdvice('/opt/quorate/main.js', '/opt/quorate/runtime/node'), /glibc 2\.34/)
+})
