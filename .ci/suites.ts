@@ -137,7 +137,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/faults', 530, 'light', interop('faults/*')],
     ['long/install', 860, 'light', interop('install/install')],
     ['long/dist', 130, 'light', interop('install/servers/build', 'packaging')],
-    ['long/debian', 320, 'heavy', interop('install/servers/debian', 'packaging')],
+    ['long/debian', 290, 'heavy', interop('install/servers/debian', 'packaging')],
     ['long/arm64', 150, 'heavy', interop('install/servers/arm64', 'packaging')],
     ['long/upgrade', 600, 'heavy', interop('upgrade/*')],
     ['long/runbooks', 390, 'heavy', interop('runbooks/*')],

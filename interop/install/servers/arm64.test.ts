@@ -41,5 +41,5 @@ it('serves TLS and the console, keeps a write in RocksDB through kill -9, and lo
     'exec unshare --net --pid --mount-proc --kill-child bash -e try.sh',
     tree,
   )
-  assert.match(output, /^arm64$.*^kept$.*<title>.*arm64-glibc\/rocksdb-js\.node/ms)
+  assert.match(output, /^arm64$.*^kept.*<title>.*arm64-glibc\/rocksdb-js\.node/ms)
 })

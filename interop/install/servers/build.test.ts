@@ -23,6 +23,10 @@ it('ships the Node.js that the tests run on, and needs only the declared librari
   await assertLibraries(tree)
 })
 
+it('ships every chunk, worker and console file of the bundle', async () => {
+  await run(`diff -r -x '*.map' {'${repositoryRoot}',${tree}}/packages/cli/dist/bundle`)
+})
+
 it('lists every installed or bundled package in the bill of materials and the licences', async () => {
   const entryPoints = [join(repositoryRoot, 'packages/console/src/main.ts')]
   const { metafile } = await build({

@@ -166,9 +166,11 @@ describe('the Debian package', () => {
 describe('the archive', () => {
   const machines = useMachines()
 
-  it('runs three servers with TLS and RocksDB under systemd', async () => {
+  it('runs three servers with TLS, RocksDB and partition threads under systemd', async () => {
     await machines.onServers(`cd release; ${reference('tar -x')}${reference('useradd')}`)
-    await machines.run(deploy.replaceAll(/.*\.deb\b.*\n/g, ''))
+    const partitions =
+      'quorate.partitions=/t/*\nquorate.partitions.groups=1\nquorate.partitions.threads=true\n'
+    await machines.run(deploy.replaceAll(/.*\.deb\b.*\n/g, '').replace('END\n', `$&${partitions}`))
     await assertEnsemble(machines)
   })
 
@@ -192,7 +194,7 @@ describe('the archive', () => {
     const output = await machines.run(`mv /opt/${name} '/opt/a b'; ln -s 'a b/bin/quorate' /opt/link
       ln -sf /opt/link /usr/local/bin/quorate; ln -s /bin/false /usr/local/bin/node
       PATH=/nowhere /opt/link --version
-      JVMFLAGS=-Dquorate.partitions.threads=true quorate ensemble --size 3 --partitions '/t/*' --partition-groups 1 > log &
+      quorate ensemble --size 3 > log &
       until grep 'connection string' log; do kill -0 $!; sleep 1; done
       quorate bench load --seconds 1 --threads 2
       kill $!; wait $!

@@ -46,7 +46,7 @@ export async function debianRoot(options: string): Promise<string> {
   return join(directory, 'root')
 }
 
-/** Checks that no program of a tree needs more than deploy/debian/control asks for. GCC 12 has these C++ versions. */
+/** Checks that no program of a tree needs more than deploy/debian/control and the manual say. GCC 8 has GLIBCXX 3.4.25, and GCC 12 has 3.4.30. */
 export async function assertLibraries(tree: string): Promise<void> {
   const newest = async (files: string) => {
     const headers = await shell(`objdump -p runtime/node $(find . -name '*.node' ${files})`, tree)
@@ -57,5 +57,6 @@ export async function assertLibraries(tree: string): Promise<void> {
     )
   }
   assert.deepEqual(await newest(''), [34, 30])
-  assert.deepEqual(await newest("! -name 'rocksdb*'"), [28, 21])
+  const [glibc, libstdcxx] = await newest("! -name 'rocksdb*'")
+  assert.ok(glibc! <= 28 && libstdcxx! <= 25, `without RocksDB: 2.${glibc} and 3.4.${libstdcxx}`)
 }
