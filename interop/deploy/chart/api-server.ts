@@ -94,14 +94,14 @@ export class ApiServer {
   }
 
   /** Reports the objects of a collection and their changes, one at a time, until the server stops. */
-  async watch<Item>(
+  async watch(
     path: string,
-    changed: (item: Item, event: string) => Promise<void> | void,
+    changed: (item: never, event: string) => Promise<void> | void,
   ): Promise<void> {
     const input = await this.#send('GET', `${path}?watch=true&resourceVersion=0`)
     const follow = async (): Promise<void> => {
       for await (const line of createInterface({ input }).on('error', () => {})) {
-        const { object, type } = JSON.parse(line) as { object: Item; type: string }
+        const { object, type } = JSON.parse(line) as { object: never; type: string }
         await changed(object, type)
       }
     }

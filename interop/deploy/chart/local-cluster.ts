@@ -80,7 +80,7 @@ async function provisionVolumes(api: ApiServer, directory: string): Promise<void
     provisioner: 'example.com/local',
     allowVolumeExpansion: true,
   })
-  await api.watch<Claim>('/api/v1/persistentvolumeclaims', async ({ metadata, spec }, event) => {
+  await api.watch('/api/v1/persistentvolumeclaims', async ({ metadata, spec }: Claim, event) => {
     if (event !== 'ADDED') return
     const { name, namespace, uid } = metadata
     mkdirSync(join(directory, uid))
@@ -110,7 +110,7 @@ async function routeServices(api: ApiServer): Promise<void> {
         // Every Service in the tests has the same port numbers as its pods.
         return `ip daddr ${spec.clusterIP} tcp dport { ${ports.map(({ port }) => port).join()} } dnat to numgen random mod ${ready.length} map { ${targets} };`
       })
-  await api.watch<EndpointSlice>('/apis/discovery.k8s.io/v1/endpointslices', async (it, event) => {
+  await api.watch('/apis/discovery.k8s.io/v1/endpointslices', async (it: EndpointSlice, event) => {
     if (event === 'DELETED') sliceByUid.delete(it.metadata.uid)
     else sliceByUid.set(it.metadata.uid, it)
     const { items } = await api.request<{ items: Service[] }>('GET', '/api/v1/services')

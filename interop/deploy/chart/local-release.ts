@@ -44,7 +44,7 @@ export class LocalRelease implements PodControl, AsyncDisposable {
   async open(): Promise<this> {
     const { api } = this.#cluster
     await api.createNamespace(this.namespace)
-    await api.watch<Pod>(`/api/v1/namespaces/${this.namespace}/pods`, (object) => {
+    await api.watch(`/api/v1/namespaces/${this.namespace}/pods`, (object: Pod) => {
       const { uid } = object.metadata
       const known = this.#podByUid.get(uid)
       if (known !== undefined) known.object = object
@@ -95,9 +95,6 @@ export class LocalRelease implements PodControl, AsyncDisposable {
         assert.equal(pod.crashCount, 0, `${pod.name} has ended:\n${pod.sandbox.log.slice(-4000)}`)
       if (pods.some((pod) => !pod.isReady || pod.isDeleted)) return false
       const sets = await this.#cluster.api.list<StatefulSet>(this.namespace, 'statefulsets')
-      const isCurrent = ({ metadata, spec, status }: StatefulSet): boolean =>
-        status.observedGeneration === metadata.generation &&
-        (status.updatedReplicas ?? 0) === spec.replicas
       const wanted = sets.reduce((sum, { spec }) => sum + spec.replicas, 0)
       return sets.every(isCurrent) && pods.length === wanted
     })
@@ -135,4 +132,9 @@ export class LocalRelease implements PodControl, AsyncDisposable {
     await this.#cluster.api.request('DELETE', `${pod.path}?gracePeriodSeconds=0`)
     this.#podByUid.delete(object.metadata.uid)
   }
+}
+
+function isCurrent({ metadata, spec, status }: StatefulSet): boolean {
+  const { observedGeneration, updatedReplicas = 0 } = status
+  return observedGeneration === metadata.generation && updatedReplicas === spec.replicas
 }

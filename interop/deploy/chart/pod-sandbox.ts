@@ -117,7 +117,8 @@ export class PodSandbox {
 
   async #createVolume(volume: Volume): Promise<string> {
     const claimName = volume.persistentVolumeClaim?.claimName
-    const claim = claimName && (await this.#request(`persistentvolumeclaims/${claimName}`))
+    const claim =
+      claimName && (await this.#request<KubernetesObject>(`persistentvolumeclaims/${claimName}`))
     const path = claim
       ? join(this.#cluster.directory, claim.metadata.uid)
       : this.#file(`volume-${volume.name}`)
@@ -137,7 +138,7 @@ export class PodSandbox {
       return Object.entries(this.configMap.data!)
     }
     if (secret !== undefined) {
-      const { data = {} } = await this.#request(`secrets/${secret.secretName}`)
+      const { data = {} } = await this.#request<KubernetesObject>(`secrets/${secret.secretName}`)
       const items = secret.items ?? Object.keys(data).map((key) => ({ key, path: key }))
       return items.map(({ key, path }) => [path, atob(data[key]!)])
     }
@@ -151,7 +152,7 @@ export class PodSandbox {
     return Object.entries({ token: status.token, 'ca.crt': authority })
   }
 
-  #request<Reply = KubernetesObject>(resource: string, body?: object): Promise<Reply> {
+  #request<Reply>(resource: string, body?: object): Promise<Reply> {
     const path = `/api/v1/namespaces/${this.#pod.metadata.namespace}/${resource}`
     return this.#cluster.api.request(body === undefined ? 'GET' : 'POST', path, body)
   }
