@@ -134,9 +134,9 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
   ],
 
   full: (rotation) => [
-    ['long/chart', 250, 'light', interop('deploy/chart', 'kubernetes')],
-    ['long/chart-upgrade', 220, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
-    ['long/chart-bitnami', 300, 'light', interop('deploy/chart-bitnami', 'kubernetes')],
+    ['long/chart', 200, 'light', interop('deploy/chart', 'kubernetes')],
+    ['long/chart-upgrade', 190, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
+    ['long/chart-bitnami', 255, 'light', interop('deploy/chart-bitnami', 'kubernetes')],
     ['long/damage', 300, 'heavy', interop('damage/matrix')],
     ['long/faults', 530, 'light', interop('faults/*')],
     ['long/install', 860, 'light', interop('install/install')],
@@ -159,7 +159,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/accept-loss', 40, 'light', interop('damage/accept-loss')],
   ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
-  ['interop/chart-values', 30, 'light', interop('deploy/chart-values', 'kubernetes')],
+  ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
   ['interop/client', 255, 'light', interop('client/*')],
   // Chromium aborts its pending requests when another suite adds a network interface.
   ['interop/console', 135, 'alone', interop('console/*')],
