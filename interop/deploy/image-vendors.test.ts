@@ -74,6 +74,7 @@ const accepted: readonly (readonly [title: string, setup: Setup, words: string])
   ['the variables of Kubernetes services change nothing', { variables: 'ZOOKEEPER_PORT=tcp://zoo1:2181 ZOOKEEPER_CLIENT_PORT=tcp://zoo1:2181 ZOOKEEPER_SERVICE_HOST=zoo1 ZOOKEEPER_SERVICE_PORT_TLS=3181 ZOO_QUORUM_PORT_2888_TCP_ADDR=zoo1' }, 'dataDir=/data clientPort=2181 tickTime=2000'],
   ['a stray variable does not change a container with data in /data', { variables: 'ZOOKEEPER_CLIENT_PORT=9 ZOO_ENABLE_AUTH=no', files: { ...snapshotIn('/data'), ...logIn('/datalog') } }, 'clientPort=2181 tickTime=2000 (IMAGE_VARIABLE_IGNORED)'],
   ['ZOO_DATA_DIR decides between two sets of data', { ...inBoth, variables: 'ZOO_DATA_DIR=/data' }, 'dataDir=/data'],
+  ['a quoted dataDir is not mistaken for another directory', { volumes: ['/conf'], files: { ...dataIn('/data'), '/conf/zoo.cfg': 'dataDir="/data"\nclientPort=2300' } }, 'dataDir=/data'],
   ["a zoo.cfg at Bitnami's path is used", mounted, 'clientPort=2300'],
   ['ALLOW_ANONYMOUS_LOGIN keeps admitting clients without SASL', { ...onBitnami, variables: `${users} ALLOW_ANONYMOUS_LOGIN=yes` }, 'sessionRequireClientSASLAuth=false'],
 ]

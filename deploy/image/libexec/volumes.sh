@@ -76,6 +76,7 @@ check_volumes() {
   local data logs place path places=(/data /datalog "${data_dir_of[@]}" /var/lib/zookeeper/log)
   local remedy='Set ZOO_DATA_DIR and ZOO_DATA_LOG_DIR (dataDir and dataLogDir in a mounted zoo.cfg) to the right data, or unmount the other volume.'
   data=$(value_in "$config" dataDir) logs=$(value_in "$config" dataLogDir)
+  data=${data//[\"\']/} logs=${logs//[\"\']/}
   data=${data:-$data_dir} logs=${logs:-$data}
   if ! has_files "$logs" log; then
     # shellcheck disable=SC2207 # one path per line
