@@ -13,6 +13,7 @@ interface Setup {
   readonly variables?: string
   readonly volumes?: readonly string[]
   readonly files?: Readonly<Record<string, string>>
+  readonly directories?: readonly string[]
   readonly owner?: string
   readonly unreadable?: string
 }
@@ -31,6 +32,11 @@ const mounted = {
   volumes: [bitnami, bitnamiConf],
   files: { [`${bitnamiConf}/zoo.cfg`]: `dataDir=${bitnami}/data\nclientPort=2300\n` },
 }
+const mountedWith = (lines: string, variables: string) => ({
+  ...mounted,
+  variables,
+  files: { [`${bitnamiConf}/zoo.cfg`]: lines },
+})
 const users = 'ZOO_ENABLE_AUTH=yes ZOO_SERVER_USERS=a ZOO_SERVER_PASSWORDS=walnut'
 const members = 'zoo1:2888:3888;zoo2:2888:3888'
 let count = 0
@@ -40,12 +46,13 @@ async function check({
   variables = '',
   volumes = [],
   files = {},
+  directories = [],
   owner = '1000',
   unreadable,
 }: Setup) {
   const name = `check${++count}`
   const home = join(scratch, `${name}-1`)
-  for (const path of ['', ...volumes, ...Object.keys(files).map(dirname)])
+  for (const path of ['', ...volumes, ...directories, ...Object.keys(files).map(dirname)])
     mkdirSync(join(home, path), { recursive: true })
   for (const [path, text] of Object.entries(files)) writeFileSync(join(home, path), text)
   await runChecked(['chown', '-R', owner, home])
@@ -67,10 +74,13 @@ async function check({
 const accepted: readonly (readonly [title: string, setup: Setup, words: string])[] = [
   ["Bitnami's volume alone selects its defaults", onBitnami, `dataDir=${bitnami}/data dataLogDir=${bitnami}/data initLimit=10 syncLimit=5 4lw.commands.whitelist=mntr,srvr admin.serverAddress=127.0.0.1`],
   ["Confluent's volumes alone select its defaults", { volumes: [confluent, confluentLog] }, `dataDir=${confluent} dataLogDir=${confluentLog} tickTime=3000`],
-  ["without a vendor's volume, data goes to /data", { variables: 'ZOOKEEPER_CLIENT_PORT=32181' }, 'dataDir=/data clientPort=32181 (IMAGE_VOLUME_MISSING)'],
+  ["ZOO_DATA_DIR starts a new server without Confluent's volumes", { variables: 'ZOOKEEPER_CLIENT_PORT=32181 ZOO_DATA_DIR=/data' }, 'dataDir=/data clientPort=32181'],
+  ["naming Bitnami's own directory keeps its layout", { ...onBitnami, variables: `ZOO_DATA_DIR=${bitnami}/data ZOO_ENABLE_ADMIN_SERVER=yes` }, `dataLogDir=${bitnami}/data admin.serverAddress=127.0.0.1`],
+  ['a backup may lie beside a restored snapshot', { volumes: [bitnami], files: { ...snapshotIn(`${bitnami}/data`), ...dataIn(`${bitnami}/data.bak`) } }, `dataDir=${bitnami}/data`],
+  ['an emptied server 1 can admit clients without SASL', { variables: `${users} ZOO_CFG_sessionRequireClientSASLAuth=false` }, 'sessionRequireClientSASLAuth=false'],
   ["Bitnami's members may have IDs, roles and IPv6 addresses", { variables: 'ZOO_SERVER_ID=7 ZOO_PORT_NUMBER=2200 ZOO_SERVERS=a:1:2::7\n[::1]:1:2::8,c:1:2:observer::9' }, 'myid=7 server.7=a:1:2;2200 server.9=c:1:2:observer;2200'],
   ["Bitnami's list of one member means a standalone server", { variables: 'ZOO_SERVERS=a:1:2::1 ZOO_CFG_admin_serverPort=9 ZOO_ENABLE_PROMETHEUS_METRICS=yes' }, 'standalone admin.serverPort=9 metricsProvider.httpPort=7000'],
-  ["Confluent's groups and weights are numbered", { variables: `ZOOKEEPER_SERVER_ID=2 ZOOKEEPER_SERVERS=${members} ZOOKEEPER_GROUPS=1:2 ZOOKEEPER_WEIGHTS=1;3` }, 'myid=2 group.1=1:2 weight.2=3'],
+  ["Confluent's groups and weights are numbered", { volumes: [confluent, confluentLog], variables: `ZOOKEEPER_SERVER_ID=2 ZOOKEEPER_SERVERS=${members} ZOOKEEPER_GROUPS=1:2 ZOOKEEPER_WEIGHTS=1;3` }, 'myid=2 group.1=1:2 weight.2=3'],
   ['the variables of Kubernetes services change nothing', { variables: 'ZOOKEEPER_PORT=tcp://zoo1:2181 ZOOKEEPER_CLIENT_PORT=tcp://zoo1:2181 ZOOKEEPER_SERVICE_HOST=zoo1 ZOOKEEPER_SERVICE_PORT_TLS=3181 ZOO_QUORUM_PORT_2888_TCP_ADDR=zoo1' }, 'dataDir=/data clientPort=2181 tickTime=2000'],
   ['a stray variable does not change a container with data in /data', { variables: 'ZOOKEEPER_CLIENT_PORT=9 ZOO_ENABLE_AUTH=no', files: { ...snapshotIn('/data'), ...logIn('/datalog') } }, 'clientPort=2181 tickTime=2000 (IMAGE_VARIABLE_IGNORED)'],
   ['ZOO_DATA_DIR decides between two sets of data', { ...inBoth, variables: 'ZOO_DATA_DIR=/data' }, 'dataDir=/data'],
@@ -96,7 +106,7 @@ const refused: readonly (readonly [what: string, setup: Setup, message: RegExp])
   ['a key store without its switch', { variables: 'ZOO_TLS_CLIENT_KEYSTORE_FILE=/a' }, /without ZOO_TLS_CLIENT_ENABLE.*_UNSUPPORTED/],
   ['a misspelt switch', { variables: 'ZOO_ENABLE_AUTH=ys' }, /ZOO_ENABLE_AUTH is 'ys'.*_INVALID/],
   ['a malformed member', { variables: 'ZOOKEEPER_SERVERS=a:1:2,b:1:2' }, /ZOOKEEPER_SERVERS contains.*_INVALID/],
-  ['a member without an ID', { variables: `ZOOKEEPER_SERVERS=${members}` }, /ZOOKEEPER_SERVER_ID .*MYID_INVALID/],
+  ['a member without an ID', { volumes: [confluent, confluentLog], variables: `ZOOKEEPER_SERVERS=${members}` }, /ZOOKEEPER_SERVER_ID .*MYID_INVALID/],
   ["another member's volume", { variables: `ZOOKEEPER_SERVERS=${members} ZOOKEEPER_SERVER_ID=1`, volumes: [confluent, confluentLog], files: { [`${confluent}/myid`]: '2' } }, /another ID.*MYID_INVALID/],
   ['a line break in a value', { variables: 'ZOOKEEPER_SSL_KEYSTORE_PASSWORD=walnut\nskipACL=yes' }, /_PASSWORD contains a line break.*_INVALID/],
   ['a value that would continue on the next line', { variables: 'ZOO_TICK_TIME=1\\' }, /ZOO_TICK_TIME .*_INVALID/],
@@ -106,6 +116,11 @@ const refused: readonly (readonly [what: string, setup: Setup, message: RegExp])
   ['authentication that would leave a new tree open', { variables: `${users} ALLOW_ANONYMOUS_LOGIN=yes` }, /ALLOW_ANONYMOUS_LOGIN.*_UNSUPPORTED/],
   ['a mounted zoo.cfg without the members', { ...mounted, variables: `ZOO_SERVERS=${members}` }, /ZOO_SERVERS asks.*_UNSUPPORTED/],
   ['a mounted zoo.cfg without quorum TLS', { ...mounted, variables: 'ZOO_TLS_QUORUM_ENABLE=true' }, /ZOO_TLS_QUORUM_ENABLE asks.*_UNSUPPORTED/],
+  ['a mounted zoo.cfg without the users', mountedWith('authProvider.1=x', users), /ZOO_SERVER_USERS creates no users.*_UNSUPPORTED/],
+  ['a mounted zoo.cfg that needs no certificate', mountedWith('secureClientPort=1\nssl.clientAuth=none', 'ZOO_TLS_CLIENT_ENABLE=yes ZOO_TLS_CLIENT_AUTH=need'), /ZOO_TLS_CLIENT_AUTH is need.*_UNSUPPORTED/],
+  ['a ban on anonymous clients without authentication', { variables: 'ALLOW_ANONYMOUS_LOGIN=no' }, /ALLOW_ANONYMOUS_LOGIN=no .*_UNSUPPORTED/],
+  ["a start without Confluent's anonymous volumes", { variables: 'ZOOKEEPER_CLIENT_PORT=2181' }, /IMAGE_VOLUME_MISSING/],
+  ['a start with only the parent of those volumes', { volumes: [dirname(confluent)], directories: [confluent, confluentLog] }, /IMAGE_VOLUME_MISSING/],
   ["another user's data", { ...onBitnami, owner: '1001:0' }, /as user 1001:0.*_NOT_WRITABLE/],
   ["an empty tree beside another vendor's data", { ...onBitnami, variables: 'ZOO_SERVERS=server.1=a:1:2;3' }, /zookeeper\/data has .*_ELSEWHERE/],
   ['an empty tree beside an unreadable volume', { ...onBitnami, variables: 'ZOO_DATA_DIR=/data', unreadable: bitnami }, /cannot read.*_ELSEWHERE/],

@@ -120,6 +120,7 @@ start() {
     fail 2 CONFIG_UNREADABLE "$config is a directory. The engine creates one when the source of a mount does not exist; check that path."
   translate_variables
   if [[ $config == "$generated" ]]; then
+    check_data_volume
     ensure_writable "$data_dir"
     check_log_volume
     ensure_writable "$data_log_dir"

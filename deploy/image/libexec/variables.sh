@@ -69,6 +69,8 @@ translate_variables() {
   for name in "${variable['(id)']}" ZOO_MY_ID ZOO_SERVER_ID ZOOKEEPER_SERVER_ID; do
     [[ -z ${!name:-} || -z ${setting['(members)']} ]] || { assign '(id)' "$name" && break; }
   done
+  [[ -z ${ALLOW_ANONYMOUS_LOGIN:-} ]] || is_on ALLOW_ANONYMOUS_LOGIN || is_on ZOO_ENABLE_AUTH ||
+    fail 2 IMAGE_VARIABLE_UNSUPPORTED "ALLOW_ANONYMOUS_LOGIN=$ALLOW_ANONYMOUS_LOGIN has no effect without ZOO_ENABLE_AUTH. Turn that on, or remove the variable."
   "translate_$vendor"
   for name in "${!ZOO_@}" "${!ZOOKEEPER_@}"; do
     [[ -n ${!name} && ! $name =~ $other_names && "${vendors_of[$name]:-}" != *$vendor* && " ${variable[*]} " != *" $name "* ]] || continue
@@ -130,8 +132,6 @@ translate_bitnami() {
       fail 2 IMAGE_VARIABLE_UNSUPPORTED "$entry has no effect without $name. Set that to yes, or to no, which Bitnami's image assumes."
   done
   ! is_on ZOO_ENABLE_PROMETHEUS_METRICS || setting[metricsProvider.className]=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
-  # Bitnami's newest images open no admin port unless they are asked to.
-  [[ -n ${setting[admin.enableServer]}${setting[admin.serverPort]}${setting[admin.serverAddress]} ]] || setting[admin.serverAddress]=127.0.0.1
   [[ $config != "$generated" ]] || translate_logins
   for name in "${!ZOO_CFG_@}"; do
     key=${name#ZOO_CFG_}
@@ -151,7 +151,7 @@ translate_logins() {
     if ! is_on ALLOW_ANONYMOUS_LOGIN; then
       setting[sessionRequireClientSASLAuth]=true
     elif [[ ${setting['(id)']} == 1 && -z ${ZOO_CFG_sessionRequireClientSASLAuth:-} ]] && ! has_data "$data_dir"; then
-      fail 2 IMAGE_VARIABLE_UNSUPPORTED "With ALLOW_ANONYMOUS_LOGIN, ZOO_ENABLE_AUTH would not protect a new tree, because this image sets no ACL on /. Remove ALLOW_ANONYMOUS_LOGIN, or set ZOO_CFG_sessionRequireClientSASLAuth=false and the ACL yourself."
+      fail 2 IMAGE_VARIABLE_UNSUPPORTED "With ALLOW_ANONYMOUS_LOGIN, ZOO_ENABLE_AUTH would not protect a new tree, because this image sets no ACL on /. If this server rejoins an ensemble, or you will set that ACL, set ZOO_CFG_sessionRequireClientSASLAuth=false. Otherwise remove ALLOW_ANONYMOUS_LOGIN."
     fi
   fi
   is_on ZOO_ENABLE_QUORUM_AUTH || return 0
@@ -184,6 +184,15 @@ check_mounted_config() {
       '(members)') ((${#members[@]} > 1)) && ! joins "$@" && line='server\.[0-9]+|dynamicConfigFile' || continue ;;
       '(sasl)') line='authProvider\.[^=]+' ;;
       '(tls)') line=secureClientPort ;;
+      '(users)' | '(peer-users)')
+        grep -qsF java.security.auth.login.config - "$config" "$conf_dir/java.env" <<<"${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${KAFKA_OPTS:-}" && continue
+        fail 2 IMAGE_VARIABLE_UNSUPPORTED "$config replaces the variables, so $name creates no users. Name a JAAS file in JVMFLAGS, or remove the variable."
+        ;;
+      ssl.*clientAuth)
+        found=$(value_in "$config" "$key")
+        [[ ${setting[$key],,} == need && ${found,,} =~ ^(none|want)$ ]] || continue
+        fail 2 IMAGE_VARIABLE_UNSUPPORTED "$config replaces the variables, and has $key=$found although $name is need. Make them agree."
+        ;;
       \(* | ssl.* | quorumListenOnAllIPs | peerType) continue ;;
       *) [[ ${name^^} =~ $protected_names ]] || continue ;;
     esac

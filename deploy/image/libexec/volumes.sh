@@ -10,10 +10,8 @@ bitnami_conf_dir=/opt/bitnami/zookeeper/conf
 has_files() { compgen -G "$1/version-2/$2.[0-9a-f]*" >/dev/null; }
 has_data() { has_files "$1" snapshot || has_files "$1" log; }
 
-is_mounted() {
-  [[ -n $1 ]] && { grep -qsE "^([^ ]+ ){4}$1 " /proc/self/mountinfo || is_mounted "${1%/*}"; }
-}
-
+is_mount_point() { grep -qsE "^([^ ]+ ){4}$1 " /proc/self/mountinfo; }
+is_mounted() { [[ -n $1 ]] && { is_mount_point "$1" || is_mounted "${1%/*}"; }; }
 is_volume() { has_data "$1" || is_mounted "$1"; }
 
 # Containers often carry variables that their image never read, so the command, the members and the volumes count first.
@@ -27,6 +25,8 @@ choose_vendor() {
     [[ -n ${ZOO_SERVERS:-} ]] && vendor=bitnami || vendor=confluent
     return 0
   fi
+  [[ ! $own -ef ${data_dir_of[bitnami]} ]] || ! has_files "$own" log || grep -qs '^# Generated from the [^b]' "$own/conf/zoo.cfg" ||
+    { vendor=bitnami && return; }
   ! has_data "$own" || grep -qsE '^# Generated from the (bitnami|confluent) ' "$own/conf/zoo.cfg" || return 0
   [[ ! -e $bitnami_conf_dir/zoo.cfg ]] || { vendor=bitnami && return; }
   for vendor in bitnami confluent; do
@@ -62,6 +62,13 @@ ensure_writable() {
   mkdir -p "$path" 2>/dev/null && [[ -w $path ]] || fail 3 IMAGE_VOLUME_NOT_WRITABLE "User $(id -u) cannot write to $path. $remedy"
 }
 
+# Confluent's image keeps its data in anonymous volumes, also below a mounted parent, where they leave an empty mount point.
+check_data_volume() {
+  [[ $vendor == confluent && -z ${ZOO_DATA_DIR:-} && ${ZOO_CFG_EXTRA:-} != *dataDir=* ]] && ! has_data "$data_dir" || return 0
+  [[ $data_dir == /data ]] || { [[ -d $data_dir && -z $(ls -A "$data_dir") ]] && ! is_mount_point "$data_dir"; } || return 0
+  fail 3 IMAGE_VOLUME_MISSING "No volume is mounted at ${data_dir_of[confluent]}, where Confluent's image keeps its data. Mount the old container's volumes, which may be anonymous. For a new server, use an image built with --target confluent, or set ZOO_DATA_DIR=$data_dir."
+}
+
 # Every server creates the log's version-2 before its first snapshot.
 check_log_volume() {
   [[ $vendor != official && -z ${ZOO_CFG_dataLogDir:-} && ${ZOO_CFG_EXTRA:-} != *dataLogDir=* ]] || return 0
@@ -86,6 +93,9 @@ check_volumes() {
   fi
   for place in "${places[@]}"; do
     [[ ! $place -ef $data && ! $place -ef $logs && "$* " != *[\ =]"$place "* && ! $place =~ /(lost\+found|retired)$ ]] || continue
+    # A copy beside a restored snapshot is a backup, but a directory without snapshots may hold its logs.
+    [[ $place != /bitnami/zookeeper/* || $data != /bitnami/zookeeper/data ]] || ! has_files "$data" snapshot ||
+      ! has_files "$place" snapshot || continue
     ! has_data "$place" ||
       fail 3 IMAGE_DATA_ELSEWHERE "$place has ZooKeeper data, but this server would read snapshots from $data and logs from $logs. $remedy"
     for path in "$place" "$place/version-2"; do
@@ -93,6 +103,4 @@ check_volumes() {
         fail 3 IMAGE_DATA_ELSEWHERE "$path may have ZooKeeper data, but user $(id -u) cannot read it. Run the container as user $(stat -c %u:%g "$path"), or unmount it."
     done
   done
-  [[ $vendor != confluent || $data != /data ]] || has_data /data ||
-    report IMAGE_VOLUME_MISSING "No volume is mounted at ${data_dir_of[confluent]}, so this server starts without data, in /data. If Confluent's image ran here before, mount its anonymous volumes."
 }
