@@ -65,11 +65,15 @@ export function finishReceivedState(disk: Disk, directories: HistoryDirectories,
   const received = pendingReceivedState(disk, dataDirectory)
   if (received === undefined) return done()
   if (directories.hasReceivedStore !== true) refuseReceivedStore(disk, received)
+  // Newest first: after a crash, a version that ignores the received file finds a shorter history, not one with a gap.
+  const logs = listLogs(disk, logDirectory).toReversed()
+  // An election waits for each fsync, so the removals in one directory share theirs.
+  const [separate, shared] = logDirectory === dataDirectory ? [[], logs] : [logs, []]
   inSteps(
     [
-      // Newest first: after a crash, a version that ignores the received file finds a shorter history, not one with a gap.
-      (next) => removeFiles(disk, logDirectory, listLogs(disk, logDirectory).toReversed(), next),
-      (next) => removeFiles(disk, dataDirectory, listSnapshots(disk, dataDirectory), next),
+      (next) => removeFiles(disk, logDirectory, separate, next),
+      (next) =>
+        removeFiles(disk, dataDirectory, [...shared, ...listSnapshots(disk, dataDirectory)], next),
       renaming(disk, received.path, dataDirectory, snapshotName(received.zxid)),
     ],
     done,
