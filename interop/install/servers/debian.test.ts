@@ -148,7 +148,11 @@ describe('the Debian package', () => {
         /hides this package/.test(await onFirst(`dpkg -i ${deb}`)),
         prefix === '/usr/local',
       )
+      const unit = '/etc/systemd/system/quorate.service'
+      const isOwn = prefix === '/usr/local'
+      if (isOwn) await onFirst(`echo '# edited' >>${unit}`)
       await onFirst(`cd release; ${reference('reenable')}`)
+      await onFirst(`test ${isOwn ? '' : '!'} -e ${unit}`)
       assert.equal(await onFirst(runtime), '/usr/bin/node\n')
       await machines.run(block('upgrade', 'dpkg -i'))
       assert.match(
