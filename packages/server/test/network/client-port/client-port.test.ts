@@ -133,7 +133,9 @@ function fill(link: SocketLink<Recording>): number {
   const chunk = new Uint8Array(1_048_576).fill(0x61)
   let written = chunk.length
   while (link.write(chunk, 0, chunk.length)) written += chunk.length
-  return written
+  // The kernel may have left only a few bytes, which a stream queues without backpressure.
+  link.write(chunk, 0, chunk.length)
+  return written + chunk.length
 }
 
 describe('ClientPort', () => {
