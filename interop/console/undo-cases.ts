@@ -62,6 +62,7 @@ async function lostValues({ ui }: Shared, t: TestContext): Promise<void> {
   await dialog.getByRole('button', { name: 'Restore the rest' }).click()
   await dialog.getByText(/^Restored/).waitFor()
   assert.equal(await zk.allChildrenNumber('/app'), 120 - Number(lost.split(': ')[1]))
+  assert.equal(await zk.get('/app/0'), 'short')
 }
 
 async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
@@ -76,7 +77,9 @@ async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
 
 async function fillAndDelete(zk: ZooKeeper): Promise<void> {
   await zk.create('/app', '')
-  for (let at = 0; at < 120; at++) await zk.create(`/app/${at}`, 'v'.repeat(250_000))
+  // The journal always keeps this value. How many long ones it keeps depends on the machine's speed.
+  await zk.create('/app/0', 'short')
+  for (let at = 1; at < 120; at++) await zk.create(`/app/${at}`, 'v'.repeat(250_000))
   for (let at = 0; at < 120; at++) await zk.delete(`/app/${at}`)
 }
 
