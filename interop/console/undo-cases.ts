@@ -62,7 +62,13 @@ async function lostValues({ ui }: Shared, t: TestContext): Promise<void> {
   await dialog.getByRole('button', { name: 'Restore the rest' }).click()
   await dialog.getByText(/^Restored/).waitFor()
   assert.equal(await zk.allChildrenNumber('/app'), 120 - Number(lost.split(': ')[1]))
-  assert.equal(await zk.get('/app/0'), 'short')
+  for (let at = 0; at < 120; at++) await zk.set('/app', `${at}`.padEnd(250_000))
+  await dialog.page().getByText('Preview undo').waitFor({ state: 'detached' })
+  assert.match(
+    await dialog.innerText(),
+    /Restored/,
+    'the outcome stays after the delete has expired',
+  )
 }
 
 async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
@@ -75,12 +81,19 @@ async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {
   assert.equal(await dialog.getByRole('button', { name: 'Restore' }).count(), 0)
 }
 
+/** A journal of 16 MB keeps about half of these values, on a machine of any speed. */
 async function fillAndDelete(zk: ZooKeeper): Promise<void> {
+  const paths = Array.from({ length: 120 }, (_, at) => `/app/${at}`)
+  const missing = [...paths]
+  // While a stream reads the changes, the journal does not depend on the log for their values.
+  const changes = zk.changes('/app', { recursive: true })
   await zk.create('/app', '')
-  // The journal always keeps this value. How many long ones it keeps depends on the machine's speed.
-  await zk.create('/app/0', 'short')
-  for (let at = 1; at < 120; at++) await zk.create(`/app/${at}`, 'v'.repeat(250_000))
-  for (let at = 0; at < 120; at++) await zk.delete(`/app/${at}`)
+  for await (const _ of changes) {
+    if (missing.length === 0) break
+    await zk.create(missing.shift()!, 'v'.repeat(250_000))
+  }
+  // Previous values have a budget per second, so delete them all at once.
+  await Promise.all(paths.map((path) => zk.delete(path)))
 }
 
 async function preview(page: Page, hasText: string): Promise<Locator> {

@@ -5,19 +5,18 @@ import { Empty } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
 import { formatAgo, formatDateTime, formatDuration, formatTime } from '../../format/format.ts'
 import type { TimelineEvent } from './timeline-events.ts'
-import { UndoDialog } from './undo-dialog.tsx'
 
 export interface EventListProps {
   readonly events: readonly TimelineEvent[]
   readonly now: number
   readonly onZoom: (event: TimelineEvent) => void
+  readonly onUndo: (deleted: TimelineEvent['deleted']) => void
 }
 
 const pageSize = 50
 
-export function EventList({ events, now, onZoom }: EventListProps) {
+export function EventList({ events, now, onZoom, onUndo }: EventListProps) {
   const [count, setCount] = useState(pageSize)
-  const [undone, setUndone] = useState<TimelineEvent['deleted']>()
   if (events.length === 0) {
     return (
       <Empty icon="check" title="Nothing to report">
@@ -47,7 +46,7 @@ export function EventList({ events, now, onZoom }: EventListProps) {
             </div>
             <div class="event-duration">
               {event.deleted ? (
-                <Button onClick={() => setUndone(event.deleted)}>Preview undo</Button>
+                <Button onClick={() => onUndo(event.deleted)}>Preview undo</Button>
               ) : (
                 durationText(event, now)
               )}
@@ -61,7 +60,6 @@ export function EventList({ events, now, onZoom }: EventListProps) {
           </li>
         ))}
       </ol>
-      {undone && <UndoDialog {...undone} onClose={() => setUndone(undefined)} />}
       {events.length > count && (
         <div class="events-more">
           <Button onClick={() => setCount(count + pageSize)}>Show older events</Button>

@@ -14,6 +14,7 @@ import { EventList } from './event-list.tsx'
 import { RoleChart } from './role-chart.tsx'
 import { latestWindow, type TimeWindow, windowAround } from './time-window.ts'
 import { eventsOf, type TimelineEvent } from './timeline-events.ts'
+import { UndoDialog } from './undo-dialog.tsx'
 
 const ranges = [
   { value: 60_000, label: '1 min' },
@@ -37,6 +38,8 @@ export function TimelinePage() {
 function History({ timeline }: { readonly timeline: Timeline }) {
   const [rangeMs, setRangeMs] = useState(600_000)
   const [zoom, setZoom] = useState<TimeWindow>()
+  // The dialog outlives its event, which the undo's own writes can push out of the history.
+  const [undone, setUndone] = useState<TimelineEvent['deleted']>()
   const events = eventsOf(timeline)
   const since = Math.min(timeline.since, timeline.roles[0]?.from ?? Infinity)
   const zoomTo = ({ at, durationMs = 0 }: TimelineEvent): void => {
@@ -62,8 +65,9 @@ function History({ timeline }: { readonly timeline: Timeline }) {
         />
       </Card>
       <Card title="Events" isFlush>
-        <EventList events={events} now={timeline.now} onZoom={zoomTo} />
+        <EventList events={events} now={timeline.now} onZoom={zoomTo} onUndo={setUndone} />
       </Card>
+      {undone && <UndoDialog {...undone} onClose={() => setUndone(undefined)} />}
     </>
   )
 }
