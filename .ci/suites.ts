@@ -87,12 +87,12 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
     ['models', 30, 'heavy', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
-    ['seeds/regressions', 200, 'light', simulate(...regressions)],
+    ['seeds/regressions', 230, 'light', simulate(...regressions)],
     ['seeds/default', 85, 'light', fresh(rotation, 4, '')],
-    ['seeds/short', 125, 'light', fresh(rotation, 7, short)],
+    ['seeds/short', 90, 'light', fresh(rotation, 7, short)],
     ['seeds/stores', 70, 'light', fresh(rotation, 3, stores)],
     ['seeds/autopilot', 30, 'light', fresh(rotation, 4, '--autopilot')],
-    ['seeds/partitions', 95, 'light', fresh(rotation, 3, '--partitions')],
+    ['seeds/partitions', 60, 'light', fresh(rotation, 3, '--partitions')],
     ['seeds/grants', 25, 'light', freshGrants(rotation)],
   ],
 
@@ -107,7 +107,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/large', 60, 'alone', cases('large', 23_500)],
     ['cases/corrections', 50, 'heavy', cases('corrections', 23_700)],
     ['cases/damage', 90, 'heavy', cases('damage', 23_900)],
-    ['cases/locks', 90, 'heavy', cases('locks', 24_100)],
+    ['cases/locks', 115, 'heavy', cases('locks', 24_100)],
     ['cases/access', 60, 'heavy', cases('access', 24_300)],
     ['cases/budgets', 10, 'heavy', cases('budgets', 24_500)],
     ['cases/undo', 20, 'heavy', cases('undo', 24_700)],
@@ -138,7 +138,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/chart', 200, 'light', interop('deploy/chart', 'kubernetes')],
     ['long/chart-upgrade', 190, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
     ['long/chart-bitnami', 255, 'light', interop('deploy/chart-bitnami', 'kubernetes')],
-    ['long/damage', 300, 'heavy', interop('damage/matrix')],
+    ['long/damage', 410, 'heavy', interop('damage/matrix')],
     ['long/faults', 530, 'light', interop('faults/*')],
     ['long/install', 860, 'light', interop('install/install')],
     ['long/dist', 130, 'light', interop('install/servers/build', 'packaging')],
@@ -163,7 +163,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
   ['interop/client', 255, 'light', interop('client/*')],
   // Chromium aborts its pending requests when another suite adds a network interface.
-  ['interop/console', 135, 'alone', interop('console/*')],
+  ['interop/console', 150, 'alone', interop('console/*')],
   ['interop/continuity', 230, 'heavy', interop('continuity/continuity')],
   ['interop/own-locks', 150, 'heavy', interop('continuity/own-locks')],
   ['interop/crash', 110, 'light', interop('{crash,ensemble}/!(stall|slow-disk)')],
@@ -204,8 +204,10 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/undo-full', 210, 'heavy', interopPart('undo/old-values', 'full,zab')],
   ['interop/undo-full-store', 240, 'heavy', interopPart('undo/old-values', 'full,rocksdb')],
   ['interop/undo-full-groups', 270, 'heavy', interopPart('undo/old-values', 'full,partitions')],
-  ['interop/memory', 110, 'heavy', interop('storage/memory')],
-  ['interop/volumes', 200, 'heavy', interop('volumes/*')],
+  ['interop/memory', 165, 'heavy', interop('storage/memory')],
+  ['interop/volumes', 120, 'heavy', { ...interop('volumes/*'), ...interopPart('volumes/volumes', 'with (?!raft|paxos)') }],
+  ['interop/volumes-raft', 170, 'heavy', interopPart('volumes/volumes', 'with raft')],
+  ['interop/volumes-paxos', 170, 'heavy', interopPart('volumes/volumes', 'with paxos')],
 ]
 
 export function allSuites(rotation: Rotation): readonly Suite[] {
