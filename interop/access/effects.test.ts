@@ -129,7 +129,8 @@ for (const mode of ['zab', 'raft,partitions'])
       assert.match(change.warnings.join(), /no member could identify/)
 
       assert.notEqual(await sendLogin(await orphan.moveTo(second!.port), 'orders:first'), 0)
-      await json('users revoke orders --end-sessions')
+      for (const count of [1, 0])
+        assert.equal((await json('users revoke orders --end-sessions')).endedSessionCount, count)
       assert.deepEqual(await left(), ['renamed'])
     },
   )

@@ -116,7 +116,9 @@ export class AccessStore {
     const { message, warning } = await this.#createParents(request, edit)
     const ending = options.endSessions === true ? revoked : undefined
     const review = await awaitReview(operations, ending)
-    const ids = ending === undefined ? [] : sessionsToEnd(ending, survey, review.sessionIds)
+    const named = ending === undefined ? [] : sessionsToEnd(ending, survey, review.sessionIds)
+    // Until its next tick, a member also names sessions that have ended.
+    const ids = named.filter((id) => operations.diagnosis.replica.tree.timeoutMsBySession.has(id))
     const leftCount = await endSessions(operations, ids, this.#context.config.tickTimeMs)
     const result = resultOf({ ...edit, message }, [
       warning,
