@@ -147,7 +147,13 @@ const hangs = [
     logs: 'server1/log/groups/*',
     codes: [disk, ready, ready],
     tolerance: 0,
-    lines: [...partitions, 'quorate.directLog=false', 'quorate.silentLeaderLimit=3'],
+    // With this long tick, the thread blocks before it has reported that it serves.
+    lines: [
+      ...partitions,
+      'quorate.directLog=false',
+      'tickTime=6000',
+      'quorate.silentLeaderLimit=3',
+    ],
   },
 ]
 

@@ -55,7 +55,7 @@ export class ServerProgress {
     const reported = this.#sources.groups?.groups.filter(({ group }) => group !== 0) ?? []
     const groups = reported.flatMap(({ progress }) => progress ?? [])
     // Opening a log file and buffered writes block a group's thread. After a pause of the whole process, a report follows within a tick.
-    const isSilent = reported.some((it) => it.serving !== undefined && it.ageMs > this.#limitMs)
+    const isSilent = reported.some(({ ageMs }) => ageMs > this.#limitMs)
     this.#silentCount = isSilent ? this.#silentCount + 1 : 0
     const isLogStalled =
       this.#silentCount > 2 || [this.#root, ...groups].some((it) => it.isLogStalled)

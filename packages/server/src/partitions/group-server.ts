@@ -198,6 +198,8 @@ export class GroupServer {
         },
         stalled: (lateMs) => this.#reports.stalled(lateMs),
       })
+      // The server notices a blocked thread by the age of its last report.
+      this.#reportFigures()
       this.#owner.report({ type: 'loaded' })
     })
   }
