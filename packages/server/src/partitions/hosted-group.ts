@@ -39,6 +39,8 @@ export abstract class HostedGroup {
   stop(done: () => void): void {
     if (this.isEnded) return done()
     this.#stopped = done
+    // A group that is stopping reports no figures, which must not count as a stall.
+    this.#host.figures.ended(this.#group)
     this.requestStop()
   }
 
@@ -49,6 +51,7 @@ export abstract class HostedGroup {
       case 'audit':
         return this.#host.audit?.(report.events)
       case 'figures':
+        if (this.#stopped !== undefined) return
         return this.#host.figures.reported(this.#group, report.figures, report.digests)
       case 'loaded':
         return this.#loading.resolve()
