@@ -25,6 +25,7 @@ const ballastCount = 1_000
 /** More than a leader keeps in memory, so that the member that missed them gets a snapshot. */
 const longOutageWrites = 700
 const shortOutageWrites = 20
+const writesBetweenPurgeChecks = 200
 
 function connect(servers: string): ZooKeeper {
   return new ZooKeeper(servers, { ...mode.clientOptions, timeout: 10_000, onExpired: 'renew' })
@@ -43,6 +44,10 @@ async function treeOf(zk: ZooKeeper): Promise<ReadonlyMap<string, object>> {
     return [path, { value, ...statFields(stat) }] as const
   })
   return new Map(await Promise.all(nodes))
+}
+
+function purgeCountOf({ logFile }: { readonly logFile: string }): number {
+  return readFileSync(logFile, 'utf8').match(/"PURGED"/g)?.length ?? 0
 }
 
 class MirrorRun implements AsyncDisposable {
@@ -73,17 +78,26 @@ class MirrorRun implements AsyncDisposable {
     const random = this.#random
     await this.#reader.start()
     await this.#killReader(() => ballastCount / 2)
+    await this.#reader.start()
     await this.#until('the end of the listing', () => {
       this.#reader.fold()
       return this.mirror.isReady
     })
     const victims = Array.from({ length: killCount - 1 }, (_, i) => i % 4)
+    let hasPurged = false
     while (victims.length > 0) {
       const victim = victims.splice(random.below(victims.length), 1)[0]!
       const share = Math.min(1, 2 * random.next())
       await delay(random.below(50))
-      if (victim >= 2) await this.#killReader((lineCount) => Math.ceil(share * lineCount))
-      else await Promise.all([this.#move(), this.#killServer(victim === 0)])
+      if (victim >= 2) {
+        await this.#killReader((lineCount) => Math.ceil(share * lineCount))
+        if (!hasPurged) await this.#writeUntilPurged()
+        hasPurged = true
+        await this.#reader.start()
+      } else {
+        const moved = random.pick(units)
+        await Promise.all([this.#move(moved), this.#killServer(victim === 0, moved)])
+      }
     }
   }
 
@@ -115,20 +129,34 @@ class MirrorRun implements AsyncDisposable {
     await this.#until('a line from the reader', () => this.#reader.hasPrinted)
     await this.#reader.kill()
     this.#reader.fold(keptCountOf)
-    await this.#reader.start()
   }
 
-  async #killServer(isLeader: boolean): Promise<void> {
-    const [index, unit] = [this.#random.below(2), this.#random.pick(units)]
+  /** A purge needs a fourth snapshot of one group. The other writes of a short run may be spread too thinly for that. */
+  async #writeUntilPurged(): Promise<void> {
+    const { members } = this.#ensemble
+    const [countsBefore, unit] = [members.map(purgeCountOf), this.#random.pick(units)]
+    await until(
+      async () => {
+        await this.writers.burst(unit, writesBetweenPurgeChecks)
+        return members.every((member, i) => purgeCountOf(member) > countsBefore[i]!)
+      },
+      { what: 'a purge on every server', explain: () => this.#ensemble.logTails() },
+    )
+  }
+
+  async #killServer(isLeader: boolean, movedUnit: string): Promise<void> {
+    const isLong = this.#serverKillCount++ % 4 === 0
+    // A move would divide the missed writes between two groups, and neither might then send a snapshot.
+    const candidates = isLong ? units.filter((it) => it !== movedUnit) : units
+    const [index, unit] = [this.#random.below(2), this.#random.pick(candidates)]
     const leader = await this.#ensemble.awaitLeader()
     const victim = isLeader ? leader : this.#ensemble.members.filter((it) => it !== leader)[index]!
     await victim.kill()
-    const { writers } = this
-    const missed = this.#serverKillCount++ % 4 === 0 ? longOutageWrites : shortOutageWrites
-    const goal = writers.acknowledgedCount + missed
+    const goal = isLong ? longOutageWrites : shortOutageWrites
+    let missed = 0
     await this.#until(`writes without ${victim.name}`, async () => {
-      await writers.burst(unit, Math.ceil(missed / 2))
-      return writers.acknowledgedCount >= goal
+      missed += await this.writers.burst(unit, Math.ceil(goal / 2))
+      return missed >= goal
     })
     await victim.start()
     await victim.awaitServing()
@@ -136,9 +164,9 @@ class MirrorRun implements AsyncDisposable {
   }
 
   /** The kill may abandon the move. */
-  async #move(): Promise<void> {
+  async #move(unit: string): Promise<void> {
     if (!mode.isPartitioned) return
-    const [unit, distance] = [this.#random.pick(units), 1 + this.#random.below(dataGroupCount)]
+    const distance = 1 + this.#random.below(dataGroupCount)
     const { group } = await this.#operator.ask('unit', { unit })
     const to = (group + distance) % (dataGroupCount + 1)
     if ((await this.#operator.move(unit, to)) === to) this.moveCount++
@@ -190,7 +218,7 @@ test(
       ),
       ['acknowledged values', run.writers.acknowledgedValues.length],
       ['snapshots from a leader', logs.match(/synchronising with .* using SNAP/g)?.length ?? 0],
-      ['purges', logs.match(/"PURGED"/g)?.length ?? 0],
+      ['purges', ensemble.members.reduce((sum, member) => sum + purgeCountOf(member), 0)],
       ...(mode.isPartitioned ? [['moves', run.moveCount] as const] : []),
     ])
     t.diagnostic([...counts].map(([name, count]) => `${count} ${name}`).join(', '))

@@ -30,7 +30,6 @@ function ignoreExpected(error: unknown): void {
 
 export class Writers implements AsyncDisposable {
   readonly acknowledgedValues: string[] = []
-  acknowledgedCount = 0
   readonly #options: WritersOptions
   readonly #clients: readonly ZooKeeper[]
   readonly #loops: Promise<unknown>[] = []
@@ -47,12 +46,15 @@ export class Writers implements AsyncDisposable {
     this.#repeat((random) => this.#visit(random))
   }
 
-  /** Makes `count` further writes at once. They share a parent, because a session's writes to different groups wait for each other. */
-  async burst(parent: string, count: number): Promise<void> {
+  /**
+   * Makes `count` further writes at once. They share a parent, because a session's writes to different groups wait for each other.
+   * @returns the number that succeeded
+   */
+  async burst(parent: string, count: number): Promise<number> {
     const random = new Random(seedOf(this.#options.seed, this.#valueCount))
     const write = () =>
-      this.#write(random.pick(this.#clients), parent, random).catch(ignoreExpected)
-    await Promise.all(Array.from({ length: count }, write))
+      this.#write(random.pick(this.#clients), parent, random).then(() => true, ignoreExpected)
+    return (await Promise.all(Array.from({ length: count }, write))).filter(Boolean).length
   }
 
   /** @throws the first unexpected error of a write */
@@ -100,7 +102,6 @@ export class Writers implements AsyncDisposable {
       () => zk.transaction().set(parent, value()).delete(path).create(path, value()).commit(),
       () => zk.transaction().create(brief, value()).set(brief, value()).delete(brief).commit(),
     ])()
-    this.acknowledgedCount++
     if (isRecorded) this.acknowledgedValues.push(...values)
   }
 
