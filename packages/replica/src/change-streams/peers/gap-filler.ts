@@ -140,12 +140,14 @@ export class GapFiller {
     const { journal, tickTimeMs } = this.#parts
     link.ask(chunksBefore, gap, Math.max(silenceMsMin, tickTimeMs), (answer) => {
       if (typeof answer === 'string') return failed(answer)
-      const left = [...answer.chunks]
+      // The import may wait for the disk, while the next read from any socket overwrites the answer.
+      const left = answer.chunks.map((chunk) => chunk && new Uint8Array(chunk))
       journal.whenRead(
         () => this.#import(left),
         () => {
           if (!this.#links.has(link)) return
-          if (left.length === answer.chunks.length) failed('none')
+          // A member whose chunks are refused has not said that it lacks them.
+          if (left.length === answer.chunks.length) failed('unavailable')
           else this.#continueWith(link)
         },
       )

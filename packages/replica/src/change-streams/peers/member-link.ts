@@ -64,7 +64,10 @@ export class MemberLink implements PeerLinkListener {
     return this.#link === undefined || this.#hasTimedOut
   }
 
-  /** Calls `done` later, unless the link is closed or released first. It gives up when no bytes have arrived for `silenceMsMax`. */
+  /**
+   * Calls `done` later, unless the link is closed or released first. It gives up when no bytes have arrived for `silenceMsMax`.
+   * Buffers in the answer are valid only during that call.
+   */
   ask<Question, Answer extends object>(
     type: QuestionType<Question, Answer>,
     question: Question,

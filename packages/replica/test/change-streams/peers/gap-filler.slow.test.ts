@@ -97,6 +97,28 @@ describe('a member whose journal has a gap', () => {
     assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), valuesUpTo(10))
   })
 
+  it('asks again if every answer was damaged on the way', (t) => {
+    const { world, leader, followers, start } = peerWorld()
+    for (const { member } of [leader, followers[1]])
+      t.mock.method(member.changeJournal!, 'exportChunk', () => new Uint8Array(200))
+    miss(followers[0], valuesUpTo(10))
+    world.establish()
+    world.run(200)
+    t.mock.restoreAll()
+    assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), valuesUpTo(10))
+  })
+
+  it('keeps an answer intact while it reads the chunks that the answer replaces', () => {
+    const { world, leader, followers, start } = peerWorld(3, { journal: { cacheBytes: 0 } })
+    const values = valuesUpTo(20)
+    new PeerClient(leader).write(...values.slice(0, 10))
+    world.run(1_000)
+    miss(followers[0], values.slice(10))
+    world.establish()
+    assert.deepEqual(new PeerClient(followers[0]).valuesAfter(start), values)
+    assert.deepEqual(codesOf(followers[0]), ['CHANGES_COPIED'])
+  })
+
   it('gives up at once when the other members no longer retain the changes', () => {
     const { world, followers, start } = peerWorld(3, {
       journal: { chunkBytes: 512, bytesMax: 8_192 },
