@@ -2,6 +2,7 @@
 import type { Appointment, DialListener, Dialling, PeerLinkListener } from '@quorate/consensus'
 import type { Host } from '../host.ts'
 import type { Endpoint, Port } from '../network/endpoint.ts'
+import { lend } from '../network/lend.ts'
 import type { Network } from '../network/network.ts'
 import { EndpointLink } from './endpoint-link.ts'
 
@@ -11,7 +12,8 @@ export type Enter = (event: () => void) => void
 /** Routes the endpoint's events to the listener. Must be called from within the process. */
 export function attach(endpoint: Endpoint, listener: PeerLinkListener, enter: Enter): void {
   endpoint.handler = {
-    received: (bytes) => enter(() => listener.received(bytes, 0, bytes.length)),
+    received: (bytes) =>
+      enter(() => lend(bytes, (lent) => listener.received(lent, 0, lent.length))),
     drained: () => enter(() => listener.drained()),
     closed: (cause) => enter(() => listener.closed(cause)),
   }

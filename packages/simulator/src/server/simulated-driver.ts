@@ -19,6 +19,7 @@ import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
+import { lend } from '../network/lend.ts'
 import type { Network } from '../network/network.ts'
 import { usPerMs, type World } from '../world.ts'
 import { SimulatedClientLink } from './client-link.ts'
@@ -209,7 +210,8 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     const connection = replica.clientConnected(new SimulatedClientLink(endpoint))
     if (connection === undefined) return endpoint.close()
     endpoint.handler = {
-      received: (bytes) => replica.received(connection, bytes, 0, bytes.length),
+      received: (bytes) =>
+        lend(bytes, (lent) => replica.received(connection, lent, 0, lent.length)),
       drained: () => replica.drained(connection),
       closed: () => replica.disconnected(connection),
     }

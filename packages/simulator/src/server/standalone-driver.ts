@@ -15,6 +15,7 @@ import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
+import { lend } from '../network/lend.ts'
 import { usPerMs, type World } from '../world.ts'
 import { SimulatedClientLink } from './client-link.ts'
 import { SimulatedSnapshots, standaloneSnapshotSettings } from './simulated-snapshots.ts'
@@ -76,7 +77,9 @@ export class StandaloneDriver implements ReplicaDriver {
       const connection = this.replica.connected(new SimulatedClientLink(endpoint))
       endpoint.handler = {
         received: (bytes) =>
-          this.enter(() => this.replica.received(connection, bytes, 0, bytes.length)),
+          this.enter(() =>
+            lend(bytes, (lent) => this.replica.received(connection, lent, 0, lent.length)),
+          ),
         drained: () => this.enter(() => this.replica.drained(connection)),
         closed: () => this.#disconnected(connection),
       }

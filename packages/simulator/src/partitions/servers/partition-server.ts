@@ -11,6 +11,7 @@ import {
 import type { PeerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import type { DamageKind } from '../../disk/file-damage.ts'
 import type { Endpoint } from '../../network/endpoint.ts'
+import { lend } from '../../network/lend.ts'
 import { SimulatedClientLink } from '../../server/client-link.ts'
 import type { SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'
 import { type DataGroupServer, ReplicaServer, type ReplicaServerParts } from './replica-server.ts'
@@ -153,7 +154,7 @@ function acceptClient({ gateway }: PartitionNode, endpoint: Endpoint): void {
   const connection = gateway.connected(new SimulatedClientLink(endpoint))
   if (connection === undefined) return endpoint.close()
   endpoint.handler = {
-    received: (bytes) => gateway.received(connection, bytes, 0, bytes.length),
+    received: (bytes) => lend(bytes, (lent) => gateway.received(connection, lent, 0, lent.length)),
     drained: () => gateway.drained(connection),
     closed: () => gateway.disconnected(connection),
   }
