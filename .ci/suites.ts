@@ -81,7 +81,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${rotation.pick('cuts', consensusEngines)}`)],
     ['short/continuity', 30, 'heavy', interopPart('continuity/continuity', `a ${rotation.pick('continuity', consensusEngines)} leader`)],
     ['short/damage', 30, 'heavy', interop('damage/sample')],
-    ['short/mirror', 50, 'heavy', shortMirror(rotation)],
+    ['short/mirror', 65, 'heavy', shortMirror(rotation)],
     ['short/differential', 55, 'light', interopPart('differential/differential', '20,000 operations')],
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
