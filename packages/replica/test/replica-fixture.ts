@@ -42,6 +42,7 @@ import {
   type ServerDriver,
   ServerReplica,
 } from '@quorate/replica'
+import { lend } from '../../simulator/src/network/lend.ts'
 import { freshTree } from '../../tree/test/tree-fixture.ts'
 import { DriverHistory } from '../src/compat/driver-history.ts'
 
@@ -246,7 +247,7 @@ export class TestReplica implements ServerDriver, ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    this.replica.received(client.connection, bytes, 0, bytes.length)
+    lend(bytes, (lent) => this.replica.received(client.connection, lent, 0, lent.length))
     this.endTurn()
   }
 

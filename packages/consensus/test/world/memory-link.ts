@@ -1,5 +1,6 @@
 /** One end of a connection between two servers of a {@link MemoryEnsemble}: bytes arrive in order after a delay, or are lost when it breaks. */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import { lend } from '../../../simulator/src/network/lend.ts'
 import type { MemoryServer } from './memory-server.ts'
 import type { MemoryEnsemble } from './memory-ensemble.ts'
 
@@ -114,6 +115,6 @@ export class MemoryLink implements PeerLink {
   }
 
   #take(bytes: Uint8Array): void {
-    this.listener?.received(bytes, 0, bytes.length)
+    lend(bytes, (lent) => this.listener?.received(lent, 0, lent.length))
   }
 }

@@ -17,6 +17,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
+import { lend } from '../../../simulator/src/network/lend.ts'
 import type { Gateway, GatewayConnection } from '../../src/gateway/gateway.ts'
 
 export class FakeClient implements ClientLink {
@@ -39,7 +40,7 @@ export class FakeClient implements ClientLink {
   }
 
   sendBytes(bytes: Uint8Array): void {
-    this.#gateway.received(this.connection, bytes, 0, bytes.length)
+    lend(bytes, (lent) => this.#gateway.received(this.connection, lent, 0, lent.length))
     this.#settle()
   }
 

@@ -11,7 +11,7 @@ import {
   type EndedSession,
   ErrorCode,
   JuteError,
-  type JuteReader,
+  JuteReader,
   type OutcomeAnswer,
   type OutcomesRequest,
   outcomesRequest,
@@ -137,9 +137,11 @@ export class OutcomeHandler {
   }
 }
 
-function readRequest(reader: JuteReader): OutcomesRequest | undefined {
+/** Decodes a copy, because the proofs are needed after the fence, when the socket's buffer has been reused. */
+function readRequest({ bytes, position, remaining }: JuteReader): OutcomesRequest | undefined {
+  const copy = new Uint8Array(bytes.subarray(position, position + remaining))
   try {
-    return outcomesRequest.decode(reader)
+    return outcomesRequest.decode(new JuteReader(copy))
   } catch (error) {
     if (error instanceof JuteError) return undefined
     throw error

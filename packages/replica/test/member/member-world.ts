@@ -17,6 +17,7 @@ import { EventLog } from '../../../simulator/src/event-log.ts'
 import { FaultCounts } from '../../../simulator/src/faults/fault-counts.ts'
 import { viewTree } from '../../../simulator/src/history/tree-view.ts'
 import { Host } from '../../../simulator/src/host.ts'
+import { lend } from '../../../simulator/src/network/lend.ts'
 import { Network } from '../../../simulator/src/network/network.ts'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { Scheduler } from '../../../simulator/src/scheduler.ts'
@@ -222,7 +223,7 @@ export class MemberMachine implements ClientWorld {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    this.member.received(client.connection, bytes, 0, bytes.length)
+    lend(bytes, (lent) => this.member.received(client.connection, lent, 0, lent.length))
     this.world.run(5)
   }
 

@@ -109,6 +109,15 @@ test('a client that may only create recovers its sequential node with a proof', 
   assert.equal(stateOf(xid, ['/inbox/mail-0000000000']), applied)
 })
 
+test('a proof is still valid after the query has waited for its fence', () => {
+  const { owner, asker, ask } = scene()
+  create(owner, '/inbox', { acl: [own, anyoneCreates] })
+  const { xid } = create(asker, '/inbox/mail')
+  const proofs = [createdPathsProof(['/inbox/mail'])]
+  const { body } = ask({ ended: undefined, questions: [{ xid, after: 0 }], proofs })
+  assert.equal(decode(outcomesResponse, body)[0].state, applied)
+})
+
 test('a name that ends in ten digits is not revealed as a sequence number', () => {
   const { owner, stateOf } = scene()
   const { xid } = create(owner, '/private/5550123456')

@@ -14,6 +14,7 @@ import { receiptSession } from '@quorate/consensus/internal'
 import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quorate/protocol'
 import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
+import { lend } from '../../../simulator/src/network/lend.ts'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { ClientService, type ServicePorts } from '../../src/client-service.ts'
 import { ReplicaStats } from '../../src/monitoring/replica-stats.ts'
@@ -65,7 +66,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   }
 
   receive(client: TestClient, bytes: Uint8Array): void {
-    this.service.received(client.connection, bytes, 0, bytes.length)
+    lend(bytes, (lent) => this.service.received(client.connection, lent, 0, lent.length))
     this.world.settle()
   }
 

@@ -32,6 +32,7 @@ import {
   utf8Encode,
   Xid,
 } from '@quorate/protocol'
+import { lend } from '../../../../simulator/src/network/lend.ts'
 import type { ChangeLimits } from '../../../src/change-streams/serving/change-source.ts'
 import {
   type MemberMachine,
@@ -82,7 +83,9 @@ export class StreamClient {
   /** Sends a request without ending the server's event-loop iteration. */
   askInThisTurn(more: Partial<ChangesRequest>): void {
     const frame = this.client.frame(OpCode.readChanges, changesRequest, this.request(more))
-    this.#machine.member.received(this.client.connection, frame, 0, frame.length)
+    lend(frame, (lent) =>
+      this.#machine.member.received(this.client.connection, lent, 0, lent.length),
+    )
   }
 
   /** The reply, or the push that it announces unless the stream is caught up. */
