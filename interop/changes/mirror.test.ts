@@ -99,6 +99,8 @@ class MirrorRun implements AsyncDisposable {
         await Promise.all([this.#move(moved), this.#killServer(victim === 0, moved)])
       }
     }
+    // The kills may have abandoned every move.
+    if (this.moveCount === 0) await this.#move(random.pick(units))
   }
 
   /** Ends the writes, and waits until the mirror has a last change of each unit. */
@@ -137,6 +139,7 @@ class MirrorRun implements AsyncDisposable {
     const [countsBefore, unit] = [members.map(purgeCountOf), this.#random.pick(units)]
     await until(
       async () => {
+        this.writers.assertRunning()
         await this.writers.burst(unit, writesBetweenPurgeChecks)
         return members.every((member, i) => purgeCountOf(member) > countsBefore[i]!)
       },
