@@ -537,8 +537,7 @@ export class ClientService
 
   #newColdReads(): ColdReads | undefined {
     const { tree } = this
-    const isSliced = (id: SessionId): boolean => this.authority.endsInSlices?.(id) === true
-    return tree.storage && new ColdReads(tree, tree.storage, this.platform, this.#ports, isSliced)
+    return tree.storage && new ColdReads(tree, tree.storage, this.platform, this.#ports)
   }
 
   #writeAnswered(request: OrderedRequest): void {

@@ -40,7 +40,7 @@ export interface ReplicaOptions {
   readonly juteMaxBuffer: number
   /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 500. */
   readonly expirySliceCost?: number | undefined
-  /** A session with more ephemerals ends in several transactions. Default: 5,000. */
+  /** @deprecated Has no effect: every session ends in one transaction. */
   readonly atomicEphemeralsMax?: number | undefined
   /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number

@@ -89,8 +89,6 @@ export interface LeaderTerm extends ProposalSink {
   confirmLeadership(confirmed: () => void): void
   /** Like {@link confirmLeadership}, but it waits for no delivery, and so for no disk. A standalone server has no need of it. */
   confirmQuorum?(confirmed: () => void): void
-  /** Whether every other voter is connected, and every learner has announced `PeerCapability.slicedEnds`. Default false. */
-  allowsSlicedEnds?(): boolean
   /** Answers {@link LeaderHost.syncAsked}. The answer follows everything committed so far. */
   answerSync(learner: Learner): void
   answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void

@@ -131,7 +131,7 @@ export class GroupReplay {
       return session === 0n
     }
     if (plan.group !== rootGroup) {
-      // A multi spans units if it deletes a slice of a session's ephemerals.
+      // A multi spans units if 0.7.0 wrote it to delete a slice of a session's ephemerals (ADR 70).
       const operations = (body.type === OpCode.multi ? body.txns : [body]).filter(
         (it) => 'path' in it,
       )

@@ -26,7 +26,6 @@ import { moveCommands } from './commands/move-commands.ts'
 import { pauseCommands } from './commands/pause-commands.ts'
 import {
   attachmentCommands,
-  deleteInSlices,
   endIfReady,
   existingGroups,
   markClosing,
@@ -78,12 +77,8 @@ export class GroupRules implements LeaderRules {
   decide({ name, args, payload }: UncheckedCall): PrepareTxn {
     const refused = this.#refusal(name, args)
     if (refused !== undefined) return this.#transaction(() => refused)
-    if (name === 'finishClose' || name === 'cleanUp') {
-      const { session } = args as Commands[typeof name]['args']
-      const busy = deleteInSlices(this.#term, session)
-      if (busy !== undefined) return this.#transaction(() => busy)
-      if (name === 'finishClose') endIfReady(this.#term, session)
-    }
+    if (name === 'finishClose')
+      endIfReady(this.#term, (args as Commands['finishClose']['args']).session)
     const decide = deciders[name as CommandName] as (draft: Draft, args: unknown) => object
     return this.#transaction((draft) => decide(draft, args), payload)
   }
@@ -111,7 +106,6 @@ export class GroupRules implements LeaderRules {
     const needsSteps =
       (record !== undefined && existingGroups(term, record).length > 0) ||
       term.pause.current !== undefined ||
-      term.leader.isLarge?.(session) === true ||
       ownsFrozenEphemeral(term, session)
     // The controller finishes every closing record, so the mark also gets the record of an immediate close removed.
     const isMarked = needsSteps ? claim === undefined : record !== undefined

@@ -72,7 +72,7 @@ export const PeerCapability = {
   grants: 262_144,
   /** Only in a notification: the sender enforces grants, and knows of a server that cannot. */
   needsGrants: 524_288,
-  /** The server treats a session whose logged timeout is 0 as ended, and passes transactions on to no other server. */
+  /** Only 0.7.0 announces it. A 0.7.0 leader starts to end a session in slices only if all its learners do (ADR 70). */
   slicedEnds: 1_048_576,
   /** The follower accepts COMMITOFFER, and passes transactions on to no other server. */
   earlyCommits: 2_097_152,

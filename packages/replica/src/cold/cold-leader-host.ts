@@ -88,7 +88,7 @@ export class ColdLeaderHost implements LeaderHost {
   }
 
   #pathsOf({ type, session, body }: ForwardedRequest): Uint8Array[] {
-    if (type === OpCode.closeSession) return this.#cold.pathsToClose(session)
+    if (type === OpCode.closeSession) return this.#cold.tree.znodes.ephemeralPaths(session)
     const paths: Uint8Array[] = []
     this.#paths.visit(type, body, 0, body.length, (bytes, start, end) => {
       paths.push(bytes.subarray(start, end))

@@ -7,8 +7,7 @@
  */
 import type { LearnerHost, Proposal } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import { type SessionId, txnSession, type Zxid } from '@quorate/protocol'
-import { isSlice } from '../sessions/ending-mark.ts'
+import type { SessionId } from '@quorate/protocol'
 import type { ColdReads } from './cold-reads.ts'
 import { LoadQueue } from './load-queue.ts'
 
@@ -16,8 +15,6 @@ export class ColdLearnerHost implements LearnerHost {
   readonly #host: LearnerHost
   readonly #cold: ColdReads
   readonly #queue: LoadQueue
-  /** The last slice of each session that has one in the queue. */
-  readonly #slices = new Map<SessionId, Zxid>()
 
   constructor(host: LearnerHost, cold: ColdReads) {
     this.#host = host
@@ -36,19 +33,14 @@ export class ColdLearnerHost implements LearnerHost {
   }
 
   deliver(proposal: Proposal): void {
-    const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes, this.#slices)
+    const paths = this.#cold.isStopped ? [] : this.#cold.pathsOf(proposal.bytes)
     if (this.#queue.isEmpty && this.#areCached(paths)) {
       this.#host.deliver(proposal)
       return
     }
     const { zxid } = proposal
     const bytes = new Uint8Array(proposal.bytes)
-    const sliced = isSlice(bytes) ? txnSession(bytes) : undefined
-    if (sliced !== undefined) this.#slices.set(sliced, zxid)
-    const deliver = (): void => {
-      if (sliced !== undefined && this.#slices.get(sliced) === zxid) this.#slices.delete(sliced)
-      this.#host.deliver({ zxid, bytes })
-    }
+    const deliver = (): void => this.#host.deliver({ zxid, bytes })
     const copies = paths.map((path) => new Uint8Array(path))
     this.#queue.push(copies, bytes.length, deliver)
   }

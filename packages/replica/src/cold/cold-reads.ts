@@ -46,21 +46,13 @@ export class ColdReads {
   readonly storage: TreeStorage
   readonly platform: Platform
   readonly #ports: ColdPorts
-  readonly #endsInSlices: ((id: SessionId) => boolean) | undefined
   readonly #loads = new Set<Load>()
   readonly #proposalPins = new Queue<Pin>()
   readonly #writePaths = new RequestPaths(true)
   #readsAtTurnStart: number
   #isStopped = false
 
-  constructor(
-    tree: Tree,
-    storage: TreeStorage,
-    platform: Platform,
-    ports: ColdPorts,
-    endsInSlices?: (id: SessionId) => boolean,
-  ) {
-    this.#endsInSlices = endsInSlices
+  constructor(tree: Tree, storage: TreeStorage, platform: Platform, ports: ColdPorts) {
     this.tree = tree
     this.storage = storage
     this.platform = platform
@@ -86,24 +78,16 @@ export class ColdReads {
 
   readonly requestTurnEnd = (): void => this.#ports.requestTurnEnd()
 
-  /**
-   * The paths that a transaction changes. They may be views of it.
-   * @param slicing the sessions whose ephemerals are still in the tree, but will be deleted by earlier transactions
-   */
-  pathsOf(txn: Uint8Array, slicing?: ReadonlyMap<SessionId, unknown>): Uint8Array[] {
+  /** The paths that a transaction changes. They may be views of it. */
+  pathsOf(txn: Uint8Array): Uint8Array[] {
     const listed = Tree.pathsOf(txn, 0, txn.length)
     if (txnType(txn) !== OpCode.closeSession) return listed
     // The end of a large session lists only some of its ephemerals.
     const { znodes } = this.tree
     const session = txnSession(txn)
-    return slicing?.has(session) !== true && znodes.ephemeralCountOf(session) > listed.length
+    return znodes.ephemeralCountOf(session) > listed.length
       ? znodes.ephemeralPaths(session)
       : listed
-  }
-
-  /** The paths that a leader loads before it closes a session. Slices load their own. */
-  pathsToClose(id: SessionId): Uint8Array[] {
-    return this.#endsInSlices?.(id) === true ? [] : this.tree.znodes.ephemeralPaths(id)
   }
 
   /** Keeps the nodes that the leader has read to prepare a transaction cached, until the matching call of {@link delivered}. */
@@ -121,7 +105,7 @@ export class ColdReads {
     const paths: Uint8Array[] = []
     for (const { request, body } of writes) {
       if (request.type === OpCode.closeSession)
-        for (const path of this.pathsToClose(request.session.id)) paths.push(path)
+        for (const path of this.tree.znodes.ephemeralPaths(request.session.id)) paths.push(path)
       this.#writePaths.visit(request.type, body, 0, body.length, (bytes, start, end) => {
         paths.push(bytes.subarray(start, end))
       })

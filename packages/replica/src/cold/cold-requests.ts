@@ -90,7 +90,7 @@ export class ColdRequests {
     if (hold === undefined || hold.load !== undefined) return
     const request = connection.flow.parkedRequest!
     const paths = this.#closesEphemerals(connection, readInt32(request, 4))
-      ? this.#cold.pathsToClose(connection.sessionId)
+      ? this.#cold.tree.znodes.ephemeralPaths(connection.sessionId)
       : []
     let readsData = false
     this.#visit(request, 0, request.length, (bytes, start, end, use) => {

@@ -7,7 +7,6 @@ import type { AuthorityHost } from '../roles/authority.ts'
 import { Session, type SessionTracker } from '../sessions/session-tracker.ts'
 import type { GroupMode } from './group-mode.ts'
 import type { GroupLeader, LaneClaim, LeaderRules, PrepareTxn } from './leader-rules.ts'
-import type { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
 
 export interface GateParts {
   readonly mode: GroupMode
@@ -15,7 +14,6 @@ export interface GateParts {
   readonly tree: Tree
   readonly pipeline: WritePipeline
   readonly sessions: SessionTracker
-  readonly slicer: EphemeralSlicer
 }
 
 /** The default for a connection that does not come through a gateway. */
@@ -58,14 +56,6 @@ export class LeaderGate implements GroupLeader {
     sessions.setClosing(session)
     // Use a non-zero cxid unless the session has expired, because learners report a closeSession with cxid 0 as an expiry.
     pipeline.closeSession(session.isExpired ? write : { ...write, xid: endedFenceCxid })
-  }
-
-  isLarge(id: SessionId): boolean {
-    return this.#parts.slicer.isLarge(id)
-  }
-
-  deleteInSlices(id: SessionId): boolean {
-    return this.#parts.slicer.start(id)
   }
 
   command(write: Write, body: Uint8Array): void {

@@ -25,13 +25,6 @@ export interface GroupLeader {
   propose(prepare: PrepareTxn): void
   /** Proposes a closeSession, which deletes the session's ephemerals. In the root group it also ends the session. */
   closeSession(id: SessionId): void
-  /** Whether the session owns too many ephemerals to delete them in one transaction. */
-  isLarge?(id: SessionId): boolean
-  /**
-   * Starts to delete a large session's ephemerals in slices. Its writes must be blocked in all groups.
-   * @returns whether that is in progress
-   */
-  deleteInSlices?(id: SessionId): boolean
 }
 
 export interface LeaderRules {

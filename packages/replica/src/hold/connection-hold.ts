@@ -29,7 +29,7 @@ import type { Authority } from '../roles/authority.ts'
 import { isWrite } from '../front/operations.ts'
 import type { ReleaseReason } from './release-reason.ts'
 import type { UnansweredRequest } from './unanswered-requests.ts'
-import { isEnding, isEndingMark } from '../sessions/ending-mark.ts'
+import { isEndingMark } from '../sessions/ending-mark.ts'
 
 /** What the hold needs from its client service. */
 export interface HoldHost {
@@ -133,8 +133,7 @@ export class ConnectionHold {
   applied({ zxid, bytes }: Proposal, connection: ClientConnection): void {
     const held = this.#held.get(connection)
     if (held === undefined) return
-    const { tree } = this.#parts
-    const { result } = tree
+    const { result } = this.#parts.tree
     const cxid = readInt32(bytes, 8)
     const request = held.writes.first?.request
     const isFenced = connection.takeoverCxid === undefined
@@ -156,8 +155,7 @@ export class ConnectionHold {
       isClientTxn(bytes, result) &&
       !held.barriers.some((barrier) => fenceCxid(barrier.request.xid) === cxid)
     )
-      // A session that ends in slices cannot move, but the writes behind its close fail before the close is applied.
-      this.release(connection, isEnding(tree, connection.sessionId) ? 'session' : 'moved')
+      this.release(connection, 'moved')
   }
 
   /** A term has started, and its authority may submit requests. */

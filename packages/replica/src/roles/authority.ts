@@ -22,8 +22,6 @@ export interface Authority {
   readonly isDiskFull?: boolean
   /** Whether {@link write} reads the nodes that a request names. Default false. */
   readonly preparesWrites?: boolean
-  /** Whether this server leads, and would delete the session's ephemerals in several transactions. */
-  endsInSlices?(id: SessionId): boolean
   /** Whether the leader is Apache ZooKeeper, or a release that does not know the writes of ClickHouse Keeper. Default false. */
   readonly lacksKeeperWrites?: boolean
   /** Whether a write may be delivered before a preceding sync or linearizable read is confirmed. */

@@ -49,8 +49,7 @@ import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from './leader-sessions.ts'
 import { globalError, hasMoved, isLogged, ownerError, SessionChecks } from './session-checks.ts'
 import { isWrite, isServerWrite } from '../front/operations.ts'
-import { isEndingMark, liveTimeoutMs } from '../sessions/ending-mark.ts'
-import { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
+import { liveTimeoutMs } from '../sessions/ending-mark.ts'
 
 const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 
@@ -76,7 +75,6 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   readonly #globals: LeaderSessions
   readonly #locals: LocalSessions
   readonly #cleanup: LeaderCleanup
-  readonly #slicer: EphemeralSlicer
   readonly #pipeline: WritePipeline
   readonly #checks: SessionChecks
   readonly #reader: JuteReader
@@ -101,14 +99,13 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#sessions = new SessionTracker(options.tickTimeMs, graceMs)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
-    const mayClean = (path: Uint8Array): boolean => this.#gate?.rules.mayClean(path) ?? true
     this.#cleanup = new LeaderCleanup({
       host,
       tree,
       options,
       closeSession: (id) =>
         this.#pipeline.closeSession(this.#serverWrite(OpCode.closeSession, new Session(id, 0))),
-      mayClean,
+      mayClean: (path) => this.#gate?.rules.mayClean(path) ?? true,
       deleteContainer: (path) =>
         this.#pipeline.deleteContainer(this.#serverWrite(OpCode.deleteContainer, noSession), path),
     })
@@ -129,9 +126,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
       platform: options.platform,
       lengthMax: 2 * options.juteMaxBuffer,
     })
-    const pipeline = this.#pipeline
-    this.#slicer = new EphemeralSlicer({ ...parts, pipeline, mayClean })
-    const shared = { ...parts, pipeline, sessions: this.#sessions, slicer: this.#slicer }
+    const shared = { ...parts, pipeline: this.#pipeline, sessions: this.#sessions }
     this.#globals = new LeaderSessions({
       ...shared,
       mayExpire: (id) => this.#gate?.mayExpire(id) ?? true,
@@ -231,10 +226,6 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return this.#locals.requestEnd(id) || this.#sessions.requestEnd(id)
   }
 
-  endsInSlices(id: SessionId): boolean {
-    return this.#globals.endsInSlices(id)
-  }
-
   touch(session: Session): void {
     if (session.isLocal) this.#locals.touch(session)
     else this.#sessions.touch(session, this.#host.nowMs)
@@ -294,11 +285,9 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#globals.ticked()
     this.#locals.ticked()
     this.#cleanup.ticked()
-    this.#slicer.advance()
   }
 
   turnEnded(): void {
-    this.#slicer.advance()
     // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
     const isExpiring = this.#globals.expiry.isUnfinished
     if (isExpiring) this.#globals.expiry.resume(this.#host.nowMs)
@@ -308,7 +297,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   // Calls from the engine.
 
   deliver(proposal: Proposal): void {
-    if (txnType(proposal.bytes) === OpCode.closeSession || isEndingMark(proposal.bytes))
+    if (txnType(proposal.bytes) === OpCode.closeSession)
       this.#globals.ending(txnSession(proposal.bytes))
     this.#pipeline.deliver(proposal)
     this.#gate?.rules.applied(proposal.zxid)
@@ -465,7 +454,8 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   #closeGlobal(write: Write, session: Session, owner: object, claim: LaneClaim | undefined): void {
     const err = this.#gate?.closeError(session.id, claim) ?? ownerError(session, owner)
     if (err !== ErrorCode.Ok) return this.#pipeline.submitError(write, err)
-    this.#globals.close(session, write)
+    this.#pipeline.closeSession(write)
+    this.#sessions.setClosing(session)
   }
 
   #submitForwarded(

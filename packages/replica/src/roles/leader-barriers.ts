@@ -56,7 +56,7 @@ export class LeaderBarriers {
     else fenced(err)
   }
 
-  /** Commits a no-op transaction after all writes of an ended session. A closing session's mark or closeSession has already been proposed. */
+  /** Commits a no-op transaction after all writes of an ended session. A closing session's closeSession has already been proposed. */
   fenceEnded(id: SessionId, fenced: (isOver: boolean) => void): void {
     if (!this.#checks.isOver(id)) return fenced(false)
     this.#fence(endedFenceCxid, new Session(id, 0), () => fenced(true))

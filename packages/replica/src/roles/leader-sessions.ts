@@ -4,26 +4,25 @@
  * 1. A session has one owner: the connection or learner that it last connected to.
  * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that is not connected to it.
  * 3. The latest handshake may be one that its client has abandoned, so activity counts for the timeout of its own connection (ADR 66).
- * 4. A large session is marked as ending in the log before it loses an ephemeral, and no leader resumes a marked session (ADR 70).
+ * 4. A session ends in one transaction. One that 0.7.0 has marked as ending is closed at once, and never resumed (ADR 70).
  *
  * Compatibility: an Apache ZooKeeper leader refuses a session at once, even if it has been deposed and does not know it yet. It does not
  * know the sessions that its successor created, so their clients lose live sessions. In Quorate a quorum confirms the leader first.
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import { ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import { isOrdered, serverWrite, type Write } from '../requests/write.ts'
+import { serverWrite } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
 import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../sessions/service-observer.ts'
-import { closingTimeoutMs, endingTimeoutMs, isEnding, sliceCxid } from '../sessions/ending-mark.ts'
-import type { EphemeralSlicer } from '../sessions/ephemeral-slicer.ts'
+import { closingTimeoutMs, isEnding, sliceCxid } from '../sessions/ending-mark.ts'
 
 export interface LeaderSessionsParts {
   readonly host: AuthorityHost
@@ -33,7 +32,6 @@ export interface LeaderSessionsParts {
   readonly isStandalone: boolean
   readonly pipeline: WritePipeline
   readonly sessions: SessionTracker
-  readonly slicer: EphemeralSlicer
   /** Whether the closeSession of an expired session may be proposed now. */
   readonly mayExpire: (id: SessionId) => boolean
 }
@@ -45,8 +43,6 @@ export class LeaderSessions implements SessionExpiryHost {
   readonly #term: LeaderTerm
   readonly #sessions: SessionTracker
   readonly #answers = new RevalidationAnswers()
-  /** The closeSession of each marked session, until it is proposed. */
-  readonly #closesBySession = new Map<SessionId, Write>()
   #tickedAtMs: number
 
   constructor(parts: LeaderSessionsParts) {
@@ -63,74 +59,19 @@ export class LeaderSessions implements SessionExpiryHost {
     })
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
       this.#sessions.add(id, timeoutMs, host.nowMs)
-      if (timeoutMs <= endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)
+      if (isEnding(tree, id)) this.#sessions.setClosing(this.#sessions.get(id)!)
       parts.options.platform.progressed?.()
     }
   }
 
-  /** Continues with the sessions that an earlier leader has marked. Call it once, after the election. */
+  /** Closes the sessions that a 0.7.0 leader has marked. Call it once, after the election. */
   finishEnds(): void {
-    const { tree, mayExpire } = this.#parts
+    const { tree, mayExpire, pipeline } = this.#parts
     for (const [id, mark] of tree.timeoutMsBySession) {
       if (!isEnding(tree, id) || !mayExpire(id)) continue
       const write = serverWrite(OpCode.closeSession, this.#sessions.get(id)!, this.#host.wallMs)
-      this.#closesBySession.set(
-        id,
-        mark === closingTimeoutMs ? { ...write, xid: sliceCxid } : write,
-      )
-      this.#slice(id)
+      pipeline.closeSession(mark === closingTimeoutMs ? { ...write, xid: sliceCxid } : write)
     }
-  }
-
-  /** A group needs no mark, and so no capability of its members: the root group has its own record of a closing session. */
-  endsInSlices(id: SessionId): boolean {
-    const { slicer, isStandalone, options } = this.#parts
-    if (this.#closesBySession.has(id)) return true
-    if (!slicer.isLarge(id)) return false
-    return isStandalone || options.group !== undefined || this.#term.allowsSlicedEnds?.() === true
-  }
-
-  /**
-   * Proposes one transaction with the write's cxid at once: its closeSession, the mark of a large session, or an error after a mark.
-   * @param applied called when that transaction has been applied
-   */
-  close(session: Session, write: Write, applied?: () => void): void {
-    const { pipeline, options } = this.#parts
-    const { id } = session
-    const observed = applied === undefined ? write : { ...write, applied }
-    if (this.#closesBySession.has(id))
-      return pipeline.submitError(observed, ErrorCode.SessionExpired)
-    // A mark after a closeSession would create the session again.
-    const isOpen = this.#sessions.get(id)?.isClosing === false
-    this.#sessions.setClosing(session)
-    if (!isOpen || options.group !== undefined || !this.endsInSlices(id))
-      return pipeline.closeSession(observed)
-    const marked = (): void => {
-      const connection = this.#host.connectionOf(id)
-      if (!isOrdered(write) || connection !== write.connection) connection?.close()
-      this.#slice(id)
-      applied?.()
-    }
-    const mark = serverWrite(OpCode.createSession, session, write.timeMs)
-    this.#closesBySession.set(id, write)
-    const timeoutMs = write.xid === 0 ? endingTimeoutMs : closingTimeoutMs
-    pipeline.createSession({ ...mark, xid: write.xid, applied: marked }, timeoutMs)
-  }
-
-  #slice(id: SessionId): void {
-    if (!this.#parts.slicer.start(id, () => this.#finish(id))) this.#finish(id)
-  }
-
-  #finish(id: SessionId): void {
-    const write = this.#closesBySession.get(id)!
-    this.#closesBySession.delete(id)
-    this.#parts.pipeline.closeSession(write)
-  }
-
-  /** The session, unless its mark or its closeSession has been applied. */
-  #unended(id: SessionId): Session | undefined {
-    const session = this.#sessions.get(id)
-    return session?.isClosing === true && isEnding(this.#parts.tree, id) ? undefined : session
   }
 
   /** A follower may have answered a write that is not applied here. A session that moves must still see it. */
@@ -178,7 +119,7 @@ export class LeaderSessions implements SessionExpiryHost {
     const isAlive = session !== undefined && !session.isClosing
     // Look the session up again when answering: it may end while the answer waits, and no later transaction would tell the learner.
     const answer = this.#answers.reserve(learner, id, () =>
-      term.answerRevalidation(learner, id, isAlive && this.#unended(id) !== undefined),
+      term.answerRevalidation(learner, id, isAlive && this.#sessions.get(id) !== undefined),
     )
     if (id === receiptSession && term.confirmQuorum !== undefined) term.confirmQuorum(answer)
     else if (!isAlive || this.#moveTo(learner, session, timeoutMs) || this.#mayTrail)
@@ -203,10 +144,10 @@ export class LeaderSessions implements SessionExpiryHost {
     this.expiry.run(this.#host.nowMs)
   }
 
-  /** The session's mark or closeSession is applied next. */
+  /** The session's closeSession is applied next. The end of a marked session was reported at its mark. */
   ending(id: SessionId): void {
-    const session = this.#unended(id)
-    if (session === undefined) return
+    const session = this.#sessions.get(id)
+    if (session === undefined || isEnding(this.#parts.tree, id)) return
     const { latestTimeoutMs: timeoutMs, isExpired } = session
     const holder = holderOf(session)
     this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired, holder })
@@ -219,13 +160,16 @@ export class LeaderSessions implements SessionExpiryHost {
   expire(session: Session): void {
     reportExpiry(this.#host, session)
     session.isExpired = true
-    if (!this.#parts.mayExpire(session.id)) return this.#sessions.setClosing(session)
+    const isClosable = this.#parts.mayExpire(session.id)
+    this.#sessions.setClosing(session)
+    if (!isClosable) return
     const closed = this.expiry.proposing(session)
     const applied = (): void => {
       closed()
       if (this.expiry.isUnfinished) this.#host.requestTurnEnd()
     }
-    this.close(session, serverWrite(OpCode.closeSession, session, this.#host.wallMs), applied)
+    const write = serverWrite(OpCode.closeSession, session, this.#host.wallMs)
+    this.#parts.pipeline.closeSession({ ...write, applied })
   }
 
   /**

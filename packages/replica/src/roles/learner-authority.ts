@@ -9,7 +9,6 @@
  *    first request after a reconnect is forwarded after a fence, a transaction that changes nothing. The previous owner's accepted
  *    writes are delivered before that fence and match nothing; its later ones fail with SessionMoved, which no client is sent. The fence
  *    also shows the previous owner's server that it must not resume its connection after a leader change, so it precedes a sync too.
- * 4. The transaction of a forwarded close may be the mark of a large session. The reply then waits for the closeSession (ADR 70).
  */
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
@@ -94,7 +93,6 @@ export class LearnerAuthority implements Authority, LearnerHost {
    */
   readonly #lastForwardedBySession = new TransientMap<SessionId, Forwarded>()
   #forwardedBytes = 0
-  readonly #markedClosesBySession = new Map<SessionId, Forwarded>()
   /** The callbacks of the syncs that the leader has yet to answer, oldest first. */
   readonly #syncs = new Queue<() => void>()
   /** The sessions that were active since the last report to the leader. */
@@ -316,27 +314,23 @@ export class LearnerAuthority implements Authority, LearnerHost {
     const { bytes, zxid } = proposal
     const type = txnType(bytes)
     const head = this.#forwarded.first
-    const isMark = isEndingMark(bytes) && this.#tree.timeoutMsBySession.has(txnSession(bytes))
-    const awaitedType = isMark && head?.type === OpCode.closeSession ? type : head?.type
-    const isOwn = head !== undefined && isTxnOf(bytes, head.session, head.cxid, awaitedType!)
+    const endsSession =
+      type === OpCode.closeSession ||
+      (isEndingMark(bytes) && this.#tree.timeoutMsBySession.has(txnSession(bytes)))
+    const isOwn = head !== undefined && isTxnOf(bytes, head.session, head.cxid, head.type)
     if (isOwn) {
       this.#forwarded.shift()
       this.#forwardedBytes -= head.lengthBytes
       this.#lastForwardedBySession.delete(head.session.id, head)
     }
-    if (type === OpCode.closeSession || isMark) this.#sessionEnding(bytes, isOwn)
+    if (endsSession) this.#sessionEnding(bytes, isOwn)
     this.#tree.apply(bytes, 0, bytes.length)
     this.#host.txnApplied(bytes.length)
     if (isOwn) {
-      if (isMark) this.#markedClosesBySession.set(head.session.id, head)
-      else head.delivered(zxid, type === OpCode.error, bytes)
+      head.delivered(zxid, type === OpCode.error, bytes)
       for (const ask of head.questions ?? []) ask()
     } else this.#host.otherTxnApplied(bytes)
-    if (type !== OpCode.closeSession && !isMark) return
-    const id = txnSession(bytes)
-    const marked = this.#markedClosesBySession.get(id)
-    if (!isMark && this.#markedClosesBySession.delete(id)) marked!.delivered(zxid, false, bytes)
-    this.#sessionClosed(id, (isOwn ? head : marked)?.connection)
+    if (endsSession) this.#sessionClosed(txnSession(bytes), isOwn ? head.connection : undefined)
   }
 
   syncAnswered(): void {

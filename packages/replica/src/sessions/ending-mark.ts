@@ -1,6 +1,6 @@
 /**
- * How the log shows a session that ends in slices (ADR 70): a createSession with the timeout 0 or −1 (the mark), then multis that delete its
- * ephemerals (the slices), and then its closeSession. The session table carries the mark into snapshots and stores.
+ * Reads the sliced end of a large session, which only 0.7.0 writes (ADR 70): a createSession with the timeout 0 or −1 (the mark), multis
+ * that delete its ephemerals (the slices), and then its closeSession. The session table carries the mark into snapshots and stores.
  */
 import { OpCode, readInt32, type SessionId, txnHeaderLength, txnType } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'

@@ -122,7 +122,7 @@ export class SessionExpiry {
       this.isUnfinished = true
       return false
     }
-    const load = cold.load(cold.pathsToClose(session.id), () => {
+    const load = cold.load(cold.tree.znodes.ephemeralPaths(session.id), () => {
       this.isUnfinished = true
       cold.requestTurnEnd()
     })

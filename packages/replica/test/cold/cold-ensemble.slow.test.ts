@@ -66,40 +66,6 @@ test('each member reads the index of a large session once, and loads its unliste
   for (const store of stores) assert.deepEqual([store.blockingGetCount, store.scanCount], [0, 1])
 })
 
-test('every member loads the ephemerals of each slice ahead', () => {
-  const { world, leader, followers, storeOf } = coldEnsemble()
-  const owner = followers[0].connectedClient({ timeOut: 4_000 })
-  for (let i = 0; i < 6; i++)
-    createAll(owner, numbered(`/a/${i}-`, 900), { flags: CreateMode.ephemeral })
-  world.run(500)
-  const { lastZxid } = leader.member
-  for (const machine of world.machines) storeOf(machine).blockingGetCount = 0
-  world.run(8_000)
-  assert.ok(leader.member.lastZxid >= lastZxid + 8, 'a mark, six slices and a close')
-  for (const { member } of world.machines) assert.equal(member.tree.ephemeralCount, 0)
-  assert.deepEqual(
-    [leader, ...followers].map((it) => storeOf(it).blockingGetCount),
-    [0, 0, 0],
-  )
-})
-
-test('a follower that is behind with the slices does not list the ephemerals for the close', (t) => {
-  const { world, leader, followers, storeOf } = coldEnsemble()
-  const owner = leader.connectedClient({ timeOut: 4_000 })
-  for (let i = 0; i < 6; i++)
-    createAll(owner, numbered(`/a/${i}-`, 900), { flags: CreateMode.ephemeral })
-  world.run(500)
-  const { tree } = followers[0].member
-  const listing = t.mock.method(tree.znodes, 'ephemeralPaths')
-  storeOf(followers[0]).isHeld = true
-  world.run(8_000)
-  assert.deepEqual([leader.member.tree.ephemeralCount, tree.ephemeralCount], [0, 5_400])
-  assert.equal(listing.mock.callCount(), 0)
-  storeOf(followers[0]).release()
-  world.run(500)
-  assert.deepEqual(tree.digest, leader.member.tree.digest)
-})
-
 test('transactions that are waiting are applied when the term ends', () => {
   const { world, leader, followers, storeOf } = coldEnsemble()
   const writer = leader.connectedClient(session)

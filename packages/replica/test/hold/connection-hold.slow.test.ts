@@ -15,7 +15,6 @@ import {
   Xid,
 } from '@quorate/protocol'
 import type { AuditEvent } from '@quorate/replica'
-import { isEnding } from '../../src/sessions/ending-mark.ts'
 import { type MemberMachine, MemberWorld, type MemberWorldOptions } from '../member/member-world.ts'
 import {
   create,
@@ -305,20 +304,6 @@ test('a close that the next leader inherits is answered, and so is one that it d
   )
   assert.ok(clients.every(({ isClosed }) => isClosed))
   assert.equal(member.tree.timeoutMsBySession.size, 0)
-})
-
-test('a write that fails between the slices of its closing session is not taken for a move', () => {
-  const { world, leader, one, settle } = ensemble({ replica: { atomicEphemeralsMax: 2 } })
-  const client = one.connectedClient()
-  for (let i = 0; i < 60; i++) create(client, `/${i}`, { flags: CreateMode.ephemeral })
-  client.send(OpCode.closeSession, noRecord, {})
-  assert.ok(isEnding(one.member.tree, client.connection.sessionId))
-  const heal = world.block(leader, one)
-  sendCreate(client, '/late')
-  world.runUntil(() => !one.member.isServing)
-  heal()
-  settle()
-  assert.deepEqual([client.isClosed, releases(one)], [true, ['session']])
 })
 
 test('a session that has expired in the inherited log is not resumed', () => {

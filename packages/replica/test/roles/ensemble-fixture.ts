@@ -165,10 +165,6 @@ class TestLeaderTerm implements LeaderTerm {
     this.confirmations.push({ after: 0, confirmed })
   }
 
-  allowsSlicedEnds(): boolean {
-    return this.#world.allowsSlicedEnds
-  }
-
   answerSync(learner: Learner): void {
     const server = learner as TestServer
     server.fromLeader.push(() => server.learner!.syncAnswered())
@@ -230,7 +226,6 @@ export class TestEnsemble {
   isLeaderHeard = true
   /** If false, no quorum answers the leader: confirmations of its leadership and of sessions are held. */
   isConfirming = true
-  allowsSlicedEnds = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
   readonly forwarded: ForwardedRequest[] = []

@@ -1,6 +1,5 @@
 /** The changes that a transaction makes to the tree, in order, expressed as watch events. */
 import { EventType, OpCode, type Txn, type TxnBody } from '@quorate/protocol'
-import { endingTimeoutMs, sliceCxid } from '@quorate/replica/internal'
 
 export interface Step {
   readonly event: EventType
@@ -49,15 +48,4 @@ function withParent(event: EventType, path: string): readonly Step[] {
 export function parentOf(path: string): string {
   const at = path.lastIndexOf('/')
   return at === 0 ? '/' : path.slice(0, at)
-}
-
-/** Whether it is a closeSession, or the mark that precedes the slices and the closeSession of a large session (ADR 70). */
-export function endsSession({ body }: Txn): boolean {
-  return body.type === OpCode.createSession
-    ? body.timeOut <= endingTimeoutMs
-    : body.type === OpCode.closeSession
-}
-
-export function isSlice({ header }: Txn): boolean {
-  return header.type === OpCode.multi && header.cxid === sliceCxid
 }

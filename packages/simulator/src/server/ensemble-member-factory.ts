@@ -50,7 +50,6 @@ export function memberOptions(
       maxSessionTimeoutMs: 50 * tickTimeMs,
       snapCount: settings.snapCount,
       expirySliceCost: settings.expirySliceCost,
-      atomicEphemeralsMax: settings.atomicEphemeralsMax,
       reconfigEnabled: true,
       superDigest,
       enforceQuota: true,

@@ -122,10 +122,6 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#driver?.member.lastZxid ?? 0
   }
 
-  get ephemeralCount(): number {
-    return this.#driver?.member.tree.ephemeralCount ?? 0
-  }
-
   get membership(): Membership | undefined {
     return this.#memberships?.committed
   }

@@ -35,8 +35,6 @@ export interface EnsembleSettings {
   readonly loadSliceBytes: number
   /** See `ReplicaOptions.expirySliceCost`. */
   readonly expirySliceCost?: number
-  /** See `ReplicaOptions.atomicEphemeralsMax`. */
-  readonly atomicEphemeralsMax?: number
   /** Whether client connections stay open between terms. */
   readonly holdsConnections: boolean
   /** Whether the servers have the default timeouts of production instead of short ones. */
@@ -84,7 +82,6 @@ export function drawSettings(
     snapshotsHaveOutcomes: random.fork('outcomes in snapshots').chance(0.7),
     loadSliceBytes: random.fork('load slices').pick(loadSlicesBytes),
     expirySliceCost: random.fork('expiry slices').pick([1, 10, 500]),
-    atomicEphemeralsMax: random.fork('sliced ends').pick([0, 3, 5_000]),
     holdsConnections: random.fork('hold').chance(0.85),
   }
 }

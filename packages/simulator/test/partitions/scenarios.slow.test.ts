@@ -49,24 +49,6 @@ for (const isStandalone of [false, true])
     })
   })
 
-for (const [group, parent] of ['/shared', a].entries())
-  test(`the ephemerals of a large session in group ${group} are deleted in slices, by two leaders`, async () => {
-    await play({ storage: 'stored', settings: { atomicEphemeralsMax: 2 } }, async (bed) => {
-      await (await placeUnits(bed)).ensure(['/shared'])
-      const leader = bed.leaderOf(group)!
-      const servers = [bed.servers.find((server) => server !== leader)!.host.name]
-      const owner = bed.connect({ servers, sessionTimeoutMs: 4_000 })
-      for (let i = 0; i < 40; i++) await owner.ask(create(`${parent}/${i}`, CreateMode.ephemeral))
-      const count = (): number => bed.history.tree.nodes.get(parent)!.children.length
-      const closed = owner.ask({ type: 'closeSession' })
-      while (count() === 40) await bed.sleep(1)
-      assert.ok(count() > 0)
-      leader.end(false)
-      await closed
-      assert.equal(count(), 0)
-    })
-  })
-
 for (const consensus of consensusNames)
   for (const group of [0, 1])
     test(`the death of the ${consensus} leader of group ${group} is only a pause for a client that writes and watches there`, async () => {

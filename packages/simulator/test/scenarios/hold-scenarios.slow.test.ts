@@ -18,7 +18,6 @@ const endings: Record<HoldScenario, string | undefined> = {
   'pause-with-tail': 'HOLD tails truncated',
   'restart-with-tail': 'SYNCHRONISING TRUNC',
   'tail-applied-while-held': 'HOLD released (history)',
-  'election-between-slices': undefined,
 }
 
 for (const consensus of consensusNames)

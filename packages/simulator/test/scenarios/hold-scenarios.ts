@@ -1,6 +1,6 @@
 /** Schedules in which a server must not simply resume a held connection. Random faults rarely produce them. */
 import assert from 'node:assert/strict'
-import { CreateMode, ErrorCode } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol'
 import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
 import { calmDisk } from '../../src/disk/simulated-disk.ts'
 import { disconnect } from '../../src/faults/withhold.ts'
@@ -183,26 +183,6 @@ export const holdScenarios = {
     yield* replace(targets, server)
     yield () => server.role === 'following'
   },
-
-  /** The leader changes while it deletes the ephemerals of an expired session in slices. The owner keeps trying to return. */
-  *'election-between-slices'(targets, leader) {
-    const { client, other } = yield* clientOfFollower(targets, leader)
-    for (let i = 0; i < 100; i++) {
-      yield () =>
-        client.ask({ type: 'create', path: `/e${i}`, data: '', mode: CreateMode.ephemeral }) !==
-        undefined
-    }
-    yield () => client.isIdle
-    const count = (): number => other.ephemeralCount
-    yield () => count() >= 100
-    client.host.pause()
-    yield () => count() < 100
-    yield () => leader.transferLeadership(other)
-    client.host.resume()
-    yield () => other.role === 'leading'
-    assert.ok(count() > 0, 'slices remain for the new leader')
-    yield () => count() === 0
-  },
 } satisfies Record<string, Script>
 
 export type HoldScenario = keyof typeof holdScenarios
@@ -213,31 +193,21 @@ export function isHoldScenario(name: string): name is HoldScenario {
 
 export function playHoldScenario(name: HoldScenario, options: PlayOptions): Played {
   const localSessionsEnabled = name === 'local-session-abandoned'
-  const isSliced = name === 'election-between-slices'
   const zab = {
     commitLogCount: 500,
     leaderDiskLagMs: 0,
     forceSnapshotSync: name === 'snapshot-during-hold',
-    ...(isSliced && { hasObserverMasters: false }),
   }
   const createMember: typeof createEnsembleMember = (driver, member) =>
     createEnsembleMember(driver, {
       ...member,
       zab: { ...member.zab, ...zab },
-      replica: {
-        ...member.replica,
-        holdsConnections: true,
-        localSessionsEnabled,
-        ...(isSliced && { atomicEphemeralsMax: 1 }),
-      },
+      replica: { ...member.replica, holdsConnections: true, localSessionsEnabled },
     })
   // The run must outlast an abandoned session.
   const livenessBoundMs = localSessionsEnabled ? 10_000 : 2_000
   const light = { clientCount: 2, loadPerSecond: 50, livenessBoundMs }
-  return play(
-    { ...light, ...(isSliced && { durationMs: 10_000 }), createMember, ...options },
-    holdScenarios[name],
-  )
+  return play({ ...light, createMember, ...options }, holdScenarios[name])
 }
 
 function* handOver({ from, to }: Record<'from' | 'to', EnsembleServer>): Generator<() => boolean> {

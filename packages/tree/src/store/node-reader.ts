@@ -208,9 +208,9 @@ export class NodeReader {
     return this.#owners.ephemeralPaths(session)
   }
 
-  /** Like {@link ephemeralPaths}, but lazy. If the tree changes meanwhile, a path may be outdated, repeated or missing. */
+  /** @deprecated Use {@link ephemeralPaths}. */
   walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
-    return this.#owners.walkEphemerals?.(session) ?? this.ephemeralPaths(session).values()
+    return this.ephemeralPaths(session).values()
   }
 
   cleanableCount(kind: CleanableKind): number {

@@ -26,8 +26,6 @@ export interface OwnerIndex {
   /** In the order in which they were created, loaded or renumbered. */
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
-  /** See `NodeReader.walkEphemerals`. */
-  walkEphemerals?(session: SessionId): Iterator<Uint8Array, undefined>
   cleanableCount(kind: CleanableKind): number
   /** See `NodeReader.cleanablePage`. */
   cleanablePage(kind: CleanableKind, cursor: Uint8Array | undefined, limit: number): PathPage
@@ -88,10 +86,6 @@ export class MemoryOwnerIndex implements OwnerIndex {
 
   ephemeralPaths(session: SessionId): Uint8Array[] {
     return Array.from(this.ephemeralsOf(session), (node) => this.#nodes.pathCopy(node))
-  }
-
-  *walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
-    for (const node of this.ephemeralsOf(session)) yield this.#nodes.pathCopy(node)
   }
 
   cleanableCount(kind: CleanableKind): number {

@@ -15,7 +15,6 @@ import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../.
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
 import { shareBacklogWith } from '../liveness/backlogs.ts'
-import { allowsSlicedEnds } from '../peers/sliced-ends.ts'
 import type { RoleLife } from '../role-life.ts'
 import type { CommitOffers } from './commit-offers.ts'
 import type { Handover } from './handover.ts'
@@ -86,15 +85,6 @@ export class LeadingTerm implements LeaderTerm {
 
   confirmQuorum(confirmed: () => void): void {
     this.#confirm(confirmed, -1)
-  }
-
-  allowsSlicedEnds(): boolean {
-    const { options, ports } = this.#server
-    const { replicator } = this.#parts
-    if (replicator.hasPendingReconfiguration) return false
-    // A connection that has not introduced itself may be a health check.
-    const learners = [...replicator.learners].filter(({ phase }) => phase !== 'connected')
-    return allowsSlicedEnds(options.serverId, ports.memberships.committed, learners)
   }
 
   answerSync(learner: Learner): void {

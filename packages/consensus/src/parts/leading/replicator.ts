@@ -5,8 +5,6 @@ import type { BacklogLearner } from '../liveness/backlogs.ts'
 import type { LinkDistance } from './link-distance.ts'
 
 export interface TermLearner extends Learner, BacklogLearner {
-  /** Bits of `PeerCapability`. */
-  readonly capabilities: number
   /** Set once a follower that accepts commit offers serves. */
   readonly distance: LinkDistance | undefined
 }

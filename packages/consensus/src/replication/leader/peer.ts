@@ -119,10 +119,6 @@ export class Peer implements Learner, ChannelHandler {
     return this.watch.contactMs
   }
 
-  get capabilities(): number {
-    return this.channel.capabilities
-  }
-
   get hasHeartbeats(): boolean {
     return includesHeartbeats(this.features)
   }
@@ -177,7 +173,10 @@ export class Peer implements Learner, ChannelHandler {
         if (this.phase !== 'ready') return this.channel.unexpected(packet)
         this.phase = 'serving'
         this.backlog.isEnabled = includesBacklogs(this.features)
-        if ((this.capabilities & PeerCapability.earlyCommits) !== 0 && !this.join.isObserver)
+        if (
+          (this.channel.capabilities & PeerCapability.earlyCommits) !== 0 &&
+          !this.join.isObserver
+        )
           this.distance = new LinkDistance(this.#server.options.distantRoundTripMs)
         this.watch.progressed()
         return

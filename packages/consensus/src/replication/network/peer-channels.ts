@@ -125,8 +125,7 @@ export class PeerChannels implements ChannelManager {
     return {
       serverId: this.#options.serverId,
       ...this.#state.identity,
-      capabilities:
-        this.grants.capability | PeerCapability.slicedEnds | PeerCapability.earlyCommits,
+      capabilities: this.grants.capability | PeerCapability.earlyCommits,
     }
   }
 

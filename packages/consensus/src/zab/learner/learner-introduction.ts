@@ -34,7 +34,6 @@ export function introduceLearner(
     capabilities:
       capabilities |
       grants.capability |
-      (options.hasObserverMasters ? 0 : PeerCapability.slicedEnds) |
       (options.hasObserverMasters || isObserver ? 0 : PeerCapability.earlyCommits) |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
       (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |

@@ -7,12 +7,7 @@
  */
 import { assertInvariant, type SessionId } from '@quorate/protocol'
 import type { SessionKey } from '../../model/commands.ts'
-import {
-  type CopyRecord,
-  type GroupId,
-  rootGroup,
-  type SessionRecord,
-} from '../../model/records.ts'
+import type { CopyRecord, GroupId, SessionRecord } from '../../model/records.ts'
 import {
   attachmentKey,
   copyKey,
@@ -97,15 +92,6 @@ export const attachmentCommands: Deciders<'attach' | 'block' | 'cleanUp'> = {
     draft.delete(attachmentKey(session))
     return {}
   },
-}
-
-/** Precedes `cleanUp` and `finishClose`, which are refused until slices have deleted the ephemerals of a large session. */
-export function deleteInSlices(term: TermState, session: SessionKey): Refused | undefined {
-  const { group, table, leader } = term
-  if (group === rootGroup && table.get(sessionKey(session))?.closingAt === undefined)
-    return undefined
-  if (leader.deleteInSlices?.(sessionIdOfKey(session)) !== true) return undefined
-  return new Refused('busy', `The ephemeral nodes of session ${session} are being deleted.`)
 }
 
 /** Proposes the closeSession transaction that precedes a successful `finishClose`. */

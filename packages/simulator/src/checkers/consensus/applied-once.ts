@@ -38,8 +38,6 @@ export class AppliedOnce implements Checker {
   #checkRequest({ header }: Txn): string | undefined {
     // Transactions that the server generates itself, such as createSession or an expiry, have no client xid.
     if (header.cxid <= 0) return undefined
-    // The mark of a large session has the xid of the closeSession that follows it. `EphemeralOwners` checks marks.
-    if (header.type === OpCode.createSession) return undefined
     let ofSession = this.#requests.get(header.clientId)
     if (ofSession === undefined) this.#requests.set(header.clientId, (ofSession = new Map()))
     const before = ofSession.get(header.cxid)

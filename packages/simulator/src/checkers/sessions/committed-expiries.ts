@@ -1,8 +1,7 @@
-import type { SessionId, Txn } from '@quorate/protocol'
+import { OpCode, type SessionId, type Txn } from '@quorate/protocol'
 import type { Observation } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
 import { committingTypes } from '../checker.ts'
-import { endsSession } from '../../history/txn-steps.ts'
 
 /** Tracks when the expiries of sessions commit. In a partitioned ensemble, only the proposal distinguishes an expiry from a close. */
 export class CommittedExpiries {
@@ -22,13 +21,12 @@ export class CommittedExpiries {
     const { size } = this.atUsBySession
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
       const { clientId } = next.txn.header
-      if (this.atUsBySession.has(clientId)) continue
       if (isExpiry(next.txn) && this.#proposed.has(clientId)) this.atUsBySession.set(clientId, atUs)
     }
     return this.atUsBySession.size > size
   }
 }
 
-function isExpiry(txn: Txn): boolean {
-  return endsSession(txn) && txn.header.cxid === 0
+function isExpiry({ header, body }: Txn): boolean {
+  return body.type === OpCode.closeSession && header.cxid === 0
 }

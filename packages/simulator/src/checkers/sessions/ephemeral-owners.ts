@@ -2,23 +2,21 @@ import { OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { isSessionOwner, type TreeView } from '../../history/tree-view.ts'
 import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
-import { effectiveBodies, endsSession, isSlice } from '../../history/txn-steps.ts'
+import { effectiveBodies } from '../../history/txn-steps.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /**
  * Ephemeral nodes never outlive their session.
  *
  * 1. Only a live session creates an ephemeral node.
- * 2. Closing a session deletes all of its remaining ephemeral nodes, and no others, in the same transaction.
+ * 2. Closing a session deletes all of its ephemeral nodes, and no others, in the same transaction.
  * 3. No client sees an ephemeral node of a closed session, and no server has one without its session.
- * 4. A slice deletes only nodes of its own session, after that session's mark. A marked session never writes or gets a timeout again.
  */
 export class EphemeralOwners implements Checker {
   readonly name = 'ephemeral-owners'
   readonly reads: Checker['reads'] = [...committingTypes, 'connected', 'replied', 'settled']
   readonly #createdAt = new Map<SessionId, Zxid>()
   readonly #closedAt = new Map<SessionId, Zxid>()
-  readonly #marked = new Set<SessionId>()
   readonly #owners = new Map<string, SessionId>()
   readonly #pathsByOwner = new Map<SessionId, Set<string>>()
   readonly #readOnlyConnections = new Set<number>()
@@ -30,7 +28,7 @@ export class EphemeralOwners implements Checker {
 
   observe(observation: Observation): string | undefined {
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
-      const problem = this.#markProblem(next.txn) ?? this.#applied(next.txn)
+      const problem = this.#applied(next.txn)
       if (problem !== undefined) return problem
     }
     switch (observation.type) {
@@ -48,21 +46,6 @@ export class EphemeralOwners implements Checker {
       default:
         return undefined
     }
-  }
-
-  #markProblem(txn: Txn): string | undefined {
-    const { clientId, zxid, type } = txn.header
-    if (type === OpCode.closeSession) return void this.#marked.delete(clientId)
-    if (endsSession(txn) && this.#isAlive(clientId, zxid)) return void this.#marked.add(clientId)
-    const isMarked = this.#marked.has(clientId)
-    const isOwnDelete = (body: Txn['body']): boolean =>
-      body.type === OpCode.delete && this.#owners.get(body.path) === clientId
-    const isAllowed = isSlice(txn)
-      ? isMarked && effectiveBodies(txn).every(isOwnDelete)
-      : !endsSession(txn) && (!isMarked || type === OpCode.error)
-    return isAllowed
-      ? undefined
-      : `session ${clientId} is ${isMarked ? '' : 'not '}marked as ending, which forbids its transaction ${formatZxid(zxid)}`
   }
 
   #applied(txn: Txn): string | undefined {

@@ -12,7 +12,6 @@ import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 import { NeedlessReloads } from './needless-reloads.ts'
-import { endsSession } from '../../history/txn-steps.ts'
 
 /** The period in which a third of a connection's session timeout has passed since its server last heard from a leader. */
 interface Hold {
@@ -134,9 +133,11 @@ export class HeldConnections implements Checker {
       case 'synchronised':
         server.hasNewHistory ||= observation.type === 'loaded' || observation.kind === 'SNAP'
         return undefined
-      case 'proposed':
-        if (endsSession(observation.txn)) this.#ending.add(observation.txn.header.clientId)
+      case 'proposed': {
+        const { type, clientId } = observation.txn.header
+        if (type === OpCode.closeSession) this.#ending.add(clientId)
         return undefined
+      }
       case 'sessionExpired':
         this.#ending.add(observation.session)
         return undefined

@@ -4,15 +4,12 @@ import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
 import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
-import { endsSession } from '../../history/txn-steps.ts'
 
 interface SessionLife {
   /** The first timeout that was granted or committed, and each longer one since. */
   readonly timeouts: { readonly atUs: number; readonly timeoutMs: number }[]
   /** Whether a transaction created the session. A local session has no such transaction. */
   isGlobal: boolean
-  /** Whether its mark is committed, so that any leader may close it. */
-  isMarked?: boolean
   /** When any server last received a message from the session. */
   heardAtUs: number
   /** The message that keeps the session alive for longest, of those that each server has received. */
@@ -147,7 +144,6 @@ export class SessionLifetimes implements Checker {
         const life = this.#life(header.clientId, body.timeOut, atUs)
         life.heardAtUs = atUs
         life.isGlobal = true
-        life.isMarked = endsSession(next.txn)
       }
       if (body.type === OpCode.closeSession) this.#sessions.delete(header.clientId)
     }
@@ -187,11 +183,10 @@ export class SessionLifetimes implements Checker {
   }
 
   #proposed({ txn, server }: Proposed, atUs: number): string | undefined {
-    const { header } = txn
+    const { header, body } = txn
     // An expiry is a closeSession that the server initiates, without a client request.
-    if (!endsSession(txn) || header.cxid !== 0) return undefined
+    if (body.type !== OpCode.closeSession || header.cxid !== 0) return undefined
     const life = this.#sessions.get(header.clientId)
-    if (life?.isMarked === true) return undefined
     const sinceUs = this.#leadingSinceUs.get(server)
     // Learners only log the expiries that their leader, or a former leader, decided.
     if (life === undefined || (sinceUs === undefined && this.#isEnsemble)) return undefined

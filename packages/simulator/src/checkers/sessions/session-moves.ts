@@ -11,7 +11,6 @@ import type {
 import { CommittedCursor, epochOf, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
-import { endsSession } from '../../history/txn-steps.ts'
 
 /** The longest time that a connect response can be in flight. Time that it waits at a paused client does not count. */
 const welcomeMsMax = 3_000
@@ -149,7 +148,7 @@ export class SessionMoves implements Checker {
     for (let next = this.#cursor.next(); next !== undefined; next = this.#cursor.next()) {
       const { clientId, cxid, type } = next.txn.header
       const session = this.#session(clientId)
-      if (endsSession(next.txn)) session.endedAtUs = atUs
+      if (type === OpCode.closeSession) session.endedAtUs = atUs
       const server = this.#wrongByZxid.get(next.zxid)
       if (server !== undefined)
         return `${server} executes request ${cxid} of session ${clientId}, which came on a connection that the session had left`

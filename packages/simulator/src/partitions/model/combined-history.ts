@@ -11,7 +11,7 @@ import {
 } from '@quorate/partition'
 import { formatSessionId, OpCode, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
 import { formatZxid } from '../../history/txn-history.ts'
-import { isSlice, effectiveBodies } from '../../history/txn-steps.ts'
+import { effectiveBodies } from '../../history/txn-steps.ts'
 import { CombinedTree, type Moment } from './combined-tree.ts'
 import { type ControlEffects, controlEffectsOf } from './control-effects.ts'
 import { unitOf } from './units.ts'
@@ -119,7 +119,7 @@ export class CombinedHistory {
       index: this.#index + 1,
       statZxid: header.zxid + (control?.zxidOffset ?? this.#offsetByGroup.get(group) ?? 0),
       writes,
-      cause: closed === undefined && !isSlice(txn) ? (isCleaner ? 'cleaner' : 'request') : 'close',
+      cause: closed === undefined ? (isCleaner ? 'cleaner' : 'request') : 'close',
       control,
     }
   }

@@ -19,48 +19,6 @@ export const sessionFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'slices-without-mark',
-    explanation:
-      'A leader deletes the ephemerals of a large session although the log still lets its successor resume the session.',
-    edits: [
-      {
-        file: 'replica/src/roles/leader-sessions.ts',
-        original: 'applied: marked }, timeoutMs)',
-        planted: 'applied: marked }, session.timeoutMs)',
-      },
-    ],
-  },
-  {
-    name: 'mark-forgotten',
-    explanation: 'A new leader resumes a session that has lost some of its ephemerals.',
-    scenario: 'election-between-slices',
-    edits: [
-      {
-        file: 'replica/src/roles/leader-sessions.ts',
-        original:
-          'if (timeoutMs <= endingTimeoutMs) this.#sessions.setClosing(this.#sessions.get(id)!)',
-        planted: '',
-      },
-      {
-        file: 'replica/src/roles/leader-authority.ts',
-        original: 'this.#globals.finishEnds()',
-        planted: '',
-      },
-    ],
-  },
-  {
-    name: 'refused-before-slices-end',
-    explanation: 'A client learns that its session has expired while its ephemerals still exist.',
-    scenario: 'election-between-slices',
-    edits: [
-      {
-        file: 'replica/src/client-service.ts',
-        original: 'if (isEnding(this.tree, id) && this.authority.isDiskFull !== true)',
-        planted: 'if (false)',
-      },
-    ],
-  },
-  {
     name: 'touches-not-carried',
     explanation: 'A follower does not report session activity to its leader.',
     edits: [
@@ -137,8 +95,8 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: 'isAlive && this.#unended(id) !== undefined',
-        planted: '!isAlive || this.#unended(id) !== undefined',
+        original: 'isAlive && this.#sessions.get(id) !== undefined',
+        planted: '!isAlive || this.#sessions.get(id) !== undefined',
       },
     ],
   },

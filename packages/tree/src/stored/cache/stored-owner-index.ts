@@ -99,12 +99,6 @@ export class StoredOwnerIndex implements OwnerIndex {
     return cached?.map((node) => this.#cache.pathCopy(node)) ?? this.#indexedPaths(session)
   }
 
-  /** The unstored nodes come first, so that the scan finds those that are stored meanwhile. */
-  *walkEphemerals(session: SessionId): Iterator<Uint8Array, undefined> {
-    for (const node of this.#unstored.get(session) ?? []) yield this.#cache.pathCopy(node)
-    yield* this.#storedPaths(session)
-  }
-
   /** Undefined unless all of the session's ephemerals are cached, and are numerous enough to be worth a pass over the cache. */
   #cachedEphemerals(session: SessionId): number[] | undefined {
     const cache = this.#cache
@@ -129,15 +123,13 @@ export class StoredOwnerIndex implements OwnerIndex {
   #indexedPaths(session: SessionId): Uint8Array[] {
     const unstored = this.#unstoredPaths(session)
     if (unstored.length === this.ephemeralCountOf(session)) return unstored
-    return [...this.#storedPaths(session), ...unstored]
-  }
-
-  *#storedPaths(session: SessionId): Iterable<Uint8Array> {
+    const paths: Uint8Array[] = []
     const range = ownerRange(sessionIdHigh(session), sessionIdLow(session))
     for (const entry of scanAll(this.#store, range)) {
       const owned = decodeOwned(entry)
-      if (this.#isCurrent(owned, session)) yield new Uint8Array(owned.path)
+      if (this.#isCurrent(owned, session)) paths.push(new Uint8Array(owned.path))
     }
+    return paths.concat(unstored)
   }
 
   cleanableCount(kind: CleanableKind): number {
