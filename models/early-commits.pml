@@ -5,20 +5,22 @@
  * a prefix of the leader's, so a number describes it. docs/internals/models.md lists the assumptions.
  *
  * 1. The next leader has every entry that any server applies, before or after its election.
- * 2. A sync, or a session that moves to the leader, sees every entry that was applied anywhere before.
+ * 2. A sync sees every entry that was applied anywhere before.
+ * 3. A session that moves sees every entry that it has seen before, although its client names no zxid.
+ * 4. Once the followers that it has used have answered a ping, that session waits for no disk.
  *
  * Comments name the code in packages/consensus/src and packages/replica/src.
  */
-#define ENTRIES 3
+#define ENTRIES (setting == MOVES -> 2 : 3)
 #define LEADER 2
 #define NONE 255
 
 /*
- * PLAIN and READS: a majority decides. Only the first has a damaged disk, and only the second has reads.
+ * PLAIN, READS and MOVES: a majority decides. They have a damaged disk, syncs and a moving session, respectively.
  * WEIGHTED: server 1 is a quorum alone. RECONFIGURED: it becomes one with entry 2.
  * INHERITED: entry 1 is from an earlier term, and server 1 has a rival entry from a term in between.
  */
-mtype = { PLAIN, READS, WEIGHTED, RECONFIGURED, INHERITED }
+mtype = { PLAIN, READS, MOVES, WEIGHTED, RECONFIGURED, INHERITED }
 
 mtype setting;
 byte proposed, committed, durable[3];
@@ -27,15 +29,20 @@ byte repairedAt[2]; /* A damaged server has no vote until this much is durable. 
 bool isUnlinked[2], hasVoted[3], wasDamaged;
 byte newest, inherited = NONE; /* the last entry applied anywhere, and the successor's log */
 byte required, awaited = NONE; /* a read: what it must see, and what it waits for */
+bool hasUsed[2], isRecorded[2]; /* the followers at which the session may have a connection, and the leader's record */
+bool isOfferLinked[2]; /* The connection that carried the offer is open. */
+bool isMoving, isPinged[2];
+byte owed[2]; /* what the handshake waits for on account of each follower */
 
 #define self _pid
 #define max(a, b) ((a) > (b) -> (a) : (b))
+#define min(a, b) ((a) < (b) -> (a) : (b))
 #define isQuorum(a, b, leader) (setting == WEIGHTED -> (b) : (a) + (b) + (leader) >= 2)
 #define isReconfigured(entry) (setting == RECONFIGURED && (entry) >= 2)
 #define next max(committed + 1, (setting == INHERITED -> 2 : 0))
 #define leads (!hasVoted[LEADER])
 #define follows (!hasVoted[self] && !isUnlinked[self])
-#define hasFaults (setting != READS && inherited == NONE)
+#define hasFaults (setting != READS && setting != MOVES && inherited == NONE)
 #define mayVote(id) (repairedAt[id] == 0)
 
 #ifndef WITHOUT_LEADER_FSYNC /* CommitOffers.turnEnded */
@@ -50,7 +57,17 @@ inline apply(entry) {
   assert(newest <= inherited)
 }
 
-inline unlink() { isUnlinked[self] = true; acked[self] = 0 }
+inline unlink() { isUnlinked[self] = true; acked[self] = 0; isOfferLinked[self] = false }
+
+inline ping(id) {
+  isPinged[id] = offered[id] > committed;
+#ifndef WITHOUT_SKIPPED_FOLLOWERS /* LeaderSessions */
+  isPinged[id] = isPinged[id] && isRecorded[id];
+#endif
+#ifndef WITHOUT_HANDSHAKE_WAIT /* LeaderSessions */
+  owed[id] = (isPinged[id] -> offered[id] : 0)
+#endif
+}
 
 /* The voters have lost whatever was not durable, and the best of their logs wins. */
 inline elect(a, b) {
@@ -77,7 +94,9 @@ end:
 #ifndef WITHOUT_ESTABLISHED_LEADER /* Only a learner that serves gets offers. */
       && (setting != INHERITED || committed >= 2)
 #endif
-      ) -> offered[self] = offer; printf("the leader offers entry %d to server %d\n", offer, self)
+      && (setting != MOVES || isOfferLinked[self] || offered[self] <= committed)
+      ) -> offered[self] = offer; isOfferLinked[self] = setting == MOVES;
+      printf("the leader offers entry %d to server %d\n", offer, self)
     }
   :: d_step {
       (follows && mayVote(self) && newest < offered[self]
@@ -86,7 +105,28 @@ end:
 #endif
       ) -> apply(newest + 1)
     }
-  :: d_step { follows && hasFaults -> printf("server %d loses its link\n", self); unlink() }
+  :: d_step {
+      setting == MOVES && !isMoving -> printf("server %d revalidates the session\n", self);
+#ifdef WITHOUT_EARLIER_FOLLOWERS /* Session.learnerBits: the client may have abandoned this handshake. */
+      isRecorded[1 - self] = false;
+#endif
+      hasUsed[self] = true; isRecorded[self] = true
+    }
+  :: d_step { hasUsed[self] && !isMoving -> required = max(required, min(offered[self], durable[self])) }
+  :: d_step {
+      (isPinged[self] && follows
+#ifndef WITHOUT_SAME_CONNECTION /* CommitOffers.catchUp */
+      && isOfferLinked[self]
+#endif
+      ) -> printf("server %d answers a ping\n", self); isPinged[self] = false;
+#ifndef WITHOUT_FRESH_PING /* CommitOffers.catchUp: the answer follows the earlier acknowledgements on its connection. */
+      acked[self] = (isOfferLinked[self] -> durable[self] : acked[self]);
+#endif
+#ifndef WITHOUT_ACKNOWLEDGED_BOUND /* CommitOffers.catchUp */
+      owed[self] = min(owed[self], acked[self])
+#endif
+    }
+  :: d_step { follows && (hasFaults || setting == MOVES && self == 0) -> printf("server %d loses its link\n", self); unlink() }
   :: d_step {
       setting == PLAIN && !wasDamaged && inherited == NONE ->
       printf("server %d loses its disk\n", self);
@@ -114,7 +154,9 @@ end:
 }
 
 active proctype Leader() {
-  if :: setting = PLAIN :: setting = READS :: setting = WEIGHTED :: setting = RECONFIGURED :: setting = INHERITED fi;
+  if
+  :: setting = MOVES :: setting = PLAIN :: setting = READS :: setting = WEIGHTED :: setting = RECONFIGURED :: setting = INHERITED
+  fi;
 end:
   do
   :: d_step { leads && proposed < ENTRIES -> proposed++ }
@@ -132,10 +174,19 @@ end:
 #endif
     }
   :: d_step {
-      setting == READS && awaited == NONE -> printf("a session moves\n"); required = newest; awaited = 0;
-#ifndef WITHOUT_HANDSHAKE_WAIT /* LeaderSessions */
-      awaited = (max(offered[0], offered[1]) > committed -> proposed : 0)
+      setting == MOVES && proposed == 0 -> printf("server 0 has held the session through the election\n"); hasUsed[0] = true;
+#ifndef WITHOUT_INHERITED_SESSIONS /* LeaderSessions */
+      isRecorded[0] = true; isRecorded[1] = true
 #endif
+    }
+  :: d_step { setting == MOVES && !isMoving -> printf("the session moves\n"); isMoving = true; ping(0); ping(1) }
+  :: d_step {
+      isMoving && !(isRecorded[0] && isPinged[0]) && !(isRecorded[1] && isPinged[1]) ->
+      assert(max(owed[0], owed[1]) <= max(committed, min(durable[LEADER], max(durable[0], durable[1]))))
+    }
+  :: d_step {
+      isMoving && committed >= max(owed[0], owed[1]) -> assert(committed >= required);
+      isMoving = false; required = 0; owed[0] = 0; owed[1] = 0; isPinged[0] = false; isPinged[1] = false
     }
   :: d_step { committed >= awaited -> assert(committed >= required); awaited = NONE; required = 0 }
   :: d_step { hasFaults && mayVote(0) && mayVote(1) -> elect(0, 1) }

@@ -80,6 +80,11 @@ export interface LeaderTerm extends ProposalSink {
   readonly epoch: number
   /** Followers may deliver the proposals up to here before this server does (ADR 72). Default: none. */
   readonly offeredZxid?: Zxid
+  /**
+   * Calls `reached`, possibly at once, when this server has delivered what its followers had. It waits for no disk if they answer a ping.
+   * @param learnerBits has `1 << serverId` for each follower that matters. Default: all.
+   */
+  catchUp?(reached: () => void, learnerBits?: number): void
   /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
   /**

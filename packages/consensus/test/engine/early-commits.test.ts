@@ -12,6 +12,7 @@ import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
 import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
 import { membershipOf } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
 const request = {
   session: 1n as SessionId,
@@ -47,6 +48,13 @@ function start(consensus: ConsensusName, { roundTripMs = 100, voters = [1, 2, 3]
     return roundTrips
   }
   return { world, link, leader, follower, other, roundTripsOf }
+}
+
+/** The result receives the number of the leader's deliveries at the moment when it has caught up. */
+function catchUp(leader: MemoryServer, learnerBits?: number) {
+  const counts: number[] = []
+  ;(leader.term as LeaderTerm).catchUp!(() => counts.push(leader.delivered.length), learnerBits)
+  return counts
 }
 
 for (const engine of consensusNames) {
@@ -90,6 +98,61 @@ for (const engine of consensusNames) {
     other.releaseDisk()
     world.run(100)
     assert.equal(readZxid, zxid)
+  })
+
+  test(`${engine}: the leader catches up in one round trip while its followers' disks stall`, () => {
+    const { world, leader, follower, other } = start(engine, {})
+    assert.deepEqual(catchUp(leader), [0])
+    follower.isDiskHeld = other.isDiskHeld = true
+    leader.submit('stalled')
+    world.run(300)
+    const reached = catchUp(leader)
+    world.run(101)
+    assert.deepEqual(reached, [0])
+  })
+
+  test(`${engine}: the leader catches up with an early commit, but waits for no later write or other follower`, () => {
+    const { world, leader, follower, other } = start(engine, {})
+    world.hold(follower.id, leader.id)
+    other.isDiskHeld = true
+    leader.submit('early')
+    world.runUntil(() => follower.delivered.length === 1, 50)
+    follower.isDiskHeld = true
+    leader.submit('stalled')
+    world.run(1)
+    const reached = [-1, 1 << other.id, 0].map((bits) => catchUp(leader, bits))
+    assert.deepEqual(reached, [[], [], [0]])
+    world.run(200)
+    assert.deepEqual(reached, [[], [0], [0]])
+    world.release(follower.id, leader.id)
+    world.run(100)
+    assert.deepEqual(reached[0], [1])
+  })
+
+  test(`${engine}: the answer to an earlier ping does not end a catch-up`, () => {
+    const { world, leader, follower } = start(engine, {})
+    ;(leader.term as LeaderTerm).confirmQuorum!(() => {})
+    world.run(20)
+    leader.submit('early')
+    world.runUntil(() => follower.delivered.length === 1, 50)
+    const reached = catchUp(leader)
+    world.run(100)
+    assert.deepEqual(reached, [1])
+  })
+
+  test(`${engine}: the leader waits for all that it has offered to a follower that is gone`, () => {
+    const { world, leader, follower, other } = start(engine, {})
+    world.hold(follower.id, leader.id)
+    other.isDiskHeld = true
+    leader.submit('early')
+    world.runUntil(() => follower.delivered.length === 1, 50)
+    world.disconnect(follower.id, leader.id)
+    follower.crash()
+    const reached = catchUp(leader)
+    world.run(300)
+    other.releaseDisk()
+    world.run(100)
+    assert.deepEqual(reached, [1])
   })
 
   test(`${engine}: nothing is committed early during a reconfiguration`, () => {

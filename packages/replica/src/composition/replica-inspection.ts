@@ -75,6 +75,13 @@ export class ReplicaInspection {
     if (!terms.barrier(read)) done(undefined)
   }
 
+  /** See `LeaderTerm.catchUp`; as unsupported as {@link admission}. Any server but a leader calls `reached` at once. */
+  catchUp(reached: () => void): void {
+    const term = this.#terms.service?.authority.leaderTerm
+    if (term?.catchUp === undefined) reached()
+    else term.catchUp(reached)
+  }
+
   view(): ServerView {
     const { service, stats, tree } = this.#terms
     const present = { outstandingCount: 0, sessionCount: tree.timeoutMsBySession.size }

@@ -45,6 +45,8 @@ export class ClientConnection extends DeprecatedConnectionMembers implements Wat
   readonly requests: OutstandingRequests = new OutstandingRequests(this.replyAccount)
   /** Whether the connect request had the readOnly byte. If so, the response has it too. */
   hasReadOnlyByte = false
+  /** What the client had seen beyond this leader's state when it connected, or 0. */
+  awaitedZxid = 0
   /** The Capability bits that both sides support. Undefined if the connect request had none, in which case the response omits them. */
   capabilities: number | undefined
   /** The feature flags that the client has read, as ClickHouse does. From then on, its multiRead is Keeper's. */

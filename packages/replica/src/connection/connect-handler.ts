@@ -83,9 +83,9 @@ export class ConnectHandler {
     connection: ClientConnection,
     bytes: Uint8Array,
     frame: { readonly start: number; readonly end: number },
-    authority: Pick<Authority, 'isReadOnly' | 'epochZxid' | 'offeredZxid'>,
+    authority: Pick<Authority, 'isReadOnly' | 'epochZxid' | 'leaderTerm'>,
   ): ConnectOutcome {
-    const { isReadOnly, epochZxid, offeredZxid = 0 } = authority
+    const { isReadOnly, epochZxid, leaderTerm } = authority
     const { start, end } = frame
     const settings =
       end - start === plainRequestBytes && keeperSettingsByVersion.get(readInt32(bytes, start))
@@ -115,12 +115,10 @@ export class ConnectHandler {
       const reason = 'The server is read-only, and the client does not accept a read-only server'
       return { type: 'close', reason }
     }
-    const lastZxid = Math.max(
-      this.#tree.lastZxid,
-      epochZxid,
-      attempt === 'reattach' ? offeredZxid : 0,
-    )
-    if (request.lastZxidSeen > lastZxid) {
+    const lastZxid = Math.max(this.#tree.lastZxid, epochZxid)
+    if (request.lastZxidSeen > lastZxid) connection.awaitedZxid = request.lastZxidSeen
+    const offeredZxid = attempt === 'reattach' ? (leaderTerm?.offeredZxid ?? 0) : 0
+    if (request.lastZxidSeen > Math.max(lastZxid, offeredZxid)) {
       return {
         type: 'close',
         reason: `The client has seen zxid 0x${request.lastZxidSeen.toString(16)}, but this server is at 0x${lastZxid.toString(16)}; the client must try another server`,

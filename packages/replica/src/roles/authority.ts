@@ -2,7 +2,7 @@
  * The behaviour that differs between a leader, a learner and a read-only server: who manages sessions and how writes are handled.
  * Everything else (connections, reads, watches, counters) is shared, in {@link ClientService}.
  */
-import type { LogCode, Proposal } from '@quorate/consensus'
+import type { LeaderTerm, LogCode, Proposal } from '@quorate/consensus'
 import type { JuteReader, SessionId, Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ColdReads } from '../cold/cold-reads.ts'
@@ -31,8 +31,8 @@ export interface Authority {
    * transaction has it.
    */
   readonly epochZxid: Zxid
-  /** On a leader: what followers may have applied. {@link reattach} waits for as much. */
-  readonly offeredZxid?: Zxid | undefined
+  /** Undefined unless this server leads. */
+  readonly leaderTerm?: Pick<LeaderTerm, 'offeredZxid' | 'catchUp'>
   /** Requests of the server's own clients that have not been answered. */
   readonly inFlightCount: number
   /** The memory that those requests hold. */

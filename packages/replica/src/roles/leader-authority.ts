@@ -138,8 +138,8 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return makeZxid(this.#term.epoch, 0)
   }
 
-  get offeredZxid(): Zxid | undefined {
-    return this.#term.offeredZxid
+  get leaderTerm(): LeaderTerm {
+    return this.#term
   }
 
   get inFlightCount(): number {
@@ -324,6 +324,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
         // Track the session now, because a write of the session may arrive before its createSession is committed.
         const created = this.#sessions.add(request.session, timeoutMs, this.#host.nowMs)
         created.owner = learner
+        created.learnerBits |= 1 << learner.serverId
         created.reportedAtMs = this.#host.nowMs
         this.#pipeline.createSession(write, timeoutMs)
       } else if (type === OpCode.closeSession) {

@@ -58,7 +58,7 @@ export class LeaderSessions implements SessionExpiryHost {
       ephemeralCountOf: ({ id }) => tree.znodes.ephemeralCountOf(id),
     })
     for (const [id, timeoutMs] of tree.timeoutMsBySession) {
-      this.#sessions.add(id, timeoutMs, host.nowMs)
+      this.#sessions.add(id, timeoutMs, host.nowMs).learnerBits = -1
       if (isEnding(tree, id)) this.#sessions.setClosing(this.#sessions.get(id)!)
       parts.options.platform.progressed?.()
     }
@@ -74,9 +74,10 @@ export class LeaderSessions implements SessionExpiryHost {
     }
   }
 
-  /** A follower may have answered a write that is not applied here. A session that moves must still see it. */
-  get #mayTrail(): boolean {
-    return (this.#term.offeredZxid ?? -1) > this.#parts.tree.lastZxid
+  /** A follower may have shown the session what is not applied here, even in an event, whose zxid clients do not report (ADR 72). */
+  #catchUp(session: Session, reached: () => void): void {
+    if (this.#term.catchUp === undefined) reached()
+    else this.#term.catchUp(reached, session.learnerBits)
   }
 
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
@@ -88,14 +89,16 @@ export class LeaderSessions implements SessionExpiryHost {
     // One process has one set of bounds, so here a shorter timeout is what the client has asked for.
     if (this.#parts.isStandalone && session.owner !== undefined && timeoutMs < session.timeoutMs)
       this.#sessions.replaceTimeout(session, this.#host.nowMs, timeoutMs)
-    const mustWait = this.#moveTo(connection, session, timeoutMs) || this.#mayTrail
+    const mustWait = this.#moveTo(connection, session, timeoutMs)
     session.timeoutMs = timeoutMs
     session.needsTakeoverFence = true
-    if (!mustWait) return this.#host.welcome(connection, session)
-    this.#term.confirmLeadership(() => {
-      if (session.isClosing || session.owner !== connection) connection.close()
+    const answer = (): void => {
+      const isBehind = connection.awaitedZxid > this.#parts.tree.lastZxid
+      if (isBehind || session.isClosing || session.owner !== connection) connection.close()
       if (!connection.isClosed) this.#host.welcome(connection, session)
-    })
+    }
+    if (mustWait) this.#term.confirmLeadership(answer)
+    else this.#catchUp(session, answer)
   }
 
   /**
@@ -122,9 +125,9 @@ export class LeaderSessions implements SessionExpiryHost {
       term.answerRevalidation(learner, id, isAlive && this.#sessions.get(id) !== undefined),
     )
     if (id === receiptSession && term.confirmQuorum !== undefined) term.confirmQuorum(answer)
-    else if (!isAlive || this.#moveTo(learner, session, timeoutMs) || this.#mayTrail)
-      term.confirmLeadership(answer)
-    else answer()
+    else if (!isAlive || this.#moveTo(learner, session, timeoutMs)) term.confirmLeadership(answer)
+    else this.#catchUp(session, answer)
+    if (isAlive) session.learnerBits |= 1 << learner.serverId
   }
 
   /**

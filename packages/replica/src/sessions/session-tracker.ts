@@ -44,6 +44,8 @@ export class Session implements SessionHalves {
   owner: object | undefined
   /** On the leader: where its client was last heard from. A session that is kept through a leader change has no owner until it writes. */
   heardAt: object | undefined
+  /** On the leader: `1 << serverId` of each learner that may have served it in this term. After an election, that can be any. */
+  learnerBits = 0
   /** The session has reconnected or resumed, so a no-op write must precede this connection's next write or sync. */
   needsTakeoverFence = false
 
@@ -71,6 +73,7 @@ export class Session implements SessionHalves {
     this.revalidatedTimeoutMs = undefined
     this.owner = undefined
     this.heardAt = undefined
+    this.learnerBits = -1
   }
 }
 

@@ -4,11 +4,12 @@ import { test } from 'node:test'
 import { sessionPassword } from '@quorate/protocol'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
 
-/** Server 1 has a session, and has applied the creation of another one early. */
-function start() {
+/** A session was created at server `home`. Server 1 has applied the creation of another one early. */
+function start({ home = 1, isInherited = false } = {}) {
   const world = new TestEnsemble()
   const follower = world.servers[1]
-  const { sessionId } = follower.connectedClient().connection
+  const { sessionId } = world.servers[home].connectedClient().connection
+  if (isInherited) world.elect(world.leading)
   world.isCommitting = false
   follower.client().sendConnect({})
   world.commitEarly(follower)
@@ -33,6 +34,33 @@ for (const [at, namesZxid] of [
     world.commitOnce()
     assert.equal(client.connection.sessionId, sessionId)
   })
+
+for (const home of [0, 2])
+  for (const at of [0, 1, 2])
+    test(`a session of server ${home} moves to server ${at} without waiting for what server 1 has applied`, () => {
+      const { world, sessionId, move } = start({ home })
+      assert.equal(move(world.servers[at], 0).connection.sessionId, sessionId)
+    })
+
+test('a session waits for a follower that it has visited, even after a later handshake elsewhere', () => {
+  const { world, follower, move } = start({ home: 0 })
+  move(follower, 0)
+  move(world.servers[2], 0)
+  assert.equal(move(world.leading, 0).connection.session, undefined)
+})
+
+test('a session from an earlier term waits for every follower', () => {
+  const { world, sessionId, move } = start({ home: 0, isInherited: true })
+  const client = move(world.leading, 0)
+  assert.equal(client.connection.session, undefined)
+  world.commitOnce()
+  assert.equal(client.connection.sessionId, sessionId)
+})
+
+test('the leader refuses a client that is still ahead of it, as after a visit to a read-only server', () => {
+  const { world, follower, move } = start({ home: 0 })
+  assert.ok(move(world.leading, follower.tree.lastZxid).isClosed)
+})
 
 test('the leader refuses a client that has seen more than it has offered', () => {
   const { world, follower, move } = start()

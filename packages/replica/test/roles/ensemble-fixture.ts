@@ -133,6 +133,8 @@ class TestLeaderTerm implements LeaderTerm {
   readonly epoch: number
   lastZxid: Zxid
   offeredZxid = -1
+  /** The followers that have committed early. */
+  earlyBits = 0
   /** Submitted and not yet delivered. */
   readonly outstanding: Proposal[] = []
   readonly confirmations: { readonly after: Zxid; readonly confirmed: () => void }[] = []
@@ -163,6 +165,11 @@ class TestLeaderTerm implements LeaderTerm {
 
   confirmQuorum(confirmed: () => void): void {
     this.confirmations.push({ after: 0, confirmed })
+  }
+
+  catchUp(confirmed: () => void, learnerBits = -1): void {
+    if ((learnerBits & this.earlyBits) === 0) confirmed()
+    else this.confirmations.push({ after: this.offeredZxid, confirmed })
   }
 
   answerSync(learner: Learner): void {
@@ -306,6 +313,7 @@ export class TestEnsemble {
   /** The follower applies what has been submitted, before the leader does. */
   commitEarly(follower: TestServer): void {
     this.#term.offeredZxid = this.#term.lastZxid
+    this.#term.earlyBits |= 1 << follower.serverId
     for (const proposal of this.#term.outstanding)
       follower.fromLeader.push(() => follower.deliver(proposal))
     this.settle()

@@ -11,6 +11,8 @@ export type SnapshotOutcome =
   | { readonly type: 'unavailable' }
   | { readonly type: 'failed'; readonly reason: string }
 
+const catchUpMsMax = 500
+
 export class RequestedSnapshots {
   readonly #driver: ReplicaDriver
   readonly #keeper: SnapshotKeeper
@@ -33,9 +35,18 @@ export class RequestedSnapshots {
     return this.#driver.replica.lastZxid
   }
 
+  /** On a leader, waits for the writes that followers have committed early (ADR 72), but not for long: a follower may be gone. */
+  catchUp(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = setTimeout(resolve, catchUpMsMax)
+    this.#driver.enter(() => this.#driver.replica.inspection.catchUp(resolve))
+    return promise.finally(() => clearTimeout(timer))
+  }
+
   /** Writes a snapshot of committed state that is no older than this call. */
-  take(): Promise<SnapshotOutcome> {
-    return new Promise((resolve) => {
+  async take(): Promise<SnapshotOutcome> {
+    await this.catchUp()
+    return await new Promise((resolve) => {
       if (!this.#driver.isServing) return resolve({ type: 'unavailable' })
       this.#pending.add(resolve)
       this.#driver.enter(() =>

@@ -4,6 +4,7 @@
  *
  * 1. An offer covers only what the follower's acknowledgement would commit on the leader.
  * 2. An offer binds the leader for its term. It must assume that the follower has delivered all of it, even after a lost connection.
+ * 3. A follower's undelivered offers were all sent on one connection, on which it acknowledges them before it delivers them.
  *
  * Compatibility: an Apache ZooKeeper follower applies a transaction only after its leader has committed it. A distant Quorate follower
  * may be first, so a plain read at the leader can miss an acknowledged write.
@@ -12,7 +13,7 @@ import { OpCode, PacketType, txnType, utf8Encode, type Zxid } from '@quorate/pro
 import type { Proposal } from '../../engine/terms.ts'
 import { serverOfLearner } from '../peers/diskless-id.ts'
 import type { LeadingServer } from './leading-server.ts'
-import type { Replicator } from './replicator.ts'
+import type { Replicator, TermLearner } from './replicator.ts'
 
 const systemPath = utf8Encode('/zookeeper/')
 /** A record's path follows the transaction's header and its own length. */
@@ -23,7 +24,8 @@ export class CommitOffers {
   lastZxid: Zxid = -1
   readonly #server: LeadingServer
   readonly #replicator: Replicator
-  readonly #offeredByServerId = new Map<number, Zxid>()
+  readonly #offersByServerId = new Map<number, { learner: TermLearner; zxid: Zxid }>()
+  readonly #waits = new Set<{ isOver: () => boolean; reached: () => void }>()
 
   constructor(server: LeadingServer, replicator: Replicator) {
     this.#server = server
@@ -32,21 +34,38 @@ export class CommitOffers {
 
   /** Whether the learner may have delivered a transaction that this leader has not. */
   mayBeAhead(learnerId: number): boolean {
-    const offered = this.#offeredByServerId.get(serverOfLearner(learnerId)) ?? -1
+    const offered = this.#offersByServerId.get(serverOfLearner(learnerId))?.zxid ?? -1
     return offered > this.#server.window.lastDelivered
+  }
+
+  /** See `LeaderTerm.catchUp`. A follower that answers a later ping has delivered no more than it has acknowledged by then. */
+  catchUp(reached: () => void, learnerBits: number, ping: () => void): void {
+    const bounds = Array.from(this.#offersByServerId, ([serverId, { learner, zxid }]) => {
+      if ((learnerBits & (1 << serverId)) === 0) return () => -1
+      const { lastPinged } = learner.distance!
+      return () =>
+        learner.distance!.lastAnswered > lastPinged ? Math.min(zxid, learner.ackedZxid) : zxid
+    })
+    const isOver = (): boolean => bounds.every((it) => it() <= this.#server.window.lastDelivered)
+    if (isOver()) return reached()
+    this.#waits.add({ isOver, reached })
+    ping()
   }
 
   /** Called after the commits of each event-loop iteration. */
   turnEnded(): void {
+    for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.reached()
     const replicator = this.#replicator
     const zxid = this.#server.logSync.durable
     if (zxid <= this.#server.window.lastDelivered || replicator.hasPendingReconfiguration) return
-    for (const { serverId, distance, feed } of replicator.learners) {
+    for (const learner of replicator.learners) {
+      const { serverId, distance, feed } = learner
       if (distance?.isLong !== true) continue
-      const offered = this.#offeredByServerId.get(serverId)
-      if (offered === zxid || !this.#isQuorumWith(serverId)) continue
+      const offered = this.#offersByServerId.get(serverId)
+      if (offered?.learner !== learner && this.mayBeAhead(serverId)) continue
+      if (offered?.zxid === zxid || !this.#isQuorumWith(serverId)) continue
       if (offered === undefined) this.#report(serverId, Math.round(distance.shortestMs))
-      this.#offeredByServerId.set(serverId, zxid)
+      this.#offersByServerId.set(serverId, { learner, zxid })
       this.lastZxid = zxid
       feed.send(PacketType.commitOffer, zxid)
     }

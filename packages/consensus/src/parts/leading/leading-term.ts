@@ -87,6 +87,10 @@ export class LeadingTerm implements LeaderTerm {
     this.#confirm(confirmed, -1)
   }
 
+  catchUp(reached: () => void, learnerBits = -1): void {
+    this.#parts.offers.catchUp(reached, learnerBits, () => this.confirmQuorum(() => {}))
+  }
+
   answerSync(learner: Learner): void {
     this.#parts.replicator.answerSync(learner)
   }

@@ -12,6 +12,8 @@ const probeSpanFactor = 100
 export class LinkDistance {
   shortestMs: number = Infinity
   isLong = false
+  lastPinged = 0
+  lastAnswered = 0
   readonly #thresholdMs: number
   #count = 0
   #timed: { readonly number: number; readonly sentMs: number } | undefined
@@ -22,11 +24,13 @@ export class LinkDistance {
 
   /** @param number increases with each ping */
   pinged(number: number, nowMs: number): void {
+    this.lastPinged = number
     this.#timed ??= { number, sentMs: nowMs }
   }
 
   /** @returns whether the leader should ping again at once */
   answered(number: number, nowMs: number): boolean {
+    this.lastAnswered = Math.max(this.lastAnswered, number)
     if (this.#timed === undefined || number < this.#timed.number) return false
     this.shortestMs = Math.min(this.shortestMs, nowMs - this.#timed.sentMs)
     this.#timed = undefined

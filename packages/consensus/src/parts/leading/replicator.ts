@@ -1,10 +1,12 @@
 /** The part of an established leader that differs between engines: its learners, and the messages to them. */
+import type { Zxid } from '@quorate/protocol'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import type { BacklogLearner } from '../liveness/backlogs.ts'
 import type { LinkDistance } from './link-distance.ts'
 
 export interface TermLearner extends Learner, BacklogLearner {
+  readonly ackedZxid: Zxid
   /** Set once a follower that accepts commit offers serves. */
   readonly distance: LinkDistance | undefined
 }

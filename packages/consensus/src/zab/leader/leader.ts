@@ -276,7 +276,8 @@ export class Leader implements HandlerOwner {
     this.#parts.ports.host.requestTurnEnd()
   }
 
-  pingAnswered(): void {
+  pingAnswered({ serverId }: LearnerHandler): void {
+    if (this.#offers.mayBeAhead(serverId)) this.#parts.ports.host.requestTurnEnd()
     this.#confirmation.progressed()
   }
 

@@ -38,8 +38,8 @@ export const readFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: '(this.#term.offeredZxid ?? -1) > this.#parts.tree.lastZxid',
-        planted: 'false',
+        original: 'this.#term.catchUp === undefined',
+        planted: 'true',
       },
     ],
   },

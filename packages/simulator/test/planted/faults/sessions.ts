@@ -46,8 +46,8 @@ export const sessionFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/roles/leader-sessions.ts',
-        original: '      this.#sessions.add(id, timeoutMs, host.nowMs)\n',
-        planted: '      this.#sessions.add(id, timeoutMs, host.nowMs - timeoutMs)\n',
+        original: '      this.#sessions.add(id, timeoutMs, host.nowMs)',
+        planted: '      this.#sessions.add(id, timeoutMs, host.nowMs - timeoutMs)',
       },
     ],
   },
