@@ -115,7 +115,7 @@ function checkComplete(
       `The value of ${counted(lost.length, 'node')} is lost. If you have a backup, pass --from.`,
     !deleted &&
       deletion !== undefined &&
-      'That point lies inside a delete, so only a part is back. For the rest, run the command with --deleted above.',
+      `That point lies inside a delete, so only a part of ${deletion.top} is back. For the rest, run the command with --deleted above.`,
   ].filter(Boolean)
   if (problems.length > 0) throw new UndoError('UNDO_INCOMPLETE', problems.join(' '))
 }

@@ -11,8 +11,9 @@ export function deletionLines(
   { root, deleted, from, sharedWords }: UndoArguments,
 ): readonly string[] {
   if (deletion === undefined) return []
-  const command = ({ target }: Deletion): string =>
-    undoCommandOf(root, target, [...(from === undefined ? [] : ['--from', from]), ...sharedWords])
+  const words = [...(from === undefined ? [] : ['--from', from]), ...sharedWords]
+  const command = (it: Deletion): string =>
+    undoCommandOf(deleted ? root : it.top!, it.target, words)
   return [
     `${deleted ? 'Found' : 'That point lies inside'} a delete of ${extentOf(deletion)}.`,
     ...deletion.clients.map(

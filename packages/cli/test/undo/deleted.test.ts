@@ -1,6 +1,7 @@
 /** How `quorate undo` finds a delete and its values, beside running applications. */
 import assert from 'node:assert/strict'
 import { cpSync, globSync } from 'node:fs'
+import { posix } from 'node:path'
 import { after, test, type TestContext } from 'node:test'
 import { type Acl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import { prepareUndo } from '@quorate/data-tools/undo'
@@ -269,6 +270,86 @@ test('a time inside a delete exits with 1, and offers the whole undo', async () 
   assert.equal(code, 1)
   assert.equal((await follow(output)).code, 0)
   await assertState(zk, '/i', state)
+})
+
+const pathOf = (it: string): string => posix.join('/app/jobs', it)
+/** Each step deletes a path, or several in a batch. `|` is the point, `~N` lets N seconds pass, and `other` changes the session. */
+const stories: readonly (readonly [name: string, steps: string, half?: string])[] = [
+  ['a cleaner of leaves', 'a/0 a/1 a/2 a/3 a/4 | a/5 a/6 a/7 a/8 a/9'],
+  ['a cleaner of deep jobs', 'a/x/y a/x a ~1 | b/x/y b/x b'],
+  ['a cleaner with batches', 'a/x,a | b/x,b'],
+  ['a cleaner that deletes the parent later', 'a/x a | b/x b ~30 c .'],
+  ["a cleaner before another session's recursive delete", 'a/x a | other b/x b .'],
+  ['a cleaner before a recursive delete, without ADMIN', 'a/x a ~1 | other b/x b .'],
+  ['a consumer', '0000000001/x 0000000001 | 0000000002/x 0000000002'],
+  ['a depth-first delete', 'a/x | a b/x b .', '.'],
+  ['a depth-first delete, without ADMIN', 'a/x a | b/x b .', '.'],
+  ['an interrupted breadth-first delete', 'b/x a/x | b a', '.'],
+  ['a delete in batches', 'a/x,a/y | a/z,a', 'a'],
+  ["one of a cleaner's jobs", 'a/x a ~1 b/x | b ~1 c/x c', 'b'],
+]
+
+for (const [name, story, half] of stories)
+  for (const option of ['--to-time', '--to-zxid'])
+    test(`${option} ${half ? 'fails inside' : 'succeeds beside'} ${name}`, async (t) => {
+      let nowMs = Date.now()
+      t.mock.method(Date, 'now', () => nowMs)
+      await using own = await startServer()
+      const defaultAcl = name.includes('ADMIN') ? local(Perms.all & ~Perms.admin) : openAcl
+      let client = await own.client({ defaultAcl })
+      for (const it of story.split(/[ ,]/).filter((step) => !/[|~]|other/.test(step)))
+        await client.createIfAbsent(pathOf(it), '', { createParents: true })
+      const whole = await stateOf(client, pathOf(half ?? '.'))
+      let [point, state] = ['', whole]
+      for (const step of story.split(' ')) {
+        nowMs += step.startsWith('~') ? 1_000 * Number(step.slice(1)) : 10
+        if (step === 'other') client = await own.client()
+        else if (step === '|') {
+          const { mzxid } = await client.set('/', '')
+          point = option === '--to-time' ? new Date(nowMs).toISOString() : String(mzxid)
+          state = await stateOf(client, '/app')
+        } else if (!step.startsWith('~')) {
+          const batch = client.transaction()
+          for (const it of step.split(',')) batch.delete(pathOf(it))
+          await batch.commit()
+        }
+      }
+      const { code, output } = await undo(
+        '/app',
+        option,
+        point,
+        '--yes',
+        '--server',
+        own.connectString,
+      )
+      await assertState(client, '/app', state)
+      assert.deepEqual([code, output.includes('--deleted')], half ? [1, true] : [0, false])
+      if (half === undefined) return
+      assert.equal((await follow(output)).code, 0)
+      await assertState(client, '/app', new Map([...state, ...whole]))
+    })
+
+test('with partitions, a time between the deletes of a unit and of its parent exits with 1', async (t) => {
+  const own = await BackedUpServer.start(t, partitioned)
+  await own.write(2)
+  await using client = new ZooKeeper(own.address)
+  await client.delete('/t/u', { recursive: true })
+  const time = await mark()
+  await client.delete('/t')
+  const { code, output } = await undo('/t', '--to-time', time, '--yes', '--server', own.address)
+  assert.deepEqual([code, (await follow(output)).code], [1, 0])
+  assert.equal(await client.allChildrenNumber('/t'), 3)
+})
+
+test('a backup file brings back its whole state, even for a time inside a delete', async (t) => {
+  const own = await BackedUpServer.start(t)
+  await own.write(2)
+  const [file] = globSync(`${(await own.backUp()).path}/snapshot.*`)
+  await using client = new ZooKeeper(own.address)
+  await client.delete('/t/u/1')
+  const words = ['/t', '--to-time', await mark(), '--from', file, '--server', own.address]
+  await client.delete('/t', { recursive: true })
+  assert.equal((await undone(0, ...words)).create.length, 4)
 })
 
 test('history offers the undo, also for a node that exists again', async () => {

@@ -107,7 +107,8 @@ export class BurstFinder {
     const run: Run = {
       bursts: [{ first: change, last: { ...change, value: null }, pauseMs: 0 }], startMs: atMs, endMs: atMs, undoneMs: 0,
       nodeCount: 0, youngCount: 0, valueBytes: 0, top: path, isTopDeleted: true, oldestCtime: stat.ctime,
-      parents: new Map(), ctimeByParent: new Map(), isInQueueOrder: true, precedesBatch,
+      parents: new Map(), ctimeByParent: new Map(), shrunkMsByParent: new Map(), ctimeByLaterParent: new Map(),
+      isInQueueOrder: true, precedesBatch,
     }
     burst = { run, czxids: [], czxidMin: Infinity, itemCzxidMin: Infinity, startsWithBatch: false }
     this.#bursts.push(burst)

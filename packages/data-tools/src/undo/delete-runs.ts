@@ -25,6 +25,10 @@ export interface Run {
   readonly parents: Map<string, boolean>
   /** The creation time of each parent's oldest deleted child. */
   readonly ctimeByParent: Map<string, number>
+  /** When each parent last lost a child before the requested point. */
+  readonly shrunkMsByParent: Map<string, number>
+  /** The creation time of each parent that was deleted after that point. */
+  readonly ctimeByLaterParent: Map<string, number>
   /** It deleted only queue items, by name or by age. */
   isInQueueOrder: boolean
   /** It deleted the requested path, or one of `parents` after a child. */
@@ -44,7 +48,7 @@ export const pauseMsMax = 10_000
 export const retryMsMax = 600_000
 /** Runs compete with each other for this long. */
 const rivalryMs = 86_400_000
-const listingMsMax = 500
+export const listingMsMax = 500
 const bulkCountMin = 10
 const neighbourCountMax = 200
 const Rank = { routine: 0, single: 1, recursive: 2, bulk: 3 }
@@ -59,6 +63,17 @@ function rankOf(run: Run): number {
 /** Whether it looks like a recursive delete, or like a part of one. */
 export function isSweep(run: Run): boolean {
   return rankOf(run) >= Rank.recursive
+}
+
+/** The subtree that was half deleted at the point: the run took a node's child before it, and that node after it. */
+export function halfDeleted(run: Run): string | undefined {
+  let top: string | undefined
+  for (const [path, shrunkMs] of run.shrunkMsByParent) {
+    if ((run.ctimeByLaterParent.get(path) ?? Infinity) > shrunkMs) continue
+    top ??= path
+    while (!isAtOrBelow(path, top) || run.ctimeByLaterParent.has(parentOf(top))) top = parentOf(top)
+  }
+  return isSweep(run) && run.youngCount <= run.nodeCount / 2 ? top : undefined
 }
 
 /** Whether it has removed many nodes that it could have listed at its start, even if it looks like routine. */
@@ -105,9 +120,10 @@ export function isInRun({ bursts }: Run, { type, path, group, session, zxid }: C
 }
 
 /** @returns the runs, newest first */
-export function joinBursts(bursts: readonly Run[]): readonly Run[] {
+export function joinBursts(bursts: readonly Run[], joinsRetries = true): readonly Run[] {
   const newestFirst = bursts.toSorted((a, b) => b.endMs - a.endMs)
   const runs = joined(newestFirst, pauseMsMax, continues)
+  if (!joinsRetries) return runs
   const lastMsBySession = new Map(runs.toReversed().map((it) => [sessionOf(it), it.endMs]))
   return joined(runs, retryMsMax, (run, earlier) => {
     const isEnclosing =
@@ -184,7 +200,8 @@ function absorb(run: Run, part: Run): void {
   run.undoneMs = Math.max(run.undoneMs, part.undoneMs)
   run.bursts.push(...part.bursts)
   for (const sum of ['nodeCount', 'youngCount', 'valueBytes'] as const) run[sum] += part[sum]
-  for (const entry of part.ctimeByParent) run.ctimeByParent.set(...entry)
+  for (const map of ['ctimeByParent', 'shrunkMsByParent', 'ctimeByLaterParent'] as const)
+    for (const entry of part[map]) run[map].set(...entry)
   for (const entry of part.parents) run.parents.set(...entry)
   widen(run, part)
 }

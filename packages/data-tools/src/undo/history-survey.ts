@@ -2,7 +2,7 @@
 import { hex } from '@quorate/client/internal'
 import { hiddenSession, type SubtreePage, type Zxid } from '@quorate/protocol'
 import { BurstFinder } from './delete-bursts.ts'
-import { isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
+import { halfDeleted, isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
 import {
   type Change,
   earlierRelease,
@@ -10,7 +10,7 @@ import {
   type HistoryPages,
   type Point,
 } from './history-pages.ts'
-import { type Client, unless } from './node-states.ts'
+import { type Client, parentOf, unless } from './node-states.ts'
 import { denied, notCovered } from './undo-error.ts'
 import type { Deletion } from './undo-report.ts'
 import type { UndoRequest } from './undo-request.ts'
@@ -18,7 +18,7 @@ import type { UndoRequest } from './undo-request.ts'
 export interface Survey {
   /** Newest first. */
   readonly runs: readonly Run[]
-  /** The run to undo. Without `deleted`, the run that the point lies inside. */
+  /** The run to undo. Without `deleted`, the run that had half deleted a subtree at the point. */
   readonly run: Run | undefined
   readonly point: Point
   readonly isPartitioned: boolean
@@ -63,7 +63,7 @@ class GroupSurvey {
     const { toTimeMs, toZxid, deleted } = this.#request
     this.page = page
     for (const [at, change] of changes.entries()) {
-      const { zxid, timeMs = 0 } = change
+      const { zxid, timeMs = 0, path, stat } = change
       this.stepMs += Math.max(0, timeMs - (this.oldest?.timeMs ?? Infinity))
       if (this.before === undefined && this.#isAtPoint(change)) {
         this.before = change
@@ -72,6 +72,11 @@ class GroupSurvey {
       }
       const isAlone = this.oldest?.zxid !== zxid && changes[at + 1]?.zxid !== zxid
       const run = this.finder.add(change, timeMs - this.stepMs, isAlone)
+      if (run !== undefined && !deleted && stat.ephemeralOwner === 0n) {
+        const [parent, isLater] = [parentOf(path), !this.before && timeMs > (toTimeMs ?? 0)]
+        if (!isLater) run.shrunkMsByParent.set(parent, run.shrunkMsByParent.get(parent) ?? timeMs)
+        else if (stat.cversion !== 0 && path !== '/') run.ctimeByLaterParent.set(path, stat.ctime)
+      }
       this.oldest = change
       this.isCleanupPinned ||=
         change.session === 0n && zxid - 1 === toZxid && timeMs - 1 === toTimeMs
@@ -145,14 +150,18 @@ export async function surveyHistory(
   if (gapMs !== undefined && (isByTime || gapMs <= sinceMs)) throw gapError(gapMs, sinceMs)
   if (gapMs !== undefined) return await surveyHistory(pages, request, gapMs)
   const groups = [...byGroup.values()]
-  const runs = joinBursts(groups.flatMap(({ finder }) => finder.finish()))
+  const allBursts = groups.flatMap(({ finder }) => finder.finish())
+  const runs = joinBursts(allBursts, deleted === true)
   const cleanupMs = groups.some((it) => it.isCleanupPinned) ? toTimeMs! + 1 : 0
   const pinned = runs.filter((it) => deleted && (it.isPinned || firstOf(it).timeMs! <= cleanupMs))
   if (pinned.length === 0) checkPoint(groups, request, fromMs)
   const isAfter = ({ group, zxid }: Change): boolean => zxid > byGroup.get(group)!.zxid
   const later = runs.filter(({ bursts }) => bursts.some(({ last }) => isAfter(last)))
   if (!deleted) {
-    const run = later.find((it) => isSweep(it) && it.bursts.some(({ first }) => !isAfter(first)))
+    const run = later.find((it) => halfDeleted(it) !== undefined)
+    // The other subtrees of the run were whole or gone, so the advice must leave them out.
+    if (run && !run.hasOtherWrites && halfDeleted(run) !== run.top)
+      return await surveyHistory(pages, { ...request, root: halfDeleted(run)! }, fromMs)
     const timeMs =
       toTimeMs ?? Math.max(fromMs, ...groups.map(({ before }) => (before?.timeMs ?? 0) - 1))
     const warnings = groups
@@ -219,8 +228,9 @@ export function deletionOf(run: Run, { isPartitioned }: Survey): Deletion {
     toZxid: zxid - 1,
     ...(isPartitioned && { toTimeMs: startMs - 1 }),
   }
-  const { nodeCount, valueBytes, bursts } = run
-  return { target, startMs, endMs: bursts[0]!.last.timeMs!, nodeCount, valueBytes, clients: [] }
+  const { top, nodeCount, valueBytes, bursts } = run
+  const endMs = bursts[0]!.last.timeMs!
+  return { target, top, startMs, endMs, nodeCount, valueBytes, clients: [] }
 }
 
 export function clientsOf(zk: Client, { bursts }: Run): Promise<Deletion['clients']> {
@@ -229,7 +239,9 @@ export function clientsOf(zk: Client, { bursts }: Run): Promise<Deletion['client
   return Promise.all(
     Array.from(changeBySession, async ([session, { path, zxid }]) => {
       for (let before: string | undefined; ;) {
-        const page = await unless(zk.history(path, { before }), 'NoAuth', 'CursorExpired')
+        // The delete is usually the newest entry, and the one before it may need a search of the server's files.
+        const limit = before === undefined ? 1 : 100
+        const page = await unless(zk.history(path, { before, limit }), 'NoAuth', 'CursorExpired')
         const entry = page?.entries.find((it) => it.zxid === zxid)
         before = page?.next
         if (entry !== undefined || before === undefined)

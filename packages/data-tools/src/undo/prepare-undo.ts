@@ -4,7 +4,7 @@ import { ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
 import { hiddenSession } from '@quorate/protocol'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
-import { contests, isSweep, rivalsOf } from './delete-runs.ts'
+import { contests, halfDeleted, isSweep, listingMsMax, rivalsOf } from './delete-runs.ts'
 import { compareWithRun } from './deleted-source.ts'
 import type { Point } from './history-pages.ts'
 import { HistorySource } from './history-source.ts'
@@ -177,12 +177,12 @@ async function describe(
   })
   const ephemerals = Array.from(ownerByPath, ([path, owner]) => ({ path, owner }))
   const none = { deletion: undefined, otherDeletions: [], ephemerals }
-  if (survey?.run === undefined) return none
+  if (survey?.run === undefined || (options.isFromFile && !options.deleted)) return none
   const { run, runs } = survey
-  if (!options.deleted && run.hasOtherWrites) {
-    warnings.push(
-      'One session deleted nodes both before and after that point, among other writes. To bring back all of them, use --deleted.',
-    )
+  const hidden = run.bursts.filter(({ first }) => first.session === hiddenSession)
+  // Neither other writes nor pauses between unknown sessions fit a single recursive delete.
+  if (!options.deleted && (run.hasOtherWrites || hidden.some((it) => it.pauseMs > listingMsMax))) {
+    warnings.push(`${halfDeleted(run)} lost nodes before that point, and was deleted after it.`)
     return none
   }
   const rivals = options.deleted ? rivalsOf(run, runs) : []
@@ -190,7 +190,7 @@ async function describe(
     warnings.push(
       `The undo leaves out ${counted(rivals.length, 'other delete')} that may belong to the mistake. The largest removed ${counted(rivals[0].nodeCount, 'node')} at or below ${rivals[0].top}.`,
     )
-  if (options.deleted && run.bursts.some(({ first }) => first.session === hiddenSession))
+  if (options.deleted && hidden.length > 0)
     warnings.push(
       'Without the ADMIN permission, sessions are hidden, so the run may include what other clients deleted at about the same time.',
     )

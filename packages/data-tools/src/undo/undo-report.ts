@@ -4,8 +4,10 @@ import type { UndoTarget } from './undo-request.ts'
 
 /** A run of deletes. */
 export interface Deletion {
-  /** Selects this run again, for the same path. */
+  /** Selects this run again: with `deleted` for the same path, and otherwise for `top`. */
   readonly target: UndoTarget
+  /** The deepest path that has all its nodes at or below it. */
+  readonly top?: string
   readonly startMs: number
   readonly endMs: number
   readonly nodeCount: number
@@ -19,7 +21,7 @@ export interface Deletion {
 }
 
 export interface Findings {
-  /** The run that is undone. Without `deleted`, the run that the time or the zxid lies inside. */
+  /** The run that is undone. Without `deleted`, the run that had half deleted a subtree at the time or the zxid. */
   readonly deletion: Deletion | undefined
   /** The latest and the largest of the other runs, without `clients`. */
   readonly otherDeletions: readonly Deletion[]

@@ -24,6 +24,8 @@ export interface UndoRequest extends UndoTarget, Partial<CounterLimits> {
   readonly otherServers?: () => Promise<
     readonly ((work: (zk: Client) => Promise<void>) => Promise<void>)[]
   >
+  /** The backup has only one state, which replaces that of the requested point. */
+  readonly isFromFile?: boolean
   /** Replaces the history as the source. With `deleted`, it only supplies missing values. */
   readonly backup?:
     | ((
