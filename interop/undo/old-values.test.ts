@@ -95,6 +95,7 @@ async function assertPrivate(
   groupCount: number,
   sinceMs: number,
   args: readonly string[],
+  connection: readonly string[],
 ): Promise<void> {
   const server = servers.group.members[0]!
   const [owner, other] = [servers.connect({}, server.address), servers.connect({}, server.address)]
@@ -120,6 +121,14 @@ async function assertPrivate(
     [100_000, 100_000, undefined],
   )
   assert.match((await quorate.run(args, { timeoutMs })).errors, /UNDO_DENIED/)
+  if (!servers.has('overwritten')) {
+    const { path } = secret.wanted[0]!
+    const history = ['history', path, '--json', ...connection]
+    const value = valueOf(path).toString('base64')
+    const { output, errors } = await quorate.run(history, { environment, timeoutMs })
+    assert.ok(output.includes(value), output + errors)
+    assert.ok(!(await quorate.run(history, { timeoutMs })).output.includes(value))
+  }
   if (!servers.has('grants')) return
   for (const path of [jobs, workers])
     await adminRequest(
@@ -206,7 +215,7 @@ for (const name of modes)
     assert.ok(undoFromMs > 0 && undoFromMs <= Date.parse(time), `${time} ${status.output}`)
     const target = overwrites ? [large, '--to-time', time] : ['/app', '--deleted']
     const args = ['undo', ...target, '--yes', ...flags]
-    if (!isFull) await assertPrivate(servers, fillers.length, Date.parse(time), args)
+    if (!isFull) await assertPrivate(servers, fillers.length, Date.parse(time), args, flags)
     await using undo = await quorate.start(args, { environment })
     const costOf = (work: Promise<unknown>) => measured(servers, fillers.at(-1)!, () => work)
     t.diagnostic(`reading took ${await costOf(undo.awaitOutput(/To undo this undo/, timeoutMs))}`)

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { Acl, HistoryEntry, NodeHistory, Stat, ZooKeeperError, Zxid } from '@quorate/client'
 import { hex, historyFields, statFields } from '@quorate/client/internal'
+import type { UndoRequest } from '@quorate/data-tools/undo'
 import { printableJson } from '@quorate/log'
 import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
@@ -34,6 +35,8 @@ interface HistoryArguments extends ScriptArguments {
 
 type Entry = HistoryEntry<Uint8Array | null>
 type Page = NodeHistory<Uint8Array | null>
+type Pages = AsyncIterable<Page>
+type OtherServers = NonNullable<UndoRequest['otherServers']>
 
 const pageEntries = 1000
 const shownValueLength = 80
@@ -96,22 +99,36 @@ Apache ZooKeeper keeps no history.`,
     },
   }),
   (options, messages, output) =>
-    inSession(options, messages, async (zk) => {
-      if (options.restored !== undefined)
-        return restore(zk, options, options.restored, messages, output)
+    inSession(options, messages, async (zk, credentials) => {
+      const pages = pagesOf(zk, options, async () =>
+        (await import('../undo/other-servers.ts')).otherServers(zk, options, credentials, messages),
+      )
+      if (options.restored !== undefined) return restore(zk, pages, options, messages, output)
       const isEmpty = await (options.isJson
-        ? listJson(zk, options, output)
-        : listTable(zk, options, messages, output))
+        ? listJson(pages, options.path, output)
+        : listTable(pages, options, messages, output))
       // A readable node has at least one entry, so this fails with NoNode or NoAuth.
       if (isEmpty) await zk.get(options.path)
     }),
 )
 
-async function* pagesOf(zk: Client, { path, limit }: HistoryArguments): AsyncGenerator<Page> {
+/** Other members may have a value that the connected one lacks. The table does not wait for them. */
+async function* pagesOf(zk: Client, options: HistoryArguments, others: OtherServers): Pages {
+  const { path, limit, restored } = options
   let before: string | undefined
   let left = limit
   do {
-    const page = await zk.history(path, { before, limit: Math.min(left, pageEntries) })
+    const request = { before, limit: Math.min(left, pageEntries) }
+    const page = await zk.history(path, request)
+    const isNeeded = ({ zxid }: Entry): boolean => (restored ? zxid === restored : options.isJson)
+    const gap = page.entries.find((it) => it.isValueMissing && isNeeded(it))
+    for (const withServer of gap ? await others() : [])
+      if (gap?.isValueMissing)
+        await withServer(async (other) => {
+          const { entries } = await other.history(path, request)
+          const { value } = entries.find((it) => it.zxid === gap.zxid) ?? {}
+          Object.assign(gap, { value, isValueMissing: value === undefined })
+        })
     yield page
     before = page.next
     left -= page.entries.length
@@ -122,15 +139,10 @@ async function* pagesOf(zk: Client, { path, limit }: HistoryArguments): AsyncGen
  * Each line is one change. Without any, the only line has just the path and the beginning.
  * @returns whether there is no change
  */
-async function listJson(
-  zk: Client,
-  options: HistoryArguments,
-  output: TextOutput,
-): Promise<boolean> {
-  const { path } = options
+async function listJson(pages: Pages, path: string, output: TextOutput): Promise<boolean> {
   let held: object | undefined
   let last: Page | undefined
-  for await (last of pagesOf(zk, options))
+  for await (last of pages)
     for (const entry of last.entries) {
       if (held !== undefined) output.line(printableJson({ path, ...held }))
       held = historyFields(entry)
@@ -143,7 +155,7 @@ async function listJson(
 
 /** @returns whether there is no change */
 async function listTable(
-  zk: Client,
+  pages: Pages,
   options: HistoryArguments,
   { say }: Messages,
   output: TextOutput,
@@ -151,7 +163,7 @@ async function listTable(
   let deletion: Entry | undefined
   const newest: Entry[] = []
   let last: Page | undefined
-  for await (last of pagesOf(zk, options)) {
+  for await (last of pages) {
     const { entries } = last
     if (entries.length === 0) continue
     const lines = alignedLines([heading, ...entries.map(rowOf)])
@@ -180,21 +192,21 @@ async function listTable(
 
 async function restore(
   zk: Client,
+  pages: Pages,
   options: HistoryArguments,
-  zxid: Zxid,
   { say }: Messages,
   output: TextOutput,
 ): Promise<void> {
   const { path, acl } = options
   const present = await zk.exists(path)
-  const entry = await entryAt(zk, options, zxid)
+  const entry = await entryAt(pages, path, options.restored!)
   const version = options.version ?? present?.version
   const stat =
     present === null || acl !== undefined
       ? await recreate(zk, options, entry)
       : await written(zk.set(path, entry.value!, { version: version! }))
   if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
-  else say(`Restored the value of ${path} from ${hex(zxid)} as version ${stat.version}.`)
+  else say(`Restored the value of ${path} from ${hex(entry.zxid)} as version ${stat.version}.`)
 }
 
 /** The node gets its value in the same write, so that no reader sees it empty. Its ACL is not guessed, since that could expose the value. */
@@ -226,18 +238,18 @@ function isEphemeral({ stat }: Entry): boolean {
 }
 
 /** Returns the transaction's last change that has a value. The same transaction may have deleted the node afterwards. */
-async function entryAt(zk: Client, options: HistoryArguments, zxid: Zxid): Promise<Entry> {
-  const change = `change ${hex(zxid)} of ${options.path}`
+async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Entry> {
+  const change = `change ${hex(zxid)} of ${path}`
   let isDeletion = false
   let last: Page | undefined
-  for await (last of pagesOf(zk, options))
+  for await (last of pages)
     for (const entry of last.entries) {
       if (entry.zxid !== zxid) continue
       if (entry.error !== undefined) throw entry.error
       if (entry.value !== undefined) return entry
       isDeletion = entry.type === 'deleted'
-      if (!isDeletion)
-        throw new ScriptError('VALUE_NOT_RETAINED', `The ${change} was retained without its value.`)
+      const missing = `No server has found the value of the ${change}. Raise --timeout for a longer search, or use "quorate undo --from" with a backup.`
+      if (!isDeletion) throw new ScriptError('VALUE_NOT_RETAINED', missing)
     }
   const message = isDeletion
     ? `The ${change} is a deletion. To undo it, pass the zxid of the change before it.`

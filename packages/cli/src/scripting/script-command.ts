@@ -49,11 +49,11 @@ export function defineScript<A extends ScriptArguments>(
 export function inSession<R>(
   options: ScriptArguments,
   messages: Messages,
-  work: (zk: Client) => Promise<R>,
+  work: Parameters<typeof withSession<R>>[2],
   clientOptions?: Parameters<typeof withSession>[3],
 ): Promise<R> {
-  const reworded = (zk: Client): Promise<R> =>
-    work(zk).catch((error: unknown) => {
+  const reworded: typeof work = (zk, credentials) =>
+    work(zk, credentials).catch((error: unknown) => {
       throw error instanceof ZooKeeperError ? inOwnWords(error) : error
     })
   return withSession(options, messages, reworded, clientOptions)

@@ -47,7 +47,7 @@ export interface HistoryEntry<V> {
   readonly stat: Stat | undefined
   /** `NoAuth` if the client may not read the value, or `InvalidValue` if the codec cannot decode it. */
   readonly error: ZooKeeperError | undefined
-  /** Whether the server did not retain the value. */
+  /** Whether the server lacks the value, or has not found it in its files within half the deadline (10 s without one). */
   readonly isValueMissing: boolean
   /** The session that made the change, if any. Like `address` and `identities`, it needs the ADMIN permission on the node. */
   readonly sessionId: SessionId | undefined
@@ -58,6 +58,7 @@ export interface HistoryEntry<V> {
 }
 
 const limitDefault = 100
+const searchMsDefault = 10_000
 const limitMax = 0x7fff_ffff
 const valueBytesMax = 16 * 1024 * 1024
 
@@ -75,6 +76,7 @@ export function readHistory<V>(
     codecs.check(options.codec)
     const decode = (bytes: Uint8Array | null): V => codecs.decode(path, bytes, options.codec) as V
     const budget = new CallBudget(clock, caller.limited(options))
+    const searchEndMs = clock.nowMs() + (budget.limits.deadlineMs ?? 2 * searchMsDefault) / 2
     const call = { op: 'getHistory', path }
     const entries: HistoryEntry<V>[] = []
     let valueBytes = 0
@@ -82,7 +84,8 @@ export function readHistory<V>(
       const page = await caller
         .call(budget.limits, () => operations.getHistory(node, before, limit - entries.length))
         .catch((error: ZooKeeperError) => Promise.reject(explained(error)))
-      if (page.status === ChangeStatus.later) {
+      const isSearching = page.records.some(({ flags }) => flags & ChangeFlag.valuePending)
+      if (page.status === ChangeStatus.later || (isSearching && clock.nowMs() < searchEndMs)) {
         await budget.pause(backOffMs(random, ++pauseCount), call)
         continue
       }

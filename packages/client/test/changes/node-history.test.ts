@@ -67,6 +67,19 @@ describe("a node's history", () => {
     )
   })
 
+  for (const isFound of [true, false])
+    it(`waits for a search of the files ${isFound ? 'that finds the value' : 'for half its deadline'}`, async () => {
+      const pending = record('', { flags: ChangeFlag.valueMissing | ChangeFlag.valuePending })
+      const read = zk.history('/a', { deadlineMs: 100 })
+      await answer({ records: [pending] })
+      await world.advance(60)
+      await answer({ records: [isFound ? record('old') : pending] })
+      assert.deepEqual(
+        (await read).entries.map((entry) => [entry.value, entry.isValueMissing]),
+        [isFound ? ['old', false] : [undefined, true]],
+      )
+    })
+
   it('has one deadline for all of its requests', async () => {
     const read = settled(zk.history('/a', { deadlineMs: 100 }))
     await world.advance(60)

@@ -50,7 +50,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     isReloadable: true,
     kind: onOff,
     default: 'false',
-    doc: 'Has no effect: [`quorate undo`](backup.md#undo) finds deleted values without it.',
+    doc: 'Has no effect: [`quorate undo`](backup.md#undo) and `quorate history` find deleted values without it.',
   },
   {
     name: 'quorate.backup.dir',

@@ -60,6 +60,8 @@ export const ChangeFlag = {
   unreadable: 2,
   /** Only in a node's history: the value was not retained. */
   valueMissing: 4,
+  /** With `valueMissing`: the server is searching its files, so a repeated request may get the value. */
+  valuePending: 8,
 } as const
 
 /** byte type · byte flags · long zxid · string path · buffer value · Stat · buffer cursorSuffix */

@@ -9,6 +9,8 @@ import {
 } from '@quorate/protocol'
 import type { ValueArchive, WantedValue } from '../../change-journal/value-archive.ts'
 
+type EndingChange = Pick<SubtreeRecord, 'type' | 'zxid' | 'path' | 'stat'>
+
 /** The result may have fewer records. @param top the subtree of the page */
 export function addArchivedValues(
   archive: ValueArchive,
@@ -35,7 +37,7 @@ export function addArchivedValues(
 }
 
 /** A deletion has the node's last Stat, and a write has the new one. */
-function valueBefore({ type, zxid: endZxid, path, stat }: SubtreeRecord): WantedValue {
+export function valueBefore({ type, zxid: endZxid, path, stat }: EndingChange): WantedValue {
   const { version, czxid, ctime, mzxid, mtime } = stat
   if (type === ChangeType.deleted)
     return { path, endZxid, version, mzxidMin: mzxid, mzxidMax: mzxid, mtime }

@@ -5,6 +5,7 @@
  * 2. A pending request holds only its path and cursor. Its page is built when the reader can take it.
  */
 import {
+  ChangeFlag,
   ChangePageFlag,
   ChangeStatus,
   emptySubtreePage,
@@ -31,7 +32,12 @@ import {
   refusalOfCursor,
 } from './cursor.ts'
 import { CursorCheck, type CursorProblem } from './cursor-check.ts'
-import { HistoryBuilder, type HistoryQuery, recordBytes } from './history-builder.ts'
+import {
+  type BuiltHistory,
+  HistoryBuilder,
+  type HistoryQuery,
+  recordBytes,
+} from './history-builder.ts'
 import { IdleStreams } from './idle-streams.ts'
 import type { PageQuery } from './page-builder.ts'
 import { asPending, emptyPage } from './page-writer.ts'
@@ -162,7 +168,7 @@ export class ChangeService {
 
   /**
    * @param done receives an encoded HistoryPage, perhaps at once
-   * @param withoutWriters receives the page without addresses and identities, while the other members are asked for them
+   * @param withoutWriters receives the page without addresses and identities, while the files are searched or the other members are asked
    * @returns a function that cancels the request
    */
   history(
@@ -174,9 +180,23 @@ export class ChangeService {
     const answer = (page: HistoryPage): void => {
       if (!isCancelled) done(encode(historyPage, page))
     }
-    const cancel = this.#readBackwards<HistoryPage>(query, {
+    const { archive } = this.#source.journal
+    const built = ({ wanted, ...page }: BuiltHistory): void => {
+      if (!wanted || !archive) return this.#addWriters(page, answer, withoutWriters)
+      const last = page.records.at(-1)!
+      Object.assign(last, { flags: ChangeFlag.valueMissing | ChangeFlag.valuePending })
+      withoutWriters?.(encode(historyPage, page))
+      archive.find(wanted.path, [wanted], (found) => {
+        if (found !== 'later') {
+          const flags = found[0] === undefined ? ChangeFlag.valueMissing : 0
+          Object.assign(last, { flags, value: found[0] ?? null })
+        }
+        if (!isCancelled) this.#addWriters(page, answer, withoutWriters)
+      })
+    }
+    const cancel = this.#readBackwards<BuiltHistory>(query, {
       newBuilder: () => new HistoryBuilder(this.#source, query),
-      built: (page) => this.#addWriters(page, answer, withoutWriters),
+      built,
       refused: (status) => answer(this.#historyRefusal(status)),
     })
     return () => {

@@ -17,10 +17,13 @@ import {
   type Stat,
   stat,
   statLength,
+  utf8Decode,
   type Zxid,
 } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
+import type { WantedValue } from '../../change-journal/value-archive.ts'
+import { valueBefore } from './archived-values.ts'
 import type { ChangeReader, ChangeSource, GroupView } from './change-source.ts'
 import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
 import { ReaderAccess } from './reader-access.ts'
@@ -43,6 +46,9 @@ const noSession = 0n as SessionId
 export const noStat: Stat = decode(stat, new Uint8Array(statLength))
 const noWriter = { session: noSession, address: '', identities: [] }
 
+/** With `wanted`, the last record lacks that value, which the server's files may have. */
+export type BuiltHistory = HistoryPage & { readonly wanted: WantedValue | undefined }
+
 export class HistoryBuilder {
   /** The work of reading, as for `ChangeLimits.turnBytes`. */
   costBytes = 0
@@ -52,6 +58,7 @@ export class HistoryBuilder {
   readonly #records: HistoryRecord[] = []
   #lengthBytes = 0
   #oldestZxid: Zxid = 0
+  #wanted: WantedValue | undefined
 
   constructor(source: ChangeSource, query: HistoryQuery) {
     this.#source = source
@@ -60,7 +67,7 @@ export class HistoryBuilder {
   }
 
   /** The records have no addresses and identities yet. @param before a cursor that `CursorCheck` has admitted */
-  build(before: HistoryCursor | undefined): HistoryPage {
+  build(before: HistoryCursor | undefined): BuiltHistory {
     const { journal } = this.#source
     this.#oldestZxid = before?.oldestZxid ?? 0
     const beginZxid = journal.begin.zxid
@@ -76,6 +83,7 @@ export class HistoryBuilder {
       beginsAtMs: journal.beginMs,
       next: next === undefined ? null : encodeHistoryCursor(next),
       records: isIncomplete ? [] : this.#records,
+      wanted: isIncomplete ? undefined : this.#wanted,
     }
   }
 
@@ -151,8 +159,10 @@ export class HistoryBuilder {
     if (previousStatAt !== -1) {
       const value = valueAt(bytes, change.previousValueStart, change.previousValueEnd)
       this.#addExisting(statAt(bytes, previousStatAt), value)
-    } else if (type === ChangeType.deleted) this.#addExisting(after, null, ChangeFlag.valueMissing)
-    else if (type === ChangeType.acl && this.#access.allows(change.otherAcl, Perms.read)) {
+    } else if (type === ChangeType.deleted) {
+      this.#wanted = valueBefore({ type, zxid, path: utf8Decode(this.#query.path), stat: after })
+      this.#addExisting(after, null, ChangeFlag.valueMissing)
+    } else if (type === ChangeType.acl && this.#access.allows(change.otherAcl, Perms.read)) {
       const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
       this.#addExisting({ ...after, aversion: (after.aversion - 1) | 0 }, value)
     }

@@ -2,12 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   type Acl,
+  ChangeFlag,
   historyRequest,
   openAcl,
   OpCode,
   pathWatchRequest,
   readAcl,
 } from '@quorate/protocol'
+import type { FoundValues } from '../../../src/change-journal/value-archive.ts'
 import { createFrame, joined, remove, setAcl, setData } from '../../replica-fixture.ts'
 import { lineOf, multi, ownerAcl, put, scene, setOp, StreamClient } from './stream-fixture.ts'
 
@@ -52,6 +54,28 @@ test('a history ends with the state from before the retained changes, for those 
   assert.deepEqual(lines(owner, 'closed'), ['acl old', 'existing old'])
   const { beginsAtZxid } = owner.historyPage('/app/same')
   assert.ok(beginsAtZxid > owner.history('/app/same')[0].zxid)
+})
+
+test('a deleted value that the journal lacks comes from the files, for those who could read it', (t) => {
+  const { world, leader, owner, writer } = scene({ journal: { bytesMax: 8_000, chunkBytes: 1 } })
+  put(writer, '/app/a', 'x'.repeat(2_000), ownerAcl)
+  for (let i = 0; i < 50; i++) setData(writer, '/app', String(i))
+  remove(writer, '/app/a')
+  world.run(200)
+  let found: FoundValues | 'later' | undefined = [Buffer.from('old')]
+  const archive = (leader.member.changeJournal!.archive = {
+    fromMs: 0,
+    find: (_top, _wanted, done) => found && done(found),
+    replacing: (_, done) => done(),
+  })
+  const { mock } = t.mock.method(archive, 'find')
+  assert.deepEqual([lines(new StreamClient(leader), 'a'), mock.callCount()], [['deleted ?'], 0])
+  assert.deepEqual(lines(owner, 'a'), ['deleted', 'existing old'])
+  const { valueMissing, valuePending } = ChangeFlag
+  found = [undefined]
+  assert.equal(owner.history('/app/a')[1].flags, valueMissing)
+  for (found of ['later', undefined] as const)
+    assert.equal(owner.history('/app/a')[1].flags, valueMissing | valuePending)
 })
 
 test('a change that expires between two pages is not repeated as the earlier state', () => {
