@@ -32,6 +32,7 @@ import { LockExclusion } from './recipes/lock-exclusion.ts'
 import { LockLeftovers } from './recipes/lock-leftovers.ts'
 import { LockWarnings } from './sessions/lock-warnings.ts'
 import { MultiAtomicity } from './multi-atomicity.ts'
+import { NeedlessWaits } from './sessions/needless-waits.ts'
 import { NodeRemovals } from './node-removals.ts'
 import { OneHolder } from './recipes/one-holder.ts'
 import { PartitionShares } from './recipes/partition-shares.ts'
@@ -107,6 +108,7 @@ export function standardCheckers(options: {
     new SessionRefusals(),
     new SessionMoves(history),
     new HeldConnections(history),
+    new NeedlessWaits(history),
     new MultiAtomicity(),
     new NodeRemovals(committed),
     new QuotaLimits(history),

@@ -61,6 +61,8 @@ const operationCapabilities = Capability.linearizableReads | Capability.subtreeD
 export class SimulatedClient implements ClientProcess {
   readonly host: Host
   isResting = false
+  /** Whether it waits as long for a handshake as for a reply. */
+  isPatient = false
   readonly #world: World
   readonly #network: ClientNetwork
   readonly #random: Prng
@@ -147,6 +149,14 @@ export class SimulatedClient implements ClientProcess {
     this.#disconnected(link, 'it moves to another server')
   }
 
+  /** If the session is at `from`, resumes it at `to` without naming a zxid, like a process that was given only its ID and password. */
+  handOver({ from, to }: Readonly<Record<'from' | 'to', string>>): void {
+    const link = this.#link
+    if (link?.session !== this.#session || link.server !== from || link.isReadOnly) return
+    link.endpoint.close()
+    this.#disconnected(link, 'it hands its session over', to)
+  }
+
   /** When its pause ends, the client pings its server instead of leaving it, as if its clock had stopped during a suspend. */
   overlookPause(): void {
     this.host.firstOnResume('overlooks its pause', () => {
@@ -166,10 +176,16 @@ export class SimulatedClient implements ClientProcess {
     this.#link = undefined
   }
 
-  #dial(): void {
-    const server = this.#servers[this.#nextServer++ % this.#servers.length]!
+  /** @param target the server of a {@link handOver} */
+  #dial(target?: string): void {
+    const server = target ?? this.#servers[this.#nextServer++ % this.#servers.length]!
     const endpoint = this.#network.dial(this.host, server, {
-      opened: () => endpoint.send(framed(this.#connectRequest())),
+      opened: () => {
+        const session = this.#session
+        if (session !== noSession)
+          this.#world.observe({ type: 'resumeAsked', ...this.#moment(link), session, server })
+        endpoint.send(framed(this.#connectRequest(target !== undefined)))
+      },
       failed: (cause) => this.#disconnected(link, cause),
     })
     const link: Link = {
@@ -193,14 +209,14 @@ export class SimulatedClient implements ClientProcess {
     this.#watchOver(link)
   }
 
-  #connectRequest(): Uint8Array {
+  #connectRequest(isHandedOver: boolean): Uint8Array {
     return encode(connectRequest, {
       protocolVersion: 0,
-      lastZxidSeen: this.#lastZxid,
+      lastZxidSeen: isHandedOver ? 0 : this.#lastZxid,
       timeOut: this.#settings.sessionTimeoutMs,
       sessionId: this.#session,
       passwd: this.#password,
-      readOnly: this.#settings.acceptsReadOnly,
+      readOnly: this.#settings.acceptsReadOnly && !isHandedOver,
       capabilities: operationCapabilities | (this.#settings.usesExtensions ? extensions : 0),
     })
   }
@@ -367,7 +383,7 @@ export class SimulatedClient implements ClientProcess {
 
   /** How long a server may be silent. During the session handshake, each server gets an equal share of the timeout. */
   #patienceMs({ session }: Link): number {
-    return session === undefined
+    return session === undefined && !this.isPatient
       ? Math.max(150, this.#timeoutMs / this.#servers.length)
       : (this.#timeoutMs * 2) / 3
   }
@@ -379,7 +395,7 @@ export class SimulatedClient implements ClientProcess {
     this.#disconnected(link, why)
   }
 
-  #disconnected(link: Link, cause: string): void {
+  #disconnected(link: Link, cause: string, target?: string): void {
     if (link !== this.#link) return
     this.#link = undefined
     this.host.note(`lost its connection: ${cause}`)
@@ -388,7 +404,8 @@ export class SimulatedClient implements ClientProcess {
     if (link.session !== undefined && link.session === this.#session)
       this.#lostWrites.lost({ id: link.session, passwd: this.#password }, link.unanswered)
     if (this.#isReadOnlySession) this.#forgetSession()
-    this.#later(this.#random.between(5, 200), 'reconnects', () => this.#dial())
+    const delayMs = target === undefined ? this.#random.between(5, 200) : 0
+    this.#later(delayMs, 'reconnects', () => this.#dial(target))
   }
 
   #forgetSession(): void {

@@ -206,6 +206,11 @@ export class SimulatedDisk implements Disk {
     }
   }
 
+  /** Delays all later operations by up to this long. */
+  stall(durationUs: number): void {
+    this.#queue(durationUs)
+  }
+
   list(directory: string): readonly string[] {
     return this.#memory.list(directory)
   }

@@ -24,6 +24,7 @@ export const faultKinds = [
   'network.strand',
   'network.strand-leader',
   'disk.slow-sync',
+  'disk.stall-commits',
   'disk.sync-error',
   'disk.write-error',
   'disk.full',

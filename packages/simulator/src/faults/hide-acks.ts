@@ -1,7 +1,8 @@
 /**
  * Lets a follower that commits early get ahead of its leader, again and again. Its traffic to the leader is delayed, while the other
  * followers have slow disks and so answer only pings. Sometimes its connection breaks, and the acknowledgements are lost.
- * Meanwhile idle clients read, sync or move, because most others are waiting for their writes.
+ * Meanwhile idle clients read, sync or move, because most others are waiting for their writes. Some of that follower's sessions move to
+ * the leader without naming the zxid that they have seen.
  */
 import { SimulatedClient } from '../client/simulated-client.ts'
 import type { Prng } from '../prng.ts'
@@ -44,7 +45,10 @@ export const hideAcks: Fault = {
     }
     let looking: Appointment
     const look = (): void => {
-      if (ahead.lastZxid > leader.lastZxid && leader.role === 'leading') prompt(targets, random)
+      if (ahead.lastZxid > leader.lastZxid && leader.role === 'leading') {
+        prompt(targets, random)
+        if (ahead.epoch === leader.epoch) handOver(targets, random, { from: link[0], to: link[1] })
+      }
       looking = world.scheduler.after(lookUs, 'nemesis', 'looks for an early commit', look)
     }
     hide()
@@ -58,9 +62,19 @@ export const hideAcks: Fault = {
   },
 }
 
-function followersOf({ ensemble }: FaultTargets): EnsembleServer[] {
+export function followersOf({ ensemble }: FaultTargets): EnsembleServer[] {
   if (ensemble?.leader === undefined) return []
   return ensemble.servers.filter(({ role }) => role === 'following')
+}
+
+function handOver(
+  { clients }: FaultTargets,
+  random: Prng,
+  route: Readonly<Record<'from' | 'to', string>>,
+): void {
+  for (const client of clients)
+    if (client instanceof SimulatedClient && !client.host.isPaused && random.chance(moveChance))
+      client.host.after(0, 'timer', 'is prompted', () => client.handOver(route))
 }
 
 function prompt({ clients }: FaultTargets, random: Prng): void {

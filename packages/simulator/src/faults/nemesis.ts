@@ -16,6 +16,7 @@ import { networkFaults } from './network-faults.ts'
 import { withhold } from './withhold.ts'
 import { processFaults } from './process-faults.ts'
 import { sessionFaults } from './session-faults.ts'
+import { stallCommits } from './stall-commits.ts'
 
 export const allFaults: readonly Fault[] = [
   ...networkFaults,
@@ -28,6 +29,7 @@ export const allFaults: readonly Fault[] = [
   lull,
   withhold,
   hideAcks,
+  stallCommits,
   blockQuorumPort,
   ...leaderChangeFaults,
   ...sessionFaults,

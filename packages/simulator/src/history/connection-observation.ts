@@ -78,7 +78,27 @@ export interface Ticked {
   readonly server: string
 }
 
+/** A minimal client has sent a handshake that resumes its session. */
+export interface ResumeAsked extends ServerMoment {
+  readonly type: 'resumeAsked'
+  readonly client: string
+  readonly session: SessionId
+}
+
+/**
+ * The leader has uncommitted proposals, and no link between servers has opened or closed since it made them. Those links have nothing in
+ * flight, and no process at their ends is paused.
+ */
+export interface LinksIdle {
+  readonly type: 'linksIdle'
+  readonly leader: string
+  /** The client connections that are just as idle. */
+  readonly connections: readonly number[]
+}
+
 export type ConnectionObservation =
+  | ResumeAsked
+  | LinksIdle
   | Accepted
   | Attached
   | AgentLinked

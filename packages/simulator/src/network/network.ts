@@ -47,6 +47,7 @@ export class Network {
   readonly #quorumPortRules = new Map<Host, PortRule>()
   /** The dialling end of every connection that may still be open. */
   #connections: Endpoint[] = []
+  #learnerLinks: Endpoint[] = []
   #connectionCount = 0
 
   constructor(world: World, tap?: WireTap) {
@@ -61,6 +62,11 @@ export class Network {
       ({ isOver, life, host }) => !isOver && life === host.life,
     )
     return this.#connections
+  }
+
+  /** The ends that leaders and observer masters hold open, even if the learner is gone. */
+  get learnerLinks(): readonly Endpoint[] {
+    return this.#learnerLinks.filter(({ isOver, life, host }) => !isOver && life === host.life)
   }
 
   addHost(host: Host): void {
@@ -208,6 +214,7 @@ export class Network {
     near.peer = far
     far.peer = near
     this.#connections.push(near)
+    if (port === 'quorum' || port === 'observers') this.#learnerLinks = [...this.learnerLinks, far]
     const accepted = (): void => {
       const [server, client] = [target.name, near.host.name]
       if (port === 'client') this.#world.observe({ type: 'accepted', server, client, connection })

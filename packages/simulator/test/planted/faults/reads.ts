@@ -44,6 +44,42 @@ export const readFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'handshake-waits-for-all-proposals',
+    explanation:
+      'While an offer is undelivered, no session is resumed until all proposals are committed.',
+    edits: [
+      {
+        file: 'replica/src/roles/leader-sessions.ts',
+        original: 'else this.#term.catchUp(reached, session.learnerBits)',
+        planted: `else if (this.#term.offeredZxid > this.#parts.tree.lastZxid) this.#term.confirmLeadership(reached)
+    else reached()`,
+      },
+    ],
+  },
+  {
+    name: 'read-waits-for-all-proposals',
+    explanation:
+      'A leader that may trail a follower delays each `exists` until all proposals are committed.',
+    edits: [
+      {
+        file: 'replica/src/connection/client-input.ts',
+        original: '    const verdict = this.#front.admit(connection, bytes, start, end)',
+        planted: `    const term = this.#host.authority.leaderTerm
+    if (session !== undefined && bytes[start + 7] === 3 && term?.offeredZxid > this.#host.lastZxid && !connection.hasWaited) {
+      connection.flow.throttle()
+      term.confirmLeadership(() => {
+        connection.hasWaited = true
+        this.#unthrottle(connection)
+        this.waitEnded(connection)
+      })
+      return 'later'
+    }
+    connection.hasWaited = false
+    const verdict = this.#front.admit(connection, bytes, start, end)`,
+      },
+    ],
+  },
+  {
     name: 'commit-overtakes-sync',
     explanation: 'A leader commits a write before it answers a `sync` that was forwarded earlier.',
     edits: [

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { OpCode, type SessionId } from '@quorate/protocol'
+import { NeedlessWaits } from '../../../src/checkers/sessions/needless-waits.ts'
+import type { Observation } from '../../../src/history/observation.ts'
+import {
+  applied,
+  client,
+  connected,
+  createSessionBody,
+  invoked,
+  judged,
+  newLeader,
+  proposed,
+  replied,
+  setBody,
+  setX,
+  txnOf,
+} from '../wrong-history.ts'
+
+const other = 0x200n as SessionId
+const created = txnOf(1, createSessionBody, 0)
+const stalled = proposed(txnOf(2, setBody('/x', 1), 1, other))
+const asked = { type: 'resumeAsked', ...client, server: 'server1' } as const
+const read = { type: 'exists', path: '/x', watch: false } as const
+
+function idle(length: number, connections = [1]): Observation[] {
+  return Array.from({ length }, () => ({ type: 'linksIdle', leader: 'server1', connections }))
+}
+
+function judge(...observations: Observation[]) {
+  const begun = [{ ...newLeader, lastZxid: 0 }, proposed(created), applied(created), stalled]
+  return judged((history) => new NeedlessWaits(history), [...begun, ...observations])
+}
+
+test('needless-waits: a handshake may take some round trips, but not wait for another’s write', () => {
+  assert.equal(judge(asked, ...idle(10), connected(), ...idle(20)), undefined)
+  assert.match(judge(asked, ...idle(20))!, /the handshake of client1/)
+})
+
+test('needless-waits: a handshake may wait for its link, its own transaction, a refusal or a leader', () => {
+  assert.equal(judge(asked, ...idle(20, [])), undefined)
+  const reasons: Observation[] = [
+    proposed(txnOf(3, createSessionBody, 0)),
+    proposed(txnOf(3, { type: OpCode.closeSession, paths2Delete: [] }, 0)),
+    { ...asked, session: 0x300n as SessionId },
+    { type: 'termEnded', server: 'server1' },
+  ]
+  for (const reason of reasons) assert.equal(judge(asked, reason, ...idle(20)), undefined)
+})
+
+test('needless-waits: a plain read does not wait for another’s write', () => {
+  const sent = [connected(), invoked(1, read), invoked(2, read), ...idle(10)]
+  assert.equal(judge(...sent, replied(1, 1, read), ...idle(10)), undefined)
+  assert.match(judge(...sent, ...idle(10))!, /read 1 of client1/)
+})
+
+test('needless-waits: a read may wait after a write, a sync or a linearizable read', () => {
+  for (const first of [
+    setX,
+    { type: 'sync', path: '/' },
+    { ...read, isLinearizable: true },
+  ] as const)
+    assert.equal(judge(connected(), invoked(1, first), invoked(2, read), ...idle(20)), undefined)
+})
