@@ -26,6 +26,8 @@ export interface OwnerIndex {
   /** In the order in which they were created, loaded or renumbered. */
   ephemeralsOf(session: SessionId): Iterable<number>
   ephemeralPaths(session: SessionId): Uint8Array[]
+  /** @deprecated Never called or implemented. */
+  walkEphemerals?(session: SessionId): Iterator<Uint8Array, undefined>
   cleanableCount(kind: CleanableKind): number
   /** See `NodeReader.cleanablePage`. */
   cleanablePage(kind: CleanableKind, cursor: Uint8Array | undefined, limit: number): PathPage
