@@ -87,6 +87,15 @@ async function visit(client: LightClient, index: number): Promise<void> {
   client.abandon()
 }
 
+async function* endSession(crowd: Crowd, count: number): AsyncGenerator<Phase, void> {
+  const owner = crowd.client(0)
+  await crowd.write(crowd.scaled(count), (i) => create(numbered(i, 40), ephemeral), owner)
+  yield { name: 'close' }
+  await owner.call(closeSession)
+  owner.abandon()
+  await crowd.untilChildless(root)
+}
+
 export const scenarios: Readonly<Record<string, Scenario>> = {
   listing: {
     title: '900 clients list 100,000 children once',
@@ -113,16 +122,20 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       }
     },
   },
+  'fewer-ephemerals': {
+    title: 'A session with 20,000 ephemerals ends',
+    load: (crowd) => endSession(crowd, 20_000),
+  },
   ephemerals: {
     title: 'A session with 400,000 ephemerals ends',
-    async *load(crowd) {
-      const owner = crowd.client(0)
-      await crowd.write(crowd.scaled(400_000), (i) => create(numbered(i, 40), ephemeral), owner)
-      yield { name: 'close' }
-      await owner.call(closeSession)
-      owner.abandon()
-      await crowd.untilChildless(root)
-    },
+    load: (crowd) => endSession(crowd, 400_000),
+  },
+  'stored-ephemerals': {
+    title: 'A session with 400,000 ephemerals in RocksDB ends',
+    needsQuorate: true,
+    timeFactor: 2,
+    settings: ['quorate.storage=rocksdb'],
+    load: (crowd) => endSession(crowd, 400_000),
   },
   expiry: {
     title: '10,000 sessions with 5 ephemerals each are abandoned',

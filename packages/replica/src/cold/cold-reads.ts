@@ -81,18 +81,22 @@ export class ColdReads {
   /** The paths that a transaction changes. They may be views of it. */
   pathsOf(txn: Uint8Array): Uint8Array[] {
     const listed = Tree.pathsOf(txn, 0, txn.length)
-    if (txnType(txn) !== OpCode.closeSession) return listed
-    // The end of a large session lists only some of its ephemerals.
-    const { znodes } = this.tree
+    const owner = this.#unlistedOwner(txn, listed.length)
+    return owner === undefined ? listed : this.tree.znodes.ephemeralPaths(owner)
+  }
+
+  /** The session that the transaction ends, if it lists only some of that session's ephemerals. */
+  #unlistedOwner(txn: Uint8Array, listedCount: number): SessionId | undefined {
+    if (txnType(txn) !== OpCode.closeSession) return undefined
     const session = txnSession(txn)
-    return znodes.ephemeralCountOf(session) > listed.length
-      ? znodes.ephemeralPaths(session)
-      : listed
+    return this.tree.znodes.ephemeralCountOf(session) > listedCount ? session : undefined
   }
 
   /** Keeps the nodes that the leader has read to prepare a transaction cached, until the matching call of {@link delivered}. */
   proposed(txn: Uint8Array): void {
-    if (!this.#isStopped) this.#proposalPins.push(this.storage.pin(this.pathsOf(txn)))
+    if (this.#isStopped) return
+    const listed = Tree.pathsOf(txn, 0, txn.length)
+    this.#proposalPins.push(this.storage.pin(listed, this.#unlistedOwner(txn, listed.length)))
   }
 
   /** The oldest proposal has been applied. */

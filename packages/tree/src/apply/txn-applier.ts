@@ -393,10 +393,16 @@ export class TxnApplier {
         this.#delete(path, 0, path.length, zxid)
       return
     }
+    state.owners.willRemoveAll?.(session)
+    // A path is still needed after its node's memory has been freed. One buffer serves all, because allocating is slow.
+    let path = new Uint8Array(0)
     for (const node of owned) {
-      const path = nodes.pathCopy(node)
+      const at = nodes.pathOffset(node)
+      const length = nodes.int(node, IntField.pathLength)
+      if (length > path.length) path = new Uint8Array(2 * length)
+      this.#platform.copy(nodes.pathChunk(node), at, at + length, path, 0)
       this.#countDelete(nodes.int(node, IntField.parent), zxid)
-      this.#deleteNode(node, path, 0, path.length, zxid)
+      this.#deleteNode(node, path, 0, length, zxid)
     }
   }
 

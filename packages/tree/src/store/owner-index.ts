@@ -17,6 +17,8 @@ export interface OwnerIndex {
   addEphemeral(node: number, session: SessionId): void
   /** Returns whether it was the last one of the session. */
   removeEphemeral(node: number, session: SessionId): boolean
+  /** All ephemerals of the session are removed next, so the index may drop them at once. */
+  willRemoveAll?(session: SessionId): void
   addCleanable(node: number, kind: CleanableKind): void
   removeCleanable(node: number, kind: CleanableKind): void
   /** Whether a node whose owner looks like a TTL is a TTL node and not an ephemeral. */
@@ -60,6 +62,10 @@ export class MemoryOwnerIndex implements OwnerIndex {
     const owned = this.#ephemerals.get(session)
     owned?.delete(node)
     return owned?.size === 0 && this.#ephemerals.delete(session)
+  }
+
+  willRemoveAll(session: SessionId): void {
+    this.#ephemerals.get(session)?.clear()
   }
 
   addCleanable(node: number, kind: CleanableKind): void {

@@ -72,9 +72,10 @@ export class Prefetcher {
     }
   }
 
-  /** Pins as much of the paths as is cached, and reads nothing. */
-  pin(paths: readonly Uint8Array[]): Pin {
+  /** Pins the nodes and as much of the paths as is cached, and reads nothing. */
+  pin(paths: readonly Uint8Array[], nodes?: readonly number[]): Pin {
     const pinned = new PinnedSlots(this.#cache)
+    if (nodes !== undefined) for (const node of nodes) pinned.add(node)
     for (const path of paths) this.#gatherWithParent(pinned, path, undefined)
     return pinned
   }

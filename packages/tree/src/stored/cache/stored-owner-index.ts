@@ -66,6 +66,10 @@ export class StoredOwnerIndex implements OwnerIndex {
     return this.ephemeralCountOf(session) === 0
   }
 
+  willRemoveAll(session: SessionId): void {
+    this.#unstored.delete(session)
+  }
+
   addCleanable(node: number, kind: CleanableKind): void {
     this.#counts[countNames[kind]]++
     this.#add(node, kind)

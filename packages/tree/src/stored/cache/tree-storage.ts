@@ -4,7 +4,7 @@
  * Nothing here happens by itself. The owner of the tree calls {@link TreeStorage.endTurn} and {@link TreeStorage.freeze}, because only it
  * knows when no handle is in use and which transactions are committed.
  */
-import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
+import { assertInvariant, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import type { OutcomeTable } from '../../outcomes/outcome-table.ts'
 import { absent, rootNode } from '../../store/node-store.ts'
 import { TreeState } from '../../store/tree-state.ts'
@@ -221,9 +221,15 @@ export class TreeStorage {
     return this.#prefetcher.prefetch(paths, done, allowance)
   }
 
-  /** Keeps what is cached of these paths until the pin is released. It reads nothing, and the paths may change afterwards. */
-  pin(paths: readonly Uint8Array[]): Pin {
-    return this.#prefetcher.pin(paths)
+  /**
+   * Keeps what is cached of these paths until the pin is released. It reads nothing for them, and they may change afterwards.
+   * @param owner a session whose ephemerals are loaded if necessary, and kept too
+   */
+  pin(paths: readonly Uint8Array[], owner?: SessionId): Pin {
+    return this.#prefetcher.pin(
+      paths,
+      owner === undefined ? undefined : this.#owners.ephemeralsOf(owner),
+    )
   }
 
   /**
