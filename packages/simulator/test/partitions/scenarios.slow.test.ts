@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
-import { CreateMode, EventType } from '@quorate/protocol'
+import { CreateMode, ErrorCode, EventType } from '@quorate/protocol'
 import type { Operation } from '../../src/client/operation.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'
@@ -48,6 +48,44 @@ for (const isStandalone of [false, true])
       assert.deepEqual(bed.history.tree.nodes.get(a)?.children, [])
     })
   })
+
+for (const [lockParent, parents] of [
+  [a, [a]],
+  ['/shared', ['/shared', a, b]],
+] as const)
+  for (const end of ['close', 'expiry'])
+    test(`after its holder's ${end}, a lock in ${lockParent} outlasts the ephemerals in ${parents.join(', ')}`, async () => {
+      await play({ storage: end === 'close' ? 'memory' : 'stored' }, async (bed) => {
+        await (await placeUnits(bed)).ensure(['/shared'])
+        const leader = bed.leaderOf(1)!
+        const servers = bed.servers.filter((it) => it !== leader).map(({ host }) => host.name)
+        const [holder, successor] = servers.map((name) =>
+          bed.connect({ servers: [name], sessionTimeoutMs: 4_000 }),
+        )
+        const lock = `${lockParent}/lock`
+        const paths = parents.flatMap((parent) => [`${parent}/1`, `${parent}/2`])
+        for (const path of [lock, ...paths]) await holder.insist(create(path, CreateMode.ephemeral))
+        await successor.ask({ type: 'exists', path: lock, watch: true })
+        // An election makes group 1 delete its nodes long after the other groups could.
+        let cleanUpCount = 0
+        bed.stepObservers.add((step) => {
+          if (step === 'cleanUp' && ++cleanUpCount === 1) leader.end(false)
+        })
+        if (end === 'close') void holder.ask({ type: 'closeSession' })
+        else holder.process.host.pause()
+        await successor.nextEvent(10_000)
+        assert.deepEqual(successor.events, [{ event: EventType.nodeDeleted, path: lock }])
+        assert.ok(cleanUpCount > 0)
+        for (const path of paths) {
+          assert.ok(!bed.history.tree.nodes.has(path))
+          assert.equal(
+            (await successor.ask({ type: 'exists', path, watch: false })).err,
+            ErrorCode.NoNode,
+          )
+          assert.equal((await successor.ask(create(path, CreateMode.ephemeral))).err, ErrorCode.Ok)
+        }
+      })
+    })
 
 for (const consensus of consensusNames)
   for (const group of [0, 1])

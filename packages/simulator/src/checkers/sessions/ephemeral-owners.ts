@@ -11,6 +11,7 @@ import { type Checker, committingTypes } from '../checker.ts'
  * 1. Only a live session creates an ephemeral node.
  * 2. Closing a session deletes all of its ephemeral nodes, and no others, in the same transaction.
  * 3. No client sees an ephemeral node of a closed session, and no server has one without its session.
+ * 4. Before that close, only a client's request deletes an ephemeral node, or the one clean-up of a data group.
  */
 export class EphemeralOwners implements Checker {
   readonly name = 'ephemeral-owners'
@@ -49,7 +50,7 @@ export class EphemeralOwners implements Checker {
   }
 
   #applied(txn: Txn): string | undefined {
-    const { clientId, zxid } = txn.header
+    const { clientId, cxid, zxid, type } = txn.header
     for (const body of effectiveBodies(txn)) {
       switch (body.type) {
         case OpCode.createSession:
@@ -67,6 +68,8 @@ export class EphemeralOwners implements Checker {
           this.#pathsOf(clientId).add(body.path)
           break
         case OpCode.delete:
+          if (cxid <= 0 && type !== OpCode.partition && this.#owners.has(body.path))
+            return `a server deletes the ephemeral ${body.path} at ${formatZxid(zxid)}, before its session has ended`
           this.#removed(body.path)
           break
         default:

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { listLogs } from '@quorate/log'
 import { CreateMode } from '@quorate/protocol'
+import { Preparer } from '../../../../tree/src/prepare/preparer.ts'
 import type { Commit } from '../../../src/partitions/model/combined-history.ts'
 import { create } from '../../../src/partitions/workload/areas.ts'
 import type { Recording } from './recording.ts'
@@ -117,14 +118,25 @@ test("a data directory's own snapshots replace the backup", async () => {
 })
 
 for (const moved of [a, b])
-  test(`slices of ephemerals that span two units are restored after ${moved} has left`, async () => {
-    const settings = { atomicEphemeralsMax: 4 }
-    const recording = await record({ ...alone, settings }, async ({ bed }) => {
+  test(`a slice of 0.7.0 that spans two units is restored after ${moved} has left`, async (t) => {
+    const recording = await record(alone, async ({ bed }) => {
       await bed.move(b, 1)
       const owner = bed.connect()
-      for (let i = 0; i < 3; i++)
-        for (const unit of [a, b]) await owner.insist(create(`${unit}/e${i}`, CreateMode.ephemeral))
-      await owner.ask({ type: 'closeSession' })
+      const paths = [`${a}/e`, `${b}/e`]
+      for (const path of paths) await owner.insist(create(path, CreateMode.ephemeral))
+      // No request may span units, so the leader logs the slice in place of a multi, whose client never reads the reply.
+      const prepare = t.mock.method(Preparer.prototype, 'prepareMulti')
+      prepare.mock.mockImplementationOnce(function (this: Preparer, _reader, context, writer) {
+        owner.process.host.pause()
+        this.prepareEphemeralDeletes(
+          paths.map((path) => Buffer.from(path)),
+          context,
+          writer,
+        )
+      })
+      const deletion = { type: 'delete', path: paths[0], version: -1 } as const
+      void owner.ask({ type: 'multi', operations: [deletion, deletion] })
+      await bed.until(() => bed.history.tree.ephemeralsOf(owner.session!)[0])
       await bed.move(moved, 0)
     })
     await recording.check({ backup: recording.backups[0].path })

@@ -19,6 +19,22 @@ export const sessionFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'session-ends-in-two-steps',
+    explanation: 'A leader deletes one ephemeral of an expired session before the others.',
+    edits: [
+      {
+        file: 'replica/src/roles/leader-sessions.ts',
+        original: 'const closed = this.expiry.proposing(session)',
+        planted: `const { pipeline, tree } = this.#parts
+          const first = tree.znodes.ephemeralPaths(session.id).slice(0, 1)
+          if (first.length > 0)
+            pipeline.submitPrepared(serverWrite(OpCode.multi, session, this.#host.wallMs), (context, writer) =>
+              pipeline.preparer.prepareEphemeralDeletes(first, context, writer))
+          const closed = this.expiry.proposing(session)`,
+      },
+    ],
+  },
+  {
     name: 'touches-not-carried',
     explanation: 'A follower does not report session activity to its leader.',
     edits: [
