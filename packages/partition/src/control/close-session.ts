@@ -2,7 +2,8 @@
  * Closes a session that has written to data groups. Every step is idempotent, so several servers may run them at once.
  *
  * The session's writes are blocked in all its groups before any ephemeral is deleted. Otherwise it could lose a lock in one group
- * while a write that the lock protects still lands in another.
+ * while a write that the lock protects still lands in another. The root group deletes last, so the next holder of a lock outside the units
+ * meets none of the session's nodes (ADR 70).
  */
 import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
 import type { SessionKey } from '../model/commands.ts'
