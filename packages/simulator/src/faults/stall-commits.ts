@@ -42,7 +42,9 @@ export const stallCommits: Fault = {
     const look = (): void => {
       if (leader.role !== 'leading' || leader.epoch !== epoch) return
       if (network.learnerLinks.some((it) => !links.includes(it))) return
-      if (leader.loggedZxid > leader.lastZxid && links.every(isIdle)) {
+      // A leader whose store cannot flush delays all that its learners forward, like a slow link.
+      const isPrompt = leader.durableZxid === leader.loggedZxid && !leader.disk.conditions.isSlow
+      if (isPrompt && leader.loggedZxid > leader.lastZxid && links.every(isIdle)) {
         const idle = network.connections.filter((it) => it.port === 'client' && isIdle(it))
         const connections = idle.map(({ connection }) => connection)
         world.observe({ type: 'linksIdle', leader: leader.host.name, connections })

@@ -87,7 +87,7 @@ export interface ResumeAsked extends ServerMoment {
 
 /**
  * The leader has uncommitted proposals, and no link between servers has opened or closed since it made them. Those links have nothing in
- * flight, and no process at their ends is paused.
+ * flight, no process at their ends is paused, and the leader's own disk keeps up.
  */
 export interface LinksIdle {
   readonly type: 'linksIdle'
