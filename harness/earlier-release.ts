@@ -22,15 +22,21 @@ export function quorateIn(packages: string, name?: string): QuorateProgram {
  * @throws Error if the clone does not have the commit
  */
 export async function packagesAt(commit: string): Promise<string> {
-  const root = scratchDirectory('release')
-  const [archive, packages] = [join(root, 'source.tar'), join(root, 'packages')]
-  await runChecked(['git', '-C', repositoryRoot, 'archive', '-o', archive, commit, 'packages'])
-  await runChecked(['tar', '-xf', archive, '-C', root])
-  symlinkSync(join(repositoryRoot, 'node_modules'), join(root, 'node_modules'))
+  const packages = await directoryAt(commit, 'packages')
+  symlinkSync(join(repositoryRoot, 'node_modules'), join(packages, '../node_modules'))
   // Node finds this directory first, so the packages import each other and not those of this checkout.
   const scope = join(packages, 'node_modules/@quorate')
   const names = readdirSync(packages)
   mkdirSync(scope, { recursive: true })
   for (const name of names) symlinkSync(join(packages, name), join(scope, name))
   return packages
+}
+
+/** @returns a temporary copy of one of the commit's directories */
+export async function directoryAt(commit: string, path: string): Promise<string> {
+  const root = scratchDirectory('release')
+  const archive = join(root, 'source.tar')
+  await runChecked(['git', '-C', repositoryRoot, 'archive', '-o', archive, commit, path])
+  await runChecked(['tar', '-xf', archive, '-C', root])
+  return join(root, path)
 }

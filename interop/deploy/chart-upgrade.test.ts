@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, test, type TestContext } from 'node:test'
+import { directoryAt } from '../../harness/earlier-release.ts'
 import type { ProgramResult } from '../../harness/run-program.ts'
 import { outputOf } from './chart/api-server.ts'
 import { EnsembleView } from './chart/ensemble-view.ts'
@@ -229,3 +230,30 @@ describe('an upgrade', { concurrency: 3 }, () => {
       assert.equal(await count(), 4)
     })
 })
+
+for (const [version, commit, count] of [
+  ['0.6.0', '78128781', 0],
+  ['0.7.0', '6e8d362e', 1],
+] as const)
+  test(`an upgrade from ${version} neither adds nor removes a NetworkPolicy`, async () => {
+    const namespace = `policy-${commit}`
+    const release = new Release(cluster, namespace)
+    const chart = await directoryAt(commit, 'deploy/helm/quorate')
+    const path = `/apis/networking.k8s.io/v1/namespaces/${namespace}/networkpolicies`
+    const policyCount = async (): Promise<number> =>
+      (await api.request<{ items: unknown[] }>('GET', path)).items.length
+    const upgrade = async (flag: string): Promise<string> =>
+      outputOf(await release.helm('upgrade', [chartDirectory, flag, '--set=replicas=0']))
+    await api.createNamespace(namespace)
+    outputOf(await release.helm('install', [chart, '--set=replicas=0']))
+    for (const flag of ['--reuse-values', `--values=${chart}/values.yaml`, '--reset-values']) {
+      await upgrade(flag)
+      assert.equal(await policyCount(), count, flag)
+    }
+    await upgrade('--set=networkPolicy.enabled=false')
+    assert.equal(await policyCount(), 0)
+
+    // Helm would refuse to take over the user's own policy of the same name.
+    await api.request('POST', path, { metadata: { name: 'quorate' }, spec: { podSelector: {} } })
+    await upgrade('--reset-values')
+  })

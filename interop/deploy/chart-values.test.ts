@@ -327,12 +327,25 @@ test('the NetworkPolicy opens the peer ports only to the pods of the release', a
   const clients = { ports: [{ port: 2_181 }, { port: 8_080 }, ...ranges] }
   for (const allowClients of [true, false]) {
     const objects = await objectsOf({
-      networkPolicy: { allowClients },
+      networkPolicy: { enabled: true, allowClients },
       ports: { quorum: 2_888, election: 2_889 },
       config: { observerMasterPort: 10_000 },
     })
     const policy = objects.find(({ kind }) => kind === 'NetworkPolicy') as { spec?: unknown }
     const ingress = [{ from: [{ podSelector }] }, ...(allowClients ? [clients] : [])]
     assert.deepEqual(policy.spec, { podSelector, policyTypes: ['Ingress'], ingress })
+  }
+})
+
+test('a template has a NetworkPolicy only if the values ask for one', async () => {
+  for (const [networkPolicy, isRendered] of [
+    [undefined, false],
+    [null, false],
+    [{ enabled: null, allowClients: true }, false],
+    [{ enabled: false, allowClients: false }, false],
+    [{ allowClients: false }, true],
+  ] as const) {
+    const kinds = (await objectsOf({ networkPolicy })).map(({ kind }) => kind)
+    assert.equal(kinds.includes('NetworkPolicy'), isRendered, JSON.stringify(networkPolicy))
   }
 })

@@ -19,14 +19,7 @@ const { api, directory } = cluster
 describe('the objects of the chart', () => {
   const namespace = 'objects'
   const always = ['ConfigMap', 'Role', 'RoleBinding', 'Service', 'Service', 'ServiceAccount']
-  const standard = [
-    ...always,
-    'NetworkPolicy',
-    'PodDisruptionBudget',
-    'Secret',
-    'Secret',
-    'StatefulSet',
-  ]
+  const standard = [...always, 'PodDisruptionBudget', 'Secret', 'Secret', 'StatefulSet']
   const cases: Record<string, { values: object; kinds: readonly string[] }> = {
     defaults: { values: {}, kinds: standard },
     smallest: {
@@ -34,7 +27,6 @@ describe('the objects of the chart', () => {
         replicas: 1,
         voters: 1,
         antiAffinity: 'none',
-        networkPolicy: { enabled: false },
         podDisruptionBudget: { enabled: false },
         joinSecret: { existingSecret: 'own', key: 'key' },
       },
@@ -56,6 +48,7 @@ describe('the objects of the chart', () => {
         observers: { autoscaling: { enabled: true } },
         service: { type: 'LoadBalancer', annotations: { 'example.com/internal': 'true' } },
         serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
+        networkPolicy: { enabled: true },
         antiAffinity: 'hard',
         nodeSelector: { disk: 'ssd' },
         tolerations: [{ key: 'dedicated', operator: 'Exists' }],
@@ -70,6 +63,7 @@ describe('the objects of the chart', () => {
       kinds: [
         ...standard,
         'HorizontalPodAutoscaler',
+        'NetworkPolicy',
         'PersistentVolumeClaim',
         'PrometheusRule',
         'ServiceMonitor',

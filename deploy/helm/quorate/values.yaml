@@ -128,7 +128,7 @@ serviceMonitor:
 
 networkPolicy:
   # Lets only the pods of this release reach the quorum, election and observer master ports.
-  # Default: a new release gets the policy, and an upgrade does not add it.
+  # Default: off, unless the installed release has the policy or allowClients is false.
   enabled: null
   # Opens all other TCP ports to everyone. Policies add up, so set it to false if your own policies select the clients.
   allowClients: true

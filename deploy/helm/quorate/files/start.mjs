@@ -22,10 +22,8 @@ function serverAddresses(count) {
 function joinArguments() {
   // The Service reaches the servers beyond the first few, once they are ready.
   const service = `${release.serviceHost}:${ports.join}`
-  return [
-    '--join',
-    [...serverAddresses(release.voters), service, release.join].filter(Boolean).join(','),
-  ]
+  const seeds = [...serverAddresses(release.voters), service, release.join]
+  return ['--join', seeds.filter(Boolean).join(',')]
 }
 
 /** Until the server has created the ensemble, each start repeats the restore, which also finishes an interrupted one. */

@@ -1,10 +1,10 @@
 {{- include "quorate.defaults" . -}}
-{{- $isEnabled := .Values.networkPolicy.enabled }}
-{{- /* Policies add up, so adding this one could open ports that the user's own have closed. */}}
-{{- if kindIs "invalid" $isEnabled }}
-  {{- $isEnabled = or .Release.IsInstall (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace (include "quorate.name" .)) }}
-{{- end }}
-{{- if $isEnabled }}
+{{- /* Policies add up, so adding this one could open ports that the user's own have closed, and removing it could cut the peers off. */}}
+{{- $isUnset := kindIs "invalid" .Values.networkPolicy.enabled }}
+{{- $live := and $isUnset .Release.IsUpgrade (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace (include "quorate.name" .)) }}
+{{- $isInstalled := $live | default dict | dig "metadata" "labels" "helm.sh/chart" "" | regexMatch (printf "^%s-\\d" .Chart.Name) }}
+{{- if or .Values.networkPolicy.enabled $isInstalled (and $isUnset (not .Values.networkPolicy.allowClients)) }}
+{{- $pods := dict "matchLabels" (include "quorate.selector" . | fromYaml) | toJson }}
 {{- $peerPorts := list (int .Values.ports.quorum) (int .Values.ports.election) }}
 {{- range $key := list "observerMasterPort" "zookeeper.observerMasterPort" }}
   {{- with get $.Values.config $key | int }}{{ $peerPorts = append $peerPorts . }}{{ end }}
@@ -17,15 +17,11 @@ kind: NetworkPolicy
 metadata:
   {{- include "quorate.metadata" (list . "") | nindent 2 }}
 spec:
-  podSelector:
-    matchLabels:
-      {{- include "quorate.selector" . | nindent 6 }}
+  podSelector: {{ $pods }}
   policyTypes: [Ingress]
   ingress:
     - from:
-        - podSelector:
-            matchLabels:
-              {{- include "quorate.selector" . | nindent 14 }}
+        - podSelector: {{ $pods }}
     {{- if .Values.networkPolicy.allowClients }}
     # The known ports are also listed singly, for network plugins that ignore endPort.
     - ports:
