@@ -37,6 +37,7 @@ add_directories() {
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
   # The paths of Bitnami's and Confluent's images. A new volume gets the owner of its directory.
   install -d -o 1000 -g 0 -m 775 "$root"/{bitnami/zookeeper{,/data},opt/bitnami/zookeeper/{conf,logs},var/lib/zookeeper{,/data,/log},etc/zookeeper/secrets}
+  echo "This volume was created from Quorate's image, so its empty folders are not old mount points." >"$root/var/lib/zookeeper/.quorate"
   install -D -t "$root/usr/local/libexec" deploy/image/libexec/*
   for name in {,opt/bitnami/scripts/zookeeper/}{entrypoint,run}.sh opt/bitnami/scripts/zookeeper/healthcheck.sh \
     opt/bitnami/zookeeper/bin/zk{Cli,Server}.sh etc/confluent/docker/run usr/bin/{cub,curl,pgrep,zookeeper-shell}; do

@@ -23,6 +23,8 @@ const [confluent, confluentLog] = ['/var/lib/zookeeper/data', '/var/lib/zookeepe
 const snapshotIn = (directory: string) => ({ [`${directory}/version-2/snapshot.0`]: '' })
 const logIn = (directory: string) => ({ [`${directory}/version-2/log.1`]: '' })
 const dataIn = (directory: string) => ({ ...snapshotIn(directory), ...logIn(directory) })
+const wurstmeister = '/opt/zookeeper-3.4.13/data'
+const inOwn = { ...snapshotIn('/data'), ...logIn('/datalog') }
 const onBitnami = { volumes: [bitnami], files: dataIn(`${bitnami}/data`) }
 const inBoth = {
   ...onBitnami,
@@ -55,6 +57,7 @@ async function check({
   for (const path of ['', ...volumes, ...directories, ...Object.keys(files).map(dirname)])
     mkdirSync(join(home, path), { recursive: true })
   for (const [path, text] of Object.entries(files)) writeFileSync(join(home, path), text)
+  for (const path of volumes) mkdirSync(join(image.root, path), { recursive: true })
   await runChecked(['chown', '-R', owner, home])
   if (unreadable !== undefined) chmodSync(join(home, unreadable), 0)
   const pairs = [...variables.matchAll(/(\w+)=([^ ]*)/g)].map(
@@ -74,7 +77,7 @@ async function check({
 const accepted: readonly (readonly [title: string, setup: Setup, words: string])[] = [
   ["Bitnami's volume alone selects its defaults", onBitnami, `dataDir=${bitnami}/data dataLogDir=${bitnami}/data initLimit=10 syncLimit=5 4lw.commands.whitelist=mntr,srvr admin.serverAddress=127.0.0.1`],
   ["Confluent's volumes alone select its defaults", { volumes: [confluent, confluentLog] }, `dataDir=${confluent} dataLogDir=${confluentLog} tickTime=3000`],
-  ["ZOO_DATA_DIR starts a new server without Confluent's volumes", { variables: 'ZOOKEEPER_CLIENT_PORT=32181 ZOO_DATA_DIR=/data' }, 'dataDir=/data clientPort=32181'],
+  ["ZOO_DATA_DIR starts a new server without Confluent's volumes", { variables: 'QUORATE_IMAGE_VENDOR=confluent ZOOKEEPER_CLIENT_PORT=32181 ZOO_DATA_DIR=/data' }, 'dataDir=/data clientPort=32181'],
   ["naming Bitnami's own directory keeps its layout", { ...onBitnami, variables: `ZOO_DATA_DIR=${bitnami}/data ZOO_ENABLE_ADMIN_SERVER=yes` }, `dataLogDir=${bitnami}/data admin.serverAddress=127.0.0.1`],
   ['a backup may lie beside a restored snapshot', { volumes: [bitnami], files: { ...snapshotIn(`${bitnami}/data`), ...dataIn(`${bitnami}/data.bak`) } }, `dataDir=${bitnami}/data`],
   ['an emptied server 1 can admit clients without SASL', { variables: `${users} ZOO_CFG_sessionRequireClientSASLAuth=false` }, 'sessionRequireClientSASLAuth=false'],
@@ -83,6 +86,11 @@ const accepted: readonly (readonly [title: string, setup: Setup, words: string])
   ["Confluent's groups and weights are numbered", { volumes: [confluent, confluentLog], variables: `ZOOKEEPER_SERVER_ID=2 ZOOKEEPER_SERVERS=${members} ZOOKEEPER_GROUPS=1:2 ZOOKEEPER_WEIGHTS=1;3` }, 'myid=2 group.1=1:2 weight.2=3'],
   ['the variables of Kubernetes services change nothing', { variables: 'ZOOKEEPER_PORT=tcp://zoo1:2181 ZOOKEEPER_CLIENT_PORT=tcp://zoo1:2181 ZOOKEEPER_SERVICE_HOST=zoo1 ZOOKEEPER_SERVICE_PORT_TLS=3181 ZOO_QUORUM_PORT_2888_TCP_ADDR=zoo1' }, 'dataDir=/data clientPort=2181 tickTime=2000'],
   ['a stray variable does not change a container with data in /data', { variables: 'ZOOKEEPER_CLIENT_PORT=9 ZOO_ENABLE_AUTH=no', files: { ...snapshotIn('/data'), ...logIn('/datalog') } }, 'clientPort=2181 tickTime=2000 (IMAGE_VARIABLE_IGNORED)'],
+  ["a start without Confluent's anonymous volumes has a warning", { variables: 'ZOOKEEPER_TICK_TIME=2000' }, 'dataDir=/data (IMAGE_VOLUME_MISSING)'],
+  ['a stray client port does not select a layout', { variables: 'ZOOKEEPER_CLIENT_PORT=9' }, 'clientPort=2181 tickTime=2000 (IMAGE_VARIABLE_IGNORED)'],
+  ["a member ignores its clients' connect string", { variables: `ZOO_SERVER_ID=2 ZOO_SERVERS=${members} ZOOKEEPER_SERVERS=zoo1:2181,[fd00:1:2::3]:2181/app` }, 'myid=2 server.1=zoo1:2888:3888;2181 (IMAGE_VARIABLE_IGNORED)'],
+  ["Confluent's members need no volume", { variables: `ZOOKEEPER_SERVER_ID=2 ZOOKEEPER_SERVERS=${members}` }, 'myid=2 server.1=zoo1:2888:3888'],
+  ['a pod may create its folders in a new claim', { variables: 'KUBERNETES_SERVICE_HOST=zoo3', volumes: [dirname(confluent)], directories: [confluent, confluentLog] }, `dataDir=${confluent} dataLogDir=${confluentLog}`],
   ['ZOO_DATA_DIR decides between two sets of data', { ...inBoth, variables: 'ZOO_DATA_DIR=/data' }, 'dataDir=/data'],
   ['a quoted dataDir is not mistaken for another directory', { volumes: ['/conf'], files: { ...dataIn('/data'), '/conf/zoo.cfg': 'dataDir="/data"\nclientPort=2300' } }, 'dataDir=/data'],
   ["a zoo.cfg at Bitnami's path is used", mounted, 'clientPort=2300'],
@@ -100,7 +108,7 @@ for (const [title, setup, words] of accepted) {
 
 // prettier-ignore
 const refused: readonly (readonly [what: string, setup: Setup, message: RegExp])[] = [
-  ['an unknown TLS variable', { variables: 'ZOOKEEPER_CLIENT_PORT=2181 ZOOKEEPER_SSL_KEY=walnut' }, /ZOOKEEPER_SSL_KEY .*_UNSUPPORTED/],
+  ['an unknown TLS variable', { variables: 'ZOOKEEPER_TICK_TIME=2000 ZOOKEEPER_SSL_KEY=walnut' }, /ZOOKEEPER_SSL_KEY .*_UNSUPPORTED/],
   ["another vendor's authentication", { variables: 'ZOO_SERVERS=server.1=a:1:2;3 ZOO_ENABLE_AUTH=yes' }, /ZOO_ENABLE_AUTH .*_UNSUPPORTED/],
   ['a second list of members', { variables: `ZOO_SERVERS=${members} ZOOKEEPER_SERVERS=${members}` }, /ZOOKEEPER_SERVERS .*_UNSUPPORTED/],
   ['a key store without its switch', { variables: 'ZOO_TLS_CLIENT_KEYSTORE_FILE=/a' }, /without ZOO_TLS_CLIENT_ENABLE.*_UNSUPPORTED/],
@@ -108,7 +116,7 @@ const refused: readonly (readonly [what: string, setup: Setup, message: RegExp])
   ['a malformed member', { variables: 'ZOOKEEPER_SERVERS=a:1:2,b:1:2' }, /ZOOKEEPER_SERVERS contains.*_INVALID/],
   ['a member without an ID', { volumes: [confluent, confluentLog], variables: `ZOOKEEPER_SERVERS=${members}` }, /ZOOKEEPER_SERVER_ID .*MYID_INVALID/],
   ["another member's volume", { variables: `ZOOKEEPER_SERVERS=${members} ZOOKEEPER_SERVER_ID=1`, volumes: [confluent, confluentLog], files: { [`${confluent}/myid`]: '2' } }, /another ID.*MYID_INVALID/],
-  ['a line break in a value', { variables: 'ZOOKEEPER_SSL_KEYSTORE_PASSWORD=walnut\nskipACL=yes' }, /_PASSWORD contains a line break.*_INVALID/],
+  ['a line break in a value', { variables: 'ZOOKEEPER_SECURE_CLIENT_PORT=1 ZOOKEEPER_SSL_KEYSTORE_PASSWORD=walnut\nskipACL=yes' }, /_PASSWORD contains a line break.*_INVALID/],
   ['a value that would continue on the next line', { variables: 'ZOO_TICK_TIME=1\\' }, /ZOO_TICK_TIME .*_INVALID/],
   ['a quote in a SASL password', { variables: `${users}"` }, /ZOO_SERVER_PASSWORDS .*_INVALID/],
   ['a password without a user', { variables: `${users},walnut` }, /ZOO_SERVER_USERS has 1 .*_INVALID/],
@@ -119,8 +127,14 @@ const refused: readonly (readonly [what: string, setup: Setup, message: RegExp])
   ['a mounted zoo.cfg without the users', mountedWith('authProvider.1=x', users), /ZOO_SERVER_USERS creates no users.*_UNSUPPORTED/],
   ['a mounted zoo.cfg that needs no certificate', mountedWith('secureClientPort=1\nssl.clientAuth=none', 'ZOO_TLS_CLIENT_ENABLE=yes ZOO_TLS_CLIENT_AUTH=need'), /ZOO_TLS_CLIENT_AUTH is need.*_UNSUPPORTED/],
   ['a ban on anonymous clients without authentication', { variables: 'ALLOW_ANONYMOUS_LOGIN=no' }, /ALLOW_ANONYMOUS_LOGIN=no .*_UNSUPPORTED/],
-  ["a start without Confluent's anonymous volumes", { variables: 'ZOOKEEPER_CLIENT_PORT=2181' }, /IMAGE_VOLUME_MISSING/],
-  ['a start with only the parent of those volumes', { volumes: [dirname(confluent)], directories: [confluent, confluentLog] }, /IMAGE_VOLUME_MISSING/],
+  ['an unknown vendor', { variables: 'QUORATE_IMAGE_VENDOR=apache' }, /QUORATE_IMAGE_VENDOR is 'apache'.*_INVALID/],
+  ['a new member whose list lacks a port', { variables: 'ZOOKEEPER_SERVER_ID=1 ZOOKEEPER_SERVERS=zoo1:2888;zoo2:2888' }, /ZOOKEEPER_SERVERS contains.*_INVALID/],
+  ["a connect string in place of a member's list", { variables: 'ZOO_SERVERS=zoo1:2181', files: { ...inOwn, '/data/version-2/currentEpoch': '1' } }, /ZOO_SERVERS contains.*_INVALID/],
+  ['a list of members in the wrong layout', { variables: `QUORATE_IMAGE_VENDOR=official ZOOKEEPER_SERVERS=${members}` }, /ZOOKEEPER_SERVERS .*_UNSUPPORTED/],
+  ['a variable for each member', { variables: 'ZOOKEEPER_SERVER_1=zoo1 ZOOKEEPER_SERVER_2=zoo2' }, /ZOOKEEPER_SERVER_2 .*_UNSUPPORTED/],
+  ...['SECURE_CLIENT_PORT=2281', 'SSL_QUORUM=true', 'AUTH_PROVIDER_1=x', 'REQUIRE_CLIENT_AUTH_SCHEME=sasl'].map((it) => [`ZOOKEEPER_${it} in the official layout`, { files: inOwn, variables: `ZOOKEEPER_${it}` }, /_UNSUPPORTED/] as const),
+  ["an empty tree beside wurstmeister's data", { volumes: [wurstmeister], files: dataIn(wurstmeister) }, /3.4.13\/data has .*_ELSEWHERE/],
+  ['a start with only the parent of the anonymous volumes', { volumes: [dirname(confluent)], directories: [confluent, confluentLog] }, /IMAGE_VOLUME_MISSING/],
   ["another user's data", { ...onBitnami, owner: '1001:0' }, /as user 1001:0.*_NOT_WRITABLE/],
   ["an empty tree beside another vendor's data", { ...onBitnami, variables: 'ZOO_SERVERS=server.1=a:1:2;3' }, /zookeeper\/data has .*_ELSEWHERE/],
   ['an empty tree beside an unreadable volume', { ...onBitnami, variables: 'ZOO_DATA_DIR=/data', unreadable: bitnami }, /cannot read.*_ELSEWHERE/],

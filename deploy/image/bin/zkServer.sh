@@ -42,15 +42,6 @@ print_membership() {
   fi
 }
 
-# A standalone server would warn that it ignores the peer ports of a server line.
-default_server() {
-  if [[ ${ZOO_STANDALONE_ENABLED:-true} == true && ${ZOO_CFG_EXTRA:-} != *standaloneEnabled=* ]]; then
-    print_setting clientPort 2181
-  else
-    echo 'server.1=localhost:2888:3888;2181'
-  fi
-}
-
 # Writes the lines to a file that only the user can read, because they may contain passwords.
 write_private() {
   rm -f "$1.new"
@@ -64,7 +55,9 @@ generate_config() {
   if joins "$@"; then
     setting[standaloneEnabled]=
   elif [[ $vendor == official && ${#servers[@]} == 0 ]]; then
-    servers=("$(default_server)")
+    # A standalone server would warn that it ignores the peer ports of a server line.
+    servers=("$(print_setting clientPort 2181)")
+    [[ ${ZOO_STANDALONE_ENABLED:-true} == true && ${ZOO_CFG_EXTRA:-} != *standaloneEnabled=* ]] || servers=('server.1=localhost:2888:3888;2181')
   fi
   ensure_writable "${generated%/*}"
   chmod 700 "${generated%/*}" 2>/dev/null || true
@@ -88,7 +81,7 @@ print_setting() {
 
 write_my_id() {
   local id=${setting['(id)']} name=${variable['(id)']}
-  ((${#members[@]} > 1)) || id=${id:-1}
+  [[ ${#members[@]} -gt 1 || $id =~ ^[0-9]+$ || ($vendor == official && -n $id) ]] || id=1
   if [[ -s $data_dir/myid ]]; then
     # Only Confluent's image lets the variable replace the file.
     [[ $vendor != confluent || ${#members[@]} -lt 2 || $(tr -cd 0-9 <"$data_dir/myid") == "$id" ]] ||
@@ -118,7 +111,7 @@ start() {
   trap 'exit 0' TERM INT
   [[ ! -d $config ]] ||
     fail 2 CONFIG_UNREADABLE "$config is a directory. The engine creates one when the source of a mount does not exist; check that path."
-  translate_variables
+  translate_variables "$@"
   if [[ $config == "$generated" ]]; then
     check_data_volume
     ensure_writable "$data_dir"
@@ -189,8 +182,7 @@ status() {
 }
 
 read_table
-choose_vendor "$@"
-choose_directories
+choose_layout "$@"
 
 case ${1:-} in
   start-foreground)

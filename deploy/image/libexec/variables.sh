@@ -10,6 +10,10 @@ keys=() members=() jaas=()
 protected_names='AUTH|SASL|SSL|TLS|SECUR|KERBEROS|KRB|JAAS|X509|SUPER|(KEY|TRUST)_?STORE|UNIFICATION|USERS|PASSWORDS|QUORUM|SERVERS|SERVER_[0-9]|MEMBERS|ENSEMBLE|PEER|GROUPS|WEIGHTS|RECONFIG|DYNAMIC'
 # These apply with every vendor, or configure only Java and its tools.
 other_names='^ZOO_(CFG_EXTRA|ADMIN_PASSWORD_FILE|(CONF|DATA|DATA_LOG)_DIR|DATADIR_.*|LOG.*|HEAP_SIZE|FIPS_MODE|HC_TIMEOUT)$|^ZOOKEEPER_(SASL_ENABLED|.*LOG4J.*|.*_CNXN_(FACTORY|SOCKET))$'
+# Applications read these too, often from an environment file that they share with the server.
+client_names='^ZOO(KEEPER)?_(SERVERS$|CLIENT_(PORT$|USER|PASSWORD)|JUTE_|SSL_((KEY|TRUST)STORE|ENABLED_PROTOCOLS|CIPHER|HOSTNAME|CRL))'
+# Unlike a client's connect string, a list of members has keys, or two ports outside the brackets of an IPv6 address.
+member_list='^[[:alnum:].]+=|:[0-9]+:[0-9]+[^]]*(\[|$)'
 
 read_table() {
   local name key official bitnami confluent column file
@@ -23,12 +27,12 @@ read_table() {
     for column in official bitnami confluent; do
       [[ ${!column} != - ]] || continue
       cell[$column $key]=${!column}
-      vendors_of[${!column%%=*}]+=$column
+      vendors_of[${!column%%=*}]+="$column "
     done
   done <"$libexec/variables.txt"
   for name in "${!vendors_of[@]}" JVMFLAGS ZOO_DATA_LOG_DIR ALLOW_ANONYMOUS_LOGIN; do
     file=${name}_FILE
-    [[ -n ${!file:-} ]] || continue
+    [[ -n ${!file:-} && (-e ${!file:-} || $name == *SERVERS || ! $name =~ $client_names) ]] || continue
     [[ -r ${!file} && ! -d ${!file} ]] ||
       fail 2 IMAGE_VARIABLE_INVALID "User $(id -u) cannot read the file that $file names. Check its mount and its permissions."
     export "$name=$(<"${!file}")"
@@ -50,7 +54,7 @@ assign() {
   [[ $1 != '(members)' ]] || value=${value//[[:space:]]/ }
   [[ $value != *[$'\n\r']* && ${value//\\\\/} != *\\ ]] ||
     fail 2 IMAGE_VARIABLE_INVALID "$2 contains a line break or ends with a backslash. Write it on one line, and double the backslash."
-  if [[ ${vendors_of[$2]:-} == bitnami && $2 == *ENABLE* && -n $value ]]; then
+  if [[ ${vendors_of[$2]:-} == bitnami* && $2 == *ENABLE* && -n $value ]]; then
     is_on "$2" && value=true || value=false
   fi
   setting[$1]=$value
@@ -65,6 +69,14 @@ translate_variables() {
     entry=${cell[$vendor $key]:-}
     [[ ! $entry =~ ^([^=]+)=?(.*) ]] || assign "$key" "${BASH_REMATCH[@]:1}"
   done
+  entry=${setting['(members)']}
+  if [[ -n $entry && ! $entry =~ $member_list ]]; then
+    # A member must not start alone. Its data has an epoch, and a new member's mistyped list has several entries.
+    [[ $config != "$generated" ]] || joins "$@" || { [[ ! -e $data_dir/version-2/currentEpoch ]] && { [[ $entry != *[,\;\ ]* ]] || has_data "$data_dir"; }; } ||
+      refuse_member "$entry" 'a host with its quorum port and its election port'
+    report IMAGE_VARIABLE_IGNORED "${variable['(members)']} has no effect, because it has no peer ports, like a client's connect string."
+    setting['(members)']=
+  fi
   # Another image's variable is better than the default ID, which every member would share.
   for name in "${variable['(id)']}" ZOO_MY_ID ZOO_SERVER_ID ZOOKEEPER_SERVER_ID; do
     [[ -z ${!name:-} || -z ${setting['(members)']} ]] || { assign '(id)' "$name" && break; }
@@ -74,10 +86,21 @@ translate_variables() {
   "translate_$vendor"
   for name in "${!ZOO_@}" "${!ZOOKEEPER_@}"; do
     [[ -n ${!name} && ! $name =~ $other_names && "${vendors_of[$name]:-}" != *$vendor* && " ${variable[*]} " != *" $name "* ]] || continue
-    [[ ! ${name^^} =~ $protected_names || ${!name,,} =~ ^(no|false|0)$ ]] ||
-      fail 2 IMAGE_VARIABLE_UNSUPPORTED "$name concerns members, authentication or TLS, but is not one of the $vendor variables that this container uses. Remove it, and put its setting in ZOO_CFG_EXTRA as key=value."
-    report IMAGE_VARIABLE_IGNORED "$name has no effect, because it is not one of the $vendor variables. ZOO_CFG_EXTRA takes any setting as key=value."
+    entry="is not one of the $vendor variables. Name its image in QUORATE_IMAGE_VENDOR, or move its setting to ZOO_CFG_EXTRA as key=value."
+    ! must_take_effect "$name" || fail 2 IMAGE_VARIABLE_UNSUPPORTED "$name concerns members, authentication or TLS, but $entry"
+    report IMAGE_VARIABLE_IGNORED "$name has no effect, because it $entry"
   done
+}
+
+# Whether a variable asks a server for members, authentication or TLS, rather than telling applications how to reach one.
+must_take_effect() {
+  [[ ${1^^} =~ $protected_names && ! ${!1,,} =~ ^(no|false|0)$ ]] || return 1
+  case ${1^^} in
+    *SSL_QUORUM | *SSLQUORUM | *_QUORUM_AUTH* | *REQUIRE* | *ENFORCE* | *PROVIDER* | *SUPER* | *DYNAMIC* | *SERVER_[2-9]) true ;;
+    *SERVERS* | *SERVER_[01] | *QUORUM | *MEMBERS | *ENSEMBLE* | *PEERS) [[ ${!1} =~ $member_list ]] ;;
+    *PEER_PORT | *QUORUM_PORT | *QUORUM_HOSTS | *QUORUM_LISTEN_* | *RECONFIG_ENABLED) false ;;
+    *) [[ $1 == ZOO_* || $vendor == confluent || (-n ${vendors_of[$1]:-} && ! $1 =~ $client_names) ]] ;;
+  esac
 }
 
 translate_official() {
@@ -99,6 +122,7 @@ translate_confluent() {
   for kind in members:server groups:group weights:weight; do
     list=${setting[(${kind%:*})]} number=0
     for entry in ${list//;/ }; do
+      entry=${entry#"server.$((number + 1))="}
       [[ $kind != members:* || $entry =~ ^[^=,\\]+:[0-9]+:[0-9]+(:[a-zA-Z]+)?$ ]] || refuse_member "$entry" 'HOST:PORT:PORT, with semicolons between them'
       members+=("${kind#*:}.$((++number))=${entry//\\/}")
     done

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Part of zkServer.sh. Finds out which image the container was configured for, and where its data is.
 #
-# 1. A vendor's directory is used only if it is a volume or has data, so new data never goes to the container's own layer.
+# 1. A vendor's directory is used only if it is a volume or has data, so new data never goes to the container's own layer. Data in /data stays there.
 # 2. The server does not start while another known directory holds, or may hold, data that it would need.
 
 declare -A data_dir_of=([bitnami]=/bitnami/zookeeper/data [confluent]=/var/lib/zookeeper/data)
@@ -14,43 +14,45 @@ is_mount_point() { grep -qsE "^([^ ]+ ){4}$1 " /proc/self/mountinfo; }
 is_mounted() { [[ -n $1 ]] && { is_mount_point "$1" || is_mounted "${1%/*}"; }; }
 is_volume() { has_data "$1" || is_mounted "$1"; }
 
-# Containers often carry variables that their image never read, so the command, the members and the volumes count first.
-choose_vendor() {
-  local name own=${ZOO_DATA_DIR:-/data}
-  vendor=${QUORATE_IMAGE_VENDOR:-}
-  [[ -z $vendor ]] || return 0
-  vendor=official
-  [[ ${ZOO_SERVERS:-} != *=* && ! -e ${ZOO_CONF_DIR:-/conf}/zoo.cfg && "$*" != start-foreground\ [!-]* ]] || return 0
-  if [[ -n ${ZOO_SERVERS:-}${ZOOKEEPER_SERVERS:-} ]]; then
-    [[ -n ${ZOO_SERVERS:-} ]] && vendor=bitnami || vendor=confluent
-    return 0
+# Prints each vendor for which there is evidence, the strongest first. Containers often carry variables that their image never read.
+print_vendors() {
+  local name each own=${ZOO_DATA_DIR:-/data}
+  [[ ${ZOO_SERVERS:-} != *=* && ! -e ${ZOO_CONF_DIR:-/conf}/zoo.cfg && "$*" != start-foreground\ [!-]* ]] || echo official
+  [[ ! ${ZOO_SERVERS:-} =~ $member_list ]] || echo bitnami
+  [[ ! ${ZOOKEEPER_SERVERS:-} =~ $member_list ]] || echo confluent
+  if has_data "$own"; then
+    sed -nE 's/ZOO_\*/official/; s/^# Generated from the ([a-z]+) .*/\1/p' "$own/conf/zoo.cfg" 2>/dev/null
+    [[ $own -ef ${data_dir_of[bitnami]} ]] && has_files "$own" log && echo bitnami || echo official
   fi
-  [[ ! $own -ef ${data_dir_of[bitnami]} ]] || ! has_files "$own" log || grep -qs '^# Generated from the [^b]' "$own/conf/zoo.cfg" ||
-    { vendor=bitnami && return; }
-  ! has_data "$own" || grep -qsE '^# Generated from the (bitnami|confluent) ' "$own/conf/zoo.cfg" || return 0
-  [[ ! -e $bitnami_conf_dir/zoo.cfg ]] || { vendor=bitnami && return; }
-  for vendor in bitnami confluent; do
-    [[ -n ${ZOO_DATA_DIR:-} || ${ZOO_CFG_EXTRA:-} == *dataDir=* ]] || ! is_volume "${data_dir_of[$vendor]}" || return 0
+  [[ ! -e $bitnami_conf_dir/zoo.cfg ]] || echo bitnami
+  for each in bitnami confluent; do
+    [[ -n ${ZOO_DATA_DIR:-} || ${ZOO_CFG_EXTRA:-} == *dataDir=* ]] || ! is_volume "${data_dir_of[$each]}" || echo $each
   done
-  for vendor in official bitnami confluent; do
-    for name in "${!ZOO@}"; do [[ -z ${!name} || ${vendors_of[$name]:-} != "$vendor" ]] || return 0; done
+  echo "${QUORATE_IMAGE_TARGET:-}"
+  for each in official bitnami 'official bitnami' confluent; do
+    for name in "${!ZOO@}"; do [[ -z ${!name} || $name =~ $client_names || ${vendors_of[$name]:-} != "$each " ]] || echo "$each"; done
   done
-  vendor=official
+  echo official
 }
 
-choose_directories() {
+choose_layout() {
+  read -r vendor _ <<<"${QUORATE_IMAGE_VENDOR:-$(print_vendors "$@" | tr '\n' ' ')}"
+  [[ -n ${cell[$vendor (id)]:-} ]] || fail 2 IMAGE_VARIABLE_INVALID "QUORATE_IMAGE_VENDOR is ${vendor@Q}. Set it to official, bitnami or confluent."
+  local place=${data_dir_of[$vendor]:-}
   conf_dir=/conf data_dir=/data data_log_dir=/datalog
   [[ $vendor != bitnami || -e /conf/zoo.cfg ]] || conf_dir=$bitnami_conf_dir
+  [[ -n ${ZOO_DATA_DIR:-} || -e $conf_dir/zoo.cfg ]] || has_data "$place" || ! has_data /data || place=
   # A mounted zoo.cfg names the vendor's directory whether it is a volume or not.
-  if [[ $vendor != official ]] && { is_volume "${data_dir_of[$vendor]}" || [[ -e $conf_dir/zoo.cfg ]]; }; then
-    data_dir=${data_dir_of[$vendor]}
-    [[ $vendor == bitnami ]] && data_log_dir=${ZOO_DATA_DIR:-$data_dir} || data_log_dir=/var/lib/zookeeper/log
+  if [[ -n $place ]] && { is_volume "$place" || [[ -e $conf_dir/zoo.cfg ]]; }; then
+    data_dir=${ZOO_DATA_DIR:-$place} data_log_dir=/var/lib/zookeeper/log
+    # A server that was created without Confluent's log volume keeps its logs with its snapshots, as Bitnami's servers do.
+    is_volume $data_log_dir || [[ -d $data_dir/version-2 ]] || data_log_dir=$data_dir
+    [[ $vendor != bitnami && $(value_in "$data_dir/conf/zoo.cfg" dataLogDir) != "$data_dir" ]] || data_log_dir=$data_dir
   fi
   conf_dir=${ZOO_CONF_DIR:-$conf_dir} data_dir=${ZOO_DATA_DIR:-$data_dir} data_log_dir=${ZOO_DATA_LOG_DIR:-$data_log_dir}
   # On the data volume, because the root file system may be read-only and a reconfiguration rewrites the file.
   generated=$data_dir/conf/zoo.cfg
-  config=$conf_dir/zoo.cfg
-  [[ -e $config ]] || config=$generated
+  [[ -e $conf_dir/zoo.cfg ]] && config=$conf_dir/zoo.cfg || config=$generated
 }
 
 ensure_writable() {
@@ -62,20 +64,20 @@ ensure_writable() {
   mkdir -p "$path" 2>/dev/null && [[ -w $path ]] || fail 3 IMAGE_VOLUME_NOT_WRITABLE "User $(id -u) cannot write to $path. $remedy"
 }
 
-# Confluent's image keeps its data in anonymous volumes, also below a mounted parent, where they leave an empty mount point.
+# Outside Kubernetes, Confluent's image keeps its data in anonymous volumes. Below a mounted parent, they leave an empty mount point.
 check_data_volume() {
-  [[ $vendor == confluent && -z ${ZOO_DATA_DIR:-} && ${ZOO_CFG_EXTRA:-} != *dataDir=* ]] && ! has_data "$data_dir" || return 0
+  local problem="No volume is mounted at ${data_dir_of[confluent]}, where Confluent's image keeps its data. If this container replaces one, mount its volumes, which may be anonymous. For a new server, set ZOO_DATA_DIR=$data_dir."
+  [[ $vendor == confluent && -z ${ZOO_DATA_DIR:-}${KUBERNETES_SERVICE_HOST:-} && ${ZOO_CFG_EXTRA:-} != *dataDir=* ]] && ! has_data "$data_dir" || return 0
   [[ $data_dir == /data ]] || { [[ -d $data_dir && -z $(ls -A "$data_dir") ]] && ! is_mount_point "$data_dir"; } || return 0
-  fail 3 IMAGE_VOLUME_MISSING "No volume is mounted at ${data_dir_of[confluent]}, where Confluent's image keeps its data. Mount the old container's volumes, which may be anonymous. For a new server, use an image built with --target confluent, or set ZOO_DATA_DIR=$data_dir."
+  [[ $data_dir == /data || -e /var/lib/zookeeper/.quorate ]] && report IMAGE_VOLUME_MISSING "$problem" || fail 3 IMAGE_VOLUME_MISSING "$problem"
 }
 
 # Every server creates the log's version-2 before its first snapshot.
 check_log_volume() {
   [[ $vendor != official && -z ${ZOO_CFG_dataLogDir:-} && ${ZOO_CFG_EXTRA:-} != *dataLogDir=* ]] || return 0
-  if { has_files "$data_dir" snapshot && [[ ! -d $data_log_dir/version-2 ]]; } ||
-    { [[ $data_log_dir == /var/lib/zookeeper/log ]] && ! is_volume "$data_log_dir"; }; then
+  { [[ -d $data_log_dir/version-2 ]] || ! has_files "$data_dir" snapshot; } &&
+    { [[ $data_log_dir != /var/lib/zookeeper/log ]] || is_volume "$data_log_dir"; } ||
     fail 3 IMAGE_LOG_MISSING "The volume with the transaction log of $data_dir is not mounted at $data_log_dir. Mount it; it may be an anonymous volume of the old container. To start from a snapshot alone, create version-2 in an empty volume there."
-  fi
 }
 
 # The arguments are options of `quorate server`.
@@ -87,7 +89,7 @@ check_volumes() {
   data=${data:-$data_dir} logs=${logs:-$data}
   if ! has_files "$logs" log; then
     # shellcheck disable=SC2207 # one path per line
-    places+=(/bitnami /bitnami/zookeeper /var/lib/zookeeper $(compgen -G '/bitnami/zookeeper/*' || true))
+    places+=(/bitnami /bitnami/zookeeper /var/lib/zookeeper $(compgen -G '/bitnami/zookeeper/*' || true) $(compgen -G '/opt/zookeeper*/data' || true))
   elif [[ -n ${ZOO_DATA_DIR:-} || $data != "$data_dir" || $config != "$generated" ]]; then
     return 0
   fi

@@ -48,6 +48,7 @@ function stageFrom(from: string): readonly Instruction[] {
 export function targetOf(image: Image, target: 'bitnami' | 'confluent'): Image {
   return stageFrom(`quorate AS ${target}`).reduce((base, { name, text }) => {
     if (name === 'USER') return { ...base, user: text }
+    if (name === 'ENV') return { ...base, environment: { ...base.environment, ...pairsIn(text) } }
     assert.equal(name, 'VOLUME')
     return { ...base, volumes: [...base.volumes, ...(JSON.parse(text) as string[])] }
   }, image)
@@ -69,16 +70,19 @@ export async function buildImage(root: string): Promise<Image> {
     timeoutMs: 300_000,
   })
   assert.equal(status, 0, errors)
-  const variables = only('ENV').split(/\s+/)
   return {
     root,
     user: only('USER'),
-    environment: Object.fromEntries(variables.map((pair) => pair.split('=') as [string, string])),
+    environment: pairsIn(only('ENV')),
     volumes: listOf('VOLUME'),
     entryPoint: listOf('ENTRYPOINT'),
     command: listOf('CMD'),
     healthCheck: listOf('HEALTHCHECK'),
   }
+}
+
+function pairsIn(text: string): Record<string, string> {
+  return Object.fromEntries(text.split(/\s+/).map((pair) => pair.split('=') as [string, string]))
 }
 
 function only(name: string): string {
