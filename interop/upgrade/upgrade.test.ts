@@ -136,15 +136,25 @@ async function valueAfter(zk: ZooKeeper, { cursor }: Stage): Promise<unknown> {
 /** Enforces grants, unless the rollback forbids that, and leaves a chunk of the history that 0.5.0 cannot read. */
 async function useNewFeatures(servers: ModeServers, zk: ZooKeeper): Promise<void> {
   const leader = await servers.group.awaitLeader()
-  await adminRequest(
-    leader,
-    '/v1/access/grants',
-    { subject: 'everyone', path: '/', allow: 'write' },
-    'PUT',
-  )
+  for (const [path, allow] of [
+    ['/', 'read'],
+    // This node tells the stock clients to finish.
+    ['/end', 'write'],
+    ...(await zk.children('/')).map((name) => [`/${name}`, 'write']),
+  ])
+    await adminRequest(leader, '/v1/access/grants', { subject: 'everyone', path, allow }, 'PUT')
   for (const mode of servers.has('0.5.0') ? ['enforce', 'off'] : ['enforce'])
     await adminRequest(leader, '/v1/access/mode', { mode }, 'PUT')
   await Promise.all([1, 2, 3].map(() => zk.setAcl(stagePath, openAcl)))
+}
+
+async function assertEnforced(servers: ModeServers): Promise<void> {
+  for (const { address } of servers.group.members) {
+    const zk = servers.connect({}, address)
+    await zk.sync('/')
+    await assert.rejects(zk.create('/ungranted', ''), { code: 'NoAuth' })
+    await zk.close()
+  }
 }
 
 for (const name of modes.split(' '))
@@ -180,11 +190,15 @@ for (const name of modes.split(' '))
           (error: unknown) => assert.ok(hasCode(error, 'CursorExpired'), String(error)),
         )
       } else {
+        await assertEnforced(servers)
         assert.equal(await valueAfter(zk, original), upgraded.value)
         assert.equal(await valueAfter(zk, upgraded), rolledBack.value)
       }
 
       await run.roll(quorate, 'leader first')
+      if (servers.has('0.5.0'))
+        await adminRequest(await group.awaitLeader(), '/v1/access/mode', { mode: 'enforce' }, 'PUT')
+      await assertEnforced(servers)
       const last = await enterStage(zk, 'upgraded again')
       assert.equal(await valueAfter(zk, rolledBack), last.value)
 
