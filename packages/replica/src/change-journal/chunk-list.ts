@@ -28,7 +28,7 @@ export interface ChunkListParts {
   readonly loans: LogLoans | undefined
   readonly platform: Platform
   readonly cacheBytes: number
-  /** How far the chunks that wait for the disk may exceed the cache. */
+  /** How far the chunks that wait for the disk, except the largest, may exceed the cache. */
   readonly unwrittenBytesMax: number
   /** A read of the open chunk's values would never end if it kept borrowing more. */
   stopBorrowing(): void
@@ -222,10 +222,16 @@ export class ChunkList {
     for (const chunk of this.#cached)
       if (chunk.loan !== undefined && chunk.place === undefined)
         this.#lose(chunk, 'they could not be written')
+    if (this.cachedBytes <= cacheBytes) return
+    // The end of a large session is one large chunk, which is no evidence of a slow disk. It must still fit in an answer to a member.
+    let largestBytes = 0
+    for (const { content } of this.#cached)
+      largestBytes = Math.max(largestBytes, content!.bytes.length)
+    const excusedBytes = Math.min(largestBytes, 2 * unwrittenBytesMax)
     for (const chunk of this.#cached) {
       if (this.cachedBytes <= cacheBytes) return
       if (chunk.place === undefined) this.#remove(this.#chunks.indexOf(chunk), 1)
-      else if (this.cachedBytes > cacheBytes + unwrittenBytesMax) {
+      else if (this.cachedBytes - excusedBytes > cacheBytes + unwrittenBytesMax) {
         this.#lose(chunk, 'the disk is too slow')
         files!.shed()
       }

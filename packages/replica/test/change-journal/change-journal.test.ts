@@ -190,6 +190,23 @@ test('changes that are dropped to bound the index of deleted nodes are reported'
   assert.deepEqual([server.codes, shown(server.journal)], [['CHANGES_DROPPED'], []])
 })
 
+test('the end of a large session may wait for the disk, but a backlog of as many bytes is dropped', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const server = new JournalServer({ disk, bytesMax: 32 * 1_048_576 })
+  const creates = Array.from({ length: 90 }, (_, at) => ({
+    ...create(`/${at}`.padEnd(100_000, 'x')),
+    ephemeral: true,
+  }))
+  for (const body of [...creates, { type: OpCode.closeSession, paths2Delete: [] }]) {
+    server.commit(body)
+    server.journal.ticked()
+    while (disk.completeNext());
+  }
+  assert.deepEqual([server.codes.length, server.journal.begin.zxid], [0, 0])
+  server.commit(...creates)
+  assert.ok(server.codes.includes('CHANGES_DROPPED'))
+})
+
 test('the newest position stays valid when every change has expired, also after restarts', () => {
   const server = new JournalServer()
   const newest = server.commit(create('/a'))
