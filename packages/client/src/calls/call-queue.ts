@@ -1,5 +1,5 @@
 /**
- * Queues the calls of a session that are not in flight: those made while there is no connection or while too many writes are unanswered,
+ * Queues the calls of a session that are not in flight: those made while there is no connection or while too many calls are unanswered,
  * and those that the last connection left unanswered.
  *
  * 1. Calls are sent in the order in which they were made. Resent calls precede all calls that were never sent.

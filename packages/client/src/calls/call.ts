@@ -136,6 +136,11 @@ export class Call implements Abortable, Bounded {
     return this.#isSettled
   }
 
+  /** What the request adds to {@link PendingCalls.bytes}, from its serialization until it is settled and no longer in flight. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Runs `release` when the call is settled, with the error if it failed. */
   onSettled(release: (error?: ZooKeeperError) => void): void {
     this.#releases ??= []

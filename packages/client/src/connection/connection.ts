@@ -11,6 +11,9 @@
  */
 import {
   Capability,
+  concatBytes,
+  encode,
+  int,
   JuteReader,
   JuteWriter,
   type MoveNotice,
@@ -31,6 +34,7 @@ import { Call } from '../calls/call.ts'
 import type { FrameSink } from './frame-decoder.ts'
 import { PushedPages } from './pushed-pages.ts'
 import { sync as syncOperation } from '../calls/operations.ts'
+import type { SendWindow } from '../session/send-window.ts'
 import type { WantedWatches } from '../watches/watch-intent.ts'
 import { type WatchExchange, WatchMultiplexer } from '../watches/watch-multiplexer.ts'
 import type { Link, World } from '../world.ts'
@@ -43,7 +47,7 @@ export interface ConnectionListener {
   answered(zxid: Zxid): void
   /** The server has answered a request that was sent at this time or later. @param isFromLeader whether that took a leader */
   confirmed(sentAtMs: number, isFromLeader: boolean): void
-  /** A write that had to wait may be sent now. */
+  /** A call that had to wait may be sent now. */
   capacityFreed(): void
   /** The server has replied to a credential. After an error, it will close the connection. */
   credentialAnswered(credential: Credential, error: ZooKeeperError | undefined): void
@@ -94,6 +98,7 @@ export class Connection implements FrameSink {
   readonly #reportsNodeTypes: boolean
   readonly #capabilities: number
   readonly #xids: XidSequence
+  readonly #window: SendWindow
   readonly #reader: JuteReader
   readonly #inFlightByXid = new Map<number, Call>()
   readonly #credentialsInFlight: Credential[] = []
@@ -109,7 +114,7 @@ export class Connection implements FrameSink {
   #writesInFlight = 0
   /** The number of unanswered requests that hold later writes back. */
   #holdsInFlight = 0
-  #isWriteWaiting = false
+  #isCallWaiting = false
   /** The latest zxid seen. Every request sent from now on is ordered after it. */
   #zxid: Zxid
   #askedAtMs = Infinity
@@ -130,12 +135,14 @@ export class Connection implements FrameSink {
     link: Link,
     world: World,
     xids: XidSequence,
-    options: ConnectionLimits & ServerAbilities & { readonly watches: WantedWatches },
+    options: ConnectionLimits &
+      ServerAbilities & { readonly watches: WantedWatches; readonly window: SendWindow },
     listener: ConnectionListener,
   ) {
     this.#link = link
     this.#world = world
     this.#xids = xids
+    this.#window = options.window
     this.#limits = options
     this.#readsLinearizably = options.readsLinearizably
     this.#reportsNodeTypes = options.reportsNodeTypes === true
@@ -201,10 +208,22 @@ export class Connection implements FrameSink {
 
   /** Whether the call may be sent now. */
   canSend(call: Call): boolean {
-    if (!call.operation.isWrite) return true
     const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
-    this.#isWriteWaiting = isAtLimit || this.#holdsInFlight > 0
-    return !this.#isWriteWaiting
+    const isHeld = call.operation.isWrite && (isAtLimit || this.#holdsInFlight > 0)
+    this.#isCallWaiting = isHeld || !this.#window.admits(call)
+    return !this.#isCallWaiting
+  }
+
+  /** Whether the server may be silent because it is still receiving the oldest request. */
+  get isUploading(): boolean {
+    const [oldest] = this.#inFlightByXid.values()
+    return oldest !== undefined && this.#window.isLarge(oldest)
+  }
+
+  /** Whether several of the application's calls are in flight, and all could be completed on a new connection. */
+  get hasRepeatableBacklog(): boolean {
+    const calls = [...this.#inFlightByXid.values()].filter(({ bytes }) => bytes > 0)
+    return calls.length > 1 && (this.reportsOutcomes || !calls.some((it) => it.operation.isWrite))
   }
 
   get lastSentAtMs(): number {
@@ -218,6 +237,7 @@ export class Connection implements FrameSink {
 
   /** Called when bytes arrive from the server. */
   heard(): void {
+    this.#window.update()
     this.#askedAtMs = Infinity
   }
 
@@ -264,6 +284,7 @@ export class Connection implements FrameSink {
       return
     }
     call.sent(this.#writer.position - start)
+    this.#window.sent(call)
     this.#inFlightByXid.set(xid, call)
     if (call.operation.holdsWrites) this.#holdsInFlight++
     call.operation.sent?.(this.pushes, xid)
@@ -309,9 +330,11 @@ export class Connection implements FrameSink {
     this.send(new Call(syncOperation({ server: '/', client: path }), synced, failed))
   }
 
+  /** The ping leaves at once, ahead of the current batch, because the application may block the rest of this event-loop iteration. */
   sendPing(): void {
-    this.#frame(Xid.ping, OpCode.ping, () => {})
-    this.#pingTimesMs.push(this.#world.clock.nowMs())
+    if (this.#isAbandoned) return
+    this.#pingTimesMs.push(this.#sending())
+    this.#link.send(pingFrame.slice())
   }
 
   /** Sends the credential, unless this connection has already carried it or its secret is not known yet. */
@@ -342,6 +365,7 @@ export class Connection implements FrameSink {
     let wasFlushed = true
     for (const [xid, call] of this.#inFlightByXid) {
       if (xid === this.#unflushedXid) wasFlushed = false
+      this.#window.left(call, false)
       call.left(wasFlushed)
     }
     this.#inFlightByXid.clear()
@@ -371,7 +395,6 @@ export class Connection implements FrameSink {
       const call = this.#take(xid)
       call.operation.answered?.(err)
       call.fail('ReplyTooLarge')
-      this.#makeRoom(call)
     } catch (error) {
       this.#listener.broke(error as Error)
     }
@@ -435,7 +458,9 @@ export class Connection implements FrameSink {
     if (call === undefined)
       throw new Error(`the server replied to xid ${xid}, which is not a pending request`)
     this.#inFlightByXid.delete(xid)
+    this.#window.left(call, true)
     call.left()
+    if (this.#isCallWaiting) this.#flushAfterTurn()
     if (call.question !== undefined) this.#writesInFlight--
     if (call.operation.holdsWrites) this.#holdsInFlight--
     return call
@@ -452,13 +477,6 @@ export class Connection implements FrameSink {
       call.operation.watch === undefined ? undefined : this.#exchangesByCall.get(call)
     call.answer(exchange?.outcome?.(err) ?? err, reader)
     exchange?.completed?.(err)
-    this.#makeRoom(call)
-  }
-
-  #makeRoom(call: Call): void {
-    if (!this.#isWriteWaiting || !(call.operation.isWrite || call.operation.holdsWrites)) return
-    this.#isWriteWaiting = false
-    this.#listener.capacityFreed()
   }
 
   /** A server may answer auth packets before earlier requests, but answers them in the order in which they were sent. */
@@ -481,21 +499,37 @@ export class Connection implements FrameSink {
     writeBody(writer)
     const length = writer.position - start - lengthBytes
     writeInt32(writer.bytes, start, length)
-    if (!this.#isFlushDue) {
-      this.#isFlushDue = true
-      this.#world.clock.afterTurn(() => this.#flush())
-    }
+    this.#flushAfterTurn()
     return length
   }
 
-  #flush(): void {
-    this.#isFlushDue = false
-    if (this.#isAbandoned || this.#writer.position === 0) return
-    this.#unflushedXid = noXid
+  #flushAfterTurn(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    this.#world.clock.afterTurn(() => {
+      if (this.#isCallWaiting && !this.#isAbandoned) {
+        this.#isCallWaiting = false
+        this.#window.update()
+        this.#listener.capacityFreed()
+      }
+      this.#isFlushDue = false
+      this.flush()
+    })
+  }
+
+  /** Records that the link gets a request now. @returns the time */
+  #sending(): number {
     this.#lastSentAtMs = this.#world.clock.nowMs()
     if (this.#askedAtMs === Infinity) this.#askedAtMs = this.#lastSentAtMs
-    if (this.#probeXid !== noXid && this.#probeAtMs === Infinity)
-      this.#probeAtMs = this.#lastSentAtMs
+    return this.#lastSentAtMs
+  }
+
+  /** Passes the current batch to the link. */
+  flush(): void {
+    if (this.#isAbandoned || this.#writer.position === 0) return
+    this.#unflushedXid = noXid
+    const nowMs = this.#sending()
+    if (this.#probeXid !== noXid && this.#probeAtMs === Infinity) this.#probeAtMs = nowMs
     // The link takes ownership of the bytes. Copying a small batch is cheaper than allocating a new write buffer.
     if (this.#writer.position <= copiedBytesMax) {
       this.#link.send(this.#writer.copy())
@@ -512,6 +546,7 @@ const noXid = 0
 const lengthBytes = 4
 /** The size of a request's length, xid and type. */
 const headerBytes = 12
+const pingFrame = concatBytes([8, Xid.ping, OpCode.ping].map((field) => encode(int, field)))
 const writerCapacity = 1024
 /** A batch of up to this many bytes is sent as a copy. */
 const copiedBytesMax = 512

@@ -20,6 +20,7 @@ import { FrameDecoder, type FrameSink } from '../connection/frame-decoder.ts'
 import { describeServer, type Link, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 import type { LossRecorder, Refusal } from './loss-recorder.ts'
+import type { SendWindow } from './send-window.ts'
 import type { SessionClaim } from './session-claim.ts'
 import type { SessionOptions, SessionStart, WatchSource } from './session-options.ts'
 import type { SessionTimes } from './session-times.ts'
@@ -36,6 +37,7 @@ export interface DialParts {
   readonly times: SessionTimes
   readonly trace: SessionTrace
   readonly lossRecorder: LossRecorder
+  readonly window: SendWindow
 }
 
 export interface DialListener extends Pick<ConnectionListener, 'notified' | 'answered'> {
@@ -107,13 +109,11 @@ export class Dial {
   /** Extends the leases. A server without leases answers pings long after it has lost its leader, so it gets a `sync`. */
   sendHeartbeat(): void {
     const sentAtMs = this.#parts.world.clock.nowMs()
-    if (this.#connection!.hasLeases) this.#connection!.sendPing()
-    else
-      this.#connection!.sendSync(
-        '/',
-        () => this.#extendLeases(sentAtMs),
-        () => {},
-      )
+    const connection = this.#connection!
+    if (connection.hasLeases) return connection.sendPing()
+    const synced = (): void => this.#extendLeases(sentAtMs)
+    connection.sendSync('/', synced, () => {})
+    connection.flush()
   }
 
   /** Closes the socket without notifying the listener. @returns the calls in flight, if the connection was established */
@@ -237,10 +237,11 @@ export class Dial {
   }
 
   #connect(response: ConnectResponse): Connection {
-    const { start, watches, world } = this.#parts
+    const { start, watches, window, world } = this.#parts
     const options = {
       ...this.#parts.options,
       watches,
+      window,
       readsLinearizably: readsLinearizably(response),
       reportsNodeTypes: reportsNodeTypes(response),
       capabilities: response.capabilities ?? 0,

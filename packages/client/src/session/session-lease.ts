@@ -5,6 +5,8 @@
  *    because a server answers for up to a third of it without telling its leader.
  * 2. A handshake that shortens the timeout replaces all earlier promises.
  * 3. A lease that has ended stays ended.
+ * 4. A process that works in long synchronous steps reads each reply one step late. While those replies keep coming, the timer lets it
+ *    read the next one before a lease ends. Reading `leftMs` never waits.
  */
 import type { Alarm, Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -114,12 +116,15 @@ export class SessionLeases {
     this.#alarmAtMs = Infinity
     if (this.isEmpty) return
     const nowMs = this.#clock.nowMs()
-    const dueInMs = this.#dueAtMs - nowMs
-    const delayMs = this.#isOver ? 0 : Math.min(checkEveryMsMax, Math.max(1, dueInMs))
+    const dueAtMs = this.#dueAtMs
+    const nextMs = Math.min(checkEveryMsMax, this.#timeoutMs / 12, dueAtMs - nowMs)
+    const delayMs = this.#isOver ? 0 : Math.max(1, nextMs)
     this.#alarmAtMs = nowMs + delayMs
     this.#alarm = this.#clock.wakeAfter(delayMs, () => {
+      const wasRenewed = this.#dueAtMs > Math.max(dueAtMs, nowMs)
+      const mayHaveReply = wasRenewed && this.#clock.nowMs() - nowMs < this.#promisedMs
       try {
-        this.#check(this.#isOver)
+        if (this.#isOver || !mayHaveReply) this.#check(this.#isOver)
       } finally {
         this.#schedule()
       }

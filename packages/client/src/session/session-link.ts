@@ -4,7 +4,7 @@
  *
  *     unlinked → dialing → linked ⇄ moving        dialing, linked → pausing → dialing        moving → dialing
  *
- * 1. A pause of this process is not a server failure: buffered input is handled before any timeout is checked.
+ * 1. A pause of this process is not a server failure: a timeout counts only if it had passed before the latest input was read.
  * 2. The link gives up 4/3 of the session timeout after a server was last heard from.
  * 3. A move begins only when no request is in flight, so it interrupts no call.
  * 4. The server list is empty only until the first SRV lookup succeeds. Until then, the link pauses instead of dialing.
@@ -23,6 +23,7 @@ import { Dial, type DialListener, type DialParts } from './dial.ts'
 import { DialRace } from './dial-race.ts'
 import { LossRecorder, type Refusal } from './loss-recorder.ts'
 import { Move } from './move.ts'
+import { SendWindow } from './send-window.ts'
 import type { SessionLease } from './session-lease.ts'
 import type { SessionLoss } from './session-loss.ts'
 import type { SessionPhase } from './session-phase.ts'
@@ -76,16 +77,21 @@ export class SessionLink {
   #loginPauseMs: number | undefined
   #search: ReadWriteSearch | undefined
 
-  constructor(parts: Omit<DialParts, 'lossRecorder'>, owner: LinkOwner) {
+  constructor(parts: Omit<DialParts, 'lossRecorder' | 'window'>, owner: LinkOwner) {
     const { start, world } = parts
     this.#world = world
     this.#servers = start.servers
     this.#race = new DialRace(start.servers)
     this.#times = parts.times
     this.#owner = owner
-    this.#alarm = new SessionTimer(world.clock, () => this.#tick())
+    this.#alarm = new SessionTimer(world.clock, () => {
+      const firedAtMs = world.clock.nowMs()
+      this.#keepAlive()
+      world.clock.afterTurn(() => this.#tick(firedAtMs))
+    })
     this.#lossRecorder = new LossRecorder(world.clock, parts.times, this.#alarm)
-    this.#parts = { ...parts, lossRecorder: this.#lossRecorder }
+    const window = new SendWindow(world.clock, parts.times)
+    this.#parts = { ...parts, lossRecorder: this.#lossRecorder, window }
     this.#listener = this.#dialListener()
     const { srvName } = parts.options
     if (srvName !== undefined)
@@ -161,6 +167,7 @@ export class SessionLink {
   /** See `ZooKeeper.sessionLease`. */
   openLease(ended: (leftMs: number) => void, notice: number): SessionLease {
     const lease = this.#times.leases.open(ended, notice)
+    this.#parts.window.engage()
     if ((this.#times.nextAtMs(this.#phase) ?? Infinity) < this.#alarm.atMs) this.#schedule()
     return lease
   }
@@ -344,11 +351,37 @@ export class SessionLink {
     return isNew ? phase.dial.sinceMs + this.#race.headStartMs : Infinity
   }
 
-  #tick(): void {
+  /** Sends a heartbeat or ping that is due. It runs before and after the input, because the application may block in between. */
+  #keepAlive(): void {
+    const phase = this.#phase
+    if (phase.type !== 'linked') return
+    const nowMs = this.#world.clock.nowMs()
+    if (nowMs >= this.#times.nextHeartbeatAtMs) {
+      this.#times.heartbeatAtMs = nowMs
+      phase.dial.sendHeartbeat()
+    } else if (nowMs >= this.#times.pingAtMs(phase.connection)) phase.connection.sendPing()
+  }
+
+  /** The window has admitted far too much, so only a new connection can renew the leases. After a pause, its estimate means nothing. */
+  #isStarved(nowMs: number): boolean {
+    const { timeoutMs } = this.#times
+    return (
+      this.#times.isStarved(this.#parts.window.backlogMs, nowMs) &&
+      this.#alarm.longestStallMs(timeoutMs / 3) < timeoutMs / 8 &&
+      this.connection?.hasRepeatableBacklog === true &&
+      !this.#owner.isClosing()
+    )
+  }
+
+  /** @param nowMs when the timer fired. All input up to that time has been handled. */
+  #tick(nowMs: number): void {
     const phase = this.#phase
     if (phase.type === 'moving') return phase.move.tick()
     if (phase.type === 'linked') this.#srv?.poll(true)
-    const nowMs = this.#world.clock.nowMs()
+    if (this.#isStarved(nowMs)) {
+      this.#parts.window.slowDown()
+      return this.leave('cannot deliver the pending replies before the locks of the session end')
+    }
     for (const dial of this.#race.overdue(nowMs)) dial.timeOut()
     if (phase.type === 'dialing' && phase.dial.isWaitingForSecret)
       this.#phase = {
@@ -367,14 +400,8 @@ export class SessionLink {
         return this.leave(
           `did not respond for ${this.#times.leases.isEmpty ? 'two thirds' : 'a third'} of the session timeout`,
         )
-      case 'heartbeat':
-        this.#times.heartbeatAtMs = nowMs
-        if (phase.type === 'linked') phase.dial.sendHeartbeat()
-        return this.#schedule()
-      case 'ping':
-        if (phase.type === 'linked') phase.connection.sendPing()
-        return this.#schedule()
       default:
+        this.#keepAlive()
         if (phase.type !== 'dialing' || nowMs < this.#overtakeAtMs()) return this.#schedule()
         this.#race.add(phase.dial, phase.untilMs)
         this.dial()

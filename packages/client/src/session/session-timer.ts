@@ -9,7 +9,6 @@ export class SessionTimer {
   readonly #stalls = new StallMeter()
   #alarm: Alarm | undefined
 
-  /** @param onDue runs after any buffered input has been handled */
   constructor(clock: Clock, onDue: () => void) {
     this.#clock = clock
     this.#onDue = onDue
@@ -26,7 +25,7 @@ export class SessionTimer {
     if (atMs === undefined) return
     this.#alarm = this.#clock.wakeAfter(Math.max(0, atMs - nowMs), () => {
       this.#stalls.awake(this.#clock.nowMs(), forgetAfterMs)
-      this.#clock.afterTurn(this.#onDue)
+      this.#onDue()
     })
   }
 

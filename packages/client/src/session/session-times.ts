@@ -6,14 +6,14 @@
  * 3. A leader expires a session after its timeout, but hears of its activity with a delay. After 4/3 of the timeout the session has
  *    certainly expired (ZOOKEEPER-4508).
  * 4. While a lease is open, the session sends a heartbeat every twelfth of the timeout. It leaves a silent server after a third, so that
- *    half of the lease remains for reaching another.
+ *    half of the lease remains for reaching another. The upload of a large value may take most of the lease.
  */
 import type { Connection } from '../connection/connection.ts'
 import type { SessionLeases } from './session-lease.ts'
 import type { SessionPhase } from './session-phase.ts'
 
 /** `dialTimeout`: the server has not accepted the session in time. `silent`: the server has stopped responding. */
-export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'heartbeat' | 'ping' | 'silent'
+export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'silent'
 
 /** At least this many dials fit in one session timeout, so that several are tried before the client gives up. */
 const dialsPerTimeout = 3
@@ -73,8 +73,8 @@ export class SessionTimes {
   nextAtMs(phase: SessionPhase): number | undefined {
     if (phase.type === 'linked')
       return Math.min(
-        this.#nextHeartbeatAtMs(),
-        this.#pingAtMs(phase.connection),
+        this.nextHeartbeatAtMs,
+        this.pingAtMs(phase.connection),
         this.#silentAtMs(phase.connection),
       )
     if (phase.type === 'moving') return phase.move.dueAtMs
@@ -89,9 +89,7 @@ export class SessionTimes {
       case 'ended':
         return undefined
       case 'linked':
-        if (nowMs >= this.#silentAtMs(phase.connection)) return 'silent'
-        if (nowMs >= this.#nextHeartbeatAtMs()) return 'heartbeat'
-        return nowMs >= this.#pingAtMs(phase.connection) ? 'ping' : undefined
+        return nowMs >= this.#silentAtMs(phase.connection) ? 'silent' : undefined
       default:
         if (nowMs >= this.#giveUpAtMs()) return 'giveUp'
         if (nowMs < phase.untilMs) return undefined
@@ -99,11 +97,19 @@ export class SessionTimes {
     }
   }
 
-  #pingAtMs(connection: Connection): number {
+  /** Whether replies keep arriving, but a heartbeat that waits for `backlogMs` behind them would come too late for the leases. */
+  isStarved(backlogMs: number, nowMs: number): boolean {
+    const { leases, timeoutMs } = this
+    const ageMs = nowMs - leases.extendedAtMs
+    if (leases.isEmpty || nowMs - this.lastHeardAtMs > timeoutMs / 12) return false
+    return ageMs > timeoutMs / 3 && ageMs + backlogMs > (timeoutMs * 7) / 12
+  }
+
+  pingAtMs(connection: Connection): number {
     return connection.lastSentAtMs + this.timeoutMs / 3
   }
 
-  #nextHeartbeatAtMs(): number {
+  get nextHeartbeatAtMs(): number {
     if (this.leases.isEmpty) return Infinity
     return Math.max(this.heartbeatAtMs, this.leases.extendedAtMs) + this.timeoutMs / 12
   }
@@ -111,7 +117,7 @@ export class SessionTimes {
   #silentAtMs(connection: Connection): number {
     if (!this.leases.isEmpty)
       return Math.max(
-        this.lastHeardAtMs + this.timeoutMs / 3,
+        this.lastHeardAtMs + this.timeoutMs * (connection.isUploading ? 7 / 12 : 1 / 3),
         connection.askedAtMs + this.timeoutMs / 4,
       )
     return Math.max(

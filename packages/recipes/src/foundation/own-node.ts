@@ -4,14 +4,14 @@
  * 1. `lost` is aborted when another client deletes the node, and when its session ends. {@link OwnNode.remove} does not abort it.
  * 2. After {@link OwnNode.hold}, `lost` is also aborted when the session's lease ends, which is before the session can expire.
  * 3. When `remove` resolves, the node is gone or will be deleted with its session.
- * 4. A lost node that may still exist is deleted one session timeout later, which gives its holder time to stop.
+ * 4. A lost node stays until it is removed or its session ends, because its holder may still be working.
  */
 import type { SessionId, SessionLease, Zxid } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
 import type { Limit } from './limit.ts'
-import { isSessionOver, pause, refusalOf, sessionOf } from './outcome.ts'
+import { isSessionOver, refusalOf, sessionOf } from './outcome.ts'
 import { type CreatedNode, protectedCreate, type ProtectedNode } from './protected-create.ts'
 import { recheck } from './rechecks.ts'
 import { RecipeError } from './recipe-error.ts'
@@ -48,11 +48,7 @@ export class OwnNode {
     this.#onRefused = givingUpSession(zk, path)
     this.#releases.push(
       onDeleted(zk, path, {
-        deleted: () => {
-          this.#lose('the node was deleted')
-          // Cancel the removal of the lost node.
-          this.#stop()
-        },
+        deleted: () => this.#lose('the node was deleted'),
         failed: (error) => {
           const why = isSessionOver(error) ? 'the session has ended' : 'the node cannot be watched'
           this.#lose(why, error)
@@ -69,6 +65,8 @@ export class OwnNode {
 
   /** @throws ZooKeeperError, or the limit's error; no node is left behind then */
   static async create(zk: BytesClient, node: ProtectedNode, limit: Limit): Promise<OwnNode> {
+    // Opening a lease makes the client limit its pipeline, which would otherwise hold back the first heartbeats.
+    leaseLeftMs(zk)
     return new OwnNode(zk, await protectedCreate(zk, node, limit))
   }
 
@@ -112,6 +110,22 @@ export class OwnNode {
     if (policy !== 'lease' || this.lost.aborted || this.isRemoved) return
     this.#lease ??= this.zk.sessionLease(() => this.#leaseEnded())
     this.#checkLease()
+  }
+
+  /**
+   * Asks the leader whether a lost node has survived with its session.
+   * @returns what a new OwnNode needs to take it over, or undefined if it is gone
+   */
+  async find(limit: Limit): Promise<CreatedNode | undefined> {
+    const { zk, path, name, czxid } = this
+    try {
+      await zk.sync(path, limit.call)
+      const isOwn = (await zk.exists(path, limit.call)) !== null && sessionOf(zk) === this.#owner
+      return isOwn ? { path, name, czxid, owner: this.#owner } : undefined
+    } catch (error) {
+      if (isSessionOver(error)) return undefined
+      throw limit.errorOf(error)
+    }
   }
 
   /** Calls `read` periodically until the node is lost or removed. */
@@ -168,16 +182,8 @@ export class OwnNode {
   #lose(why: string, cause?: unknown): void {
     if (this.isRemoved || this.lost.aborted) return
     this.#stop()
-    const message = `${this.path} is no longer held: ${why}. Stop the work that it protects and acquire it again.`
-    if (sessionOf(this.zk) === this.#owner) this.#removeLater().catch(() => {})
+    const message = `${this.path} is no longer held: ${why}. Stop the work that it protects, release it, and acquire it again.`
     this.#lost.abort(new RecipeError('LockLost', { path: this.path, message, cause }))
-  }
-
-  async #removeLater(): Promise<void> {
-    const stopped = abortSource()
-    this.#releases.push(() => stopped.abort())
-    await pause(this.zk, this.zk.timeout, stopped.signal)
-    if (!stopped.signal.aborted) await this.removeByCzxid()
   }
 
   #stop(): void {

@@ -4,13 +4,14 @@
  *
  * 1. The lock's node is deleted when every acquisition has been released.
  * 2. A caller that cancels its wait does not affect other callers that wait on the same object.
- * 3. A lost lock is not shared again: the next `acquire` rejoins the queue.
+ * 3. After a loss, the next `acquire` takes the same node again if it has survived, because earlier acquisitions may still be working.
+ *    Otherwise it rejoins the queue.
  */
 import type { ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
-import type { OwnNode } from '../foundation/own-node.ts'
+import { type LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
 import { QueuedLock } from './queued-lock.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
@@ -20,7 +21,7 @@ import { exclusive } from './lock-names.ts'
 interface Attempt {
   readonly giveUp: AbortSource
   /** Resolves to undefined if the attempt does not wait and another client holds the lock. */
-  readonly granted: Promise<OwnNode | undefined>
+  granted: Promise<OwnNode | undefined>
   node: OwnNode | undefined
   /** The number of callers that are waiting or have not released yet. */
   sharerCount: number
@@ -34,20 +35,22 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   readonly path: string
   readonly #zk: ZooKeeper<C>
   readonly #queuedLock: QueuedLock<C>
+  readonly #lossPolicy: LossPolicy | undefined
   #attempt: Attempt | undefined
 
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
     this.path = path
     this.#zk = zk
+    this.#lossPolicy = options.lossPolicy
     this.#queuedLock = new QueuedLock(zk, path, { ...options, ...exclusive(options.layout) })
   }
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
     using limit = this.#limit('acquire', options)
     for (;;) {
+      while (this.#isLost) await this.#recover(limit)
       const attempt =
-        this.#current() ??
-        this.#begin((giveUp) => this.#queuedLock.reach({ signal: giveUp.signal }))
+        this.#attempt ?? this.#begin((giveUp) => this.#queuedLock.reach({ signal: giveUp.signal }))
       const held = await this.#share(attempt, limit)
       if (held !== undefined) return held
     }
@@ -59,7 +62,8 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
    */
   async tryAcquire(options: AcquireOptions = {}): Promise<HeldLock<C> | undefined> {
     using limit = this.#limit('tryAcquire', options)
-    const current = this.#current()
+    while (this.#isLost) await this.#recover(limit)
+    const current = this.#attempt
     if (current !== undefined && current.node === undefined) return undefined
     const attempt =
       current ?? this.#begin((giveUp) => this.#queuedLock.tryReach({ signal: giveUp.signal }))
@@ -71,14 +75,20 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     return runWith(this, job, options)
   }
 
-  /** The attempt that a new caller can share, if any. */
-  #current(): Attempt | undefined {
-    const attempt = this.#attempt
-    if (attempt?.node === undefined || attempt.node.isHeld) return attempt
-    // The lock is lost, but its node may still exist if the session survived. Delete it, or the next attempt would wait for it.
-    attempt.node.abandon()
-    this.#forget(attempt)
-    return undefined
+  get #isLost(): boolean {
+    return this.#attempt?.node?.isHeld === false
+  }
+
+  /** Holds the lost node again, or forgets it if it is gone. */
+  async #recover(limit: Limit): Promise<void> {
+    const attempt = this.#attempt!
+    const lost = attempt.node!
+    const found = await lost.find(limit)
+    if (attempt !== this.#attempt || attempt.node !== lost) return
+    if (found === undefined) return this.#forget(attempt)
+    attempt.node = new OwnNode(lost.zk, found)
+    attempt.node.hold(this.#lossPolicy)
+    attempt.granted = Promise.resolve(attempt.node)
   }
 
   #begin(reach: (giveUp: AbortSource) => Promise<OwnNode | undefined>): Attempt {
@@ -103,7 +113,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     attempt.sharerCount++
     try {
       const node = await limit.join(attempt.granted)
-      if (node !== undefined) return new HeldLock(this.#zk, node, () => this.#leave(attempt, node))
+      if (node !== undefined) return new HeldLock(this.#zk, node, () => this.#leave(attempt))
     } catch (error) {
       attempt.sharerCount--
       if (attempt.sharerCount === 0) {
@@ -117,11 +127,11 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     return undefined
   }
 
-  async #leave(attempt: Attempt, node: OwnNode): Promise<void> {
+  async #leave(attempt: Attempt): Promise<void> {
     attempt.sharerCount--
     if (attempt.sharerCount > 0) return
     this.#forget(attempt)
-    await node.remove()
+    await attempt.node?.remove()
   }
 
   #forget(attempt: Attempt): void {

@@ -1,0 +1,109 @@
+/**
+ * Limits the calls in flight of a session with a lease, because its heartbeats are answered only after them (ADR 66).
+ *
+ * 1. Each reply raises the limit by its call's cost, and the limit decays with time. It therefore settles at what the link, the server and
+ *    the application complete in an eighth of the timeout.
+ * 2. Writes are measured in bytes. Reads are counted, because the size of a reply is not known in advance.
+ * 3. One call of each kind is always allowed.
+ */
+import type { Call } from '../calls/call.ts'
+import type { Clock } from '../world.ts'
+import type { SessionTimes } from './session-times.ts'
+
+interface Allowance {
+  inFlight: number
+  limit: number
+  /** The limit at the start of a burst, and the highest limit, per second of the timeout. */
+  readonly first: number
+  readonly max: number
+}
+
+export class SendWindow {
+  readonly #clock: Clock
+  readonly #times: SessionTimes
+  readonly #reads: Allowance = { inFlight: 0, limit: 0, first: 4, max: 64 }
+  readonly #writes: Allowance = { inFlight: 0, limit: 0, first: 16_000, max: Infinity }
+  #decayedAtMs = 0
+  /** When the window ends, unless a lease is open or calls are in flight. Undefined while it is off. */
+  #untilMs: number | undefined
+  /** Until then, a burst starts with the measured limit, because the first one was too high. */
+  #slowUntilMs = -Infinity
+
+  constructor(clock: Clock, times: SessionTimes) {
+    this.#clock = clock
+    this.#times = times
+  }
+
+  /** Turns the window on for at least a timeout, so that it also covers the acquisition of a lock. */
+  engage(): void {
+    const wasOff = this.#untilMs === undefined
+    this.#untilMs = this.#decay() + this.#times.timeoutMs
+    if (wasOff) for (const it of [this.#reads, this.#writes]) it.limit = this.#scaled(it.first)
+  }
+
+  admits(call: Call): boolean {
+    if (this.#untilMs === undefined) return true
+    const allowance = this.#allowanceOf(call)
+    if (allowance.inFlight > 0) return allowance.inFlight + costOf(call) <= allowance.limit
+    const nowMs = this.#decay()
+    if (nowMs > this.#slowUntilMs)
+      allowance.limit = Math.max(allowance.limit, this.#scaled(allowance.first))
+    const isIdle = this.#reads.inFlight + this.#writes.inFlight === 0
+    if (isIdle && nowMs > this.#untilMs && this.#times.leases.isEmpty) this.#untilMs = undefined
+    return true
+  }
+
+  sent(call: Call): void {
+    this.#allowanceOf(call).inFlight += costOf(call)
+  }
+
+  left(call: Call, isAnswered: boolean): void {
+    const allowance = this.#allowanceOf(call)
+    allowance.inFlight -= costOf(call)
+    if (isAnswered && this.#untilMs !== undefined)
+      allowance.limit = Math.min(allowance.limit + costOf(call), this.#scaled(allowance.max))
+  }
+
+  /** Call this before input is handled, and after the application has worked on it. */
+  update(): void {
+    if (this.#untilMs !== undefined) this.#decay()
+  }
+
+  /** Whether a server may stay silent for long, because it is still receiving this call. */
+  isLarge(call: Call): boolean {
+    return call.bytes > this.#scaled(this.#writes.first)
+  }
+
+  /** How long the calls in flight will take at the recent rate. */
+  get backlogMs(): number {
+    const fillOf = ({ inFlight, limit }: Allowance): number => inFlight / Math.max(1, limit)
+    return (Math.max(fillOf(this.#reads), fillOf(this.#writes)) * this.#times.timeoutMs) / 8
+  }
+
+  slowDown(): void {
+    this.#slowUntilMs = this.#decay() + this.#times.timeoutMs
+  }
+
+  #allowanceOf(call: Call): Allowance {
+    return call.operation.isWrite ? this.#writes : this.#reads
+  }
+
+  #scaled(perSecond: number): number {
+    return (perSecond * this.#times.timeoutMs) / 1_000
+  }
+
+  /** @returns the time */
+  #decay(): number {
+    const nowMs = this.#clock.nowMs()
+    const divisor = 1 + (8 * Math.max(0, nowMs - this.#decayedAtMs)) / this.#times.timeoutMs
+    this.#decayedAtMs = nowMs
+    this.#reads.limit /= divisor
+    this.#writes.limit /= divisor
+    return nowMs
+  }
+}
+
+/** Heartbeats and other requests of the connection itself have no `bytes`, and so cost nothing. */
+function costOf({ operation, bytes }: Call): number {
+  return operation.isWrite ? bytes : Math.min(1, bytes)
+}
