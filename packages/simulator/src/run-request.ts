@@ -105,14 +105,19 @@ async function runFaults(
     : (await import('./partitions/partitioned-fleet.ts')).simulatePartitions(options)
 }
 
-/** The named drills, or by default the seed's one. A drill needs a fixed ensemble that tolerates a failure. */
+/** The named drills, or by default those of the seed. A drill needs a fixed ensemble that tolerates a failure. */
 function drillsOf(request: RunRequest): Drill[] {
   const { seed, topology, faultNames: names } = request
   if (topology.isStandalone === true || (topology.voterCount ?? 3) < 3) return []
   if (request.autopilot === true || request.crashesSteps === true) return []
   // A partitioned drill costs three times as much, so only every third round of seeds has them.
-  const period = drills.length * (request.partitions === true ? 3 : 1)
-  return drills.filter(({ name }, at) => names?.includes(name) ?? at === seed % period)
+  const rounds = request.partitions === true ? 3 : 1
+  const inTurn = drills.filter(({ period }) => period === undefined)
+  const isDue = (drill: Drill): boolean =>
+    drill.period === undefined
+      ? drill === inTurn[seed % (inTurn.length * rounds)]
+      : seed % (drill.period * rounds) === 0
+  return drills.filter((drill) => names?.includes(drill.name) ?? isDue(drill))
 }
 
 /** The arguments of `quorate simulate` that ask for this run. */

@@ -12,6 +12,7 @@ import { changeOverlaps } from './checkers/access/change-overlaps.ts'
 import { Grants } from './checkers/access/grants.ts'
 import { OwedEvents } from './checkers/access/owed-events.ts'
 import type { Checker } from './checkers/checker.ts'
+import { NeedlessLosses } from './checkers/sessions/needless-losses.ts'
 import { Starvation } from './checkers/starvation.ts'
 import { standardCheckers } from './checkers/standard-checkers.ts'
 import {
@@ -178,6 +179,7 @@ class Simulation extends Runner {
     for (const name of featureNames(options)) world.reported(`FEATURE ${name}`)
     this.#overdue = new OverdueClients(this.scheduler, options.livenessBoundMs)
     this.checkers.add([this.#overdue, ...options.createCheckers({ ...options, consensus })])
+    this.checkers.add([new NeedlessLosses()])
     this.#topology = drawTopology(world.random.fork('topology'), options.topology)
     this.#fleet = options.createFleet?.(this) ?? this.#createFleet(consensus)
     const others = [
@@ -210,6 +212,7 @@ class Simulation extends Runner {
   *#phases(): Steps {
     const { durationMs, stepsMax, livenessBoundMs } = this.#options
     const fleet = this.#fleet
+    this.world.observe({ type: 'outage', durationMs: Infinity })
     for (const machine of fleet.machines) machine.start()
     for (const client of this.#clients) client.start()
     if (fleet.isPrepared !== undefined) yield* this.#runFor(settleBoundMs, fleet.isPrepared)
@@ -227,6 +230,7 @@ class Simulation extends Runner {
 
     yield* this.#converge('after the last fault')
     fleet.reportBeforeRestart?.()
+    this.world.observe({ type: 'outage', durationMs: Infinity })
     for (const machine of fleet.machines) machine.end(true)
     yield* this.#converge('after a power failure of all servers')
     fleet.settle?.()

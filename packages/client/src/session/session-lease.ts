@@ -5,8 +5,8 @@
  *    because a server answers for up to a third of it without telling its leader.
  * 2. A handshake that shortens the timeout replaces all earlier promises.
  * 3. A lease that has ended stays ended.
- * 4. A process that works in long synchronous steps reads each reply one step late. While those replies keep coming, the timer lets it
- *    read the next one before a lease ends. Reading `leftMs` never waits.
+ * 4. Timers run before input. If the process has been blocked ever since its first unanswered heartbeat, the timer lets it read the reply
+ *    before a lease ends. Reading `leftMs` never waits.
  */
 import type { Alarm, Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -28,6 +28,8 @@ export class SessionLeases {
   #timeoutMs = 0
   #endMs = -Infinity
   #isOver = false
+  /** When the recent heartbeats were sent, oldest first. */
+  #heartbeatTimesMs: readonly number[] = []
   /** It outlasts the last lease, so that a series of short ones needs no new timers. */
   #alarm: Alarm | undefined
   #alarmAtMs = Infinity
@@ -43,6 +45,17 @@ export class SessionLeases {
   /** The send time of the request that last extended the leases. */
   get extendedAtMs(): number {
     return this.#endMs - this.#promisedMs
+  }
+
+  get nextHeartbeatAtMs(): number {
+    if (this.isEmpty) return Infinity
+    return (
+      Math.max(this.#heartbeatTimesMs.at(-1) ?? -Infinity, this.extendedAtMs) + this.#heartbeatMs
+    )
+  }
+
+  heartbeatSent(atMs: number): void {
+    this.#heartbeatTimesMs = [...this.#unansweredTimesMs, atMs]
   }
 
   /** See `ZooKeeper.sessionLease`. */
@@ -94,6 +107,14 @@ export class SessionLeases {
     return (this.#timeoutMs * 2) / 3
   }
 
+  get #heartbeatMs(): number {
+    return this.#timeoutMs / 12
+  }
+
+  get #unansweredTimesMs(): readonly number[] {
+    return this.#heartbeatTimesMs.filter((atMs) => atMs + this.#promisedMs > this.#endMs)
+  }
+
   get #dueAtMs(): number {
     return this.#endMs - this.#timeoutMs * this.#noticeMax
   }
@@ -111,20 +132,25 @@ export class SessionLeases {
     return leftMs
   }
 
+  /** @param ranAtMs when the timer last ran */
+  #mayHaveUnreadReply(ranAtMs: number): boolean {
+    const [askedAtMs = -Infinity] = this.#unansweredTimesMs
+    const blockedMs = this.#clock.nowMs() - ranAtMs
+    if (ranAtMs > askedAtMs + this.#heartbeatMs) return false
+    return blockedMs > this.#heartbeatMs && blockedMs < this.#promisedMs
+  }
+
   #schedule(): void {
     this.#alarm?.cancel()
     this.#alarmAtMs = Infinity
     if (this.isEmpty) return
     const nowMs = this.#clock.nowMs()
-    const dueAtMs = this.#dueAtMs
-    const nextMs = Math.min(checkEveryMsMax, this.#timeoutMs / 12, dueAtMs - nowMs)
+    const nextMs = Math.min(checkEveryMsMax, this.#heartbeatMs, this.#dueAtMs - nowMs)
     const delayMs = this.#isOver ? 0 : Math.max(1, nextMs)
     this.#alarmAtMs = nowMs + delayMs
     this.#alarm = this.#clock.wakeAfter(delayMs, () => {
-      const wasRenewed = this.#dueAtMs > Math.max(dueAtMs, nowMs)
-      const mayHaveReply = wasRenewed && this.#clock.nowMs() - nowMs < this.#promisedMs
       try {
-        if (this.#isOver || !mayHaveReply) this.#check(this.#isOver)
+        if (this.#isOver || !this.#mayHaveUnreadReply(nowMs)) this.#check(this.#isOver)
       } finally {
         this.#schedule()
       }

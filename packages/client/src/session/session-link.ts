@@ -356,8 +356,8 @@ export class SessionLink {
     const phase = this.#phase
     if (phase.type !== 'linked') return
     const nowMs = this.#world.clock.nowMs()
-    if (nowMs >= this.#times.nextHeartbeatAtMs) {
-      this.#times.heartbeatAtMs = nowMs
+    if (nowMs >= this.#times.leases.nextHeartbeatAtMs) {
+      this.#times.leases.heartbeatSent(nowMs)
       phase.dial.sendHeartbeat()
     } else if (nowMs >= this.#times.pingAtMs(phase.connection)) phase.connection.sendPing()
   }

@@ -29,8 +29,6 @@ export class SessionTimes {
   lastHeardAtMs = 0
   /** The send time of the latest request that a read-write server has answered, or 0 before there is a session. */
   confirmedAtMs = 0
-  /** When the last heartbeat was sent. */
-  heartbeatAtMs: number = -Infinity
   readonly leases: SessionLeases
 
   constructor(timeoutMs: number, leases: SessionLeases) {
@@ -73,7 +71,7 @@ export class SessionTimes {
   nextAtMs(phase: SessionPhase): number | undefined {
     if (phase.type === 'linked')
       return Math.min(
-        this.nextHeartbeatAtMs,
+        this.leases.nextHeartbeatAtMs,
         this.pingAtMs(phase.connection),
         this.#silentAtMs(phase.connection),
       )
@@ -107,11 +105,6 @@ export class SessionTimes {
 
   pingAtMs(connection: Connection): number {
     return connection.lastSentAtMs + this.timeoutMs / 3
-  }
-
-  get nextHeartbeatAtMs(): number {
-    if (this.leases.isEmpty) return Infinity
-    return Math.max(this.heartbeatAtMs, this.leases.extendedAtMs) + this.timeoutMs / 12
   }
 
   #silentAtMs(connection: Connection): number {

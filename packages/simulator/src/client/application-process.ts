@@ -115,8 +115,15 @@ export abstract class ApplicationProcess implements ClientProcess {
     })
     const servers = settings.servers.map((server) => `${server}:${port}`).join(',')
     const { sessionTimeoutMs: timeout } = settings
-    this.zk = new ZooKeeper(servers, { timeout, ...options }, clientWorld)
-    return this.zk
+    const zk = new ZooKeeper(servers, { timeout, ...options }, clientWorld)
+    let timeoutMs = timeout
+    zk.on('state', ({ state }) => {
+      if (state === 'connected') timeoutMs = zk.timeout
+      if (state === 'expired')
+        world.observe({ type: 'lost', client: host.name, what: 'its session', timeoutMs })
+    })
+    this.zk = zk
+    return zk
   }
 
   /** Drops the current client, whose session has ended, and creates another after a delay. */
@@ -139,6 +146,13 @@ export abstract class ApplicationProcess implements ClientProcess {
 
   protected holds(zk: ZooKeeper, pathPrefix: string, grant: Grant): void {
     reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant)
+  }
+
+  /** Like {@link holds}, for a job that runs until the result is disposed of. */
+  protected worksUnder(zk: ZooKeeper, pathPrefix: string, grant: Grant): Disposable {
+    let isWorking = true
+    reportHolding({ ...this.parts, host: this.host, zk }, pathPrefix, grant, () => isWorking)
+    return { [Symbol.dispose]: () => void (isWorking = false) }
   }
 
   /** Spends a random time under a lock, and then reads for as long as {@link keepsWorking} is set. */

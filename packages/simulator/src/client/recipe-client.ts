@@ -149,11 +149,11 @@ export class RecipeClient extends ApplicationProcess {
   async #holdTwice(zk: ZooKeeper, what: Contended, deadlineMs: number): Promise<void> {
     const mutex = new ReentrantMutex(zk, what.path)
     await using held = await mutex.acquire({ deadlineMs })
-    this.#granted(zk, what.name, held)
+    using _job = this.#granted(zk, what.name, held)
     await this.work(zk, holdMsMax)
     const again = await mutex.acquire({ deadlineMs })
-    // If the first hold was lost meanwhile, this is a new grant, and the first node has been deleted.
-    if (again.path !== held.path) this.#granted(zk, what.name, again)
+    // If the first node was lost meanwhile, this is a new grant.
+    if (again.path !== held.path) this.#granted(zk, what.name, again)[Symbol.dispose]()
     await again.release()
     const client = this.host.name
     if (again.path === held.path)
@@ -166,7 +166,7 @@ export class RecipeClient extends ApplicationProcess {
   async #readOn(zk: ZooKeeper, { name, path }: Contended, held: Held): Promise<void> {
     const deadlineMs = 1 + this.random.below(waitMsMax)
     await using reading = await new ReadWriteLock(zk, path).downgrade(held, { deadlineMs })
-    this.#granted(zk, name, reading)
+    using _job = this.#granted(zk, name, reading)
     await this.work(zk, holdMsMax)
   }
 
@@ -184,7 +184,8 @@ export class RecipeClient extends ApplicationProcess {
   }
 
   async #holdTogether(zk: ZooKeeper, held: HeldLocks<'utf8'>): Promise<void> {
-    for (const lock of held.locks) this.#granted(zk, nameOf(lock.path), lock, held)
+    const jobs = held.locks.map((lock) => this.#granted(zk, nameOf(lock.path), lock, held))
+    using _jobs = { [Symbol.dispose]: () => jobs.forEach((job) => job[Symbol.dispose]()) }
     for (let i = this.random.below(writesMax + 1); i > 0; i--) {
       await this.work(zk, holdMsMax)
       await writeTokens(held)
@@ -192,17 +193,20 @@ export class RecipeClient extends ApplicationProcess {
     await this.work(zk, holdMsMax)
   }
 
-  #granted(zk: ZooKeeper, lock: string, held: Guarded, grant: Grant = held): void {
+  /** @returns the job under the grant, which must be disposed of before the release */
+  #granted(zk: ZooKeeper, lock: string, held: Guarded, grant: Grant = held): Disposable {
     const { path, token } = held
     this.host.note('holds % with %', lock, path)
     const client = this.host.name
     this.parts.world.observe({ type: 'granted', client, lock, path, token, zxid: zk.lastZxid })
-    this.holds(zk, path, grant)
+    return this.worksUnder(zk, path, grant)
   }
 
   async #hold(zk: ZooKeeper, what: Contended, held: Guarded): Promise<void> {
     const { name: lock } = what
-    this.#granted(zk, lock, held)
+    using job = this.#granted(zk, lock, held)
+    // A latch owns its place, and gives it up with the leadership.
+    if (what.kind === 'latch') job[Symbol.dispose]()
     const asked = held.revocation?.()
     for (let i = this.random.below(writesMax + 1); i > 0; i--) {
       await this.work(zk, holdMsMax)

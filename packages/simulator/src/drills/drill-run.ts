@@ -5,6 +5,7 @@
 import { engineDefaults } from '@quorate/consensus'
 import { ClosedQuorum } from '../checkers/consensus/closed-quorum.ts'
 import { ServiceRecovery } from '../checkers/consensus/service-recovery.ts'
+import { NeedlessLosses } from '../checkers/sessions/needless-losses.ts'
 import { Prng } from '../prng.ts'
 import type { SimulationOptions, SimulationResult } from '../simulation.ts'
 import { type DrillBed, type DrillBedOptions, PlainDrillBed } from './drill-bed.ts'
@@ -29,7 +30,7 @@ export async function runDrill(
   const clients = new DrillClients(bed)
   const latencyMostUs = random.pick([300, 2_000, 10_000])
   Object.assign(bed.network.conditions, { dialTimeoutUs, latencyMostUs })
-  bed.checkers.add([new ServiceRecovery()])
+  bed.checkers.add([new ServiceRecovery(), new NeedlessLosses()])
   bed.world.reported(`DRILL ${drill.name}`)
   const result = await bed.play(async () => {
     const creator = clients.connect(servers[0]!)

@@ -6,6 +6,7 @@ import type { Link } from '../network/link.ts'
 import type { Prng } from '../prng.ts'
 import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'
+import { BusyHolder } from './busy-holder.ts'
 import type { DrillBed } from './drill-bed.ts'
 import type { DrillClients } from './drill-clients.ts'
 
@@ -24,6 +25,8 @@ export interface Drill {
   readonly name: string
   /** The seed picks one, unless the run specifies the number. */
   readonly voterCounts: readonly number[]
+  /** The drill runs on every so many seeds, in addition to the one whose turn it is. */
+  readonly period?: number
   readonly run: (stage: Stage) => Promise<void>
 }
 
@@ -169,6 +172,31 @@ async function laggingLink({ bed, clients, random, servers }: Stage): Promise<vo
   await bed.sleep(Math.max(...timeoutsMs) + 2 * engineDefaults.tickTimeMs)
 }
 
+/** Holders are busy, lose their leader, and are partitioned for up to most of their timeouts. Their jobs outlast all of that. */
+async function busyHolders({ bed, random }: Stage): Promise<void> {
+  const holders = [1, 2].map((n) => new BusyHolder(`holder${n}`, bed, random.between(5_000, 9_000)))
+  const elected = Promise.withResolvers<void>()
+  let busyCount = holders.length
+  const job = async (holder: BusyHolder): Promise<void> => {
+    for (let round = 0; round < 2; round++) {
+      await holder.beBusy()
+      await bed.sleep(random.between(200, 2_000))
+    }
+    if (--busyCount === 0) {
+      if (random.chance(0.3)) bed.root.leader!.end(false)
+      elected.resolve(bed.sleep(3_000))
+    }
+    await elected.promise
+    const percent = random.chance(0.5) ? random.between(10, 49) : random.between(60, 90)
+    await holder.sufferOutage(Math.floor((holder.timeoutMs * percent) / 100))
+    await bed.sleep(random.between(holder.timeoutMs, 2 * holder.timeoutMs))
+  }
+  const giveUp = (): void => bed.violate('liveness', 'the jobs of the holders have not ended')
+  const timeout = bed.scheduler.after(120_000 * usPerMs, 'drill', 'gives up', giveUp)
+  await Promise.all(holders.map((holder) => holder.run(() => job(holder))))
+  timeout.cancel()
+}
+
 /** The links between each of these servers and all others, in both directions. */
 function linksOf({ root, network }: DrillBed, chosen: readonly EnsembleServer[]): readonly Link[] {
   return root.servers.flatMap((from) =>
@@ -197,4 +225,5 @@ export const drills: readonly Drill[] = [
   { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
   { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
   { name: 'drill.lagging-link', voterCounts: [3, 3, 3, 5], run: laggingLink },
+  { name: 'drill.busy-holders', voterCounts: [3], period: 3, run: busyHolders },
 ]

@@ -388,6 +388,23 @@ export interface Holding {
   readonly pathPrefix: string
   /** Asks the process whether it still does. A paused process answers false, and repeats this observation when it resumes. */
   readonly isBelieved: () => boolean
+  /** Whether a job that will release the grant is still running, even if it ignores a loss. */
+  readonly isWorking?: (() => boolean) | undefined
+}
+
+/** The lease of a real client's grant has run out, or its session has expired. */
+export interface Lost {
+  readonly type: 'lost'
+  readonly client: string
+  readonly what: string
+  readonly timeoutMs: number
+}
+
+/** A fault begins that may interrupt the service for one client, or by default for all. */
+export interface Outage {
+  readonly type: 'outage'
+  readonly onlyFor?: string
+  readonly durationMs: number
 }
 
 /** A client has acquired a lock twice and released it once. */
@@ -533,6 +550,8 @@ export type Observation =
   | StateReported
   | Granted
   | Holding
+  | Lost
+  | Outage
   | HeldOn
   | FaultsEnded
   | ServiceDue

@@ -8,6 +8,8 @@ import { type Checker, committingTypes } from '../checker.ts'
  * No process believes that it holds a lock, lease, leadership, queue item or share once the deletion of its node is committed. A rival is
  * granted it only after that commit (`lock-exclusion`, `partition-shares`), so the two never overlap in real time.
  *
+ * Nor does a client delete the node under its own running job, even one that has outlived `lost`.
+ *
  * A deletion that another client has requested is exempt, because the holder cannot foresee it.
  */
 export class OneHolder implements Checker {
@@ -57,8 +59,10 @@ export class OneHolder implements Checker {
 
 function problemOf(holding: Holding, { path, header }: ModelChange): string | undefined {
   const isRequested = header.cxid !== 0
-  if ((isRequested && header.clientId !== holding.session) || !holding.isBelieved())
-    return undefined
+  if (isRequested && header.clientId !== holding.session) return undefined
+  if (isRequested && holding.isWorking?.() === true)
+    return `${holding.client} has deleted ${path} at ${formatZxid(header.zxid)}, although its job is still running`
+  if (!holding.isBelieved()) return undefined
   const cause = isRequested ? 'it has deleted that node' : 'its session has expired'
   return `${holding.client} still believes that it holds ${path}, although ${cause} at ${formatZxid(header.zxid)}`
 }

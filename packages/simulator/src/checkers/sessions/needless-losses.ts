@@ -1,0 +1,46 @@
+import type { Observation, Outage } from '../../history/observation.ts'
+import { usPerMs } from '../../world.ts'
+import type { Checker } from '../checker.ts'
+
+/** The longest interruption that a change of leader causes. */
+const electionMs = 1_500
+/** This long after the random faults, servers have restarted and messages in flight have arrived. */
+const calmAfterMs = 3_000
+
+interface Cause extends Omit<Outage, 'type'> {
+  endUs: number
+}
+
+/**
+ * A real client loses a lock, leadership or session only if the faults give a cause. Its own workload is never one.
+ *
+ * A cause is an outage of at least half the client's session timeout that has ended at most two timeouts ago. The end of a server's term
+ * counts as a short outage, and the whole phase of random faults as a long one.
+ */
+export class NeedlessLosses implements Checker {
+  readonly name = 'needless-losses'
+  readonly reads: Checker['reads'] = ['outage', 'faultsEnded', 'termEnded', 'serverEnded', 'lost']
+  readonly #causes: Cause[] = []
+
+  observe(observation: Observation, nowUs: number): string | undefined {
+    if (observation.type === 'faultsEnded') {
+      for (const it of this.#causes) it.endUs = Math.min(it.endUs, nowUs + calmAfterMs * usPerMs)
+      return undefined
+    }
+    if (observation.type !== 'lost') {
+      const outage = observation.type === 'outage' ? observation : { durationMs: electionMs }
+      this.#causes.push({ ...outage, endUs: nowUs + outage.durationMs * usPerMs })
+      return undefined
+    }
+    const { client, what, timeoutMs } = observation
+    const hasCause = this.#causes.some(
+      (it) =>
+        (it.onlyFor ?? client) === client &&
+        it.durationMs >= timeoutMs / 2 &&
+        nowUs <= it.endUs + 2 * timeoutMs * usPerMs,
+    )
+    return hasCause
+      ? undefined
+      : `${client} has lost ${what}, although no fault has lasted for half its timeout of ${timeoutMs} ms`
+  }
+}
