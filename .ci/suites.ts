@@ -112,6 +112,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/budgets', 10, 'heavy', cases('budgets', 24_500)],
     ['cases/undo', 20, 'heavy', cases('undo', 24_700)],
     ['cases/switching', 15, 'light', cases('switching', 24_900)],
+    ['cases/regressions', 150, 'heavy', cases('regressions', 25_100)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],

@@ -179,9 +179,10 @@ class Simulation extends Runner {
     for (const name of featureNames(options)) world.reported(`FEATURE ${name}`)
     this.#overdue = new OverdueClients(this.scheduler, options.livenessBoundMs)
     this.checkers.add([this.#overdue, ...options.createCheckers({ ...options, consensus })])
-    this.checkers.add([new NeedlessLosses()])
     this.#topology = drawTopology(world.random.fork('topology'), options.topology)
     this.#fleet = options.createFleet?.(this) ?? this.#createFleet(consensus)
+    const localSessions = this.#fleet.ensemble?.settings.localSessions ?? 'none'
+    this.checkers.add([new NeedlessLosses(localSessions !== 'none')])
     const others = [
       ...(this.#fleet.clients ?? []),
       ...this.#createClients(),

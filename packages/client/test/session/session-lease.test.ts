@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { Capability, encode, OpCode, pathRecord } from '@quorate/protocol'
 import { useClient, world, zk } from '../support/fake-client.ts'
-import { type GrantedSession, typesOf } from '../support/fake-world.ts'
+import { type GrantedSession, type SeenRequest, typesOf } from '../support/fake-world.ts'
 
 useClient('a:1,b:2,c:3')
 
@@ -65,6 +65,34 @@ describe('a session lease', () => {
     await Promise.all(calls)
     assert.equal(lease.leftMs, 8_000)
   })
+
+  for (const [server, session] of Object.entries({
+    Quorate: quorate,
+    ZooKeeper: { timeOut: 12_000 },
+  }))
+    for (const stepMs of [2_000, 2_400, 4_000, 6_000, 7_800])
+      it(`outlasts synchronous steps of ${stepMs} ms on ${server}`, async () => {
+        const { ends, lease } = await leaseOn(session)
+        const body = encode(pathRecord, { path: '/' })
+        let answered: readonly SeenRequest[] = []
+        for (let step = 0; step < 10; step++)
+          world.step(stepMs, () => {
+            for (const { xid } of answered) world.lastLink.reply(xid, { body })
+            answered = world.lastLink.requests()
+            assert.ok(lease.leftMs > 0)
+          })
+        assert.deepEqual([ends, world.links.length], [[], 1])
+      })
+
+  for (const [stepMs, endMs] of [
+    [2_400, 9_600],
+    [8_000, 8_000],
+  ])
+    it(`ends before the next step of ${stepMs} ms if the server is silent`, async () => {
+      const { ends } = await leaseOn(quorate)
+      for (let step = 0; step < 6; step++) world.step(stepMs, () => {})
+      assert.deepEqual(ends, [endMs])
+    })
 
   it('shrinks with the timeout', async () => {
     const { ends } = await leaseOn(quorate)

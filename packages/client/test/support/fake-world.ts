@@ -246,6 +246,17 @@ export class FakeWorld implements World {
     this.#nowMs += ms
   }
 
+  /**
+   * One event-loop iteration of a process that works in synchronous steps: timers, input, the step, and then what the first two deferred.
+   */
+  step(ms: number, input: () => void): void {
+    for (const alarm of [...this.#alarms].toSorted((a, b) => a.atMs - b.atMs))
+      if (alarm.atMs <= this.#nowMs && this.#alarms.delete(alarm)) alarm.wake()
+    input()
+    this.stall(ms)
+    for (const run of this.#turns.splice(0)) run()
+  }
+
   #wakeAfter(delayMs: number, wake: () => void): Alarm {
     const alarm = { atMs: this.#nowMs + delayMs, wake }
     this.#alarms.add(alarm)

@@ -5,7 +5,7 @@
  * 1. Its sockets are tapped ({@link ConnectionTap}), so checkers get the same observations as from a simulated client.
  * 2. Promises, listeners and timers of an earlier incarnation of the process are ignored.
  */
-import { ZooKeeper, type ZooKeeperOptions } from '@quorate/client/core'
+import { type SessionId, ZooKeeper, type ZooKeeperOptions } from '@quorate/client/core'
 import type { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'
@@ -116,11 +116,15 @@ export abstract class ApplicationProcess implements ClientProcess {
     const servers = settings.servers.map((server) => `${server}:${port}`).join(',')
     const { sessionTimeoutMs: timeout } = settings
     const zk = new ZooKeeper(servers, { timeout, ...options }, clientWorld)
-    let timeoutMs = timeout
+    let last = { session: 0n as SessionId, timeoutMs: timeout }
     zk.on('state', ({ state }) => {
-      if (state === 'connected') timeoutMs = zk.timeout
+      if (state === 'connected')
+        last = {
+          session: BigInt.asUintN(64, zk.sessionId ?? 0n) as SessionId,
+          timeoutMs: zk.timeout,
+        }
       if (state === 'expired')
-        world.observe({ type: 'lost', client: host.name, what: 'its session', timeoutMs })
+        world.observe({ type: 'lost', client: host.name, what: 'its session', ...last })
     })
     this.zk = zk
     return zk

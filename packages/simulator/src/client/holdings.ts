@@ -41,7 +41,7 @@ export function reportHolding(
   grant.lost.addEventListener?.('abort', () => {
     // The other reasons are a deletion by another client, and the end of the session, which is reported by itself.
     if (life === host.life && String(grant.lost.reason).includes('no server has confirmed'))
-      world.observe({ type: 'lost', client, what: pathPrefix, timeoutMs: zk.timeout })
+      world.observe({ type: 'lost', client, session, what: pathPrefix, timeoutMs: zk.timeout })
   })
   report(() => {
     if (life !== host.life) return false

@@ -64,6 +64,7 @@ function drawOptions(drill: Drill, options: SimulationOptions, random: Prng): Dr
       containerCheckIntervalMs: 60_000,
       leaderDiskLagMs,
       zxidCounterMax,
+      ...drill.settings,
     },
   }
 }

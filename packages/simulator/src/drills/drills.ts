@@ -7,7 +7,7 @@ import type { Prng } from '../prng.ts'
 import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'
 import { BusyHolder } from './busy-holder.ts'
-import type { DrillBed } from './drill-bed.ts'
+import type { DrillBed, DrillBedOptions } from './drill-bed.ts'
 import type { DrillClients } from './drill-clients.ts'
 
 interface Stage {
@@ -27,6 +27,8 @@ export interface Drill {
   readonly voterCounts: readonly number[]
   /** The drill runs on every so many seeds, in addition to the one whose turn it is. */
   readonly period?: number
+  /** Settings that the drill needs, in place of drawn ones. */
+  readonly settings?: DrillBedOptions['settings']
   readonly run: (stage: Stage) => Promise<void>
 }
 
@@ -225,5 +227,11 @@ export const drills: readonly Drill[] = [
   { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
   { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
   { name: 'drill.lagging-link', voterCounts: [3, 3, 3, 5], run: laggingLink },
-  { name: 'drill.busy-holders', voterCounts: [3], period: 3, run: busyHolders },
+  {
+    name: 'drill.busy-holders',
+    voterCounts: [3],
+    period: 3,
+    settings: { localSessions: 'none' },
+    run: busyHolders,
+  },
 ]

@@ -396,6 +396,7 @@ export interface Holding {
 export interface Lost {
   readonly type: 'lost'
   readonly client: string
+  readonly session: SessionId
   readonly what: string
   readonly timeoutMs: number
 }

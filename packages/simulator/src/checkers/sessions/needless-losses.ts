@@ -1,3 +1,4 @@
+import { OpCode, type SessionId } from '@quorate/protocol'
 import type { Observation, Outage } from '../../history/observation.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
@@ -15,14 +16,33 @@ interface Cause extends Omit<Outage, 'type'> {
  * A real client loses a lock, leadership or session only if the faults give a cause. Its own workload is never one.
  *
  * A cause is an outage of at least half the client's session timeout that has ended at most two timeouts ago. The end of a server's term
- * counts as a short outage, and the whole phase of random faults as a long one.
+ * counts as a short outage, and the whole phase of random faults as a long one. A local session needs no cause, because it ends whenever its
+ * client changes servers.
  */
 export class NeedlessLosses implements Checker {
   readonly name = 'needless-losses'
-  readonly reads: Checker['reads'] = ['outage', 'faultsEnded', 'termEnded', 'serverEnded', 'lost']
+  readonly reads: Checker['reads'] = [
+    'applied',
+    'outage',
+    'faultsEnded',
+    'termEnded',
+    'serverEnded',
+    'lost',
+  ]
   readonly #causes: Cause[] = []
+  /** Undefined if all sessions are global. */
+  readonly #globalSessions: Set<SessionId> | undefined
+
+  constructor(hasLocalSessions = false) {
+    if (hasLocalSessions) this.#globalSessions = new Set()
+  }
 
   observe(observation: Observation, nowUs: number): string | undefined {
+    if (observation.type === 'applied') {
+      const { header, body } = observation.txn
+      if (body.type === OpCode.createSession) this.#globalSessions?.add(header.clientId)
+      return undefined
+    }
     if (observation.type === 'faultsEnded') {
       for (const it of this.#causes) it.endUs = Math.min(it.endUs, nowUs + calmAfterMs * usPerMs)
       return undefined
@@ -32,7 +52,8 @@ export class NeedlessLosses implements Checker {
       this.#causes.push({ ...outage, endUs: nowUs + outage.durationMs * usPerMs })
       return undefined
     }
-    const { client, what, timeoutMs } = observation
+    const { client, session, what, timeoutMs } = observation
+    if (this.#globalSessions?.has(session) === false) return undefined
     const hasCause = this.#causes.some(
       (it) =>
         (it.onlyFor ?? client) === client &&

@@ -11,8 +11,15 @@ const session = begin.header.clientId
 const creation = txnOf(2, { ...createBody(path), ephemeral: true } as TxnBody)
 const expiry = applied(txnOf(3, { type: OpCode.closeSession, paths2Delete: [path] }, 0))
 
-function holding(isBelieved: boolean): Observation {
-  return { type: 'holding', client: 'c', session, pathPrefix: path, isBelieved: () => isBelieved }
+function holding(isBelieved: boolean, isWorking = false): Observation {
+  return {
+    type: 'holding',
+    client: 'c',
+    session,
+    pathPrefix: path,
+    isBelieved: () => isBelieved,
+    isWorking: () => isWorking,
+  }
 }
 
 function deletionBy(clientId: SessionId): Observation {
@@ -38,6 +45,12 @@ test('one-holder: a grant that is reported after the expiry is already lost', ()
 test('one-holder: only a deletion by another client may surprise a holder', () => {
   assert.equal(problemOf(holding(true), deletionBy((session + 1n) as SessionId)), undefined)
   assert.match(problemOf(holding(true), deletionBy(session))!, /it has deleted that node/)
+})
+
+test('one-holder: a job that outlives its loss keeps the node while the session lives', () => {
+  assert.match(problemOf(holding(false, true), deletionBy(session))!, /its job is still running/)
+  assert.equal(problemOf(holding(false, true), expiry), undefined)
+  assert.equal(problemOf(holding(false), deletionBy(session)), undefined)
 })
 
 test('one-holder: a holder is judged by its newest node, not by that of an abandoned attempt', () => {

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict'
+import { describe, it } from 'node:test'
+import { Capability, ErrorCode, OpCode } from '@quorate/protocol'
+import { useClient, world, zk } from '../support/fake-client.ts'
+import type { GrantedSession, SeenRequest } from '../support/fake-world.ts'
+
+useClient('a:1,b:2,c:3')
+
+const quorate = { timeOut: 12_000, capabilities: Capability.statChecks }
+
+async function leaseOn(session: GrantedSession = quorate) {
+  await world.connect(zk, session)
+  return zk.sessionLease(() => {})
+}
+
+const read = () => zk.get('/a')
+const write = (bytes: number) => () => zk.set('/a', '.'.repeat(bytes))
+
+function start(count: number, call: () => Promise<unknown>): string[] {
+  const codes: string[] = []
+  for (let n = 0; n < count; n++) call().catch(({ code }) => codes.push(code))
+  return codes
+}
+
+/** Makes the calls, and answers all requests in order. Each call takes `eachMs`. */
+async function serve(count: number, call: () => Promise<unknown>, eachMs: number) {
+  const codes = start(count, call)
+  let queue: SeenRequest[] = []
+  while (codes.length < count) {
+    queue.push(...(await world.sentRequests()))
+    const { xid, type } = queue.shift()!
+    const link = world.lastLink
+    if (type !== OpCode.ping) await world.advance(eachMs)
+    if (!link.isClosed) await world.reply(xid, { err: ErrorCode.NoNode })
+    else {
+      queue = []
+      await world.untilRedialled()
+      await world.accept(quorate)
+    }
+  }
+  assert.deepEqual(new Set(codes), new Set(['NoNode']))
+}
+
+describe('the send window', () => {
+  it('does not limit a client without a lease', async () => {
+    await world.connect(zk, quorate)
+    start(1_000, read)
+    assert.equal((await world.sentRequests()).length, 1_000)
+  })
+
+  it('ends once the last lease is a timeout old and has been disposed of', async () => {
+    const lease = await leaseOn()
+    lease[Symbol.dispose]()
+    await serve(13, read, 1_000)
+    start(1_000, read)
+    assert.ok((await world.sentRequests()).length >= 1_000)
+  })
+
+  it('doubles with each prompt round of replies, up to its maximum', async () => {
+    await leaseOn()
+    start(3_000, read)
+    const rounds = []
+    while (rounds.length < 6) {
+      const requests = await world.sentRequests()
+      rounds.push(requests.length)
+      for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })
+    }
+    assert.deepEqual(rounds, [49, 97, 194, 388, 768, 768])
+  })
+
+  it('sends many small writes at once, so that they share an fsync', async () => {
+    await leaseOn()
+    start(1_000, write(100))
+    assert.equal((await world.sentRequests()).length, 1_000)
+  })
+
+  for (const [name, count, call, eachMs, linkCount] of [
+    ['slow reads', 1_000, read, 20, 1],
+    ['large writes', 400, write(50_000), 40, 1],
+    ['one upload that takes half the timeout', 1, write(900_000), 6_000, 1],
+    ['very slow reads that end in time', 12, read, 400, 1],
+    ['very slow reads, on a new connection', 40, read, 400, 2],
+  ] as const)
+    it(`keeps a lease during ${name}`, async () => {
+      const lease = await leaseOn()
+      await serve(count, call, eachMs)
+      assert.ok(lease.leftMs > 0)
+      assert.equal(world.links.length, linkCount)
+    })
+
+  it('gives up the lease instead of interrupting writes whose outcomes would be unknown', async () => {
+    const lease = await leaseOn()
+    await serve(40, write(1), 400)
+    assert.deepEqual([lease.leftMs, world.links.length], [0, 1])
+  })
+})
