@@ -211,3 +211,7 @@ export function messageOf(error: Error): string {
   if (error.message !== '' || !(error instanceof AggregateError)) return error.message
   return error.errors.map((one) => (one instanceof Error ? one.message : String(one))).join(', ')
 }
+
+export function hasCode(error: unknown, code: ZooKeeperErrorCode): error is ZooKeeperError {
+  return error instanceof ZooKeeperError && error.code === code
+}

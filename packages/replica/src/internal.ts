@@ -10,7 +10,6 @@ export { EngineFiles } from './persistence/engine-files.ts'
 export type { LogCursor, LogPage, LogPageHead } from './persistence/log-page.ts'
 export type { ChangeJournal, JournalStatus } from './change-journal/change-journal.ts'
 export { deleteGapMs, type DeleteRun } from './change-journal/delete-runs.ts'
-export type { PositionCheck } from './change-journal/journal-queries.ts'
 export { isSamePosition, type JournalMarker, type JournalPosition } from './change-journal/chunk.ts'
 export type { JournalReader } from './change-journal/journal-reader.ts'
 export { journalDirectory } from './change-journal/segment-files.ts'
@@ -36,31 +35,20 @@ export { type Waiter, WaitLimits } from './change-streams/serving/wait-limits.ts
 export {
   formatLimits,
   type Limit,
-  limitCountMax,
-  type LimitKind,
-  limitKinds,
-  type LimitMeasure,
   limitMeasures,
   limitName,
   LimitsError,
   limitsPath,
   parseLimits,
-  subjectLengthMax,
 } from './admission/limits.ts'
 export {
   addUsage,
-  type AdmissionCounters,
   type AdmissionView,
   busiestPaths,
-  type ClientTraffic,
-  type LimitTraffic,
-  noAdmissions,
   noTraffic,
   noUsage,
-  type PathTraffic,
   type TrafficReport,
   type Usage,
-  usageMeasures,
 } from './admission/traffic-report.ts'
 export type { Verdict } from './admission/admission.ts'
 export { isAnnounced, operationOf } from './front/operations.ts'

@@ -48,6 +48,17 @@ export function counter(name: string, help: string, read: Read<number>): Metric 
   return { name, type: 'counter', help, read }
 }
 
+/** Makes the gauges and counters of the `mntr` figures whose names start with `prefix`. */
+export function figuresOf(prefix: string): Record<'level' | 'total', FigureMetric> {
+  return {
+    level: (name, help) => gauge(prefix + name, help, (it) => it.figure(prefix + name)),
+    total: (name, help) =>
+      counter(`${prefix}${name}_total`, help, (it) => it.figure(prefix + name)),
+  }
+}
+
+type FigureMetric = (name: string, help: string) => Metric
+
 export function secondsOf(milliseconds: Measured<number>): Measured<number> {
   return milliseconds === undefined ? undefined : milliseconds / 1_000
 }

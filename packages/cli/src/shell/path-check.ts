@@ -1,4 +1,5 @@
 /** Validates paths before they are sent, with zkCli's messages (PathUtils.validatePath). */
+import { pathProblem as syntaxProblem } from '@quorate/protocol'
 import { CommandError } from './command-error.ts'
 
 /** @throws CommandError for an invalid path */
@@ -21,11 +22,10 @@ function pathProblem(path: string): string | undefined {
 }
 
 function reasonAt(path: string, at: number): string | undefined {
-  const unit = path.charCodeAt(at)
-  if (unit === 0) return 'null character not allowed'
+  if (path[at] === '\0') return 'null character not allowed'
   if (path[at] === '/' && path[at - 1] === '/') return 'empty node name specified'
   if (path[at] === '.' && endsRelativeComponent(path, at)) return 'relative paths not allowed'
-  return isInvalidUnit(unit) ? 'invalid character' : undefined
+  return syntaxProblem(`/a${path[at]}a`) === undefined ? undefined : 'invalid character'
 }
 
 /** Whether the dot at `at` is the last of a "." or ".." component. */
@@ -33,13 +33,4 @@ function endsRelativeComponent(path: string, at: number): boolean {
   const isLast = at + 1 === path.length || path[at + 1] === '/'
   const component = path.slice(path.lastIndexOf('/', at) + 1, at + 1)
   return isLast && (component === '.' || component === '..')
-}
-
-function isInvalidUnit(unit: number): boolean {
-  return (
-    unit <= 0x1f ||
-    (unit >= 0x7f && unit <= 0x9f) ||
-    (unit >= 0xd800 && unit <= 0xf8ff) ||
-    unit >= 0xfff0
-  )
 }

@@ -82,13 +82,3 @@ function subjectOf(path: string | undefined, errno: string, before: string): str
   if (errno === 'ENOENT' && !existsSync(dirname(path))) return `the directory ${dirname(path)}`
   return before.includes(path) ? 'it' : path
 }
-
-/** Adds the path to an error of an open file, such as EISDIR, which Node reports without it. */
-export function fileError(error: unknown, path: string): unknown {
-  const known = error as NodeJS.ErrnoException
-  if (known.syscall !== undefined && known.path === undefined) {
-    known.path = path
-    known.message += ` '${path}'`
-  }
-  return error
-}

@@ -19,6 +19,7 @@ import {
 import type { Call } from './call.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from '../session/session.ts'
+import { hasEnded } from '../session/session-state.ts'
 import {
   createsOf,
   inquiry,
@@ -53,7 +54,7 @@ export async function settleLastWrites(last: LastWrites, asking: Asking): Promis
     const open = last.writes.filter(({ call }) => !call.isSettled)
     const session = asking.session()
     const leftMs = endMs - clock.nowMs()
-    if (open.length === 0 || leftMs <= 0 || isOver(session)) break
+    if (open.length === 0 || leftMs <= 0 || hasEnded(session)) break
     const told = await ask(session, open, last, leftMs)
     if (told === 'refused') break
     if (told === 'forgotten') {
@@ -133,8 +134,4 @@ function ephemeralsMade(call: Call, result: Uint8Array): 'none' | 'some' | 'all'
   return multiResponse.decode(new JuteReader(result)).some(({ type }) => type === -1)
     ? 'none'
     : 'some'
-}
-
-function isOver({ state }: Session): boolean {
-  return state === 'expired' || state === 'closed'
 }

@@ -14,7 +14,7 @@ import type { CreateOptions as NodeOptions } from './create-options.ts'
 import * as operations from '../calls/operations.ts'
 import type { NodePath } from '../calls/operations.ts'
 import type { Follower } from '../session/shared-session.ts'
-import { inDoubt, ZooKeeperError } from '../zookeeper-error.ts'
+import { hasCode, inDoubt, ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The options of `update`. */
 export interface UpdateOptions extends CallOptions {
@@ -120,7 +120,7 @@ class Update {
       )
       return { value: this.#codecs.decode(path, data, this.#options.codec), stat }
     } catch (error) {
-      if (this.#options.create && isCode(error, 'NoNode')) return undefined
+      if (this.#options.create && hasCode(error, 'NoNode')) return undefined
       throw error
     }
   }
@@ -139,7 +139,7 @@ class Update {
       })
       return created.stat
     } catch (error) {
-      if (isCode(error, 'NodeExists')) return undefined
+      if (hasCode(error, 'NodeExists')) return undefined
       throw error
     }
   }
@@ -150,9 +150,9 @@ class Update {
     try {
       return await this.#caller.set(this.#node, data, read.version, this.#budget.limits)
     } catch (error) {
-      if (isCode(error, 'BadVersion')) return undefined
-      if (isCode(error, 'NoNode') && this.#options.create) return undefined
-      if (!isCode(error, 'ConnectionLoss') || error.applied === 'no') throw error
+      if (hasCode(error, 'BadVersion')) return undefined
+      if (hasCode(error, 'NoNode') && this.#options.create) return undefined
+      if (!hasCode(error, 'ConnectionLoss') || error.applied === 'no') throw error
       if (await this.#mayHaveWritten(data, read)) throw error
       return undefined
     }
@@ -172,7 +172,7 @@ class Update {
       if (now.stat.version === read.version) return false
       return now.stat.version !== read.version + 1 || bytesEqual(now.data ?? none, data ?? none)
     } catch (error) {
-      if (isCode(error, 'NoNode')) return true
+      if (hasCode(error, 'NoNode')) return true
       throw inDoubt(error, { op: 'setData', path: this.#node.client })
     }
   }
@@ -189,7 +189,3 @@ class Update {
 }
 
 const none = new Uint8Array(0)
-
-function isCode(error: unknown, code: ZooKeeperError['code']): error is ZooKeeperError {
-  return error instanceof ZooKeeperError && error.code === code
-}

@@ -8,6 +8,7 @@ import * as operations from '../calls/operations.ts'
 import type { NodePath } from '../calls/operations.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'
+import { hasEnded } from './session-state.ts'
 import { mayPass, Setbacks } from '../passing-errors.ts'
 import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -212,10 +213,6 @@ async function replaceOwn(
 
 function createOf({ data, acl }: KeptNode): operations.CreateArguments {
   return { data, acl, mode: CreateMode.ephemeral, ttl: 0 }
-}
-
-function hasEnded({ state }: Session): boolean {
-  return state === 'expired' || state === 'closed'
 }
 
 function isOver({ code }: ZooKeeperError): boolean {

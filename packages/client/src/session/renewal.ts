@@ -3,6 +3,7 @@ import type { SessionId } from '@quorate/protocol'
 import type { KeptEphemerals, UnrestoredNode } from './kept-ephemerals.ts'
 import type { Pauses } from '../connection/pauses.ts'
 import type { Session } from './session.ts'
+import { hasEnded } from './session-state.ts'
 import { isTransient, Setbacks } from '../passing-errors.ts'
 import type { World } from '../world.ts'
 
@@ -54,7 +55,7 @@ export async function renew(options: RenewalOptions): Promise<SessionRenewal | u
   const isConnected = await options.connected
   const unrestored = await restored
   const { identity } = session
-  if (!isConnected || identity === undefined || isOver(session)) return undefined
+  if (!isConnected || identity === undefined || hasEnded(session)) return undefined
   return {
     sessionId: identity.id,
     previousSessionId: lost.id,
@@ -73,12 +74,12 @@ export async function rebuilt(
   { session, world, pauses }: Rebuilding,
 ): Promise<void> {
   const setbacks = new Setbacks(world, 'The onExpired function')
-  while (!isOver(session)) {
+  while (!hasEnded(session)) {
     try {
       await hook()
       return
     } catch (error) {
-      if (isOver(session)) return
+      if (hasEnded(session)) return
       if (!isTransient(error)) {
         setbacks.gaveUp(error)
         throw error
@@ -86,8 +87,4 @@ export async function rebuilt(
       await pauses.wait(setbacks.failed(error))
     }
   }
-}
-
-function isOver({ state }: Session): boolean {
-  return state === 'expired' || state === 'closed'
 }

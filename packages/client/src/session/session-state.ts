@@ -30,3 +30,7 @@ export interface SessionIdentity {
   readonly id: SessionId
   readonly password: Uint8Array
 }
+
+export function hasEnded({ state }: { readonly state: SessionState }): boolean {
+  return state === 'expired' || state === 'closed'
+}

@@ -1,5 +1,6 @@
 /** Reads and changes the registry through a superuser's client. Every change is a compare-and-set of one znode. */
-import { readAcl, type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import { readAcl, type ZooKeeper } from '@quorate/client/core'
+import { hasCode } from '@quorate/client/internal-core'
 import { ClusterError } from '../cluster-error.ts'
 import { clusterPath, formatRegistry, parseRegistry, registryPath } from './registry-format.ts'
 import { emptyRegistry, type RegistryState } from './registry-state.ts'
@@ -62,8 +63,4 @@ export class Registry {
       )
     }
   }
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof ZooKeeperError && error.code === code
 }

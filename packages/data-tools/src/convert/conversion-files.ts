@@ -15,7 +15,7 @@ import {
   membershipInNode,
   readSmallFile,
 } from '@quorate/server'
-import { parseJson } from '../files/parse-json.ts'
+import { type Check, isCount, isText, listOf, parseJson, shape } from '@quorate/cluster/internal'
 import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
 
 /** Server ids in ascending order. */
@@ -145,11 +145,7 @@ function readJson<T>(
   )
 }
 
-type Check = (value: unknown) => boolean
-
-const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
 const isIdList = listOf(isCount)
-const isText: Check = (value) => typeof value === 'string'
 const isId: Check = (value) => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value)
 const isFormat: Check = (value) => value === 1 || value === 2
 const isMembership: Check = (value) =>
@@ -160,14 +156,8 @@ function orNull(check: Check): Check {
   return (value) => value === null || check(value)
 }
 
-function hasShape<T>(value: unknown, shape: Readonly<Record<keyof T, Check>>): value is T {
-  if (typeof value !== 'object' || value === null) return false
-  const fields = value as Readonly<Record<string, unknown>>
-  return Object.entries<Check>(shape).every(([name, check]) => check(fields[name]))
-}
-
-function listOf(check: Check): Check {
-  return (value) => Array.isArray(value) && value.every(check)
+function hasShape<T>(value: unknown, fields: Readonly<Record<keyof T, Check>>): value is T {
+  return shape(fields)(value)
 }
 
 const historyShape: Readonly<Record<keyof HistoryReport, Check>> = {
@@ -195,12 +185,12 @@ function isReport(value: unknown): value is ServerReport {
 }
 
 function isPartitionReport(value: unknown): boolean {
-  const shape = { ...historyShape, group: isCount, layoutId: isCount, membership: isMembership }
+  const fields = { ...historyShape, group: isCount, layoutId: isCount, membership: isMembership }
   return hasShape<PartitionReport>(value, {
     patterns: listOf(isText),
     layoutId: orNull(isCount),
     foundedGroups: isIdList,
-    replicas: listOf((replica) => hasShape<ReplicaReport>(replica, shape)),
+    replicas: listOf((replica) => hasShape<ReplicaReport>(replica, fields)),
   })
 }
 
@@ -214,11 +204,11 @@ function isDecision(value: unknown): value is Decision {
 }
 
 function isPartitionDecision(value: unknown): boolean {
-  const shape = { ...decisionShape, group: isCount, membership: isMembership }
+  const fields = { ...decisionShape, group: isCount, membership: isMembership }
   return hasShape<PartitionDecision>(value, {
     patterns: listOf(isText),
     layoutId: isCount,
-    groups: listOf((group) => hasShape<GroupDecision>(group, shape)),
+    groups: listOf((group) => hasShape<GroupDecision>(group, fields)),
   })
 }
 

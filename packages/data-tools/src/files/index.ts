@@ -2,5 +2,5 @@
 export * from './checkpoint-source.ts'
 export * from './data-directory.ts'
 export * from './data-files.ts'
-export * from './parse-json.ts'
+export { parseJson } from '@quorate/cluster/internal'
 export * from './tool-disk.ts'

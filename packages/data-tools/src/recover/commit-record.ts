@@ -11,7 +11,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { dynamicFilePath, readSmallFile } from '@quorate/server'
-import { parseJson } from '../files/parse-json.ts'
+import { parseJson } from '@quorate/cluster/internal'
 import { toolDisk } from '../files/tool-disk.ts'
 
 export interface CommitRecord {

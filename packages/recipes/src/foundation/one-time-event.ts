@@ -9,10 +9,6 @@ export class OneTimeEvent {
     this.#wake?.()
   }
 
-  get hasHappened(): boolean {
-    return this.#hasHappened
-  }
-
   /** For `Limit.wait`: calls `wake` when the event fires, or at once if it already has. */
   readonly listen = (wake: () => void): (() => void) => {
     if (this.#hasHappened) wake()

@@ -5,10 +5,10 @@ import {
   ZooKeeperError,
   type ZooKeeperErrorCode,
 } from '@quorate/client/core'
-import { mayPass } from '@quorate/client/internal-core'
+import { hasEnded, mayPass } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 
-export { isTransient, mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
+export { hasEnded, isTransient, mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
 
 export function codeOf(error: unknown): ZooKeeperErrorCode | undefined {
   return error instanceof ZooKeeperError ? error.code : undefined
@@ -17,11 +17,6 @@ export function codeOf(error: unknown): ZooKeeperErrorCode | undefined {
 /** Whether the server may have applied the call, and the outcome is unknown. */
 export function mayHaveBeenApplied(error: unknown): boolean {
   return error instanceof ZooKeeperError && error.applied === 'unknown'
-}
-
-/** Whether the client is closed, or its session has expired and is not renewed. */
-export function hasEnded({ state }: BytesClient): boolean {
-  return state === 'expired' || state === 'closed'
 }
 
 /** Whether a recipe should try again, in this session or the next. @param hasRun whether the servers have accepted its calls before */

@@ -14,6 +14,7 @@ import {
   type PeerPort,
   type Membership,
 } from '@quorate/consensus'
+import { refuseLink } from '@quorate/consensus/internal'
 import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -253,13 +254,13 @@ export class ServerReplica {
   /** A server has connected to one of the peer ports. One that comes too early or too late is disconnected, and tries again. */
   accept(port: PeerPort, link: PeerLink): PeerLinkListener {
     if (this.#engine !== undefined && !this.#isStopped) return this.#engine.accept(port, link)
-    return refuse(link)
+    return refuseLink(link)
   }
 
   /** A server has opened a link with `PeerDriver.dialChanges`. */
   acceptChanges(link: PeerLink): PeerLinkListener {
     const isReady = this.#engine !== undefined && !this.#isStopped
-    return isReady ? this.terms.changePeers.accept(link) : refuse(link)
+    return isReady ? this.terms.changePeers.accept(link) : refuseLink(link)
   }
 
   /** @returns undefined while no clients are served; the driver then closes the connection */
@@ -321,9 +322,4 @@ export class ServerReplica {
   #maintainStore(): void {
     this.#deployment.history.maintainStore?.(this.terms.isInTerm)
   }
-}
-
-function refuse(link: PeerLink): PeerLinkListener {
-  link.close()
-  return { received() {}, drained() {}, closed() {} }
 }

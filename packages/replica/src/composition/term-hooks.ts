@@ -23,84 +23,70 @@ export interface TermHooks {
   revalidationAsked(): void
 }
 
-export class HookedLeaderHost implements LeaderHost {
-  readonly #host: LeaderHost
-  readonly #hooks: TermHooks
+class HookedHost<Host extends LeaderHost | LearnerHost> {
+  protected readonly host: Host
+  protected readonly hooks: TermHooks
 
-  constructor(host: LeaderHost, hooks: TermHooks) {
-    this.#host = host
-    this.#hooks = hooks
+  constructor(host: Host, hooks: TermHooks) {
+    this.host = host
+    this.hooks = hooks
   }
 
   deliver(proposal: Proposal): void {
-    this.#hooks.entered()
-    const { auditor } = this.#hooks
-    if (auditor === undefined) this.#host.deliver(proposal)
-    else auditor.deliver(proposal, this.#host)
-    this.#hooks.applied(proposal)
-  }
-
-  requestForwarded(learner: Learner, request: ForwardedRequest): void {
-    this.#hooks.entered()
-    this.#host.requestForwarded(learner, request)
-  }
-
-  syncAsked(learner: Learner, request: ForwardedRequest): void {
-    this.#hooks.entered()
-    this.#host.syncAsked(learner, request)
-  }
-
-  revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
-    this.#hooks.entered()
-    if (session !== receiptSession) this.#hooks.revalidationAsked()
-    this.#host.revalidationAsked(learner, session, timeoutMs)
-  }
-
-  sessionTouched(learner: Learner, session: SessionId, timeoutMs: number): void {
-    this.#hooks.entered()
-    this.#host.sessionTouched(learner, session, timeoutMs)
-  }
-
-  learnerLeft(learner: Learner): void {
-    this.#hooks.entered()
-    this.#host.learnerLeft(learner)
+    this.hooks.entered()
+    const { auditor } = this.hooks
+    if (auditor === undefined) this.host.deliver(proposal)
+    else auditor.deliver(proposal, this.host)
+    this.hooks.applied(proposal)
   }
 }
 
-export class HookedLearnerHost implements LearnerHost {
-  readonly #host: LearnerHost
-  readonly #hooks: TermHooks
-
-  constructor(host: LearnerHost, hooks: TermHooks) {
-    this.#host = host
-    this.#hooks = hooks
+export class HookedLeaderHost extends HookedHost<LeaderHost> implements LeaderHost {
+  requestForwarded(learner: Learner, request: ForwardedRequest): void {
+    this.hooks.entered()
+    this.host.requestForwarded(learner, request)
   }
 
-  deliver(proposal: Proposal): void {
-    this.#hooks.entered()
-    const { auditor } = this.#hooks
-    if (auditor === undefined) this.#host.deliver(proposal)
-    else auditor.deliver(proposal, this.#host)
-    this.#hooks.applied(proposal)
+  syncAsked(learner: Learner, request: ForwardedRequest): void {
+    this.hooks.entered()
+    this.host.syncAsked(learner, request)
   }
 
+  revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
+    this.hooks.entered()
+    if (session !== receiptSession) this.hooks.revalidationAsked()
+    this.host.revalidationAsked(learner, session, timeoutMs)
+  }
+
+  sessionTouched(learner: Learner, session: SessionId, timeoutMs: number): void {
+    this.hooks.entered()
+    this.host.sessionTouched(learner, session, timeoutMs)
+  }
+
+  learnerLeft(learner: Learner): void {
+    this.hooks.entered()
+    this.host.learnerLeft(learner)
+  }
+}
+
+export class HookedLearnerHost extends HookedHost<LearnerHost> implements LearnerHost {
   syncAnswered(): void {
-    this.#hooks.entered()
-    this.#host.syncAnswered()
+    this.hooks.entered()
+    this.host.syncAnswered()
   }
 
   revalidated(session: SessionId, isValid: boolean): void {
-    this.#hooks.entered()
-    this.#host.revalidated(session, isValid)
+    this.hooks.entered()
+    this.host.revalidated(session, isValid)
   }
 
   sessionMoved(session: SessionId): void {
-    this.#hooks.entered()
-    this.#host.sessionMoved(session)
+    this.hooks.entered()
+    this.host.sessionMoved(session)
   }
 
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void {
-    this.#hooks.entered()
-    this.#host.takeTouches(touch)
+    this.hooks.entered()
+    this.host.takeTouches(touch)
   }
 }

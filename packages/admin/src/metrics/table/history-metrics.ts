@@ -1,11 +1,7 @@
 /** The metrics of the changes that are retained for change streams and the history of nodes. */
-import { gauge, type Metric, type MetricGroup } from '../metric.ts'
+import { figuresOf, type MetricGroup } from '../metric.ts'
 
-function level(name: string, help: string): Metric {
-  return gauge(`quorate_history_${name}`, help, (reading) =>
-    reading.figure(`quorate_history_${name}`),
-  )
-}
+const { level } = figuresOf('quorate_history_')
 
 export const historyMetrics: MetricGroup = {
   title: 'Retained changes',

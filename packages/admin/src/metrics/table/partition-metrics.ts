@@ -1,17 +1,7 @@
 /** Metrics of the data groups and the gateway of a partitioned server. */
-import { counter, gauge, type Metric, type MetricGroup } from '../metric.ts'
+import { figuresOf, type MetricGroup } from '../metric.ts'
 
-function level(name: string, help: string): Metric {
-  return gauge(`quorate_partition_${name}`, help, (reading) =>
-    reading.figure(`quorate_partition_${name}`),
-  )
-}
-
-function total(name: string, help: string): Metric {
-  return counter(`quorate_partition_${name}_total`, help, (reading) =>
-    reading.figure(`quorate_partition_${name}`),
-  )
-}
+const { level, total } = figuresOf('quorate_partition_')
 
 export const partitionMetrics: MetricGroup = {
   title: 'Partitioning',

@@ -1,17 +1,7 @@
 /** Metrics of the cache and the store that hold the tree with `quorate.storage=rocksdb`. */
-import { counter, gauge, type Metric, type MetricGroup } from '../metric.ts'
+import { figuresOf, type MetricGroup } from '../metric.ts'
 
-function level(name: string, help: string): Metric {
-  return gauge(`quorate_storage_${name}`, help, (reading) =>
-    reading.figure(`quorate_storage_${name}`),
-  )
-}
-
-function total(name: string, help: string): Metric {
-  return counter(`quorate_storage_${name}_total`, help, (reading) =>
-    reading.figure(`quorate_storage_${name}`),
-  )
-}
+const { level, total } = figuresOf('quorate_storage_')
 
 export const storageMetrics: MetricGroup = {
   title: 'Storage',
