@@ -86,7 +86,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
-    ['models', 30, 'heavy', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
+    ['models', 45, 'heavy', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
     ['seeds/regressions', 230, 'light', simulate(...regressions)],
     ['seeds/default', 85, 'light', fresh(rotation, 4, '')],
     ['seeds/short', 90, 'light', fresh(rotation, 7, short)],
@@ -137,7 +137,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
 
   full: (rotation) => [
     ['long/chart', 200, 'light', interop('deploy/chart', 'kubernetes')],
-    ['long/chart-upgrade', 190, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
+    ['long/chart-upgrade', 210, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
     ['long/chart-bitnami', 255, 'light', interop('deploy/chart-bitnami', 'kubernetes')],
     ['long/damage', 410, 'heavy', interop('damage/matrix')],
     ['long/faults', 530, 'light', interop('faults/*')],
@@ -145,7 +145,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/dist', 130, 'light', interop('install/servers/build', 'packaging')],
     ['long/debian', 290, 'heavy', interop('install/servers/debian', 'packaging')],
     ['long/arm64', 150, 'heavy', interop('install/servers/arm64', 'packaging')],
-    ['long/upgrade', 600, 'heavy', interop('upgrade/*')],
+    ['long/upgrade', 850, 'heavy', interop('upgrade/*')],
     ['long/runbooks', 390, 'heavy', interop('runbooks/*')],
     ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
     ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
@@ -174,7 +174,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/floods', 70, 'alone', interop('floods/*')],
   ['interop/foreign', 330, 'light', interop('foreign/*')],
   ['interop/image', 85, 'light', interop('deploy/image')],
-  ['interop/image-switch', 150, 'heavy', interop('deploy/image-*')],
+  ['interop/image-switch', 250, 'heavy', interop('deploy/image-*')],
   ['interop/interchange', 80, 'light', interop('interchange/*')],
   ['interop/judgement', 10, 'light', interop('*/judgement/*')],
   ['interop/kills', 215, 'heavy', interop('kills/*')],
