@@ -76,8 +76,8 @@ export class SendWindow {
 
   /** How long the calls in flight will take at the recent rate. */
   get backlogMs(): number {
-    const fillOf = ({ inFlight, limit }: Allowance): number => inFlight / Math.max(1, limit)
-    return (Math.max(fillOf(this.#reads), fillOf(this.#writes)) * this.#times.timeoutMs) / 8
+    const fills = [this.#reads, this.#writes].map((it) => it.inFlight / Math.max(1, it.limit))
+    return (Math.max(...fills) * this.#times.timeoutMs) / 8
   }
 
   slowDown(): void {

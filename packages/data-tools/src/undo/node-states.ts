@@ -1,6 +1,5 @@
 /** The two states that an undo compares, and the reading of the present one. */
-import { type Acl, childPath, type Stat, type ZooKeeper } from '@quorate/client'
-import { hasCode } from '@quorate/client/internal-core'
+import { type Acl, childPath, type Stat, type ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
 import { sequenceMarker } from '@quorate/tree/internal'
 import { denied, UndoError } from './undo-error.ts'
@@ -95,6 +94,10 @@ export function sequenceOf({ cversion, numChildren }: Stat): number {
 
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/'
+}
+
+export function hasCode(error: unknown, code: ZooKeeperError['code']): boolean {
+  return error instanceof ZooKeeperError && error.code === code
 }
 
 /** A node that the client may not read also counts as existing. */

@@ -149,7 +149,7 @@ export class RecipeClient extends ApplicationProcess {
   async #holdTwice(zk: ZooKeeper, what: Contended, deadlineMs: number): Promise<void> {
     const mutex = new ReentrantMutex(zk, what.path)
     await using held = await mutex.acquire({ deadlineMs })
-    using _job = this.#granted(zk, what.name, held)
+    using _ = this.#granted(zk, what.name, held)
     await this.work(zk, holdMsMax)
     const again = await mutex.acquire({ deadlineMs })
     // If the first node was lost meanwhile, this is a new grant.
@@ -166,7 +166,7 @@ export class RecipeClient extends ApplicationProcess {
   async #readOn(zk: ZooKeeper, { name, path }: Contended, held: Held): Promise<void> {
     const deadlineMs = 1 + this.random.below(waitMsMax)
     await using reading = await new ReadWriteLock(zk, path).downgrade(held, { deadlineMs })
-    using _job = this.#granted(zk, name, reading)
+    using _ = this.#granted(zk, name, reading)
     await this.work(zk, holdMsMax)
   }
 
@@ -185,7 +185,7 @@ export class RecipeClient extends ApplicationProcess {
 
   async #holdTogether(zk: ZooKeeper, held: HeldLocks<'utf8'>): Promise<void> {
     const jobs = held.locks.map((lock) => this.#granted(zk, nameOf(lock.path), lock, held))
-    using _jobs = { [Symbol.dispose]: () => jobs.forEach((job) => job[Symbol.dispose]()) }
+    using _ = { [Symbol.dispose]: () => jobs.forEach((job) => job[Symbol.dispose]()) }
     for (let i = this.random.below(writesMax + 1); i > 0; i--) {
       await this.work(zk, holdMsMax)
       await writeTokens(held)

@@ -49,7 +49,7 @@ export class BusyHolder extends ApplicationProcess {
     const reentrant = new ReentrantMutex(zk, path)
     const lock = this.random.pick([new Mutex(zk, path), new Semaphore(zk, path, 1), reentrant])
     await using held = await lock.acquire()
-    using _job = this.worksUnder(zk, held.path, held)
+    using _ = this.worksUnder(zk, held.path, held)
     await job()
     if (lock === reentrant) await reentrant.run(() => this.pause(100))
     await this.pause(100)
