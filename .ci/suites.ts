@@ -86,7 +86,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
-    ['models', 45, 'heavy', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
+    ['models', 45, 'light', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
     ['seeds/regressions', 230, 'light', simulate(...regressions)],
     ['seeds/default', 85, 'light', fresh(rotation, 4, '')],
     ['seeds/short', 90, 'light', fresh(rotation, 7, short)],

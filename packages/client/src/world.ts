@@ -47,6 +47,8 @@ export interface Clock {
   wakeAfter(delayMs: number, wake: () => void): Alarm
   /** Calls `run` after the input of the current event-loop iteration has been handled. */
   afterTurn(run: () => void): void
+  /** Calls `run` after the pending promise continuations, and before any other callback. Default: `afterTurn`. */
+  afterContinuations?(run: () => void): void
 }
 
 /** The client's source of random numbers. */

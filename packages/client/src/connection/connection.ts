@@ -460,7 +460,7 @@ export class Connection implements FrameSink {
     this.#inFlightByXid.delete(xid)
     this.#window.left(call, true)
     call.left()
-    if (this.#isCallWaiting) this.#flushAfterTurn()
+    if (this.#isCallWaiting) this.#refill()
     if (call.question !== undefined) this.#writesInFlight--
     if (call.operation.holdsWrites) this.#holdsInFlight--
     return call
@@ -499,22 +499,25 @@ export class Connection implements FrameSink {
     writeBody(writer)
     const length = writer.position - start - lengthBytes
     writeInt32(writer.bytes, start, length)
-    this.#flushAfterTurn()
+    if (!this.#isFlushDue) {
+      this.#isFlushDue = true
+      this.#world.clock.afterTurn(() => this.flush())
+    }
     return length
   }
 
-  #flushAfterTurn(): void {
-    if (this.#isFlushDue) return
-    this.#isFlushDue = true
-    this.#world.clock.afterTurn(() => {
-      if (this.#isCallWaiting && !this.#isAbandoned) {
-        this.#isCallWaiting = false
-        this.#window.update()
-        this.#listener.capacityFreed()
-      }
-      this.#isFlushDue = false
+  /** Sends waiting calls once the application has worked on the replies, and before it does anything else. */
+  #refill(): void {
+    const { clock } = this.#world
+    const run = (): void => {
+      if (this.#isAbandoned) return
+      this.#window.update()
+      this.#listener.capacityFreed()
       this.flush()
-    })
+    }
+    this.#isCallWaiting = false
+    if (clock.afterContinuations === undefined) clock.afterTurn(run)
+    else clock.afterContinuations(run)
   }
 
   /** Records that the link gets a request now. @returns the time */
@@ -526,6 +529,7 @@ export class Connection implements FrameSink {
 
   /** Passes the current batch to the link. */
   flush(): void {
+    this.#isFlushDue = false
     if (this.#isAbandoned || this.#writer.position === 0) return
     this.#unflushedXid = noXid
     const nowMs = this.#sending()

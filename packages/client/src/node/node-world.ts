@@ -37,6 +37,7 @@ export const nodeClock: Clock = {
   },
   // Immediates run after the sockets have been read in this event-loop iteration.
   afterTurn: (run) => void setImmediate(run),
+  afterContinuations: (run) => queueMicrotask(() => process.nextTick(run)),
 }
 
 /** Buffer's decoder works on any Uint8Array, which saves making a Buffer for each string. */

@@ -4,25 +4,35 @@
  * 1. Each reply raises the limit by its call's cost, and the limit decays with time. It therefore settles at what the link, the server and
  *    the application complete in an eighth of the timeout.
  * 2. Writes are measured in bytes. Reads are counted, because the size of a reply is not known in advance.
- * 3. One call of each kind is always allowed.
+ * 3. Early in a burst, the limit follows the rate of the first replies, so a long link costs few extra round trips.
+ * 4. One call of each kind is always allowed.
  */
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
 import type { SessionTimes } from './session-times.ts'
 
-interface Allowance {
-  inFlight: number
-  limit: number
-  /** The limit at the start of a burst, and the highest limit, per second of the timeout. */
+class Allowance {
+  inFlight = 0
+  limit = 0
+  /** What has been answered since nothing was in flight, and when the measurement of that began. */
+  answered = 0
+  sinceMs = 0
+  /** The lowest limit at the start of a burst, per second of the timeout. */
   readonly first: number
-  readonly max: number
+
+  constructor(first: number) {
+    this.first = first
+  }
 }
+
+/** Calls may differ from those that were measured, so an estimate admits at most this multiple of what is known. */
+const gainMax = 16
 
 export class SendWindow {
   readonly #clock: Clock
   readonly #times: SessionTimes
-  readonly #reads: Allowance = { inFlight: 0, limit: 0, first: 4, max: 64 }
-  readonly #writes: Allowance = { inFlight: 0, limit: 0, first: 16_000, max: Infinity }
+  readonly #reads = new Allowance(4)
+  readonly #writes = new Allowance(16_000)
   #decayedAtMs = 0
   /** When the window ends, unless a lease is open or calls are in flight. Undefined while it is off. */
   #untilMs: number | undefined
@@ -34,10 +44,10 @@ export class SendWindow {
     this.#times = times
   }
 
-  /** Turns the window on for at least a timeout, so that it also covers the acquisition of a lock. */
+  /** Turns the window on for a while, so that it also covers the acquisition of a lock. */
   engage(): void {
     const wasOff = this.#untilMs === undefined
-    this.#untilMs = this.#decay() + this.#times.timeoutMs
+    this.#untilMs = this.#decay() + this.#times.timeoutMs / 12
     if (wasOff) for (const it of [this.#reads, this.#writes]) it.limit = this.#scaled(it.first)
   }
 
@@ -46,8 +56,13 @@ export class SendWindow {
     const allowance = this.#allowanceOf(call)
     if (allowance.inFlight > 0) return allowance.inFlight + costOf(call) <= allowance.limit
     const nowMs = this.#decay()
-    if (nowMs > this.#slowUntilMs)
-      allowance.limit = Math.max(allowance.limit, this.#scaled(allowance.first))
+    const first = this.#scaled(allowance.first)
+    if (nowMs > this.#slowUntilMs) allowance.limit = Math.max(allowance.limit, first)
+    // A call that has not waited begins a new burst.
+    if (!call.isCaptured) allowance.limit = Math.min(allowance.limit, gainMax * first)
+    allowance.answered = 0
+    // Replies are timed from their first byte, which leaves out the round trip and any unrelated work before it.
+    allowance.sinceMs = call.operation.isWrite ? nowMs : Infinity
     const isIdle = this.#reads.inFlight + this.#writes.inFlight === 0
     if (isIdle && nowMs > this.#untilMs && this.#times.leases.isEmpty) this.#untilMs = undefined
     return true
@@ -60,18 +75,25 @@ export class SendWindow {
   left(call: Call, isAnswered: boolean): void {
     const allowance = this.#allowanceOf(call)
     allowance.inFlight -= costOf(call)
-    if (isAnswered && this.#untilMs !== undefined)
-      allowance.limit = Math.min(allowance.limit + costOf(call), this.#scaled(allowance.max))
+    if (!isAnswered || this.#untilMs === undefined) return
+    allowance.limit += costOf(call)
+    allowance.answered += costOf(call)
   }
 
   /** Call this before input is handled, and after the application has worked on it. */
   update(): void {
-    if (this.#untilMs !== undefined) this.#decay()
+    if (this.#untilMs === undefined) return
+    const nowMs = this.#decay()
+    for (const it of [this.#reads, this.#writes]) {
+      it.sinceMs = Math.min(it.sinceMs, nowMs)
+      const gain = Math.min(gainMax, this.#times.timeoutMs / 5 / (nowMs - it.sinceMs))
+      if (gain > 1 && nowMs > this.#slowUntilMs) it.limit = Math.max(it.limit, gain * it.answered)
+    }
   }
 
-  /** Whether a server may stay silent for long, because it is still receiving this call. */
+  /** Whether a server may stay silent for long, because it is still receiving this call, which fills the window alone. */
   isLarge(call: Call): boolean {
-    return call.bytes > this.#scaled(this.#writes.first)
+    return call.bytes > this.#scaled(this.#writes.first) && call.bytes >= this.#writes.inFlight
   }
 
   /** How long the calls in flight will take at the recent rate. */

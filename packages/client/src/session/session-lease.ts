@@ -6,7 +6,7 @@
  * 2. A handshake that shortens the timeout replaces all earlier promises.
  * 3. A lease that has ended stays ended.
  * 4. Timers run before input. If the process has been blocked ever since its first unanswered heartbeat, the timer lets it read the reply
- *    before a lease ends. Reading `leftMs` never waits.
+ *    before a lease ends, provided that the holder reads `leftMs` between its steps. That never waits, so it stops the holder in time.
  */
 import type { Alarm, Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
@@ -23,7 +23,11 @@ const checkEveryMsMax = 1_000
 export class SessionLeases {
   readonly #clock: Clock
   /** The leases that have not ended, each with the part of the timeout by which it ends early. */
-  readonly #open = new Set<{ readonly ended: (leftMs: number) => void; readonly notice: number }>()
+  readonly #open = new Set<{
+    readonly ended: (leftMs: number) => void
+    readonly notice: number
+    readAtMs: number
+  }>()
   #noticeMax = 0
   #timeoutMs = 0
   #endMs = -Infinity
@@ -64,7 +68,7 @@ export class SessionLeases {
       throw new ZooKeeperError('BadArguments', {
         message: `The notice of a session lease is ${String(notice)}. Give a part of the timeout from 0 to 0.25.`,
       })
-    const lease = { ended, notice }
+    const lease = { ended, notice, readAtMs: -Infinity }
     const isFirstToEnd = this.isEmpty || notice > this.#noticeMax
     this.#open.add(lease)
     if (isFirstToEnd) {
@@ -72,6 +76,7 @@ export class SessionLeases {
       if (this.#isOver || this.#dueAtMs < this.#alarmAtMs) this.#schedule()
     }
     const leftMs = (): number => {
+      lease.readAtMs = this.#clock.nowMs()
       const sessionLeftMs = this.#check()
       return this.#open.has(lease) && !this.#isOver ? sessionLeftMs : 0
     }
@@ -137,6 +142,7 @@ export class SessionLeases {
     const [askedAtMs = -Infinity] = this.#unansweredTimesMs
     const blockedMs = this.#clock.nowMs() - ranAtMs
     if (ranAtMs > askedAtMs + this.#heartbeatMs) return false
+    for (const { readAtMs } of this.#open) if (readAtMs < ranAtMs) return false
     return blockedMs > this.#heartbeatMs && blockedMs < this.#promisedMs
   }
 

@@ -236,7 +236,11 @@ export class SessionLink {
       answered: (zxid) => (isCatchingUp() ? seen.reached(zxid) : seen.answered(zxid)),
       // Only a reply resets the backoff: some servers accept the session and then close the connection at the first request.
       confirmed: () => this.#servers.succeeded(),
-      capacityFreed: () => owner.capacityFreed(),
+      capacityFreed: () => {
+        // A steady flow of input can delay the timer.
+        this.#keepAlive()
+        owner.capacityFreed()
+      },
       inputHandled: () => {
         owner.inputHandled()
         this.#moveIfRequested()

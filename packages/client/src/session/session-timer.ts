@@ -21,7 +21,7 @@ export class SessionTimer {
     const nowMs = this.#clock.nowMs()
     this.#stalls.awake(nowMs, forgetAfterMs)
     this.atMs = atMs ?? Infinity
-    this.#stalls.expect(this.atMs)
+    this.#stalls.expect(Math.max(nowMs, this.atMs))
     if (atMs === undefined) return
     this.#alarm = this.#clock.wakeAfter(Math.max(0, atMs - nowMs), () => {
       this.#stalls.awake(this.#clock.nowMs(), forgetAfterMs)

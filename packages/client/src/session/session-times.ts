@@ -100,7 +100,7 @@ export class SessionTimes {
     const { leases, timeoutMs } = this
     const ageMs = nowMs - leases.extendedAtMs
     if (leases.isEmpty || nowMs - this.lastHeardAtMs > timeoutMs / 12) return false
-    return ageMs > timeoutMs / 3 && ageMs + backlogMs > (timeoutMs * 7) / 12
+    return ageMs > (timeoutMs * 5) / 12 && ageMs + backlogMs > (timeoutMs * 7) / 12
   }
 
   pingAtMs(connection: Connection): number {
@@ -110,7 +110,8 @@ export class SessionTimes {
   #silentAtMs(connection: Connection): number {
     if (!this.leases.isEmpty)
       return Math.max(
-        this.lastHeardAtMs + this.timeoutMs * (connection.isUploading ? 7 / 12 : 1 / 3),
+        this.lastHeardAtMs + this.timeoutMs / 3,
+        connection.isUploading ? this.leases.extendedAtMs + (this.timeoutMs * 7) / 12 : -Infinity,
         connection.askedAtMs + this.timeoutMs / 4,
       )
     return Math.max(

@@ -48,24 +48,27 @@ describe('the send window', () => {
     assert.equal((await world.sentRequests()).length, 1_000)
   })
 
-  it('ends once the last lease is a timeout old and has been disposed of', async () => {
+  it('ends soon after the last lease', async () => {
     const lease = await leaseOn()
     lease[Symbol.dispose]()
-    await serve(13, read, 1_000)
+    await serve(2, read, 1_000)
     start(1_000, read)
     assert.ok((await world.sentRequests()).length >= 1_000)
   })
 
-  it('doubles with each prompt round of replies, up to its maximum', async () => {
+  it('grows quickly while replies are prompt, even between unrelated synchronous steps', async () => {
     await leaseOn()
-    start(3_000, read)
+    start(10_000, read)
     const rounds = []
-    while (rounds.length < 6) {
-      const requests = await world.sentRequests()
+    while (rounds.length < 3) {
+      const requests = (await world.sentRequests()).filter(({ xid }) => xid > 0)
       rounds.push(requests.length)
+      world.stall(2_000)
       for (const { xid } of requests) world.lastLink.reply(xid, { err: ErrorCode.NoNode })
     }
-    assert.deepEqual(rounds, [49, 97, 194, 388, 768, 768])
+    assert.deepEqual(rounds, [49, 784, 9_167])
+    start(10_000, read)
+    assert.equal((await world.sentRequests()).length, 769, 'the next burst starts lower')
   })
 
   it('sends many small writes at once, so that they share an fsync', async () => {
@@ -86,6 +89,15 @@ describe('the send window', () => {
       await serve(count, call, eachMs)
       assert.ok(lease.leftMs > 0)
       assert.equal(world.links.length, linkCount)
+    })
+
+  for (const count of [1, 30])
+    it(`leaves a connection in time that hangs after ${count} large writes`, async () => {
+      const lease = await leaseOn()
+      await serve(count, write(300_000), 240)
+      start(count, write(300_000))
+      while (world.links.length === 1) await world.advance(100)
+      assert.ok(lease.leftMs > (count === 1 ? 500 : 1_500))
     })
 
   it('gives up the lease instead of interrupting writes whose outcomes would be unknown', async () => {

@@ -86,6 +86,7 @@ describe('a session lease', () => {
 
   for (const [stepMs, endMs] of [
     [2_400, 9_600],
+    [5_400, 10_800],
     [8_000, 8_000],
   ])
     it(`ends before the next step of ${stepMs} ms if the server is silent`, async () => {

@@ -12,6 +12,7 @@ export class BusyHolder extends ApplicationProcess {
   readonly #bed: DrillBed
   readonly #path: string
   #blockedUntilUs = 0
+  #grant: { readonly isHeld: boolean } | undefined
 
   constructor(name: string, bed: DrillBed, sessionTimeoutMs: number) {
     const { world, network, turns, scheduler } = bed
@@ -44,12 +45,14 @@ export class BusyHolder extends ApplicationProcess {
       const leadership = await latch.untilLeader()
       // A latch owns its place, and gives it up with the leadership.
       this.holds(zk, leadership.path, leadership)
+      this.#grant = leadership
       return await job()
     }
     const reentrant = new ReentrantMutex(zk, path)
     const lock = this.random.pick([new Mutex(zk, path), new Semaphore(zk, path, 1), reentrant])
     await using held = await lock.acquire()
     using _ = this.worksUnder(zk, held.path, held)
+    this.#grant = held
     await job()
     if (lock === reentrant) await reentrant.run(() => this.pause(100))
     await this.pause(100)
@@ -104,7 +107,9 @@ export class BusyHolder extends ApplicationProcess {
   async #workInSteps(zk: ZooKeeper, durationMs: number): Promise<void> {
     const stepMsMax = zk.timeout / this.random.pick([2, 2, 3, 5])
     this.host.note('works in steps of up to % ms', stepMsMax)
-    for (let leftMs = 2 * durationMs; leftMs > 0; leftMs -= stepMsMax)
+    // The manual requires this check only for long steps.
+    const isHeld = (): boolean => stepMsMax < zk.timeout / 4 || this.#grant!.isHeld
+    for (let leftMs = 2 * durationMs; leftMs > 0 && isHeld(); leftMs -= stepMsMax)
       await this.#block(this.random.chance(0.7) ? stepMsMax : stepMsMax * this.random.next())
   }
 
