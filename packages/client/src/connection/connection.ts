@@ -237,7 +237,7 @@ export class Connection implements FrameSink {
 
   /** Called when bytes arrive from the server. */
   heard(): void {
-    this.#window.update()
+    this.#window.heard()
     this.#askedAtMs = Infinity
   }
 

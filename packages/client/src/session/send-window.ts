@@ -80,12 +80,17 @@ export class SendWindow {
     allowance.answered += costOf(call)
   }
 
-  /** Call this before input is handled, and after the application has worked on it. */
+  /** Call this before input is handled. */
+  heard(): void {
+    if (this.#untilMs === undefined) return
+    this.#reads.sinceMs = Math.min(this.#reads.sinceMs, this.#decay())
+  }
+
+  /** Call this after the application has worked on the replies. */
   update(): void {
     if (this.#untilMs === undefined) return
     const nowMs = this.#decay()
     for (const it of [this.#reads, this.#writes]) {
-      it.sinceMs = Math.min(it.sinceMs, nowMs)
       const gain = Math.min(gainMax, this.#times.timeoutMs / 5 / (nowMs - it.sinceMs))
       if (gain > 1 && nowMs > this.#slowUntilMs) it.limit = Math.max(it.limit, gain * it.answered)
     }

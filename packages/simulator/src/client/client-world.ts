@@ -58,6 +58,13 @@ function createClock({ host, turns }: ClientWorldParts): Clock {
         turns.begin()
         wake()
       }),
+    // If the continuations block the process, this runs before further input, like a timer.
+    afterContinuations(run) {
+      host.after(0, 'timer', 'has run its continuations', () => {
+        turns.begin()
+        run()
+      })
+    },
     afterTurn(run) {
       host.after(0, 'input', 'has read all pending input', () => {
         turns.begin()
