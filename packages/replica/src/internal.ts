@@ -80,3 +80,4 @@ export {
 export { accessPolicyOf, readAccessPolicy } from './access/stored-access.ts'
 export { LargeNodes } from './monitoring/large-nodes.ts'
 export type { FoundValues, ValueArchive, WantedValue } from './change-journal/value-archive.ts'
+export { unlessMalformed } from './malformed-record.ts'

@@ -1,4 +1,5 @@
 /** The plan as one JSON object, with zxids as hexadecimal strings. */
+import { hex } from '@quorate/client/internal'
 import {
   epochGap,
   isReconfigEnabled,
@@ -6,7 +7,6 @@ import {
   type Survivor,
   type UniqueTransactions,
 } from '@quorate/data-tools'
-import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Membership } from '@quorate/server'
 
 export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> {
@@ -62,8 +62,4 @@ function uniqueToJson({ firstZxid, lastZxid, listed, ...rest }: UniqueTransactio
     lastZxid: hex(lastZxid),
     listed: listed.map(({ zxid, ...one }) => ({ zxid: hex(zxid), ...one })),
   }
-}
-
-export function hex(zxid: Zxid): string {
-  return `0x${formatZxid(zxid)}`
 }

@@ -1,4 +1,5 @@
 /** The plan as text: what survived, what may be lost, what a commit would do, and how to handle the lost servers. */
+import { hex } from '@quorate/client/internal'
 import {
   epochGap,
   formatTime,
@@ -14,7 +15,6 @@ import { formatZxid } from '@quorate/protocol'
 import type { Member, Membership } from '@quorate/server'
 import { labelsIn, serverLabel, shownAddressOf } from '@quorate/server/internal'
 import { fencingLines } from './fencing-text.ts'
-import { hex } from './plan-json.ts'
 
 export function planLines(plan: PlanReport): readonly string[] {
   const lines = findingLines(plan, 'The ensemble')

@@ -17,7 +17,6 @@ import {
   assertInvariant,
   connectRequest,
   ErrorCode,
-  JuteError,
   JuteReader,
   OpCode,
   type Platform,
@@ -30,6 +29,7 @@ import type { RefusalReport } from '../access/refusals.ts'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { auditRefusal } from '../audit/auditor.ts'
 import { changesTree, isWrite, operationOf } from '../front/operations.ts'
+import { unlessMalformed } from '../malformed-record.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
 import { heavyCostMin, loginCost, readCost, replyCost, writeCost } from './costs.ts'
@@ -142,7 +142,8 @@ export class Admission implements AdmissionView {
     if (client.wait !== 'none') return false
     if (this.#meter === undefined) return true
     this.#advance()
-    const request = connectRequestOf(frame)
+    const { bytes, start, end } = frame
+    const request = unlessMalformed(() => connectRequest.decode(new JuteReader(bytes, start, end)))
     if (request?.sessionId === 0n) {
       client.reservation ??= this.#limits!.reserveHandshake(client, frame)
       if (this.#sleeps(client)) return false
@@ -464,18 +465,5 @@ export class Admission implements AdmissionView {
     this.#sleeping.delete(client)
     this.#heavyWriters.delete(client)
     this.#due.delete(client)
-  }
-}
-
-function connectRequestOf({
-  bytes,
-  start,
-  end,
-}: Frame): ReturnType<typeof connectRequest.decode> | undefined {
-  try {
-    return connectRequest.decode(new JuteReader(bytes, start, end))
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
   }
 }

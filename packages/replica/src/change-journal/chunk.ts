@@ -21,7 +21,6 @@ import {
   type Codec,
   encode,
   int,
-  JuteError,
   JuteReader,
   JuteWriter,
   long,
@@ -34,6 +33,7 @@ import {
   writeInt32,
   type Zxid,
 } from '@quorate/protocol'
+import { unlessMalformed } from '../malformed-record.ts'
 
 /** A state of the tree. The zxid is as Stats show it, like every zxid in the journal. */
 export interface JournalPosition {
@@ -212,7 +212,7 @@ export function writeLoan(writer: JuteWriter, loan: Loan, platform: Platform): v
 export function readLoan(bytes: Uint8Array, platform: Platform): Loan | undefined {
   const crcAt = loanLength - 4
   if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
-  return decoded(() => loanFields.decode(new JuteReader(bytes, 0, crcAt)))
+  return unlessMalformed(() => loanFields.decode(new JuteReader(bytes, 0, crcAt)))
 }
 
 /** The bytes that a value takes in a chunk, from its length or mark. */
@@ -233,7 +233,7 @@ export function readChunkHead(bytes: Uint8Array, platform: Platform): Chunk | un
   if (readInt32(bytes, 0) !== magic || readInt32(bytes, 4) > ChunkVersion.borrowsValues)
     return undefined
   if (readInt32(bytes, crcAt) !== (platform.crc32(0, bytes, 0, crcAt) | 0)) return undefined
-  const head = decoded(() => headFields.decode(new JuteReader(bytes, 4, crcAt)))
+  const head = unlessMalformed(() => headFields.decode(new JuteReader(bytes, 4, crcAt)))
   if (head === undefined || head.entriesEnd < chunkHeadLength || head.entriesEnd > head.length)
     return undefined
   return chunkOf(head, undefined)
@@ -264,7 +264,7 @@ export function readChunkContent(
   while (at < entriesEnd && readInt32(bytes, at) >= EntryField.changes) at += readInt32(bytes, at)
   if (at !== entriesEnd) return undefined
   const reader = new JuteReader(bytes, entriesEnd, length, { platform })
-  return decoded(() => {
+  return unlessMalformed(() => {
     const acls = vector(aclEntries).decode(reader)
     return { bytes, view: viewOf(bytes), foundAt: -1, acls, ...trailerRest.decode(reader) }
   })
@@ -320,13 +320,4 @@ export function lastPositionIn(
 export function truncateChunk(chunk: Chunk, zxid: Zxid, last: JournalPosition): void {
   chunk.to = { ...last, zxid }
   chunk.lastZxid = last.zxid
-}
-
-function decoded<T>(decode: () => T): T | undefined {
-  try {
-    return decode()
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
-  }
 }

@@ -5,15 +5,14 @@
 import {
   Capability,
   connectRequest,
-  type ConnectRequest,
   connectResponse,
-  JuteError,
   JuteReader,
   readInt32,
   type SessionId,
   SessionRefusal,
 } from '@quorate/protocol'
 import { agentIdentity, outcomesPerSession, type Tree } from '@quorate/tree'
+import { unlessMalformed } from '../malformed-record.ts'
 import { authenticateCertificate } from './authentication.ts'
 import type { ClientConnection } from './client-connection.ts'
 import { SessionReserve } from '../memory/session-reserve.ts'
@@ -93,7 +92,7 @@ export class ConnectHandler {
       const reason = `The client asks for an extension of ClickHouse Keeper's handshake that Quorate does not have. Turn off ${settings} in the <zookeeper> section of ClickHouse's configuration`
       return { type: 'close', reason }
     }
-    const request = decodeConnectRequest(bytes, start, end)
+    const request = unlessMalformed(() => connectRequest.decode(new JuteReader(bytes, start, end)))
     if (request === undefined)
       return { type: 'close', reason: 'The first frame is not a valid ConnectRequest' }
     const attempt = request.sessionId === 0n ? 'create' : 'reattach'
@@ -188,17 +187,4 @@ export function asksOutcomes(connection: ClientConnection): boolean {
 
 function can({ capabilities = 0 }: ClientConnection, capability: number): boolean {
   return (capabilities & capability) !== 0
-}
-
-function decodeConnectRequest(
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): ConnectRequest | undefined {
-  try {
-    return connectRequest.decode(new JuteReader(bytes, start, end))
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
-  }
 }

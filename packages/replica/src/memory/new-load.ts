@@ -4,18 +4,12 @@
  * Compatibility: they fail with SystemError, because kazoo and older Java clients know neither QuotaExceeded nor ThrottledOp. Apache
  * ZooKeeper accepts load until it runs out of memory.
  */
-import {
-  ChangeRequestFlag,
-  changesRequest,
-  JuteError,
-  JuteReader,
-  OpCode,
-  readInt32,
-} from '@quorate/protocol'
+import { ChangeRequestFlag, changesRequest, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
 import { absent, isCreate, isSuper, type Tree } from '@quorate/tree'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import { isWrite } from '../front/operations.ts'
 import { type Frame, RequestView } from '../front/request-view.ts'
+import { unlessMalformed } from '../malformed-record.ts'
 
 /** The approximate memory of a node, besides its path and value. */
 const nodeBytes = 200
@@ -57,11 +51,7 @@ function growthBytes(operation: RequestView, { znodes }: Tree): number {
 }
 
 function opensStream({ bytes, start, end }: Frame): boolean {
-  try {
-    const { cursor, flags } = changesRequest.decode(new JuteReader(bytes, start + 8, end))
-    return cursor === null && (flags & ChangeRequestFlag.closes) === 0
-  } catch (error) {
-    if (error instanceof JuteError) return false
-    throw error
-  }
+  const reader = new JuteReader(bytes, start + 8, end)
+  const request = unlessMalformed(() => changesRequest.decode(reader))
+  return request?.cursor === null && (request.flags & ChangeRequestFlag.closes) === 0
 }

@@ -10,7 +10,6 @@
 import {
   type EndedSession,
   ErrorCode,
-  JuteError,
   JuteReader,
   type OutcomeAnswer,
   type OutcomesRequest,
@@ -21,6 +20,7 @@ import {
 } from '@quorate/protocol'
 import { isAllowed, isSuper, type Outcome, outcomeBytesMax, type Tree } from '@quorate/tree'
 import type { ReplyOrder } from '../connection/reply-order.ts'
+import { unlessMalformed } from '../malformed-record.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority } from '../roles/authority.ts'
 import { computedPasswords, type SessionPasswords } from '../sessions/session-passwords.ts'
@@ -140,12 +140,7 @@ export class OutcomeHandler {
 /** Decodes a copy, because the proofs are needed after the fence, when the socket's buffer has been reused. */
 function readRequest({ bytes, position, remaining }: JuteReader): OutcomesRequest | undefined {
   const copy = new Uint8Array(bytes.subarray(position, position + remaining))
-  try {
-    return outcomesRequest.decode(new JuteReader(copy))
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
-  }
+  return unlessMalformed(() => outcomesRequest.decode(new JuteReader(copy)))
 }
 
 export function answerOf(xid: number, outcome: Outcome): OutcomeAnswer {

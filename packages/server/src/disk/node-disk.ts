@@ -25,7 +25,7 @@ import {
   reserveDescriptors,
   withDescriptor,
 } from '../network/descriptor-reserve.ts'
-import { BackgroundFiles } from './background-files.ts'
+import { BackgroundFiles, replyOf } from './background-files.ts'
 import { DirectFile, type DirectFileOptions } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
 
@@ -182,7 +182,5 @@ class NodeDiskFile implements DiskFile {
 
 /** Runs a disk operation, and rejects with the error that it throws or reports. */
 export async function whenDone(step: Step): Promise<void> {
-  await new Promise<void>((resolve, reject) =>
-    handOver(step, (error) => (error === undefined ? resolve() : reject(error))),
-  )
+  await replyOf<void>((done) => handOver(step, done))
 }

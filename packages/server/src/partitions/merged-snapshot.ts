@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { type Disk, SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { openConsistentImage } from '@quorate/partition'
+import { replyOf } from '../disk/background-files.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 
 export type MergedImage = Awaited<ReturnType<typeof openConsistentImage>>
@@ -50,17 +51,10 @@ async function write(image: MergedImage, place: Place): Promise<string> {
       place.signal.throwIfAborted()
       await image.fill()
       await setImmediate()
-    } while (!(await step(writer)))
+    } while (!(await replyOf<boolean>((done) => writer.step(done))))
     return writer.path
   } catch (error) {
     writer.abort()
     throw error
   }
-}
-
-/** Resolves with whether the file is complete. */
-function step(writer: SnapshotWriter): Promise<boolean> {
-  return new Promise((resolve, reject) =>
-    writer.step((error, isFinished) => (error === undefined ? resolve(isFinished) : reject(error))),
-  )
 }

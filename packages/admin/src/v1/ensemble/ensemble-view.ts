@@ -1,5 +1,5 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
-import { formatZxid, type HostPort, type Zxid } from '@quorate/protocol'
+import { formatHostPort, formatZxid, type Zxid } from '@quorate/protocol'
 import { type ServerOperations, zxidLag } from '@quorate/server'
 import {
   describeDataProblem,
@@ -55,7 +55,7 @@ export function ensembleView(
       isSelf,
       isVoter: member?.isVoter ?? membership === undefined,
       role,
-      clientAddress: address === undefined ? null : addressText(address),
+      clientAddress: address === undefined ? null : formatHostPort(address),
       address: shownAddressOf(member),
       consoleUrl: context.admin.memberUrls?.get(id) ?? null,
       zxid: zxid === undefined ? null : `0x${formatZxid(zxid)}`,
@@ -90,8 +90,4 @@ function dataWarningsOf(
     ...(own.length > 0 && { dataWarnings: own.map(describeDataProblem) }),
     ...(repairWarning !== undefined && { repairWarning }),
   }
-}
-
-function addressText({ host, port }: HostPort): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }

@@ -21,14 +21,13 @@ import {
   encode,
   ErrorCode,
   formatSessionId,
-  JuteError,
   OpCode,
   requestHeader,
   type SessionId,
   Xid,
   type Zxid,
 } from '@quorate/protocol'
-import { dropReport, type FrontConnection } from '@quorate/replica/internal'
+import { dropReport, type FrontConnection, unlessMalformed } from '@quorate/replica/internal'
 import { type Identity, ipIdentity, isAgent, outcomesPerSession } from '@quorate/tree'
 import { closeSession } from '../../control/close-session.ts'
 import type { CallName, Calls, Outcome, Refusal, SessionKey } from '../../model/commands.ts'
@@ -207,7 +206,7 @@ export class ClientSession {
    */
   *establish(frame: Uint8Array): Task<Handshake | undefined> {
     this.#changePhase('new', 'connecting')
-    const request = decodeConnectRequest(frame)
+    const request = unlessMalformed(() => decode(connectRequest, frame))
     const lane = this.lanes.open(rootGroup)
     const reply = yield* lane.ask(frame)
     // The root group closes the lane of a malformed request, and with it the connection.
@@ -415,14 +414,5 @@ export class ClientSession {
     // The group would answer the probe by closing a connection that has yet to authenticate.
     if (!this.#isAuthenticated) this.close()
     return !this.isClosed && (yield* this.lanes.open(rootGroup).ask(probe)) !== undefined
-  }
-}
-
-function decodeConnectRequest(frame: Uint8Array): ConnectRequest | undefined {
-  try {
-    return decode(connectRequest, frame)
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
   }
 }

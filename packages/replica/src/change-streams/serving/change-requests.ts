@@ -10,7 +10,6 @@ import {
   ChangeStatus,
   ErrorCode,
   isValidPath,
-  JuteError,
   type JuteReader,
   type JuteWriter,
   OpCode,
@@ -21,6 +20,7 @@ import {
 import type { Identity } from '@quorate/tree'
 import type { ClientConnection } from '../../connection/client-connection.ts'
 import { isAnnounced } from '../../front/operations.ts'
+import { unlessMalformed } from '../../malformed-record.ts'
 import type { ChangeService, StreamRequest } from './change-service.ts'
 import type { ChangeReader } from './change-source.ts'
 import { emptyPage } from './page-writer.ts'
@@ -127,7 +127,7 @@ export class ChangeRequests {
 
   /** @returns a page or an ErrorCode */
   #readChanges(connection: ClientConnection, xid: number, reader: JuteReader): Uint8Array | number {
-    const fields = readOrUndefined(reader, readChangesRequest)
+    const fields = unlessMalformed(() => readChangesRequest(reader))
     if (fields === undefined) return ErrorCode.MarshallingError
     const { streamId, path, scope, flags, cursor } = fields
     const own = this.#readerOf(connection)
@@ -162,7 +162,7 @@ export class ChangeRequests {
   }
 
   #prepareHistory(connection: ClientConnection, type: number, reader: JuteReader): PreparedHistory {
-    const fields = readOrUndefined(reader, () => readHistoryRequest(type, reader))
+    const fields = unlessMalformed(() => readHistoryRequest(type, reader))
     if (fields === undefined) return { reply: ErrorCode.MarshallingError, isParked: false }
     const { path, before, limit, subtree } = fields
     if (!isPath(path) || limit < 1) return { reply: ErrorCode.BadArguments, isParked: false }
@@ -244,15 +244,6 @@ function readHistoryRequest(type: number, reader: JuteReader) {
 function copyOfBuffer(reader: JuteReader): Uint8Array | null {
   const bytes = reader.readBuffer()
   return bytes && new Uint8Array(bytes)
-}
-
-function readOrUndefined<T>(reader: JuteReader, read: (reader: JuteReader) => T): T | undefined {
-  try {
-    return read(reader)
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
-  }
 }
 
 function isPath(path: Uint8Array | null): path is Uint8Array {

@@ -16,6 +16,7 @@ import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/p
 import { basename, dirname } from 'node:path'
 import { rethrow } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
+import { replyOf } from '../../disk/background-files.ts'
 import { makeDurableDirectory, syncNames } from '../../disk/durable-directory.ts'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import { withDescriptor } from '../../network/descriptor-reserve.ts'
@@ -271,9 +272,7 @@ async function copy(source: string, target: string): Promise<void> {
 }
 
 export function syncDirectory(path: string): Promise<void> {
-  return new Promise((resolve, reject) =>
-    syncNames(path, 'threaded', (error) => (error === undefined ? resolve() : reject(error))),
-  )
+  return replyOf((done) => syncNames(path, 'threaded', done))
 }
 
 /** Ignores errors, because the next start retries the removal. */
