@@ -275,6 +275,8 @@ test('a time inside a delete exits with 1, and offers the whole undo', async () 
 const pathOf = (it: string): string => posix.join('/app/jobs', it)
 /** Each step deletes a path, or several in a batch. `|` is the point, `~N` lets N seconds pass, and `other` changes the session. */
 const stories: readonly (readonly [name: string, steps: string, half?: string])[] = [
+  ['a cleaner of one leaf per second', '0 ~1 1 ~1 2 ~1 3 ~1 4 | ~1 5 ~1 6 ~1 7 ~1 8 ~1 9'],
+  ['a sweep that stalls later', 'a/x a | b/x b ~3 c/x c'],
   ['a cleaner of leaves', 'a/0 a/1 a/2 a/3 a/4 | a/5 a/6 a/7 a/8 a/9'],
   ['a cleaner of deep jobs', 'a/x/y a/x a ~1 | b/x/y b/x b'],
   ['a cleaner with batches', 'a/x,a | b/x,b'],
@@ -314,7 +316,7 @@ for (const [name, story, half] of stories)
           await batch.commit()
         }
       }
-      const { code, output } = await undo(
+      const { code, output, notices } = await undo(
         '/app',
         option,
         point,
@@ -324,6 +326,9 @@ for (const [name, story, half] of stories)
       )
       await assertState(client, '/app', state)
       assert.deepEqual([code, output.includes('--deleted')], half ? [1, true] : [0, false])
+      const isWarned = (output + notices.join()).includes('lost nodes before that point')
+      if (/per second|deep jobs|consumer/.test(name)) assert.ok(!isWarned)
+      if (/sweep|of leaves|with batches/.test(name)) assert.ok(isWarned)
       if (half === undefined) return
       assert.equal((await follow(output)).code, 0)
       await assertState(client, '/app', new Map([...state, ...whole]))

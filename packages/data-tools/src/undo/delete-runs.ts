@@ -7,8 +7,8 @@ import type { Change } from './history-pages.ts'
 import { isAtOrBelow, isMarker, parentOf } from './node-states.ts'
 
 export interface Run {
-  /** The first and last delete of each burst, and its longest pause. Newest first. */
-  readonly bursts: { first: Change; readonly last: Change; pauseMs: number }[]
+  /** The first and last delete of each burst, its longest pause, and when it went on after the requested point. Newest first. */
+  readonly bursts: { first: Change; readonly last: Change; pauseMs: number; laterMs?: number }[]
   /** These three are on a clock that is never set back. `undoneMs` is infinite while a node is missing. */
   startMs: number
   readonly endMs: number
@@ -74,6 +74,12 @@ export function halfDeleted(run: Run): string | undefined {
     while (!isAtOrBelow(path, top) || run.ctimeByLaterParent.has(parentOf(top))) top = parentOf(top)
   }
   return isSweep(run) && run.youngCount <= run.nodeCount / 2 ? top : undefined
+}
+
+/** Whether it is a sweep that went on across the point without a pause. */
+export function straddles(run: Run): boolean {
+  const beforeMs = [...run.shrunkMsByParent.values()].reduce((a, b) => Math.max(a, b), 0)
+  return isSweep(run) && run.bursts.some((it) => (it.laterMs ?? Infinity) - beforeMs < listingMsMax)
 }
 
 /** Whether it has removed many nodes that it could have listed at its start, even if it looks like routine. */
@@ -174,14 +180,11 @@ function joined(
   gapMsMax: number,
   takes: (run: Run, earlier: Run) => boolean,
 ): Run[] {
+  const isSmall = (run: Run): boolean => rankOf(run) < Rank.bulk
   let near: Run[] = []
   return parts.filter((part) => {
     near = near.filter((it) => it.startMs - part.endMs <= gapMsMax)
-    if (near.length > neighbourCountMax)
-      near.splice(
-        near.findIndex((it) => rankOf(it) < Rank.bulk),
-        1,
-      )
+    if (near.length > neighbourCountMax) near.splice(near.findIndex(isSmall), 1)
     // A run that deleted only newer nodes cannot have continued this part.
     const run = near.findLast(
       (it) => it.oldestCtime < part.bursts[0]!.last.timeMs! && takes(it, part),

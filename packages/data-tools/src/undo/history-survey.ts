@@ -76,6 +76,7 @@ class GroupSurvey {
         const [parent, isLater] = [parentOf(path), !this.before && timeMs > (toTimeMs ?? 0)]
         if (!isLater) run.shrunkMsByParent.set(parent, run.shrunkMsByParent.get(parent) ?? timeMs)
         else if (stat.cversion !== 0 && path !== '/') run.ctimeByLaterParent.set(path, stat.ctime)
+        if (isLater) run.bursts[0]!.laterMs = timeMs
       }
       this.oldest = change
       this.isCleanupPinned ||=
@@ -223,11 +224,8 @@ function firstOf({ bursts }: Run): Change {
 
 export function deletionOf(run: Run, { isPartitioned }: Survey): Deletion {
   const { zxid, timeMs: startMs = 0 } = firstOf(run)
-  const target = {
-    deleted: true,
-    toZxid: zxid - 1,
-    ...(isPartitioned && { toTimeMs: startMs - 1 }),
-  }
+  const time = isPartitioned && { toTimeMs: startMs - 1 }
+  const target = { deleted: true, toZxid: zxid - 1, ...time }
   const { top, nodeCount, valueBytes, bursts } = run
   const endMs = bursts[0]!.last.timeMs!
   return { target, top, startMs, endMs, nodeCount, valueBytes, clients: [] }

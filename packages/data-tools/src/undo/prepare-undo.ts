@@ -4,7 +4,7 @@ import { ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
 import { hiddenSession } from '@quorate/protocol'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
-import { contests, halfDeleted, isSweep, listingMsMax, rivalsOf } from './delete-runs.ts'
+import { contests, halfDeleted, isSweep, listingMsMax, rivalsOf, straddles } from './delete-runs.ts'
 import { compareWithRun } from './deleted-source.ts'
 import type { Point } from './history-pages.ts'
 import { HistorySource } from './history-source.ts'
@@ -177,12 +177,14 @@ async function describe(
   })
   const ephemerals = Array.from(ownerByPath, ([path, owner]) => ({ path, owner }))
   const none = { deletion: undefined, otherDeletions: [], ephemerals }
-  if (survey?.run === undefined || (options.isFromFile && !options.deleted)) return none
-  const { run, runs } = survey
+  if (survey === undefined || (options.isFromFile && !options.deleted)) return none
+  const { runs, run = runs.find(straddles) } = survey
+  if (run === undefined) return none
   const hidden = run.bursts.filter(({ first }) => first.session === hiddenSession)
   // Neither other writes nor pauses between unknown sessions fit a single recursive delete.
-  if (!options.deleted && (run.hasOtherWrites || hidden.some((it) => it.pauseMs > listingMsMax))) {
-    warnings.push(`${halfDeleted(run)} lost nodes before that point, and was deleted after it.`)
+  const isDoubtful = run.hasOtherWrites || hidden.some((it) => it.pauseMs > listingMsMax)
+  if (!options.deleted && (isDoubtful || survey.run === undefined)) {
+    warnings.push(`${halfDeleted(run) ?? run.top} lost nodes before that point, and more after it.`)
     return none
   }
   const rivals = options.deleted ? rivalsOf(run, runs) : []
@@ -213,10 +215,8 @@ function checkWrites(steps: readonly Step[], options: Options, warnings: string[
         `${step.path} needs a request of ${bytes} bytes, and the limit is ${requestBytesMax}. If the server allows more, pass --jute-maxbuffer.`,
       )
   }
-  const retyped = steps.filter(
-    (it) => options.deleted && hasOtherKind(it) && !(it.problem ?? it.conflict),
-  )
-  if (retyped[0] !== undefined)
+  const retyped = steps.filter((it) => hasOtherKind(it) && !(it.problem ?? it.conflict))
+  if (options.deleted && retyped[0] !== undefined)
     warnings.push(
       `The type of ${counted(retyped.length, 're-created node')} cannot be put back: ${retyped[0].path} stays a ${retyped[0].live!.kind!.type} node. The servers delete an empty container, with its value and ACL. To get the type back, stop its clients, wait for that, and undo exactly this delete again.`,
     )
