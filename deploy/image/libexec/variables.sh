@@ -62,7 +62,7 @@ assign() {
 }
 
 translate_variables() {
-  local key entry name
+  local key entry name lacks_peers='' ids=" ${ZOO_MY_ID:-} ${ZOO_SERVER_ID:-} ${ZOOKEEPER_SERVER_ID:-} ${ZOOKEEPER_ID:-} "
   assign dataDir ZOO_DATA_DIR "$data_dir"
   assign dataLogDir ZOO_DATA_LOG_DIR "$data_log_dir"
   for key in "${keys[@]}"; do
@@ -70,9 +70,12 @@ translate_variables() {
     [[ ! $entry =~ ^([^=]+)=?(.*) ]] || assign "$key" "${BASH_REMATCH[@]:1}"
   done
   entry=${setting['(members)']}
+  # An ID above 1 implies other members, so a new server that knows of none cannot ignore a list.
+  [[ ! $ids =~ \ 0*([2-9]|[1-9][0-9]+)[[:space:]] || $entry =~ $member_list || $config != "$generated" ]] ||
+    [[ "${ZOO_CFG_EXTRA:-} ${!ZOO_CFG_*}" =~ server[._][0-9]|dynamicConfigFile ]] || has_data "$data_dir" || joins "$@" || lacks_peers=yes
   if [[ -n $entry && ! $entry =~ $member_list ]]; then
     # A member must not start alone. Its data has an epoch, and a new member's mistyped list has several entries.
-    [[ $config != "$generated" ]] || joins "$@" || { [[ ! -e $data_dir/version-2/currentEpoch ]] && { [[ $entry != *[,\;\ ]* ]] || has_data "$data_dir"; }; } ||
+    [[ $config != "$generated" ]] || joins "$@" || { [[ -z $lacks_peers && ! -e $data_dir/version-2/currentEpoch ]] && { [[ $entry != *[,\;\ ]* ]] || has_data "$data_dir"; }; } ||
       refuse_member "$entry" 'a host with its quorum port and its election port'
     report IMAGE_VARIABLE_IGNORED "${variable['(members)']} has no effect, because it has no peer ports, like a client's connect string."
     setting['(members)']=
@@ -97,7 +100,7 @@ must_take_effect() {
   [[ ${1^^} =~ $protected_names && ! ${!1,,} =~ ^(no|false|0)$ ]] || return 1
   case ${1^^} in
     *SSL_QUORUM | *SSLQUORUM | *_QUORUM_AUTH* | *REQUIRE* | *ENFORCE* | *PROVIDER* | *SUPER* | *DYNAMIC* | *SERVER_[2-9]) true ;;
-    *SERVERS* | *SERVER_[01] | *QUORUM | *MEMBERS | *ENSEMBLE* | *PEERS) [[ ${!1} =~ $member_list ]] ;;
+    *SERVERS* | *SERVER_[01] | *QUORUM | *MEMBERS | *ENSEMBLE* | *PEERS) [[ ${!1} =~ $member_list || -n $lacks_peers ]] ;;
     *PEER_PORT | *QUORUM_PORT | *QUORUM_HOSTS | *QUORUM_LISTEN_* | *RECONFIG_ENABLED) false ;;
     *) [[ $1 == ZOO_* || $vendor == confluent || (-n ${vendors_of[$1]:-} && ! $1 =~ $client_names) ]] ;;
   esac

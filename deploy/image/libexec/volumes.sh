@@ -29,10 +29,10 @@ print_vendors() {
     [[ -n ${ZOO_DATA_DIR:-} || ${ZOO_CFG_EXTRA:-} == *dataDir=* ]] || ! is_volume "${data_dir_of[$each]}" || echo $each
   done
   echo "${QUORATE_IMAGE_TARGET:-}"
-  for each in official bitnami 'official bitnami' confluent; do
+  for each in official bitnami confluent; do
     for name in "${!ZOO@}"; do [[ -z ${!name} || $name =~ $client_names || ${vendors_of[$name]:-} != "$each " ]] || echo "$each"; done
   done
-  echo official
+  [[ -n ${!ZOOKEEPER_AUTH_PROVIDER_*} ]] && echo confluent || echo official
 }
 
 choose_layout() {
