@@ -90,8 +90,11 @@ function lockRows(name: string, lockOf: LockOf): Record<string, Row> {
   return {
     async [`a held ${name}`]({ zk, other, path }: Stage) {
       const held = await lockOf(zk, path).acquire()
-      const isWell = async () =>
-        held.isHeld !== ((await lockOf(other, path).tryAcquire()) !== undefined)
+      const isWell = async () => {
+        // A lost lock keeps its node until its holder releases it.
+        if (held.lost.aborted) await held.release()
+        return held.isHeld !== ((await lockOf(other, path).tryAcquire()) !== undefined)
+      }
       return { showsTrouble: () => held.lost.aborted, isWell }
     },
     async [`a released ${name}`]({ zk, other, path }: Stage) {
