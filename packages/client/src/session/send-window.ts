@@ -9,7 +9,12 @@
  */
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
-import type { SessionTimes } from './session-times.ts'
+import type { SessionLeases } from './session-lease.ts'
+
+interface Times {
+  readonly timeoutMs: number
+  readonly leases: SessionLeases
+}
 
 class Allowance {
   inFlight = 0
@@ -30,7 +35,7 @@ const gainMax = 16
 
 export class SendWindow {
   readonly #clock: Clock
-  readonly #times: SessionTimes
+  readonly #times: Times
   readonly #reads = new Allowance(4)
   readonly #writes = new Allowance(16_000)
   #decayedAtMs = 0
@@ -39,7 +44,7 @@ export class SendWindow {
   /** Until then, a burst starts with the measured limit, because the first one was too high. */
   #slowUntilMs = -Infinity
 
-  constructor(clock: Clock, times: SessionTimes) {
+  constructor(clock: Clock, times: Times) {
     this.#clock = clock
     this.#times = times
   }
