@@ -42,6 +42,8 @@ const regressions = [
   '--seed 912602264 --consensus raft --storage mixed --faults drill.large-packets',
   '--seed 912602162 --partitions --consensus raft --faults drill.slow-disks',
   '--seed 17 --partitions --consensus zab --faults drill.slow-disks',
+  '--seed 8 --partitions',
+  '--seed 4 --faults drill.busy-holders',
   '--seed 912601030 --faults drill.slow-disks',
   '--seed 912601019 --faults drill.graceful-stops',
   '--seed 912601019 --clients 6 --load 60 --duration-ms 5000',

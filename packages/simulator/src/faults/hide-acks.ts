@@ -68,10 +68,12 @@ export function followersOf({ ensemble }: FaultTargets): EnsembleServer[] {
 }
 
 function handOver(
-  { clients }: FaultTargets,
+  { clients, groupLeaders }: FaultTargets,
   random: Prng,
   route: Readonly<Record<'from' | 'to', string>>,
 ): void {
+  // With partitions, the zxid is the checkpoint of the client's watches. These clients keep their watches, so they cannot omit it.
+  if (groupLeaders !== undefined) return
   for (const client of clients)
     if (client instanceof SimulatedClient && !client.host.isPaused && random.chance(moveChance))
       client.host.after(0, 'timer', 'is prompted', () => client.handOver(route))
