@@ -411,7 +411,7 @@ export class Endpoint {
   #read(bytes: Uint8Array): void {
     if (this.#isClosedByOwner) return
     // After a process pause, earlier input may have made the owner stop reading. The rest then stays in the kernel's buffer.
-    if (this.#isReadPaused) this.#unread.push(bytes)
+    if (this.#isReadPaused || this.#unread.length > 0) this.#unread.push(bytes)
     else this.#receive(bytes)
   }
 

@@ -145,6 +145,19 @@ test('a process that resumes and then stops reading is not handed the rest of it
   assert.deepEqual(far.received, [...numbers(20)])
 })
 
+test('input stays in order if a resuming process stops and starts reading', () => {
+  const { world, near, far, server } = connectedPair(2)
+  server.pause()
+  for (const [at, change] of (['pauseReading', 'resumeReading'] as const).entries()) {
+    server.gate('input', change, () => far.endpoint[change]())
+    near.endpoint.send(numbers(10, 10 * at))
+    world.runAll()
+  }
+  server.resume()
+  world.runAll()
+  assert.deepEqual(far.received, [...numbers(20)])
+})
+
 test('a killed process resets its connections', () => {
   const { world, network, near, server } = connectedPair(3)
   network.processEnded(server, false)
