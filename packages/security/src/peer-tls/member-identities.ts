@@ -42,9 +42,11 @@ export class MemberIdentities {
 
   /** The first match decides, because the lookup of another name may hang. */
   async anyResolvesTo(names: readonly string[], address: string): Promise<boolean> {
+    // Debian gives a machine's own name the address 127.0.1.1, but connections to that address come from 127.0.0.1.
+    const same = address === '127.0.0.1' ? [address, '127.0.1.1'] : [address]
     const match = Promise.withResolvers<boolean>()
     const lookups = names.map(async (name) => {
-      if ((await this.#aliases.of(name)).includes(address)) match.resolve(true)
+      if ((await this.#aliases.of(name)).some((found) => same.includes(found))) match.resolve(true)
     })
     void waitFor(lookups).then(() => match.resolve(false))
     return await match.promise
