@@ -48,8 +48,11 @@ add_directories() {
 
 add_quorate() {
   node --experimental-strip-types scripts/packaging/main.ts --tree "$app"
-  ln -s /opt/quorate/{bin/quorate,runtime/node} "$root/usr/local/bin"
+  ln -s /opt/quorate/runtime/node "$root/usr/local/bin"
+  ln -s ../libexec/quorate.sh "$root/usr/local/bin/quorate"
   install deploy/image/bin/* "$root/usr/local/bin"
+  # Commands written for ZooKeeper's image call bin/zkServer.sh relative to the working directory, which is / here.
+  ln -s ../local/bin/zk{Cli,Server}.sh "$root/usr/bin"
   install deploy/image/docker-entrypoint.sh "$root"
 }
 

@@ -58,6 +58,46 @@ test('without variables, a standalone server runs as process 1 in a read-only ro
   assert.match(await outputOf(next, 'echo conf | nc -w 60 localhost 2181'), /^tickTime=3000$/m)
 })
 
+test("ZooKeeper's scripts work by their relative and absolute paths", async () => {
+  const server = await start('paths')
+  await server.until(...status)
+  for (const directory of ['./bin', 'bin', '/bin', '/opt/bitnami/zookeeper/bin']) {
+    assert.equal(await outputOf(server, `${directory}/zkServer.sh status`), 'Mode: standalone\n')
+    assert.match(await outputOf(server, `${directory}/zkCli.sh ls /`), /\[zookeeper]/)
+  }
+})
+
+for (const volume of ['/data', '/bitnami/zookeeper/data', '/var/lib/zookeeper/data']) {
+  test(`commands that need a temporary file work if only ${volume} is writable`, async () => {
+    const name = `pipes${volume.replaceAll('/', '-')}`
+    const choices = {
+      image: { ...image, volumes: [volume] },
+      sharedVolumes: { '/backup': join(scratch, `${name}-backup`) },
+      environment: { ZOO_DATA_LOG_DIR: volume, ZOO_ADMIN_PASSWORD_FILE: '/backup/password' },
+    }
+    const server = await start(name, choices)
+    await server.until(...status)
+    const script = `set -eo pipefail; export QUORATE_DIGEST_USER=admin QUORATE_DIGEST_PASSWORD_FILE=/backup/password
+      zkCli.sh create /kept yes
+      quorate backup - >/backup/snapshot
+      quorate export /kept >/backup/export
+      zkCli.sh delete /kept
+      quorate undo /kept --from /backup/snapshot --storage rocksdb
+      quorate import - </backup/export
+      cp ${volume}/conf/zoo.cfg /backup`
+    await outputOf(server, `bash -c '${script}'`)
+    assert.doesNotMatch(await outputOf(server, `ls -A ${volume}`), /partial|scratch/)
+    const chosen = await server.exec('sh', '-c', 'TMPDIR=/etc quorate import - </backup/export')
+    assert.match(chosen.errors, /Cannot write a file in \/etc: .*TMPDIR/)
+    await server.stop()
+
+    const restore = `quorate restore - /backup/zoo.cfg </backup/snapshot && exec ${image.command.join(' ')}`
+    const restored = await start(`${name}-new`, { ...choices, command: ['sh', '-c', restore] })
+    await restored.until(...status)
+    assert.match(await outputOf(restored, 'zkCli.sh get /kept'), /^yes$/m)
+  })
+}
+
 test('health checks leave no process behind, whether the server answers or not', async () => {
   const server = await start('orphans')
   await server.until(...status)

@@ -87,12 +87,25 @@ translate_variables() {
   [[ -z ${ALLOW_ANONYMOUS_LOGIN:-} ]] || is_on ALLOW_ANONYMOUS_LOGIN || is_on ZOO_ENABLE_AUTH ||
     fail 2 IMAGE_VARIABLE_UNSUPPORTED "ALLOW_ANONYMOUS_LOGIN=$ALLOW_ANONYMOUS_LOGIN has no effect without ZOO_ENABLE_AUTH. Turn that on, or remove the variable."
   "translate_$vendor"
+  check_member_count "$@"
   for name in "${!ZOO_@}" "${!ZOOKEEPER_@}"; do
     [[ -n ${!name} && ! $name =~ $other_names && "${vendors_of[$name]:-}" != *$vendor* && " ${variable[*]} " != *" $name "* ]] || continue
     entry="is not one of the $vendor variables. Name its image in QUORATE_IMAGE_VENDOR, or move its setting to ZOO_CFG_EXTRA as key=value."
     ! must_take_effect "$name" || fail 2 IMAGE_VARIABLE_UNSUPPORTED "$name concerns members, authentication or TLS, but $entry"
     report IMAGE_VARIABLE_IGNORED "$name has no effect, because it $entry"
   done
+}
+
+# A missing separator, a misspelt key or a repeated ID can reduce several members to one, which would run standalone.
+check_member_count() {
+  local list=${setting['(members)']} problem
+  # The server validates a single line itself.
+  [[ -n $list && ${#members[@]} != 1 && $(sed 's/\[[^]]*\]//g' <<<"$list") =~ :[0-9]+[^0-9].*:[0-9]+:[0-9]+ ]] || return 0
+  (($(printf '%s\n' "${members[@]}" | grep -oE '^server\.[0-9]+' | sort -u | wc -l) < 2)) || return 0
+  problem="${variable['(members)']} is ${list@Q}, which has the addresses of several servers but defines at most one."
+  [[ $config != "$generated" ]] || joins "$@" || { has_data "$data_dir" && [[ ! -e $data_dir/version-2/currentEpoch ]]; } ||
+    fail 2 IMAGE_VARIABLE_INVALID "$problem Put a separator between the members, and give each its own ID."
+  report IMAGE_VARIABLE_IGNORED "$problem It forms no ensemble. Servers that have run standalone have different data, so keep the data of only one when you correct the list."
 }
 
 # Whether a variable asks a server for members, authentication or TLS, rather than telling applications how to reach one.

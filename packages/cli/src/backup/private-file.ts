@@ -10,6 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toolDisk } from '@quorate/data-tools/files'
 import { reasonOf } from '@quorate/data-tools/reporting'
@@ -83,9 +84,10 @@ export class PrivateFile {
       return work()
     } catch (cause) {
       if (cause instanceof DataToolError) throw cause
+      const remedy = this.#directory === tmpdir() ? ' TMPDIR chooses the temporary directory.' : ''
       throw new DataToolError(
         'OUTPUT_UNWRITABLE',
-        `Cannot write a file in ${this.#directory}: ${reasonOf(cause)}.`,
+        `Cannot write a file in ${this.#directory}: ${reasonOf(cause)}.${remedy}`,
         cause,
       )
     }
