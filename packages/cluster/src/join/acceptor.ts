@@ -20,6 +20,8 @@ import {
 
 export interface AcceptorPorts {
   readonly credential: JoinCredential
+  /** Sent to a caller that is refused, so that its own error names the cause. */
+  readonly reason?: string | undefined
   /** Called only for an authenticated request. If it throws, the caller is told to try again. */
   answer(request: ClusterRequest): ClusterReply | Promise<ClusterReply>
   /** The caller has another secret. */
@@ -60,7 +62,7 @@ export class JoinAcceptor {
     if (!isSigned(value)) return this.#end()
     if (!isProven(this.#ports.credential, this.#transcript, value as Signed)) {
       this.#ports.unauthorized()
-      return this.#end({ isUnauthorized: true })
+      return this.#end({ isUnauthorized: true, reason: this.#ports.reason })
     }
     this.#isReading = false
     void this.#reply((value as Signed).body)

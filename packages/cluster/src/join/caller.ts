@@ -3,7 +3,7 @@ import type { Clock, Transport } from '@quorate/client/core'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { JoinError, type JoinErrorCode } from './join-error.ts'
 import { type ClusterReply, type ClusterRequest, isReply } from './messages.ts'
-import { oneOf, parseJson, shape } from '../json-shapes.ts'
+import { isText, oneOf, optional, parseJson, shape } from '../json-shapes.ts'
 import {
   FrameReader,
   frameOf,
@@ -42,7 +42,7 @@ export interface Answer {
 }
 
 const callTimeoutMs = 8_000
-const isUnauthorized = shape({ isUnauthorized: oneOf(true) })
+const isUnauthorized = shape({ isUnauthorized: oneOf(true), reason: optional(isText) })
 const foreignReply = 'its reply is not part of the join protocol'
 
 export class JoinCaller {
@@ -200,7 +200,11 @@ class Call {
   }
 
   #replied(value: unknown): Outcome {
-    if (isUnauthorized(value)) return unauthorized('it refused the credential')
+    if (isUnauthorized(value)) {
+      // The reason is not signed, so it is only quoted, and cannot control a terminal.
+      const reason = (value as { reason?: string }).reason?.slice(0, 1_000).replace(/[^ -~]/g, '?')
+      return unauthorized(reason ? `it refused this caller: "${reason}"` : 'it refused this caller')
+    }
     if (!isSigned(value)) return unreachable(foreignReply)
     if (!isProven(this.#credential, this.#transcript, value as Signed))
       return unauthorized('it could not prove that it has the join secret')

@@ -335,8 +335,5 @@ export function checkAuthorized(answers: readonly Answer[]): void {
     ({ outcome }) => outcome.type === 'failed' && outcome.code === 'JOIN_UNAUTHORIZED',
   )
   if (refusals.length === 0) return
-  throw new JoinError(
-    'JOIN_UNAUTHORIZED',
-    `Authentication failed (${describeAnswers(refusals)}). Use the same quorate.joinSecretFile as the ensemble, or a peer certificate that it trusts.`,
-  )
+  throw new JoinError('JOIN_UNAUTHORIZED', `Authentication failed (${describeAnswers(refusals)}).`)
 }

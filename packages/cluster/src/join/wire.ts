@@ -4,7 +4,7 @@
  *     caller    "join", {version, nonce}
  *     server    {version, nonce}
  *     caller    {body, proof}    the proof covers both nonces and the request
- *     server    {body, proof}    the proof covers both nonces, the request and the reply; or {isUnauthorized: true}
+ *     server    {body, proof}    the proof covers both nonces, the request and the reply; or {isUnauthorized: true, reason}
  *
  * Each frame is a 32-bit length and that many bytes of JSON. The secret is never sent, a proof is valid for one connection and one
  * direction, and the server proves nothing to a caller that has not proved itself.

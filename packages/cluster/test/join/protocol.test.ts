@@ -53,6 +53,14 @@ test('a caller with another secret is refused and gets no proof', async () => {
   assert.ok(!Buffer.from(network.traffic.at(-1)!).includes('proof'))
 })
 
+test('the reason for a refusal is quoted without control characters', async () => {
+  const { network } = networkWithServer()
+  const refusal = frameOf({ isUnauthorized: true, reason: 'expired\u001B[2J' })
+  network.alterReply = (bytes) => (Buffer.from(bytes).includes('isUnauthorized') ? refusal : bytes)
+  const outcome = await network.caller('another secret').call(address, { type: 'probe' })
+  assert.equal(outcome.type === 'failed' && outcome.reason, 'it refused this caller: "expired?[2J"')
+})
+
 test('a request is valid only on its own connection', async () => {
   const { network } = networkWithServer()
   await network.caller().call(address, { type: 'drain', serverId: 3 })

@@ -36,6 +36,11 @@ export class CertificateHosts {
     return isCommonName || this.#certificate.checkIP(address) !== undefined
   }
 
+  /** Whether the server with the certificate `own` has connected to itself. Certificates do not name the loopback source address. */
+  isSelf(own: X509Certificate | undefined, source: string): boolean {
+    return ['127.0.0.1', '::1'].includes(source) && own?.raw.equals(this.#certificate.raw) === true
+  }
+
   /** The first few host names that have no wildcard. */
   get hostNames(): readonly string[] {
     return this.#patterns.filter((name) => !name.includes('*') && isIP(name) === 0).slice(0, 8)

@@ -59,7 +59,7 @@ export class PeerVerifier {
       const aliases = await this.#aliases.of(address)
       if (!aliases.some((alias) => certificate.includes(alias))) {
         throw new Error(
-          `its certificate is for ${certificate.toString()}, not for ${[address, ...aliases].join(' or ')}. Add the address, or a server.N host that resolves to it, to the certificate's subject alternative names, ${this.#reverseDnsRemedy}, or set ssl.quorum.clientHostnameVerification=false`,
+          `its certificate is for ${certificate.toString()}, not for ${[address, ...aliases].join(' or ')}. Make its host name resolve to that address on every member, add the name or the address to the certificate's subject alternative names, ${this.#reverseDnsRemedy}, or set ssl.quorum.clientHostnameVerification=false`,
         )
       }
     }

@@ -37,18 +37,18 @@ export async function verifyClient(
   }
   assertTrusted(socket)
   trusted?.(certificate)
-  if (verifiesClientHostname)
-    await verifyHost(certificate, plainAddress(socket.remoteAddress ?? ''), allowsReverseDns)
+  if (verifiesClientHostname) await verifyHost(certificate, socket, allowsReverseDns)
   return javaDistinguishedName(certificate)
 }
 
 async function verifyHost(
   certificate: X509Certificate,
-  address: string,
+  socket: TLSSocket,
   allowsReverseDns: boolean,
 ): Promise<void> {
   const hosts = new CertificateHosts(certificate)
-  if (hosts.includes(address)) return
+  const address = plainAddress(socket.remoteAddress ?? '')
+  if (hosts.includes(address) || hosts.isSelf(socket.getX509Certificate(), address)) return
   const names = allowsReverseDns ? await aliases.of(address) : []
   if (names.some((name) => hosts.includes(name))) return
   const remedy = allowsReverseDns

@@ -25,6 +25,7 @@ import type { ReplicaDriver } from '../replica-driver.ts'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { MemberAddresses } from './member-addresses.ts'
+import { isShadowedName, outwardHostsTo } from './outward-hosts.ts'
 import { OwnPorts } from './own-ports.ts'
 import { PeerConnections, type PeerConnectionsOptions } from './peer-connections.ts'
 import { PeerQuestions, type PeerQuestionsOptions } from './peer-questions.ts'
@@ -75,6 +76,7 @@ export class Ensemble {
   readonly #dialQuietly: PeerQuestionsOptions['dial'] = (id, listener) =>
     this.#connections.dial('quorum', id, listener, [], () => {})
   #ports: OwnPorts | undefined
+  #outwardHosts: readonly string[] = []
   #isRecovered = false
 
   /** @throws ServerError RECOVERY_FAILED if a configuration file has disappeared since it was read */
@@ -92,7 +94,7 @@ export class Ensemble {
     const memberships = new ObservedMemberships(this.#files, () => {
       diagnosis.events.membershipChanged(active, this.#files.committed, monotonicMs())
       active = this.#files.committed
-      this.#ports?.follow(this.#own)
+      this.#ports?.follow(this.#own, this.#outwardHosts)
       this.#addresses.refresh()
       tls?.membershipChanged()
       options.membershipChanged?.()
@@ -211,7 +213,22 @@ export class Ensemble {
       moveFailed: ({ message }) => log.write({ level: 'error', code: 'PORT_MOVE_FAILED', message }),
     })
     await this.#ports.open(this.#own)
+    if (!this.config.listensOnAllIps) this.#addresses.onRefresh = () => void this.#listenOutward()
     this.#addresses.refresh()
+  }
+
+  /** Compatibility: Apache ZooKeeper listens only on loopback if its own name resolves to that, and the ensemble never forms. */
+  async #listenOutward(): Promise<void> {
+    const [own, second] = this.#own?.quorumAddresses ?? []
+    const isShadowed = own !== undefined && second === undefined && (await isShadowedName(own.host))
+    const hosts = isShadowed ? await outwardHostsTo(memberHostsOf(this.memberships)) : []
+    // The ports stay open while the routes are down.
+    if ((isShadowed && hosts.length === 0) || hosts.join() === this.#outwardHosts.join()) return
+    this.#outwardHosts = hosts
+    this.#ports!.follow(this.#own, hosts)
+    if (!isShadowed) return
+    const message = `${own.host} resolves to a loopback address on this machine, which other members cannot reach, so the peer ports also listen on ${hosts.join(' and ')}. If the members know ${own.host} by another address, put that one in /etc/hosts or set quorumListenOnAllIPs=true, and restart.`
+    this.#options.log.write({ level: 'warn', code: 'PEER_NAME_IS_LOOPBACK', message })
   }
 
   /** Call this when the history is loaded and the first election has begun. */

@@ -15,6 +15,7 @@ type Memberships = Pick<MembershipStore, 'committed' | 'lastSeen'>
 export class MemberAddresses {
   readonly #memberships: Memberships
   readonly #names: Pick<NameService, 'addressesOf'>
+  onRefresh: (() => void) | undefined
   #timer: NodeJS.Timeout | undefined
   #isPausing = false
   #isDue = false
@@ -30,6 +31,7 @@ export class MemberAddresses {
     this.#isDue = this.#isPausing
     if (this.#isPausing || this.#isClosed) return
     for (const name of this.#memberNames()) this.#names.addressesOf(name).catch(() => {})
+    this.onRefresh?.()
     this.#isPausing = true
     this.#after(intervalMsMin, () => {
       this.#isPausing = false

@@ -63,9 +63,13 @@ export class OwnPorts {
   /**
    * Moves the ports to match a newly active configuration. If it no longer includes this server, the ports stay as they are. Ports move
    * independently: one that fails to bind, or retries forever, delays neither the other ports nor a later configuration.
+   * @param moreHosts where the peer ports listen besides the member's own hosts
    */
-  follow(own: Member | undefined): void {
-    if (own === undefined || this.#isClosed) return
+  follow(member: Member | undefined, moreHosts: readonly string[] = []): void {
+    if (member === undefined || this.#isClosed) return
+    const own = { ...member }
+    for (const key of ['quorumAddresses', 'electionAddresses'] as const)
+      own[key] = [...own[key], ...moreHosts.map((host) => ({ host, port: own[key][0]!.port }))]
     const addresses = addressesOf(own)
     if (addresses === this.#addresses) return
     this.#addresses = addresses

@@ -90,13 +90,14 @@ export class JoinEndpoint {
         log.write({ level: 'warn', code: 'JOIN_CALLER_REFUSED', message, fields: { address } })
       }
       const serve = (link: Link, credential: JoinCredential, reason: string): JoinConnection =>
-        new JoinAcceptor(link, { credential, answer, unauthorized: () => refused(reason) })
+        new JoinAcceptor(link, { credential, answer, reason, unauthorized: () => refused(reason) })
       const link: Link = {
         send: (bytes) => void (socket.isClosing || socket.write(bytes, 0, bytes.length)),
         close: () => socket.close(),
       }
       if (!isCertified) {
-        const connection = serve(link, this.#secret, 'it does not have the join secret')
+        const reason = 'it does not have the join secret. Use one quorate.joinSecretFile everywhere'
+        const connection = serve(link, this.#secret, reason)
         connection.received(Buffer.from(joinWord))
         return connection
       }

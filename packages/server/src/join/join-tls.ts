@@ -67,7 +67,7 @@ export class CertifiedJoins {
     const secure = acceptTls(stream, contexts, 'want', contexts.hasKeyPerRole)
     const start = async (): Promise<void> => {
       await handshakeOf(secure, 'secure')
-      const refusal = await this.#verify(secure, address).catch(describeTlsError)
+      const refusal = await this.#verify(secure, address).catch(describeRefusal)
       const inner = { send: (bytes: Uint8Array) => secure.write(bytes), close: () => secure.end() }
       const connection = serve(inner, refusal)
       secure.on('data', (bytes: Buffer) => connection.received(bytes))
@@ -85,7 +85,8 @@ export class CertifiedJoins {
     if (shown === undefined) throw new Error('it presented no certificate')
     assertTrusted(secure)
     const certificate = new CertificateHosts(shown)
-    if (!certificate.isForServers || this.#credentials.config.verifiesClientHostname) {
+    const isSelf = certificate.isSelf(secure.getX509Certificate(), address)
+    if (!certificate.isForServers || (this.#credentials.config.verifiesClientHostname && !isSelf)) {
       const peer = { certificate, address, portName: 'client', disconnect: () => secure.destroy() }
       await this.#verifier.verifyJoining(peer)
     }
@@ -123,7 +124,7 @@ function tlsOver(
       secure = socket
       await handshakeOf(socket, 'secureConnect')
       await verify?.(socket, host).catch((error: unknown) => {
-        throw new JoinError('JOIN_UNAUTHORIZED', describeTlsError(error))
+        throw new JoinError('JOIN_UNAUTHORIZED', describeRefusal(error))
       })
       if (isClosed) return
       socket.on('data', (bytes: Buffer) => listener.received(bytes))
@@ -142,6 +143,12 @@ function tlsOver(
     return { send: (bytes) => void secure!.write(bytes), close: () => close() }
   }
   return { dial }
+}
+
+/** The verifier's errors have their own remedy. OpenSSL's, which have a code, do not. */
+function describeRefusal(error: unknown): string {
+  const remedy = '. Check ssl.quorum.keyStore and ssl.quorum.trustStore on both servers'
+  return describeTlsError(error) + ('code' in (error as Error) ? remedy : '')
 }
 
 function handshakeFailure(error: unknown): Error {

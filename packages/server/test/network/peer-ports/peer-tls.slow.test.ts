@@ -155,6 +155,12 @@ describe('a peer port with TLS', () => {
       { names: namesOf('none', { 'zk1.example': '127.0.0.2' }), members: ['zk1.example'] },
       /not for 127/,
     ],
+    [
+      "admits a member on this machine whose name has Debian's address",
+      named,
+      { names: namesOf('none', { 'zk1.example': '127.0.1.1' }), members: ['zk1.example'] },
+      /^admitted/,
+    ],
     ['refuses another host', issue('192.0.2.1'), {}, /for 192\.0\.2\.1, not for 127\.0\.0\.1/],
     [
       'admits another host without verification',
