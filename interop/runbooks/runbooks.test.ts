@@ -23,6 +23,10 @@ const application = `. ~/quorate/env; QUORATE_TLS_CERT=~/quorate/client-jobs.pem
 const written: string[] = []
 const running = (['kazoo', 'curator', 'quorate'] as const).map((name) => new Application(name))
 
+const checkUnit = 'quorate server --check-unit quorate'
+/** The site has only a stand-in for systemd. interop/install runs the real command. */
+const withoutSystemd = (script: string) =>
+  script.replace(checkUnit, `env -C / ${asService} quorate server --check ${config}`)
 const administer = (script: string) => site.run(`. ~/quorate/env\n${script}`)
 const append = (settings: string) => `echo '${settings.trim()}' >> ${config}\n`
 const atTime = (script: string, time: Date) =>
@@ -104,7 +108,7 @@ async function assertChecklist(): Promise<void> {
     /Voters: 3.*Failure tolerance: 1.*Backups: every 6.* The last one was taken/s,
   )
   assert.doesNotMatch(status, /Backups are|password/)
-  const check = `${asService} ${inline('checklist', `quorate server --check ${config}`)}`
+  const check = withoutSystemd(inline('checklist', checkUnit))
   for (const report of await site.onVoters(check)) assert.match(report, /with no warnings/)
   const ports = (await site.run('ss -Hltn')).match(/(?<=:)\d+(?= )/g)
   assert.deepEqual(new Set(ports), new Set(['2281', '2888', '3888', '8080']))
@@ -226,7 +230,7 @@ step('slow.md finds and limits a path', async () => {
 
 step('upgrade.md checks and restarts each server', async () => {
   const output = await restartWith(
-    ...voters.map((host) => block('upgrade', 'dpkg -i').replaceAll('zk1', host)),
+    ...voters.map((host) => withoutSystemd(block('upgrade', 'dpkg -i')).replaceAll('zk1', host)),
   )
   assert.equal(output.match(/\.deb\n.*?with no warnings/gs)?.length, 3, output)
 })

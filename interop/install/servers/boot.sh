@@ -9,6 +9,8 @@ mkdir upper work root
 mount -t overlay overlay -o "lowerdir=$1,upperdir=upper,workdir=work" root
 cd root
 echo "$2" > etc/hostname
+# Debian's installer gives a machine's own name this address.
+sed -i "s/.* $2\$/127.0.1.1 $2/" etc/hosts
 mount -t proc proc proc
 mount --bind -o ro proc/sys proc/sys
 mount -t sysfs -o ro sysfs sys

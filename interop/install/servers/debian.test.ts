@@ -128,6 +128,41 @@ describe('the Debian package', () => {
     assert.equal(await onFirst('systemctl show -p NRestarts quorate'), 'NRestarts=1\n')
   })
 
+  it('restores a backup with the commands of its page', async () => {
+    await machines.onServers('systemctl stop quorate')
+    await machines.onServers(
+      `mkdir old; mv /var/lib/quorate/* old\n${block('backup', 'version-2')}`,
+    )
+    await machines.run(
+      'for n in 1 2 3; do ssh zk$n tar -cC old/backups . | ssh zk2 tar -xC /var/backups --one-top-level=quorate; done',
+    )
+    const restore = block('backup', '/var/lib/quorate --to-time').replace(
+      /--to-time .*/,
+      '--storage rocksdb',
+    )
+    await machines.run(restore, 'zk2')
+    for (const host of servers) await machines.run('systemctl start quorate', host)
+    assert.match(await machines.run(`${block('deploy', 'until scp')} quorate get /app`), /^kept/m)
+  })
+
+  it('removes a member, and takes it back with an empty disk', async () => {
+    const [leave] = block('membership', 'quorate leave').split('\n')
+    await machines.run(
+      `${leave}; while systemctl is-active quorate; do sleep 0.2; done; rm -r /var/lib/quorate/*
+      ${block('membership', 'version-2')} systemctl start quorate`,
+      'zk3',
+    )
+    await machines.run(
+      `. ~/quorate/env; until quorate status | grep 'tolerance: 1'; do sleep 2; done`,
+    )
+  })
+
+  it("keeps the data through a purge of ZooKeeper's package and a restart of every server", async () => {
+    await machines.onServers('apt purge -y zookeeper; systemctl stop quorate')
+    for (const host of servers) await machines.run('systemctl start quorate', host)
+    assert.match(await machines.run(`${healthy}; quorate get /app`), /^kept/m)
+  })
+
   it('stops the server on removal, and keeps the data, the keys and the user after a purge', async () => {
     await onFirst('dpkg --remove quorate')
     await onFirst('systemctl is-active quorate', 3)
@@ -163,7 +198,9 @@ describe('the Debian package', () => {
       await onFirst(`npm() { echo ${modules}; }; ${reference('npm root')}`)
       assert.match(await machines.run(`${healthy}; quorate get /app --server zk1:2281`), /^kept/m)
       assert.match(await onFirst(`dpkg --purge quorate; ${runtime}`), /^\/usr\/bin\/node$/m)
-      await onFirst('systemctl stop quorate; rm /usr/local/bin/quorate')
+      await onFirst(
+        'systemctl stop quorate; rm -r /usr/local/bin/quorate /etc/systemd/system/quorate.service.d',
+      )
     })
 })
 

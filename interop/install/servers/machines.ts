@@ -14,12 +14,26 @@ export const servers: readonly string[] = ['zk1', 'zk2', 'zk3']
 const hosts = ['operator', ...servers]
 const addressOf = (host: string) => `192.0.2.${hosts.indexOf(host) + 1}`
 
+/** An application that needs ZooKeeper's unit, as Kafka's often does. */
+const dependentUnit = `[Unit]
+Requires=zookeeper.service
+After=zookeeper.service
+[Service]
+ExecStart=sleep infinity
+[Install]
+WantedBy=multi-user.target`
+
+/** Debian's ZooKeeper, with the configuration that it ships, and `broker.service` start at boot. */
 export async function machineRoot(): Promise<string> {
-  const root = await debianRoot('--variant=apt --include=systemd,curl,openssh-server')
+  const root = await debianRoot(
+    '--variant=apt --include=systemd,systemd-sysv,dbus,curl,openssh-server,zookeeperd',
+  )
   await shell(
     `printf '%s %s\n' 127.0.0.1 localhost ${hosts.map((it) => `${addressOf(it)} ${it}`).join(' ')} > etc/hosts
     echo 'hosts: files' > etc/nsswitch.conf
     rm -rf etc/resolv.conf {etc,lib}/systemd/system/{sysinit,timers,getty}.target.wants lib/systemd/system/multi-user.target.wants
+    echo '${dependentUnit}' > etc/systemd/system/broker.service
+    chroot . systemctl enable broker
     mkdir -p root/.ssh
     chroot . ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
     cp root/.ssh/{id_ed25519.pub,authorized_keys}
@@ -34,12 +48,12 @@ export class Machines {
   readonly #initByHost = new Map<string, { holder: ChildProgram; pid: number }>()
   #cgroup: string | undefined
 
-  async start(root: string): Promise<void> {
+  async start(root: string, started = servers): Promise<void> {
     const hierarchy = /(\S+) cgroup2 /.exec(readFileSync('/proc/mounts', 'utf8'))![1]!
     const own = /^0::(.*)/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))![1]!
     this.#cgroup = mkdtempSync(join(hierarchy, own, 'quorate-'))
     const directory = scratchDirectory('machines')
-    for (const host of hosts) {
+    for (const host of ['operator', ...started]) {
       mkdirSync(join(this.#cgroup, host))
       const script = `echo $$ > '${this.#cgroup}/${host}/cgroup.procs'
         exec unshare --cgroup --ipc --mount --net --pid --uts --kill-child bash "$@"`
@@ -55,15 +69,18 @@ export class Machines {
       await this.#ip(host, `address add ${addressOf(host)}/24 dev lan`)
       await this.#ip(host, 'link set lan up')
     }
-    for (const host of hosts)
-      await this.run('until systemctl is-active ssh; do sleep 0.2; done', host)
+    for (const host of this.#initByHost.keys())
+      await this.run('until systemctl is-active multi-user.target; do sleep 0.2; done', host)
   }
 
   /** Runs a script as root, and stops at the first command that fails. @returns standard output, followed by standard error */
   async run(script: string, host = 'operator', exitCode = 0): Promise<string> {
     const { status, text } = await this.#enter(script, host)
     if (status === exitCode) return text
-    const journal = await this.#enter('journalctl -n 20', host === 'operator' ? 'zk1' : host)
+    const journal = await this.#enter(
+      'journalctl -n 20',
+      host === 'operator' && this.#initByHost.has('zk1') ? 'zk1' : host,
+    )
     return assert.fail(
       `${host}: ${script}\nended with ${status}:\n${text.slice(-4000)}\n${journal.text}`,
     )

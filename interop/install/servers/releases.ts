@@ -31,6 +31,20 @@ export async function shell(script: string, directory: string, exitCode = 0): Pr
   return output + errors
 }
 
+/** The path of the Debian package of a commit, which is built once per clone. */
+export async function debianPackageAt(commit: string): Promise<string> {
+  const cached = join(repositoryRoot, `node_modules/.cache/quorate-${commit}.deb`)
+  await shell(
+    `if [ ! -e '${cached}' ]; then
+      git -C '${repositoryRoot}' archive ${commit} | tar -x
+      npm ci; npm run dist -- --arch x64 --format deb
+      install -D release/*.deb '${cached}.new'; mv '${cached}'{.new,}
+    fi`,
+    scratchDirectory('release'),
+  )
+  return cached
+}
+
 /** A new copy of Debian 12, which is downloaded once per clone. */
 export async function debianRoot(options: string): Promise<string> {
   const cached = join(repositoryRoot, `node_modules/.cache/debian-${hash('md5', options)}.tar`)

@@ -1,6 +1,7 @@
 /**
  * The guide to migration, followed to the letter: its commands are read from it and run in their order, server by server, under
  * load. What differs from what the guide says stands in {@link placesOf} (paths, the port, the user) and {@link serviceCommands}.
+ * interop/install runs the guide under systemd, including the two sections that move files.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -22,6 +23,7 @@ import { type Guide, readGuide } from './commands-of-guide.ts'
 const timeout = 300_000
 const commandTimeoutMs = 60_000
 const guide = readGuide(join(repositoryRoot, 'docs', 'guides', 'migrate-from-apache.md'))
+const serviceArguments = /^ExecStart=.* quorate (.*)$/m.exec(guide.files.join('\n'))![1]!.split(' ')
 
 /** Maps the guide's user, paths and port to those of a member. */
 function placesOf(member: EnsembleMember): readonly (readonly [string, string])[] {
@@ -29,7 +31,7 @@ function placesOf(member: EnsembleMember): readonly (readonly [string, string])[
   return [
     // The default limits would make the verdict depend on the speed of the machine.
     ['quorate status', 'quorate status --timeout 20000 --max-lag 1000000'],
-    ['runuser -u zookeeper -- ', ''],
+    ['server --check-unit quorate', `${serviceArguments.join(' ')} --check`],
     ['-o zookeeper', `-o ${userInfo().username}`],
     ['-R zookeeper:', `-R ${userInfo().username}:`],
     ['~/', `${dirname(directory)}/`],
@@ -51,20 +53,17 @@ const cleanup = { 'znode.container.checkIntervalMs': '2000' }
 /** The guide's service. It lacks the `superDigest` of the Apache members, which would replace the administrator. */
 const quorateService: ServerKind = {
   name: 'quorate',
-  command(file) {
-    const unit = guide.files.join('\n')
-    const args = /^ExecStart=.* quorate (.*)$/m.exec(unit)![1]!.split(' ').with(1, file)
-    const [, name, value] = /^Environment="JVMFLAGS=-D(.*)=(.*)"$/m.exec(unit)!
-    return quorate.commandLine(args, { properties: { ...cleanup, [name!]: value! } })
-  },
+  command: (file) => quorate.commandLine(serviceArguments.with(1, file), { properties: cleanup }),
 }
 
 /** What a member's service manager does. */
 const serviceCommands: Readonly<Record<string, (member: EnsembleMember) => Promise<void>>> = {
-  'systemctl stop zookeeper': (member) => stop(member, 'apache'),
-  'systemctl start zookeeper': (member) => start(member, 'apache'),
-  'systemctl stop quorate': (member) => stop(member, 'quorate'),
-  'systemctl start quorate': (member) => start(member, quorateService),
+  'systemctl disable zookeeper': () => Promise.resolve(),
+  'systemctl disable quorate': () => Promise.resolve(),
+  'systemctl stop --job-mode=ignore-dependencies zookeeper': (member) => stop(member, 'apache'),
+  'systemctl enable --now zookeeper': (member) => start(member, 'apache'),
+  'systemctl stop --job-mode=ignore-dependencies quorate': (member) => stop(member, 'quorate'),
+  'systemctl enable --now quorate': (member) => start(member, quorateService),
 }
 
 async function stop(member: EnsembleMember, kind: KindName): Promise<void> {
@@ -144,9 +143,11 @@ test('commands of the guide stand in the sections that are followed', () => {
     [...guide.commands.keys()],
     [
       'Run a shadow',
+      'Move data out of /tmp',
       'Prepare',
       'Migrate each server',
       'Use the administrator',
+      'Finish the migration',
       "Undo Quorate's features",
       'Switch each server back',
     ],

@@ -19,6 +19,7 @@ import { type AutopilotConfig, autopilotOf } from './scaling/autopilot-config.ts
 import { ConfigError, type ConfigNotice, printable } from './problems/config-problem.ts'
 import { consensusOf } from './ensemble/consensus-config.ts'
 import { directoriesOf } from './storage/directories.ts'
+import { checkPrivateTmp } from './storage/private-tmp.ts'
 import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble/ensemble-config.ts'
 import { findEnrolment, joinOf } from './scaling/join-config.ts'
 import type { JoinConfig } from './scaling/join-settings.ts'
@@ -102,6 +103,8 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly clientSasl?: ClientSaslConfig
   readonly kerberos?: KerberosConfig
   readonly logLevel: string
+  /** `quorate.logFormat`. If absent, the destination of the log decides. */
+  readonly logFormat?: string
   /** `quorate.drainTimeout`. If absent, the key's default applies. */
   readonly drainTimeoutMs?: number
   /** Absent: the load is not measured. A standalone server ignores it. */
@@ -262,6 +265,7 @@ function configOf(settings: Settings, reading: ConfigReading) {
   noticeInertKeys(settings, found.isEnsemble)
   const staticAddress = staticClientAddressOf(settings)
   const directories = directoriesOf(settings, reading.bytes)
+  checkPrivateTmp(settings, directories)
   const join = joinOf(settings, found)
   const common = {
     configFile,
@@ -270,6 +274,7 @@ function configOf(settings: Settings, reading: ConfigReading) {
     ...auditOf(settings, directories.dataDir),
     ...autoscaleOf(settings),
     ...liveConfigOf(settings),
+    ...(settings.has('quorate.logFormat') && { logFormat: settings.text('quorate.logFormat') }),
     ...partitionsOf(settings, found),
     ...connectionsOf(settings),
     ...sessionTimesOf(settings),

@@ -153,7 +153,7 @@ describe('myid', () => {
   it('is missing', () => {
     assert.throws(() => resolve(`${base}${three}`, {}), {
       code: 'MYID_MISSING',
-      message: /^The myid file is missing: \/d\/myid\. .*echo 1 > /,
+      message: /^The myid file is missing: \/d\/myid\. .*mount its volume.* Only on a new/,
     })
   })
 

@@ -34,7 +34,13 @@ export { memoryBudgetOf, structureBytesOf } from './memory/memory-budget.ts'
 export { freeMemoryBytes } from './memory/memory-limit.ts'
 export { processMemory } from './memory/process-memory.ts'
 export { saslKeyOf } from '@quorate/security/internal'
-export { assignLive, ConfigReader, resolveState } from '@quorate/config/internal'
+export {
+  assignLive,
+  ConfigReader,
+  resolveState,
+  withServiceDefaults,
+} from '@quorate/config/internal'
+export { loadLibc } from './platform/libc.ts'
 export { ConfigReloader, failedReload, type ReloadOutcome } from './lifecycle/config-reloader.ts'
 export {
   type DataProblem,

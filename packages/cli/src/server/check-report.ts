@@ -145,7 +145,9 @@ function writeProblem(directory: string, keys: string): string | undefined {
     if (!statSync(existing).isDirectory()) return `${existing} is not a directory. Check ${keys}.`
     accessSync(existing, constants.W_OK | constants.X_OK)
     return undefined
-  } catch {
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EROFS')
+      return `${existing} is read-only. Under systemd, add the directory to ReadWritePaths. Otherwise check its mount, and ${keys}.`
     return `This user cannot write to ${existing}. Check its permissions, and ${keys}.`
   }
 }

@@ -9,6 +9,7 @@ export interface ServerArguments {
   readonly configFile: string | undefined
   readonly flags: readonly Flag[]
   readonly isCheck: boolean
+  readonly checkedUnit?: string
   readonly stopsWithStdin: boolean
 }
 
@@ -25,12 +26,16 @@ Options override ZOO.CFG, which overrides Java system properties (-Dname=value).
 Properties are read from JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS, JAVA_TOOL_OPTIONS
 and similar variables, and from java.env and zookeeper-env.sh beside ZOO.CFG.
 
-The log goes to standard output: text on a terminal, otherwise one JSON object
-per line. The event SERVER_SERVING reports the address and the port.`,
+The log goes to standard output: text on a terminal or in the journal, otherwise
+one JSON object per line. The event SERVER_SERVING reports the address and port.`,
   operandsMax: 1,
   options: {
     check: {
       help: 'print the effective settings, their origins and all warnings, then exit without changing anything',
+    },
+    'check-unit': {
+      value: 'UNIT',
+      help: "run --check with this systemd unit's command, user, variables and sandbox; needs root",
     },
     'data-dir': { value: 'DIR', help: 'data directory (dataDir)' },
     'client-port': { value: 'PORT', help: 'client port (clientPort); 0 selects a free port' },
@@ -67,7 +72,12 @@ per line. The event SERVER_SERVING reports the address and the port.`,
     },
     zone: { value: 'NAME', group, help: 'own failure domain (quorate.zone)' },
   },
-  examples: ['zoo.cfg', 'zoo.cfg --check', '--join zk1:2181 --join-secret-file secret'],
+  examples: [
+    'zoo.cfg',
+    'zoo.cfg --check',
+    '--check-unit quorate',
+    '--join zk1:2181 --join-secret-file secret',
+  ],
   exitCodes: {
     0: 'stopped normally, left its ensemble, or --check found no error',
     1: 'the server failed',
@@ -95,7 +105,16 @@ per line. The event SERVER_SERVING reports the address and the port.`,
       ...flagFor('quorate.logLevel', values['log-level'], '--log-level'),
     ]
     if (configFile !== undefined) checkIsNoValue(configFile, values.set)
-    return { configFile, flags, isCheck: values.check, stopsWithStdin: values['stop-with-stdin'] }
+    const checkedUnit = values['check-unit']
+    if (checkedUnit !== undefined && (configFile !== undefined || flags.length > 0))
+      throw new Error('--check-unit takes the file and the settings from the unit. Omit them.')
+    return {
+      configFile,
+      flags,
+      isCheck: values.check,
+      ...(checkedUnit !== undefined && { checkedUnit }),
+      stopsWithStdin: values['stop-with-stdin'],
+    }
   },
 })
 

@@ -13,12 +13,19 @@ import {
   startServer,
   usesHttp,
 } from '@quorate/server'
-import { buildVersion, ConfigReader, ConfigReloader, resolveState } from '@quorate/server/internal'
+import {
+  buildVersion,
+  ConfigReader,
+  ConfigReloader,
+  resolveState,
+  withServiceDefaults,
+} from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
-import { checkReport, warningLines } from './check-report.ts'
+import { type CheckReport, checkReport, warningLines } from './check-report.ts'
 import { serveLocalReloads } from './local-reload.ts'
 import { type ServerArguments, serverSyntax } from './server-arguments.ts'
+import { notifyReady, writesToJournal } from './systemd.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
 /** The delay before the log is opened: long enough to serve a waiting client first, and too short for an operator to notice. */
@@ -32,23 +39,39 @@ export const run: Command = defineCommand(serverSyntax, work, (error) =>
 
 /** @returns the exit code, after the server has stopped */
 async function work(options: ServerArguments, messages: Messages): Promise<number> {
-  const { configFile, flags } = options
-  const environment = { ...process.env }
+  const { configFile, flags, checkedUnit } = options
+  if (checkedUnit !== undefined)
+    return print((await import('./unit-check.ts')).checkUnit(checkedUnit))
+  const { environment, notices } = withServiceDefaults(process.env, configFile)
   let resolved: ReturnType<typeof resolveState>
   try {
     const file = configFile === undefined ? undefined : readConfigFile(configFile)
-    resolved = resolveState({ file, environment, flags })
-    if (options.isCheck) {
-      const { text, exitCode } = await checkReport({ ...resolved.state, config: resolved.config })
-      process.stdout.write(text)
-      return exitCode
-    }
+    const { config, state } = resolveState({ file, environment, flags })
+    resolved = { config, state: { ...state, notices: [...notices, ...state.notices] } }
+    if (options.isCheck) return print(await checkReport({ ...resolved.state, config }))
   } catch (error) {
-    if (error instanceof ConfigError) process.stderr.write(warningLines(error.notices))
+    if (!(error instanceof ConfigError)) throw error
+    error.notices = [...notices, ...error.notices]
+    if (writesToJournal()) return await logRefusal(error)
+    process.stderr.write(warningLines(error.notices))
     throw error
   }
   const reader = new ConfigReader({ configFile, environment, flags })
   return await serve(resolved, reader, stopRequest(options.stopsWithStdin), messages)
+}
+
+function print({ text, exitCode }: CheckReport): number {
+  process.stdout.write(text)
+  return exitCode
+}
+
+/** The journal would give plain lines on standard error the priority `info`. */
+async function logRefusal({ notices, code, message }: ConfigError): Promise<number> {
+  const log = new ServerLog('warn', { isJournal: true })
+  for (const notice of notices) log.write(notice)
+  for (const line of message.split('\n')) log.write({ level: 'fatal', code, message: line })
+  await flush(log, ExitCode.invalidInvocation)
+  return ExitCode.invalidInvocation
 }
 
 async function serve(
@@ -58,7 +81,10 @@ async function serve(
   { warn }: Messages,
 ): Promise<number> {
   const { notices, settings } = state
-  const output = new ServerLog(config.logLevel)
+  const output = new ServerLog(config.logLevel, {
+    format: config.logFormat,
+    isJournal: writesToJournal(),
+  })
   const log: ServerLog<LogCode> = output
   const reloader = new ConfigReloader(state, reader, log)
   reloader.follow(({ logLevel }) => log.setLevel(logLevel))
@@ -79,6 +105,7 @@ async function serve(
   }
   // A server that could not start on a full disk has no port yet, and has logged DISK_FULL.
   if (running.server.operations !== undefined) reportServing(running.server, config, log)
+  void notifyReady(log)
   setTimeout(() => log.open(), logOpensAfterMs)
   const code = await untilStopped(running, asked, log)
   await flush(log, code)
@@ -122,7 +149,14 @@ async function start(options: AdminOptions): Promise<Running> {
     : undefined
   try {
     const bound = config.admin && { ...config.admin, boundPort: admin?.port }
-    const server = await startServer({ config: { ...config, admin: bound }, log, reloader })
+    // The operator may start the other servers only after this start has returned.
+    const onWaiting = (): void => void notifyReady(log)
+    const server = await startServer({
+      config: { ...config, admin: bound },
+      log,
+      reloader,
+      onWaiting,
+    })
     admin?.attach(server)
     return { server, admin }
   } catch (error) {

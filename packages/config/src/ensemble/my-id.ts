@@ -12,7 +12,10 @@ import { trimLikeJava } from '../sources/zoo-cfg.ts'
 export function parseMyId(path: string, text: string | undefined): number {
   const advice = `Write the N of this server's server.N line into it, for example: echo 1 > ${path}`
   if (text === undefined) {
-    throw new ConfigError('MYID_MISSING', `The myid file is missing: ${path}. ${advice}`)
+    throw new ConfigError(
+      'MYID_MISSING',
+      `The myid file is missing: ${path}. If this server has run before, mount its volume or correct dataDir. Only on a new or emptied server, create the file with the N of its server.N line.`,
+    )
   }
   const line = text
     .split(/[\r\n]/)

@@ -31,6 +31,12 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     doc: 'Minimum level of log messages. `--log-level` also sets it.',
   },
   {
+    name: 'quorate.logFormat',
+    kind: choice('auto', 'json', 'text'),
+    default: 'auto',
+    doc: "Format of the [log](log-events.md). `auto` is text on a terminal and in systemd's journal, and JSON elsewhere.",
+  },
+  {
     name: 'quorate.drainTimeout',
     isReloadable: true,
     kind: milliseconds(0),

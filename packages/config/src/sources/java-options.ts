@@ -53,7 +53,7 @@ const splitters = {
 
 type OptionVariable = keyof typeof splitters
 
-const optionVariables = Object.keys(splitters) as readonly OptionVariable[]
+export const optionVariables = Object.keys(splitters) as readonly OptionVariable[]
 const directVariables = optionVariables.filter((name) => name.endsWith('JVMFLAGS'))
 
 /** The entry points of container images turn these variables into a zoo.cfg or a JAAS file. */

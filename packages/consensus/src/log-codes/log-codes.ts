@@ -45,6 +45,7 @@ const table = {
   DRAIN_UNDONE: { area: 'process', level: 'info', meaning: 'An administrator has ended the drain.' },
   SERVER_STOPPING: { area: 'process', level: 'info', meaning: 'The server received a stop signal.' },
   SERVER_STOPPED: { area: 'process', level: 'info', meaning: 'The server has shut down cleanly.' },
+  SERVICE_NOT_NOTIFIED: { area: 'process', level: 'warn', meaning: 'The server runs, but cannot tell systemd, so `systemctl start` keeps waiting.', action: 'Put `systemd-notify` on the unit’s `PATH`, or set `Type=exec`.' },
   SIGNAL_IGNORED: { area: 'process', level: 'warn', meaning: 'The server ignored SIGQUIT, Java’s thread dump request.', action: 'To stop the server, send SIGTERM.' },
   PROCESS_STALLED: { area: 'process', level: 'warn', meaning: 'The process was paused or starved of CPU time. Input received meanwhile is processed before any session expires.', action: 'Check the host for overload, swapping or suspension.' },
   AUDIT_WRITE_FAILED: { area: 'process', level: 'error', meaning: 'The audit log cannot be written. The server buffers up to 16 MiB, and retries every second.', action: 'Free disk space or fix the disk.' },

@@ -46,6 +46,7 @@ export class ServerJoin {
   server: Server | undefined
   /** Undefined until the server is a member. */
   peerProof: ProofWatch | undefined
+  onWaiting: (() => void) | undefined
   readonly acceptJoin: AcceptJoin
   readonly #linkKey: string | undefined
   readonly #endpoint: JoinEndpoint
@@ -158,6 +159,7 @@ export class ServerJoin {
       const acceptJoin = this.#endpoint.acceptor(reply, this.#limitedLog)
       const parts = { tls: this.#security.clientTls, acceptJoin }
       closePort = await openWaitingPort(config, parts, this.#limitedLog)
+      this.onWaiting?.()
     }
     const { zone, isObserverOnly } = config.autopilot ?? {}
     const engine = config.ensemble?.consensus ?? 'zab'

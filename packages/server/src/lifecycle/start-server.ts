@@ -17,6 +17,8 @@ export interface StartOptions extends Pick<
 > {
   /** Ends the wait of a server that has not joined yet. The start then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
+  /** Called when a server that has not joined yet has opened its client port, and begins to wait for its ensemble. */
+  readonly onWaiting?: (() => void) | undefined
 }
 
 const standaloneMessages = {
@@ -64,6 +66,7 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
     if (options.config.join !== undefined) {
       const module = await import('../join/server-join.ts')
       join = await module.ServerJoin.open(options.config, security, options.log)
+      join.onWaiting = options.onWaiting
     }
     const running = await DiskFullSupervisor.start({
       ...options,

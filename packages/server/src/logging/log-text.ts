@@ -1,4 +1,4 @@
-/** Formats a log event as one line of text, for a person who reads the log on a terminal. */
+/** Formats a log event as one line of text, for a person who reads the log. */
 import { styleText } from 'node:util'
 import { printableText } from '@quorate/log'
 
@@ -14,6 +14,11 @@ const levels: Readonly<Record<number, { readonly name: string; readonly style: S
   60: { name: 'FATAL', style: ['bold', 'red'] },
 }
 
+interface TextOptions {
+  readonly hasColors: boolean
+  readonly timeText?: (timeMs: number) => string
+}
+
 interface LogEvent {
   readonly level: number
   readonly time: number
@@ -27,7 +32,7 @@ interface LogEvent {
  *
  * @param json a line as pino writes it
  */
-export function logText(json: string, { hasColors }: { readonly hasColors: boolean }): string {
+export function logText(json: string, { hasColors, timeText = clockTime }: TextOptions): string {
   const {
     level,
     time,
@@ -44,7 +49,13 @@ export function logText(json: string, { hasColors }: { readonly hasColors: boole
     .filter(([, value]) => !isStatedIn(msg, value))
     .map(([field, value]) => `${field}=${valueText(value)}`)
   const end = paint('dim', printableText([code, ...details].join(' ')))
-  return `${paint('dim', clockTime(time))} ${paint(style, name.padEnd(5))} ${printableText(msg)}  ${end}\n`
+  return `${paint('dim', timeText(time))} ${paint(style, name.padEnd(5))} ${printableText(msg)}  ${end}\n`.trimStart()
+}
+
+/** The prefix from which the journal takes a line's syslog priority. */
+export function journalPriority(json: string): string {
+  const { level } = JSON.parse(json) as LogEvent
+  return `<${{ 30: 6, 40: 4, 50: 3, 60: 2 }[level] ?? 7}>`
 }
 
 /** A short value could appear in the message by coincidence, so it is always shown. */

@@ -1,5 +1,5 @@
 /**
- * The server's log on standard output: one line per event, each with a stable `code`. Lines are JSON, or text on a terminal.
+ * The server's log on standard output: one line per event, each with a stable `code`. Lines are JSON, or text where a person reads them.
  *
  * pino takes as long to load as the rest of the server takes to start, so it is loaded shortly after the port has opened. Earlier lines
  * are buffered with their times, up to a limit. On a terminal it is loaded with the first line, because a person is waiting, and elsewhere
@@ -11,7 +11,7 @@ import type { LogLevel, LogLine, LogSink } from '@quorate/consensus/internal'
 import type { Logger } from 'pino'
 import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
-import { logText } from './log-text.ts'
+import { journalPriority, logText } from './log-text.ts'
 
 export type { LogLevel, LogLine, LogSink }
 
@@ -22,14 +22,24 @@ const opensAfterMs = 1_000
 
 const require = createRequire(import.meta.url)
 
+/** @inline */
+interface LogStyle {
+  /** A value of `quorate.logFormat`. */
+  readonly format?: string | undefined
+  /** Whether standard output is systemd's journal. */
+  readonly isJournal?: boolean
+}
+
 export class ServerLog<Code extends string = string> implements LogSink<Code> {
   #level: string
+  readonly #style: LogStyle
   readonly #isTerminal = isatty(1)
   #logger: Logger | undefined
   #kept: (LogLine & { readonly time: number })[] = []
 
   /** @param level the least severe level that is written, or `silent` */
-  constructor(level: string) {
+  constructor(level: string, style: LogStyle = {}) {
+    this.#style = style
     this.#level = level
   }
 
@@ -55,10 +65,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
     // Load pino synchronously. If descriptors have run out, waiting clients would otherwise take the reserved ones that pino needs.
     const { destination, pino } = withReserve(() => require('pino') as typeof import('pino'))
     // Wrap the destination. Otherwise pino would flush a fatal line synchronously, ahead of lines that are still being written.
-    const stream = new LogOutput(
-      destination({ fd: 1, sync: false }),
-      this.#isTerminal ? textFormat() : undefined,
-    )
+    const stream = new LogOutput(destination({ fd: 1, sync: false }), formatOf(this.#style))
     const logger = pino({ level: this.#level, timestamp: false }, stream)
     this.#logger = logger
     for (const line of this.#kept) emit(logger, line, line.time)
@@ -72,10 +79,18 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
   }
 }
 
-function textFormat(): (json: string) => string {
+function formatOf({ format = 'auto', isJournal = false }: LogStyle): (json: string) => string {
+  if (isJournal) {
+    // The journal adds the time.
+    const options = { hasColors: false, timeText: () => '' }
+    return (json) => journalPriority(json) + (format === 'json' ? json : logText(json, options))
+  }
+  if (format === 'json' || (format === 'auto' && !isatty(1))) return (json) => json
   // Not through process.stdout: creating that stream takes a file descriptor, and there may be none left.
-  const hasColors = WriteStream.prototype.hasColors(2 ** 4, process.env)
-  return (json) => logText(json, { hasColors })
+  const options = isatty(1)
+    ? { hasColors: WriteStream.prototype.hasColors(2 ** 4, process.env) }
+    : { hasColors: false, timeText: (timeMs: number) => new Date(timeMs).toISOString() }
+  return (json) => logText(json, options)
 }
 
 function emit(logger: Logger, line: LogLine, time: number): void {

@@ -109,7 +109,9 @@ function inUse(directory: string, record: string): ServerError {
 }
 
 function unusable(directory: string, cause: unknown): ServerError {
-  const remedy = isDiskFull(cause) ? 'Free some disk space' : 'Make it writable for this user'
+  const remedy = isDiskFull(cause)
+    ? 'Free some disk space'
+    : 'Mount its volume and make it writable for this user (under systemd, with ReadWritePaths)'
   return new ServerError(
     'DATA_DIRECTORY_UNUSABLE',
     ExitCode.dataDirectory,

@@ -61,3 +61,16 @@ it('a warning about logins is written without waiting for the log to be opened',
     new ServerLog('info').write({ level: 'warn', code: 'CONFIG_AUTH_UNUSABLE', message: 'line 2' })`
   assert.match(runScript(script).stdout, /"code":"CONFIG_AUTH_UNUSABLE"/)
 })
+
+for (const [style, expected] of [
+  [{ isJournal: true }, /^<4>WARN {2}one\S+<2>two {2}CODE\n$/],
+  [{ isJournal: true, format: 'json' }, /^<4>\{"level":40,.*\}\n$/],
+  [{ format: 'text' }, /^\d{4}-\S+Z WARN {2}one.*\n$/],
+  [{ format: 'auto' }, /^\{"level":40,.*\}\n$/],
+] as const)
+  it(`an event is one line with ${JSON.stringify(style)}`, () => {
+    const script = `
+      import { ServerLog } from ${JSON.stringify(import.meta.resolve('../../src/logging/server-log.ts'))}
+      new ServerLog('info', ${JSON.stringify(style)}).write({ level: 'warn', code: 'CODE', message: 'one\\n<2>two' })`
+    assert.match(runScript(script).stdout, expected)
+  })

@@ -301,7 +301,7 @@ describe('DataLock', () => {
     assert.throws(() => DataLock.acquire(join(root, 'file'), create), {
       code: 'DATA_DIRECTORY_UNUSABLE',
       exitCode: 3,
-      message: /Make it writable for this user, or choose another directory/,
+      message: /make it writable for this user .*ReadWritePaths\), or choose another directory/,
     })
     assert.throws(() => DataLock.acquire(join(root, 'none'), { create: false }), {
       code: 'DATA_DIRECTORY_UNUSABLE',

@@ -1,0 +1,130 @@
+/** One standalone server under systemd: an upgrade from 0.7.0, its variables, failed starts and the journal. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, it } from 'node:test'
+import { machineRoot, Machines } from './machines.ts'
+import { debianPackageAt, dist, shell } from './releases.ts'
+
+const root = await machineRoot()
+await shell(
+  `${dist} --arch x64 --format deb; cp '${await debianPackageAt('6e8d362e')}' old.deb`,
+  join(root, 'root'),
+)
+const machines = new Machines()
+before(() => machines.start(root, []))
+after(() => machines.stop())
+
+const run = (script: string, exitCode = 0) => machines.run(script, 'operator', exitCode)
+const write = (path: string, text: string, mode = 644) =>
+  run(`install -Dm ${mode} /dev/stdin ${path} <<'END'\n${text}\nEND\nsystemctl daemon-reload`)
+const configure = (text: string) => write('/etc/quorate/own.cfg', `clientPort=2181\n${text}`)
+const dropIn = (text: string) =>
+  write('/etc/systemd/system/quorate.service.d/test.conf', `[Service]\n${text}`)
+const check = 'quorate server --check-unit quorate'
+const restart = 'systemctl restart quorate'
+const usual = 'dataDir=/var/lib/quorate'
+const journal = (priority: string, part: string) =>
+  run(`until journalctl -u quorate -o cat -p ${priority} | grep '${part}'; do sleep 0.2; done`)
+
+/** Some settings of the running server. */
+async function inEffect(): Promise<string> {
+  const get = 'curl -fs localhost:8080/commands/system_properties'
+  const answer = JSON.parse(await run(`until ${get}; do sleep 0.2; done`)) as object
+  return Object.entries(answer)
+    .filter(([name]) => /snapCount|maxbuffer|preAllocSize|maxClientCnxns/.test(name))
+    .map(([name, value]) => `${name.replace(/.*\./, '')}=${value}`)
+    .toSorted()
+    .join(' ')
+}
+
+it("an upgrade from 0.7.0 and a rollback keep the operator's variables and drop-in", async () => {
+  await run('systemctl disable --now broker zookeeper; dpkg -i old.deb')
+  await configure(usual)
+  await write(
+    '/etc/systemd/system/quorate.service.d/override.conf',
+    `[Service]
+Environment="SERVER_JVMFLAGS=-Dzookeeper.preAllocSize=777 -Xmx1g"
+ExecStartPre=/bin/sh -c "echo started >> /var/lib/quorate/starts"
+ExecStart=
+ExecStart=/usr/bin/env quorate server /etc/quorate/own.cfg \\
+  $OPTIONS`,
+  )
+  const defaults = `; It's for root alone.
+JVMFLAGS = -Djute.maxbuffer=2000000 -Dzookeeper.snapCount=1234
+export SERVER_JVMFLAGS=-Xmx2g
+OPTIONS=--set maxClientCnxns=77 --set admin.enableServer=true`
+  await write('/etc/default/quorate', defaults, 600)
+  await run('systemctl enable --now quorate; quorate create /app kept')
+  const expected = await inEffect()
+  assert.match(expected, /maxbuffer=2000000 preAllocSize=777 snapCount=1234/)
+  for (const file of ['release/*.deb', 'old.deb', 'release/*.deb']) {
+    await run(`dpkg -i ${file}; systemctl is-active quorate; systemctl reload quorate; ${restart}`)
+    assert.equal(await inEffect(), expected)
+  }
+  assert.match(await run(check), /maxClientCnxns=77.*with no warnings/s)
+  assert.equal(await run('wc -l < /var/lib/quorate/starts; ls /run/systemd/system'), '4\n')
+})
+
+it('the service and its check read shell lines alike, and a reload keeps them', async () => {
+  const defaults = `export JVMFLAGS="-Djute.maxbuffer=3000000"
+JVMFLAGS="$JVMFLAGS \\
+  -Dzookeeper.snapCount=4321" # It's a comment.
+SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.admin.enableServer=true"`
+  await write('/etc/default/quorate', defaults, 600)
+  const report = await run(
+    `${check}; ${restart}; rm /etc/default/quorate; systemctl reload quorate`,
+  )
+  for (const setting of ['maxbuffer=3000000', 'preAllocSize=777', 'snapCount=4321'])
+    for (const text of [report, await inEffect()]) assert.ok(text.includes(setting), text)
+})
+
+it('a start returns with its port open, also without the optional native package', async () => {
+  const serves = `${restart}; exec 3<> /dev/tcp/127.0.0.1/2181; echo srvr >&3; cat <&3`
+  assert.match(await run(serves), /Mode: standalone/)
+  await dropIn('InaccessiblePaths=/usr/lib/quorate/current/node_modules/koffi')
+  assert.match(await run(serves), /Mode: standalone/)
+  await dropIn('InaccessiblePaths=/usr/bin/systemd-notify')
+  assert.match(await run(serves), /Mode: standalone/)
+})
+
+it('a check of a changed user leaves the running server its files', async () => {
+  await dropIn('User=zookeeper')
+  assert.match(await run(check, 1), /systemd cannot run/)
+  assert.equal(await run('stat -c %U /var/lib/quorate /run/quorate'), 'quorate\nquorate\n')
+  await dropIn('')
+})
+
+it('an invalid configuration fails the restart, and the journal has priorities', async () => {
+  await configure(`${usual}\ntickTime=soon\nticktim=1`)
+  assert.match(await run(check, 2), /tickTime=soon/)
+  await run(restart, 1)
+  assert.match(await journal('err', 'CONFIG_VALUE_INVALID'), /^FATAL .*tickTime=soon/)
+  assert.match(await journal('warning..warning', 'ticktim'), /^WARN /)
+  await configure(`${usual}\nquorate.logFormat=json\nother=1`)
+  await run(restart)
+  assert.equal(JSON.parse(await journal('warning', 'key other')).code, 'CONFIG_KEY_UNKNOWN')
+})
+
+it('data in a private temporary directory is refused, unless the real one is mounted', async () => {
+  for (const setting of ['dataDir=/tmp/zookeeper', `${usual}\ndataLogDir=/var/tmp/log`]) {
+    await configure(setting)
+    assert.match(await run(check, 2), /PrivateTmp/)
+    await run(restart, 1)
+  }
+  await run('systemctl stop quorate; cp -a /var/lib/quorate /tmp/real')
+  await dropIn('BindPaths=/tmp/real')
+  await configure('dataDir=/tmp/real\nquorate.backup.dir=/tmp/backups')
+  assert.match(await run(`${check}; ${restart}; quorate get /app`), /backups .*PrivateTmp.*^kept/ms)
+})
+
+it('the server starts by itself once its password file and its volume have arrived', async () => {
+  await configure('dataDir=/srv\ndatadir.autocreate=false\nquorate.adminPasswordFile=/run/password')
+  await dropIn('ReadWritePaths=/srv')
+  await run(restart, 1)
+  await run('echo the-password-of-this-test | install -o quorate -m 600 /dev/stdin /run/password')
+  assert.match(await journal('err', 'DATA_DIRECTORY_UNUSABLE'), /Mount/)
+  await run('mount --bind /tmp/real /srv; until systemctl is-active quorate; do sleep 0.2; done')
+  assert.match(await run('quorate get /app'), /^kept/)
+  await dropIn('')
+  assert.match(await run(check, 3), /read-only.*ReadWritePaths/)
+})
