@@ -44,9 +44,10 @@ function step(name: string, program: 'java' | 'node', work: () => Promise<void>)
   })
 }
 
+// Its own name is 127.0.1.1 on each machine. The usual remedy is 0.0.0.0 in its own line.
 step('ZooKeeper forms an ensemble, with a separate log on one server', 'java', async () => {
   await machines.onServers(`systemctl stop zookeeper; rm -rf /tmp/zookeeper; install -d -o zookeeper /tmp/zookeeper
-    printf '\n%s' quorumListenOnAllIPs=true server.{1=zk1,2=zk2,3=zk3}:2888:3888 >> /etc/zookeeper/conf/zoo.cfg
+    printf '\n%s' server.{1=zk1,2=zk2,3=zk3}:2888:3888 | sed s/$HOSTNAME/0.0.0.0/ >> /etc/zookeeper/conf/zoo.cfg
     [ $HOSTNAME != zk3 ] || printf '\ndataLogDir=/var/log/zookeeper' >> /etc/zookeeper/conf/zoo.cfg
     echo 'JAVA_OPTS=-Djute.maxbuffer=2000000' >> /etc/default/zookeeper
     echo \${HOSTNAME#zk} > /tmp/zookeeper/myid; systemctl start broker; dpkg -i release/*.deb`)
@@ -68,10 +69,17 @@ step('the data leaves /tmp, and the servers are prepared', 'java', async () => {
   await machines.run(guide('/var/backups/zookeeper'), 'zk1')
 })
 
+step('a start beside the running ZooKeeper changes none of its files', 'java', async () => {
+  const files = 'stat -c "%n %s" /var/lib/zookeeper/version-2/*'
+  const earlier = await machines.run(files, 'zk1')
+  await machines.run('systemctl start quorate', 'zk1', 1)
+  assert.equal(await machines.run(`systemctl stop quorate; ${files}`, 'zk1'), earlier)
+})
+
 const migrate = () => onEach(guide('disable zookeeper'), guide('journalctl'))
 
 step('each server is migrated', 'node', migrate)
-step('each server is switched back', 'java', () => onEach(guide('enable --now zookeeper')))
+step('each server is switched back', 'java', () => onEach(guide('enable zookeeper')))
 
 step('each server is migrated again, and has an administrator', 'node', async () => {
   await migrate()

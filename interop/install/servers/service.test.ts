@@ -38,7 +38,7 @@ async function inEffect(): Promise<string> {
 }
 
 it("an upgrade from 0.7.0 and a rollback keep the operator's variables and drop-in", async () => {
-  await run('systemctl disable --now broker zookeeper; dpkg -i old.deb')
+  await run('systemctl stop zookeeper; dpkg -i old.deb')
   await configure(usual)
   await write(
     '/etc/systemd/system/quorate.service.d/override.conf',

@@ -61,7 +61,8 @@ const serviceCommands: Readonly<Record<string, (member: EnsembleMember) => Promi
   'systemctl disable zookeeper': () => Promise.resolve(),
   'systemctl disable quorate': () => Promise.resolve(),
   'systemctl stop --job-mode=ignore-dependencies zookeeper': (member) => stop(member, 'apache'),
-  'systemctl enable --now zookeeper': (member) => start(member, 'apache'),
+  'systemctl enable zookeeper': () => Promise.resolve(),
+  'systemctl start zookeeper': (member) => start(member, 'apache'),
   'systemctl stop --job-mode=ignore-dependencies quorate': (member) => stop(member, 'quorate'),
   'systemctl enable --now quorate': (member) => start(member, quorateService),
 }

@@ -1,5 +1,6 @@
 /** Checks that come before a start changes its data directory, so that a start that fails does not affect the next one. */
 import type { ServerConfig } from '@quorate/config'
+import { hasDatabase } from '@quorate/config/internal'
 import { type Member, parseServerLine } from '@quorate/consensus'
 import { type Disk, isPartitioned, isStoredDirectory } from '@quorate/log'
 import type { Machine } from '../machine.ts'
@@ -13,10 +14,12 @@ import { checkStorage, isStoredMode } from '../storage/tree-stores.ts'
  */
 export async function checkBeforeChange(config: ServerConfig, machine: Machine): Promise<void> {
   const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
-  if (!changesLayout(disk, config)) return
-  if (machine.openStores === undefined) checkStorage(disk, config)
-  await checkClientPorts(config)
-  await checkPeerPorts(config)
+  const isChange = changesLayout(disk, config)
+  if (isChange && machine.openStores === undefined) checkStorage(disk, config)
+  // Apache ZooKeeper takes no lock. If it still runs on this zoo.cfg, recovery would truncate the log that it writes.
+  if (isChange || (config.configFile !== undefined && hasDatabase(config.dataDir)))
+    await checkClientPorts(config)
+  if (isChange) await checkPeerPorts(config)
 }
 
 /**
