@@ -122,7 +122,7 @@ it('the server starts by itself once its password file and its volume have arriv
   await dropIn('ReadWritePaths=/srv')
   await run(restart, 1)
   await run('echo the-password-of-this-test | install -o quorate -m 600 /dev/stdin /run/password')
-  assert.match(await journal('err', 'DATA_DIRECTORY_UNUSABLE'), /Mount/)
+  assert.match(await journal('err', 'DATA_DIRECTORY_UNUSABLE'), /is mounted/)
   await run('mount --bind /tmp/real /srv; until systemctl is-active quorate; do sleep 0.2; done')
   assert.match(await run('quorate get /app'), /^kept/)
   await dropIn('')

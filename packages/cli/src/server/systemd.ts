@@ -40,7 +40,7 @@ function sendReady(address: string): boolean {
     const family = new Uint8Array(Uint16Array.of(afUnix).buffer)
     const to = Buffer.concat([family, Buffer.from(address.replace(/^@/, '\0'))])
     const fd = call('int socket(int, int, int)', afUnix, sockDgram, 0)
-    const sendto = 'intptr_t sendto(int, const char *, size_t, int, const void *, unsigned)'
+    const sendto = 'intptr_t sendto(int, const char *, size_t, int, const void *, uint32_t)'
     const sentBytes = call(sendto, fd, ready, ready.length, msgDontWait, to, to.length)
     call('int close(int)', fd)
     return sentBytes > 0

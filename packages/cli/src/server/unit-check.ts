@@ -18,7 +18,7 @@ export function checkUnit(unit: string): CheckReport {
   const { stdout: definition, stderr: warnings } = systemctl('cat', unit)
   const name = `check-${process.pid}-${unit.replace(/\.service$/, '')}.service`
   const [file, report] = [`/run/systemd/system/${name}`, `/run/${name}.out`]
-  const isRunning = systemctl('is-active', unit).status === 0
+  const isRunning = Number(systemctl('show --value -p MainPID', unit).stdout) !== 0
   const copy = checkingUnit(definition ?? '', { report, isRunning })
   if (copy === undefined)
     throw new UsageError(
@@ -26,7 +26,7 @@ export function checkUnit(unit: string): CheckReport {
     )
   try {
     writeFileSync(report, warnings, { mode: 0o600 })
-    writeFileSync(file, copy, { mode: 0o600 })
+    writeFileSync(file, copy, { mode: 0o644 })
     const { status } = systemctl('start', name)
     const text = readFileSync(report, 'utf8')
     if (status === 0) return { text, exitCode: 0 }

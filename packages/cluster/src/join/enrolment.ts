@@ -78,6 +78,8 @@ export interface EnrolmentPorts {
   newUuid(): string
   /** Called at most once. From then on, the host must answer every request on its client port with `reply()`. */
   startWaiting(reply: () => WaitingReply): Promise<void> | void
+  /** Called when the enrolment begins to wait for other servers, which may take any time. */
+  readonly onWaiting?: (() => void) | undefined
   log(event: EnrolmentEvent): void
 }
 
@@ -157,6 +159,7 @@ async function confirmRemoval(
   const request = { type: 'probe', claim: { serverId, uuid, version } } as const
   const isDecisive = ({ outcome }: Answer): boolean =>
     outcome.type === 'member' && outcome.clusterId === clusterId && outcome.isRemoved
+  ports.onWaiting?.()
   for (let remindAtMs = 0; !caller.isClosed; await caller.pause(retryMsMax)) {
     const answers = await caller.survey(seeds, request, { isDecisive })
     if (answers.some(isDecisive)) return
@@ -201,6 +204,7 @@ class Applicant {
       knowsCluster: this.#knowsCluster,
       ...(restoredData && { knowsCluster: true, isRestored: true }),
     }))
+    this.#ports.onWaiting?.()
     for (let delayMs = retryMsMin; !caller.isClosed; delayMs = Math.min(2 * delayMs, retryMsMax)) {
       const result = await this.#attempt()
       if (typeof result !== 'string') return result

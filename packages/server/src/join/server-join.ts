@@ -159,7 +159,6 @@ export class ServerJoin {
       const acceptJoin = this.#endpoint.acceptor(reply, this.#limitedLog)
       const parts = { tls: this.#security.clientTls, acceptJoin }
       closePort = await openWaitingPort(config, parts, this.#limitedLog)
-      this.onWaiting?.()
     }
     const { zone, isObserverOnly } = config.autopilot ?? {}
     const engine = config.ensemble?.consensus ?? 'zab'
@@ -182,6 +181,7 @@ export class ServerJoin {
           adminPassword: this.#security.administrator,
           restoredData,
           startWaiting,
+          onWaiting: this.onWaiting,
           storePeerProof: (isRequired) => {
             const { keys } = proofPolicyOf(config.ensemble!, this.#linkKey).state
             new ProofFile(config.dataDir).create({ isRequired, keys })

@@ -17,7 +17,7 @@ export interface StartOptions extends Pick<
 > {
   /** Ends the wait of a server that has not joined yet. The start then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Called when a server that has not joined yet has opened its client port, and begins to wait for its ensemble. */
+  /** Called when a server that has not joined yet begins to wait for its ensemble. It may be called again. */
   readonly onWaiting?: (() => void) | undefined
 }
 
