@@ -31,10 +31,12 @@ export class TcpProxy implements AsyncDisposable {
   readonly #muted = new WeakSet<Socket>()
   readonly #delayMs: number
 
-  private constructor(port: number, options: ProxyOptions) {
+  private constructor(port: number | (() => number), options: ProxyOptions) {
     this.#delayMs = options.delayMs ?? 0
     const { host = '127.0.0.1', allowHalfOpen = false } = options
-    const dial = (): Socket => this.#track(connect({ host, port, allowHalfOpen, noDelay: true }))
+    const choose = typeof port === 'number' ? () => port : port
+    const dial = (): Socket =>
+      this.#track(connect({ host, port: choose(), allowHalfOpen, noDelay: true }))
     this.#server = createServer({ allowHalfOpen, noDelay: true }, (client) => {
       this.#track(client)
       if (options.forward !== undefined) return options.forward(client, dial)
@@ -46,8 +48,8 @@ export class TcpProxy implements AsyncDisposable {
     })
   }
 
-  /** @param port the port of the server */
-  static async start(port: number, options: ProxyOptions = {}): Promise<TcpProxy> {
+  /** @param port the port of the server, or for a load balancer a function that chooses one for each connection */
+  static async start(port: number | (() => number), options: ProxyOptions = {}): Promise<TcpProxy> {
     const proxy = new TcpProxy(port, options)
     await once(proxy.#server.listen(options.listenPort ?? 0, '127.0.0.1'), 'listening')
     return proxy

@@ -427,7 +427,7 @@ export class Server implements RunningServer {
       },
       answerWord: (word, argument, remoteAddress) => {
         if (word === 'admn')
-          return admn(config.admin, [this.port, this.securePort], this.#inspection.undoReach)
+          return admn(config.admin, [this.port, this.securePort], this.#inspection)
         if (isKeeperWord(word)) return this.#keeperWords.answer(word, remoteAddress)
         return answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations)
       },

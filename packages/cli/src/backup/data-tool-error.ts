@@ -10,6 +10,8 @@ export type DataToolErrorCode =
   | 'OUTPUT_UNWRITABLE'
   /** The server cannot be reached, stopped answering, or ended the connection early. */
   | 'SERVER_UNREACHABLE'
+  /** The reply to a change was lost, so the change may have been made. Check that before you repeat it. */
+  | 'OUTCOME_UNKNOWN'
   /** The server rejected the login, or requires one. */
   | 'LOGIN_FAILED'
   /** This machine cannot use the server's admin port. The message has the remedy. */

@@ -6,11 +6,11 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
-import { askWord } from '@quorate/server'
 import { type AdminListing, isLoopback, parseAdminListing } from '@quorate/server/internal'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { ask } from './admin-request.ts'
 import type { LoadedTls } from './security-options.ts'
+import { askAnyMember } from './sightings.ts'
 import { diagnoseTls, tlsConnectOptions } from './tls-diagnosis.ts'
 
 export interface AdminAddress {
@@ -96,11 +96,11 @@ async function meansAdminServer(
 async function examine(address: HostPort, { tls, timeoutMs }: Search): Promise<Finding> {
   const probeMs = Math.min(timeoutMs, probeMsMax)
   let secure = tls && tlsConnectOptions(address, tls)
-  let answer = await askWord(address, 'srvr', secure, probeMs)
+  let answer = await askAnyMember(address, 'srvr', secure, probeMs)
   if (secure && answer.problem?.startsWith('no answer') === false) {
     // The TLS options may be meant only for the admin port.
     secure = undefined
-    answer = await askWord(address, 'srvr', secure, probeMs)
+    answer = await askAnyMember(address, 'srvr', secure, probeMs)
   }
   if (answer.text === undefined) {
     const type = answer.problem.startsWith('no answer') ? 'foreign' : 'closed'
@@ -110,7 +110,9 @@ async function examine(address: HostPort, { tls, timeoutMs }: Search): Promise<F
   if (version === undefined && !answer.text.startsWith('This ZooKeeper instance'))
     return { type: 'foreign', problem: 'is not a client port.' }
   const { text = '' } =
-    version?.includes('quorate') === false ? {} : await askWord(address, 'admn', secure, probeMs)
+    version?.includes('quorate') === false
+      ? {}
+      : await askAnyMember(address, 'admn', secure, probeMs)
   const admin = await adminAddressOf(address, parseAdminListing(text), tls !== undefined)
   if (typeof admin === 'string') return { type: 'unusable', problem: admin }
   return { type: 'found', admin, isServing: version !== undefined }

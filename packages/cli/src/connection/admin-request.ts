@@ -1,5 +1,5 @@
 /** Sends a request to an admin server. Redirects are not followed, because the request carries a password. */
-import { type IncomingMessage, request as httpRequest } from 'node:http'
+import { type Agent, type IncomingMessage, request as httpRequest } from 'node:http'
 import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { TLSSocket } from 'node:tls'
 import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
@@ -19,6 +19,8 @@ export interface AdminRequest {
   readonly method?: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** Sent as JSON. */
   readonly body?: object
+  /** Default: a new connection. */
+  readonly agent?: Agent
 }
 
 export interface AdminAnswer {
@@ -36,7 +38,7 @@ const tlsAdvice =
   "Pass --tls-ca and --tls-cert, and name the server's secure client port in --server, as in zk1:2281."
 
 export const addressAdvice =
-  'Check that --server names the client port or the admin port of a running server, and whether it uses TLS. A private CA needs --tls-ca.'
+  'Check that --server names the client port or the admin port of a running server, and whether it uses TLS. A private CA needs --tls-ca. A load balancer or tunnel must forward the admin port too.'
 
 export const loginAdvice = "Pass an administrator's credentials with --digest-user or --tls-cert."
 
@@ -44,27 +46,34 @@ export const denialAdvice = "The credentials are wrong, or are not an administra
 
 /**
  * Sends a request whose answer has at most `lengthMax` characters.
- * @throws DataToolError SERVER_UNREACHABLE
+ * @throws DataToolError SERVER_UNREACHABLE, or OUTCOME_UNKNOWN if the reply to a change is lost
  */
 export async function ask(
   request: AdminRequest,
   lengthMax: number = answerBytesMax,
 ): Promise<AdminAnswer> {
+  let isSent = false
   try {
-    return await readAnswer(await send(request), lengthMax)
+    const answer = await readAnswer(await send(request, () => (isSent = true)), lengthMax)
+    if (![502, 504].includes(answer.status) || 'code' in answer.json) return answer
+    throw new Error(`a proxy answered with HTTP ${answer.status}`)
   } catch (cause) {
+    const { url, method, body = {} } = request
+    const isChange = method !== undefined && !('dryRun' in body) && !url.searchParams.has('dryRun')
+    // With TLS 1.3, the refusal of a certificate arrives after the request has been sent.
+    if (isSent && isChange && !/alert.*(certificate|unknown ca)/.test(reasonOf(cause))) {
+      const message = `The request was sent to ${url.href}, but no reply arrived (${reasonOf(cause)}). The change may have been made. Check that before you repeat the command.`
+      throw new DataToolError('OUTCOME_UNKNOWN', message, cause)
+    }
     const message = `Cannot reach ${request.url.href}: ${reasonOf(cause)}. ${addressAdvice}`
     throw new DataToolError('SERVER_UNREACHABLE', message, cause)
   }
 }
 
-export function send({
-  url,
-  credentials,
-  timeoutMs,
-  method,
-  body,
-}: AdminRequest): Promise<IncomingMessage> {
+export function send(
+  { url, credentials, timeoutMs, method, body, agent }: AdminRequest,
+  sent: () => void = () => {},
+): Promise<IncomingMessage> {
   const { verifyHostname = true, ...tls } = credentials.tls ?? {}
   const name = sniName(tls.servername ?? url.hostname.replaceAll(/[[\]]/g, ''))
   const authorization = authorizationOf(credentials)
@@ -77,7 +86,7 @@ export function send({
       ...(body !== undefined && { 'content-type': 'application/json' }),
     },
     method,
-    agent: false,
+    agent: agent ?? false,
     timeout: timeoutMs,
   }
   return new Promise((resolve, reject) => {
@@ -88,7 +97,9 @@ export function send({
       (begun) => resolve((response = begun)),
     )
     request.on('socket', (socket) => {
+      if (request.reusedSocket) return sent()
       if (socket instanceof TLSSocket) verifyServerAgain(socket, tls)
+      socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', sent)
     })
     request.on('timeout', () =>
       (response ?? request).destroy(new Error(`no reply for ${timeoutMs} ms (--timeout)`)),

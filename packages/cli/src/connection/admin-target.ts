@@ -93,10 +93,11 @@ export async function requestTo(target: AdminTarget, messages: Messages): Promis
 export async function requestsTo(
   { addresses, direct, server, command, timeoutMs, flags, demandsTls }: AdminTarget,
   { warn }: Messages,
+  loaded?: AdminRequest['credentials'],
 ): Promise<readonly AdminRequest[]> {
   if (direct?.protocol === 'http:' && demandsTls)
     throw invalidOptions('The --tls options need an https:// address in --server.')
-  const credentials = await loadConnectionSecurity(flags, process.env, warn)
+  const credentials = loaded ?? (await loadConnectionSecurity(flags, process.env, warn))
   const { tls } = credentials
   const found: readonly AdminAddress[] =
     addresses.length === 0

@@ -15,6 +15,7 @@ import { labelsIn } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { UsageError } from '../arguments/usage-error.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import { isSharedAddress } from '../connection/sightings.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type LeaveArguments, leaveSyntax } from './leave-arguments.ts'
 
@@ -56,9 +57,16 @@ async function leave(command: LeaveArguments, { say, warn }: Messages): Promise<
   }
 }
 
-async function targetOf({ target }: LeaveArguments, warn: Messages['warn']): Promise<LeaveTarget> {
+async function targetOf(
+  { target, serverId }: LeaveArguments,
+  warn: Messages['warn'],
+): Promise<LeaveTarget> {
   if ('servers' in target) {
     const { tls } = await loadConnectionSecurity(target.connection, process.env, warn)
+    if (serverId === undefined && (await isSharedAddress(target.servers[0]!, tls)))
+      throw new UsageError(
+        'Several members answer at the address in --server. Choose one with --id.',
+      )
     const endpoint = await openJoinEndpoint(target.secretFile, target.servers[0]!.port, tls)
     return { endpoint, servers: target.servers, isAbsent: false }
   }

@@ -8,15 +8,10 @@ import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
-import {
-  adminOptions,
-  type AdminTarget,
-  adminTargetOf,
-  requestsTo,
-} from '../connection/admin-target.ts'
+import { adminOptions, type AdminTarget, adminTargetOf } from '../connection/admin-target.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { askForMaintenance } from './maintenance-request.ts'
+import { askAboutDrain, reachMember } from './drained-member.ts'
 import { hostOf } from './member-addresses.ts'
 
 const pollMs = 100
@@ -26,7 +21,7 @@ interface DrainArguments {
   readonly isUndo: boolean
   readonly serverId: number | undefined
   readonly target: AdminTarget
-  /** The command that ends the drain of the same server. */
+  /** The command that ends the drain, without `--id`. */
   readonly undoCommand: string
 }
 
@@ -45,7 +40,7 @@ a restart. The command needs an administrator's credentials.`,
     id: {
       value: 'N',
       read: whole({ min: 0, max: Number.MAX_SAFE_INTEGER }),
-      help: 'the server to drain, if --server lists several',
+      help: 'the server to drain, if --server lists several or is a load balancer',
     },
     ...adminOptions,
   },
@@ -64,11 +59,7 @@ a restart. The command needs an administrator's credentials.`,
     const target = adminTargetOf(values, given, '/v1/drain')
     if (target.addresses.length > 1 && id === undefined)
       throw new Error('Several servers are listed. Name one with --server, or choose one with --id')
-    const undoCommand = [
-      'quorate drain --undo',
-      ...(server === undefined ? [] : ['--server', shellWord(server)]),
-      ...(id === undefined ? [] : ['--id', id]),
-    ].join(' ')
+    const undoCommand = `quorate drain --undo${server === undefined ? '' : ` --server ${shellWord(server)}`}`
     return { isForced: force, isUndo: undo, serverId: id, target, undoCommand }
   },
 })
@@ -81,7 +72,7 @@ async function work(
   { isForced, isUndo, serverId, target, undoCommand }: DrainArguments,
   messages: Messages,
 ): Promise<void> {
-  const request = await choose(await requestsTo(target, messages), serverId)
+  const request = await reachMember(target, { serverId, isUndo }, messages)
   if (isUndo) {
     const drain = await askAboutDrain({ ...request, method: 'DELETE' })
     return messages.say(`${nameOf(drain, request, target)} is no longer draining.`)
@@ -89,14 +80,16 @@ async function work(
   const deadlineMs = performance.now() + target.timeoutMs
   let drain = await askAboutDrain({ ...request, method: 'POST', body: { force: isForced } })
   const name = nameOf(drain, request, target)
+  const undo = `${undoCommand} --id ${drain.serverId}`
   if (drain.warning !== null) messages.warn(drain.warning)
   if (drain.state === 'draining')
     messages.say(`${name} is draining. It has ${counted(drain.clientCount, 'client')}.`)
   while (drain.state === 'draining' && performance.now() < deadlineMs) {
     await delay(pollMs)
-    const answer = await askAboutDrain(request)
-    // Behind a load balancer, another server may answer.
-    if (answer.serverId === drain.serverId) drain = answer
+    drain = await askAboutDrain(request).catch((error: Error) => {
+      error.message = `${name} has begun to drain, but its progress is unknown. ${error.message}`
+      throw error
+    })
   }
   if (drain.state === 'active')
     throw new DataToolError(
@@ -105,37 +98,14 @@ async function work(
     )
   const stillLeads = drain.ledGroups.length > 0
   if (drain.state === 'draining' || (stillLeads && !isForced)) {
-    const advice = 'Run the command again to keep waiting, or end the drain with --undo.'
+    const advice = `Run the command again with --id ${drain.serverId} to keep waiting, or end the drain with "${undo}".`
     throw new DataToolError(
       'DRAIN_INCOMPLETE',
       `${name} is not drained yet. ${remainderOf(drain)} ${advice}`,
     )
   }
   if (stillLeads) messages.warn(`No other server has taken over. ${remainderOf(drain)}`)
-  messages.say(`${name} is drained. Stop it, or return it to service with "${undoCommand}".`)
-}
-
-async function choose(
-  requests: readonly AdminRequest[],
-  serverId: number | undefined,
-): Promise<AdminRequest> {
-  if (serverId === undefined) return requests[0]!
-  let failure: unknown
-  for (const request of requests) {
-    const drain = await askAboutDrain(request).catch((error: unknown) => void (failure ??= error))
-    if (drain?.serverId === serverId) return request
-  }
-  throw (
-    failure ??
-    new DataToolError(
-      'SERVER_UNREACHABLE',
-      `Server ${serverId} is not among the listed servers whose admin port was found. Name it alone with --server.`,
-    )
-  )
-}
-
-function askAboutDrain(request: AdminRequest): Promise<Drain> {
-  return askForMaintenance<Drain>(request, 'clientCount')
+  messages.say(`${name} is drained. Stop it, or return it to service with "${undo}".`)
 }
 
 /** Includes the operator's name for the server, if the ensemble knows it by another. */

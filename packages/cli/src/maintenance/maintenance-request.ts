@@ -54,5 +54,5 @@ export async function askForMaintenance<Result>(
     adviceByStatus[status],
     isWrongLogin && request.url.pathname === '/v1/reload' && rotationAdvice,
   ]
-  throw new DataToolError('MAINTENANCE_DENIED', parts.filter(Boolean).join(' '))
+  throw new DataToolError('MAINTENANCE_DENIED', parts.filter(Boolean).join(' '), { status })
 }

@@ -41,7 +41,7 @@ function translated(error: ZooKeeperError, type: keyof AdminCalls): DataToolErro
   }
   return new DataToolError(
     'SERVER_UNREACHABLE',
-    `The server did not answer: ${reasonOf(error)}.`,
+    `The server did not answer: ${reasonOf(error)}.${type === 'move' || type === 'unit' ? ' A move that has begun continues: see "quorate partitions list".' : ''}`,
     error,
   )
 }

@@ -53,11 +53,15 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     notes.push(
       `Cannot read the list of members (${survey.discoveryProblem}), so only the given addresses were checked. List every member, or add conf to 4lw.commands.whitelist.`,
     )
+  if (has('unreachable', 'unknown') && members.some((it) => it.sharers))
+    notes.push(
+      'Several members share an address. One that is not ready, or is Apache ZooKeeper or Quorate up to 0.7.0, may be visible only at its own.',
+    )
   if (has('unknown'))
     notes.push('The configuration lacks the client address of some members. List every member.')
   if (members.some(({ serving }) => serving?.notReady === 'DRAINING'))
     notes.push(
-      'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS".',
+      'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS --id ID".',
     )
   // A follower or observer serves only while it has a leader.
   if (!has('ok', 'lagging', 'not-ready', 'disputed'))

@@ -1,4 +1,5 @@
 /** `quorate status`: the state of every member of an ensemble, with an exit code for scripts. */
+import { undoReachOf } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'
@@ -6,7 +7,7 @@ import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 import { assess, type Health } from './assessment.ts'
 import { withLoginChecked } from './login-check.ts'
-import { surveyAutopilot, surveyEnsemble, surveyUndo } from './survey.ts'
+import { surveyAutopilot, surveyEnsemble } from './survey.ts'
 import { type StatusArguments, statusSyntax } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
 
@@ -16,6 +17,9 @@ const exitCodes: Readonly<Record<Health, number>> = {
   'no-quorum': 3,
   unreachable: 4,
 }
+
+const unreachableAdvice =
+  'Check that the server runs, and that --server or QUORATE_SERVERS names its client port. A server with only TLS does not listen on 2181: give its secureClientPort and the name in its certificate, as in "--server zk1:2281 --tls-ca ca.pem --tls-cert client-admin.pem".'
 
 export const run: Command = defineCommand(statusSyntax, report)
 
@@ -30,20 +34,16 @@ async function report(
   const status = options.discovers
     ? await withLoginChecked(assessed, security, options.timeoutMs)
     : assessed
-  const notes = [...status.notes]
-  if (status.health === 'unreachable') {
-    // Diagnose TLS only for servers that did not time out, because probing the others would take another timeout.
-    const rejecting = survey.members.flatMap(({ address, probe }) =>
-      address && probe?.state === 'unreachable' && !probe.reason.startsWith('no answer')
-        ? address
-        : [],
-    )
-    notes.push(...(await diagnoseTls(rejecting, security.tls)))
-  }
-  const [autopilot, undoFromMs] = await Promise.all([
-    surveyAutopilot(survey.members, security, options.timeoutMs),
-    surveyUndo(survey.members, security, options.timeoutMs),
-  ])
+  // Diagnose TLS only for servers that did not time out, because probing the others would take another timeout.
+  const rejecting = survey.members.flatMap(({ address, probe }) =>
+    address && probe?.state === 'unreachable' && !probe.reason.startsWith('no answer')
+      ? address
+      : [],
+  )
+  const notes = [...status.notes, ...(await diagnoseTls(rejecting, security.tls))]
+  if (status.health === 'unreachable' && notes.length === 0) notes.push(unreachableAdvice)
+  const autopilot = await surveyAutopilot(survey.members, security, options.timeoutMs)
+  const undoFromMs = undoReachOf(survey.members.map(({ listing }) => listing?.undoFromMsByGroup))
   const shown = { ...status, notes, autopilot, undoFromMs }
   printLines(output, options.isJson ? [statusJson(shown)] : statusLines(shown))
   return exitCodes[status.health]

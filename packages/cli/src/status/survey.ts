@@ -1,10 +1,11 @@
 /** Finds the members of an ensemble, probes each of them, and asks the leader for the state of autopilot. */
-import { lookup } from 'node:dns/promises'
+import { isDeepStrictEqual } from 'node:util'
 import type { Autopilot } from '@quorate/admin/contract'
+import { hostResolver } from '@quorate/client/internal'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
-import { askWord, autopilotReport, type MemberProbe, probeMember, zxidLag } from '@quorate/server'
-import { parseAdminListing, type UndoReach, undoReachOf } from '@quorate/server/internal'
+import { askWord, autopilotReport, type MemberProbe, zxidLag } from '@quorate/server'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
+import { type Dialling, sight, sightAll, type Sighting } from '../connection/sightings.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { clientAddressOf, discover, type Discovery } from './discovery.ts'
 import { addressesMax, type StatusArguments } from './status-arguments.ts'
@@ -15,6 +16,9 @@ export interface SurveyedMember {
   /** Undefined, like `probe`, if the member's client address is not known. */
   readonly address?: HostPort | undefined
   readonly probe?: MemberProbe | undefined
+  readonly listing?: Sighting['listing']
+  /** The members that have answered at `address`, if there are several. */
+  readonly sharers?: readonly Sighting[]
 }
 
 export interface Survey {
@@ -27,14 +31,10 @@ export interface Survey {
   readonly discovery?: Discovery | undefined
 }
 
-interface GivenMember {
-  readonly address: HostPort
-  readonly probe: MemberProbe
+interface GivenMember extends Sighting, Pick<SurveyedMember, 'sharers'> {
   readonly discovery?: Discovery
   readonly problem?: string
 }
-
-type Probe = (address: HostPort) => Promise<MemberProbe>
 
 export async function surveyEnsemble(
   {
@@ -44,66 +44,110 @@ export async function surveyEnsemble(
   }: Pick<StatusArguments, 'addresses' | 'timeoutMs' | 'discovers'>,
   security: ConnectionSecurity,
 ): Promise<Survey> {
-  const { tls } = security
-  const probe: Probe = (address) =>
-    probeMember(address, tls && tlsConnectOptions(address, tls), { timeoutMs })
+  const dialling = { ...security, timeoutMs }
   const distinct = new Map(addresses.map((address) => [formatHostPort(address), address]))
   const given = await Promise.all(
-    Array.from(distinct.values(), async (address): Promise<GivenMember> => {
-      const found = { address, probe: await probe(address) }
-      const isMember = found.probe.state === 'serving' && found.probe.engine !== 'standalone'
-      if (!discovers || !isMember) return found
-      const isDraining = found.probe.state === 'serving' && found.probe.notReady === 'DRAINING'
-      try {
-        return { ...found, discovery: await discover(address, security, timeoutMs, isDraining) }
-      } catch (error) {
-        return { ...found, problem: (error as Error).message }
-      }
-    }),
+    Array.from(distinct.values(), (address): Promise<GivenMember> =>
+      discovers ? examine(address, dialling) : sight(address, dialling),
+    ),
   )
   const [newest] = given
     .flatMap(({ discovery }) => discovery ?? [])
     .toSorted((a, b) => b.membership.version - a.membership.version)
-  const members = newest ? await withDiscovered(given, newest, tls !== undefined, probe) : given
+  const members = newest ? await withDiscovered(given, newest, dialling) : given.map(withoutId)
   return {
-    members: await withSettledLag(members, probe),
+    members: await withSettledLag(members, dialling),
     isListOnly: !discovers,
     discovery: newest,
     discoveryProblem: newest ? undefined : given.find(({ problem }) => problem)?.problem,
   }
 }
 
+async function examine(
+  address: HostPort,
+  dialling: Dialling & ConnectionSecurity,
+): Promise<GivenMember> {
+  const withDiscovery = async (one: Sighting): Promise<GivenMember> => {
+    if (one.probe.state !== 'serving') return one
+    const isDraining = one.probe.notReady === 'DRAINING'
+    return await discover(address, dialling, dialling.timeoutMs, isDraining).then(
+      (discovery) => ({ ...one, discovery }),
+      ({ message }: Error) => ({ ...one, problem: message }),
+    )
+  }
+  const first = await sight(address, dialling)
+  if (first.probe.state === 'unreachable') return first
+  if (first.probe.state === 'serving' && first.probe.engine === 'standalone') return first
+  const found = await withDiscovery(first)
+  const sharers = isOwnAddress(found) ? [] : await sightAll(first, dialling)
+  if (sharers.length < 2) return found
+  const ready = sharers.find(({ probe }) => probe.state === 'serving' && !probe.notReady)
+  return { ...(found.discovery || !ready ? found : await withDiscovery(ready)), sharers }
+}
+
+/** Whether the member that has answered has this host and port itself, so that no balancer is in between. */
+function isOwnAddress({ address, listing, discovery }: GivenMember): boolean {
+  const member = discovery?.membership.memberById.get(discovery.serverId)
+  const ports = listing?.clientPorts ?? [member?.clientAddress?.port]
+  return member?.quorumAddresses[0]!.host === address.host && ports.includes(address.port)
+}
+
+/** An address that matches no member may belong to another ensemble, in which its ID means another server. */
+const withoutId = (one: GivenMember): SurveyedMember => ({ ...one, id: undefined })
+
 /** The members of the configuration by id, followed by the given addresses that match none of them. */
 async function withDiscovered(
   given: readonly GivenMember[],
   discovery: Discovery,
-  usesTls: boolean,
-  probe: Probe,
+  dialling: Dialling,
 ): Promise<readonly SurveyedMember[]> {
   const listed = [...discovery.membership.memberById.values()]
     .toSorted((a, b) => a.id - b.id)
     .slice(0, addressesMax)
-  const unmatched = new Set(given)
+  const shared = given.filter(
+    (it) => it.sharers && it.discovery && sharesMembers(it.discovery, discovery),
+  )
+  const behind = shared.flatMap((one) => one.sharers!.map((it) => ({ ...one, ...it })))
+  const unmatched = new Set(given.filter((one) => !shared.includes(one)))
   const members = await Promise.all(
     listed.map(async (member): Promise<SurveyedMember> => {
       const { id, isVoter } = member
-      const address = clientAddressOf(member, discovery, usesTls)
+      let address = clientAddressOf(member, discovery, dialling.tls !== undefined)
+      // An assumed port may be that of a balancer on the member's host.
+      if (shared.some((one) => isDeepStrictEqual(one.address, address))) address = undefined
       const matches: GivenMember[] = []
       for (const one of given) {
         const isMatch = one.discovery
-          ? one.discovery.serverId === id && sharesMembers(one.discovery, discovery)
-          : address !== undefined && (await isSameAddress(one.address, address))
+          ? (one.id ?? one.discovery.serverId) === id && sharesMembers(one.discovery, discovery)
+          : !one.sharers && address && (await isSameAddress(one.address, address))
         if (isMatch && unmatched.delete(one)) matches.push(one)
       }
       const match = matches.find((one) => one.probe.state === 'serving') ?? matches[0]
-      if (match !== undefined) return { id, isVoter, address: match.address, probe: match.probe }
-      return { id, isVoter, address, probe: address && (await probe(address)) }
+      const own = match ?? (address && (await sightMember(id, address, dialling)))
+      if (own && own.probe.state !== 'unreachable') return { ...own, id, isVoter }
+      return { ...(behind.find((it) => it.id === id) ?? own), id, isVoter }
     }),
   )
+  // An answer without an ID is not any member's, but it shows that the ensemble runs.
+  if (shared[0] && !members.some(({ probe }) => probe?.state === 'serving'))
+    unmatched.add(shared[0])
   // Omit members without a known address if enough listed servers reported no id, because they are probably the same servers.
   const unknownCount = members.filter(({ address }) => address === undefined).length
   const areCovered = [...unmatched].filter((one) => !one.discovery).length >= unknownCount
-  return [...members.filter(({ address }) => address !== undefined || !areCovered), ...unmatched]
+  const shown = members.filter(({ address }) => address !== undefined || !areCovered)
+  return [...shown, ...Array.from(unmatched, withoutId)]
+}
+
+async function sightMember(
+  id: Sighting['id'],
+  address: HostPort,
+  how: Dialling,
+): Promise<Sighting> {
+  const found = await sight(address, how)
+  if (id === undefined || (found.id ?? id) === id) return found
+  const reason = `server ${found.id} answers at this address`
+  const wanted = (await sightAll(found, how)).find((it) => it.id === id)
+  return wanted ?? { address, probe: { state: 'unreachable', reason } }
 }
 
 /** Servers of different ensembles have the same ids, but no quorum address in common. */
@@ -125,21 +169,20 @@ async function isSameAddress(a: HostPort, b: HostPort): Promise<boolean> {
   return first.some((address) => second.includes(address))
 }
 
-async function resolved(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true }).catch(() => [])
-  return found.map(({ address }) => address)
+function resolved(host: string): Promise<readonly string[]> {
+  return hostResolver.addressesOf(host).catch(() => [])
 }
 
 /** Probes again the members that seem to lag. If one was probed before the leader, writes between the two probes look like lag. */
 function withSettledLag(
   members: readonly SurveyedMember[],
-  probe: Probe,
+  dialling: Dialling,
 ): Promise<readonly SurveyedMember[]> {
   const leaderZxid = leaderZxidOf(members) ?? -1
   return Promise.all(
     members.map(async (member) =>
       member.probe?.state === 'serving' && zxidLag(leaderZxid, member.probe.zxid) > 0
-        ? { ...member, probe: await probe(member.address!) }
+        ? { ...member, probe: (await sightMember(member.id, member.address!, dialling)).probe }
         : member,
     ),
   )
@@ -151,22 +194,6 @@ export function leaderZxidOf(members: readonly SurveyedMember[]): number | undef
     probe?.state === 'serving' && probe.role === 'leader' ? probe.zxid : [],
   )
   return zxids.length === 0 ? undefined : Math.max(...zxids)
-}
-
-/** The reach is not a line of `srvr`, because monitoring tools parse that answer. */
-export async function surveyUndo(
-  members: readonly SurveyedMember[],
-  { tls }: ConnectionSecurity,
-  timeoutMs: number,
-): Promise<UndoReach> {
-  const reaches = members.map(async ({ address, probe }) => {
-    if (!address || probe?.state !== 'serving' || !probe.version.includes('quorate'))
-      return undefined
-    const options = tls && tlsConnectOptions(address, tls)
-    const { text = '' } = await askWord(address, 'admn', options, timeoutMs)
-    return parseAdminListing(text)?.undoFromMsByGroup
-  })
-  return undoReachOf(await Promise.all(reaches))
 }
 
 /**

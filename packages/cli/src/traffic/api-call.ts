@@ -45,11 +45,9 @@ export async function callApi<Result>(
 }
 
 /** Whether the server may have made the change for which {@link callApi} has thrown this. */
-export function mayHaveApplied(error: Error): boolean {
-  if (error instanceof ApiError) return ['OUTCOME_UNKNOWN', 'INTERNAL_ERROR'].includes(error.code)
-  const { code, status = 500 } = (error.cause ?? {}) as { code?: string; status?: number }
-  // A proxy answers with 502 or 504 when it loses the reply.
-  return status >= 500 && code !== 'ECONNREFUSED' && code !== 'ENOTFOUND'
+export function mayHaveApplied({ code, cause }: Error & { readonly code: string }): boolean {
+  const { status = 0 } = (cause ?? {}) as { status?: number }
+  return status >= 500 || code === 'OUTCOME_UNKNOWN' || code === 'INTERNAL_ERROR'
 }
 
 /** Such as "Server 2 did not answer", or undefined if all members did. */

@@ -207,4 +207,5 @@ it('prints a generated password although the reply is lost', async () => {
   const { code, output, notices } = await runTool(quorate, ['users', 'add', 'a', '--server', url])
   assert.deepEqual([code, body], [1, { name: 'a', password: output.trim(), roles: [] }])
   assert.match(notices[0], /may have been set/)
+  assert.match(notices[1], /may have been made.*\(OUTCOME_UNKNOWN\)$/)
 })

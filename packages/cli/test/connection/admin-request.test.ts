@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { it } from 'node:test'
 import { startServer } from '@quorate/testkit'
+import { freePort } from '../../../../harness/ports.ts'
 import { ask, errorIn } from '../../src/connection/admin-request.ts'
 
 it('names the TLS options when the admin port accepts only HTTPS', async () => {
@@ -9,4 +13,23 @@ it('names the TLS options when the admin port accepts only HTTPS', async () => {
   const url = new URL('/commands/snapshot', server.adminUrl.replace('https:', 'http:'))
   const answer = await ask({ url, credentials: {}, timeoutMs: 60_000 })
   assert.match(errorIn(answer) ?? '', /only HTTPS\. Pass --tls-ca/)
+})
+
+it('reports an unknown outcome only for a change that was sent', async () => {
+  await using server = createServer(({ url, socket }, response) =>
+    url === '/proxy' ? response.writeHead(504).end() : socket.destroy(),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  for (const [path, request, code] of [
+    ['/', { method: 'POST' }, 'OUTCOME_UNKNOWN'],
+    ['/proxy', { method: 'DELETE' }, 'OUTCOME_UNKNOWN'],
+    ['/', {}, 'SERVER_UNREACHABLE'],
+    ['/', { method: 'POST', body: { dryRun: true } }, 'SERVER_UNREACHABLE'],
+    [origin.replace('http', 'https'), { method: 'POST' }, 'SERVER_UNREACHABLE'],
+    [`http://127.0.0.1:${await freePort()}`, { method: 'POST' }, 'SERVER_UNREACHABLE'],
+  ] as const) {
+    const url = new URL(path, origin)
+    await assert.rejects(ask({ url, credentials: {}, timeoutMs: 60_000, ...request }), { code })
+  }
 })

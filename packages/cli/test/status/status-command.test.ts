@@ -66,6 +66,7 @@ describe('quorate status', () => {
 
     const silent = await status(first.connectString)
     assert.deepEqual([silent.code, column(silent, 'problem')], [4, ['connection refused']])
+    assert.match(silent.notes.join(), /Check that the server runs.*secureClientPort.*--tls-ca/)
   })
 
   it('names the engine over TLS, and explains a plaintext attempt', async (t) => {

@@ -1,6 +1,8 @@
-/** The word `admn`, which tells the `quorate` command where the server's admin port is, and how far back an undo reaches. Its answer is one line of JSON. */
+/** The word `admn`, which tells the `quorate` command which server answers, where its admin port is, and how far back an undo reaches. Its answer is one line of JSON. */
 import type { AdminConfig } from '@quorate/config'
 import type { MemberReach } from '../monitoring/undo-reach.ts'
+import { srvrAnswer } from './answer.ts'
+import type { InspectedServer } from './inspected-server.ts'
 
 export interface AdminListing {
   /** The ports on which the server listens for clients. A caller that has dialled another one is behind a port mapping. */
@@ -14,12 +16,15 @@ export interface AdminListing {
     readonly commandUrl: string
   } | null
   readonly undoFromMsByGroup?: MemberReach
+  readonly serverId?: number | undefined
+  /** The answer to `srvr`, which on a connection of its own might come from another server. */
+  readonly srvr?: string | undefined
 }
 
 export function admn(
   config: AdminConfig | undefined,
   ports: readonly (number | undefined)[],
-  undoFromMsByGroup?: MemberReach,
+  server?: InspectedServer,
 ): string {
   const listing: AdminListing = {
     clientPorts: ports.filter((port) => port !== undefined),
@@ -33,7 +38,9 @@ export function admn(
             acceptsHttps: config.https !== undefined,
             commandUrl: config.commandUrl,
           },
-    undoFromMsByGroup,
+    undoFromMsByGroup: server?.undoReach,
+    serverId: server?.configuration.serverId,
+    srvr: server && srvrAnswer(server),
   }
   return `${JSON.stringify(listing)}\n`
 }
@@ -42,7 +49,8 @@ export function admn(
 export function parseAdminListing(text: string): AdminListing | undefined {
   try {
     const listing = JSON.parse(text) as AdminListing
-    const { clientPorts, admin, undoFromMsByGroup } = listing
+    const { clientPorts, admin, undoFromMsByGroup, serverId = 0, srvr = '' } = listing
+    if (!Number.isInteger(serverId) || typeof srvr !== 'string') return undefined
     const times = Object.values(undoFromMsByGroup ?? {})
     if (times.some((it) => new Date(it).getTime() !== Math.trunc(it))) return undefined
     const isValid =

@@ -36,8 +36,6 @@ export function registerBackups(app: AdminApp, context: AdminContext): void {
           'Set quorate.backup.dir, or use "quorate backup"',
         )
       logRequest(context, request, 'take a backup')
-      // A large backup takes longer than a connection may be idle.
-      request.raw.socket.setTimeout(0)
       await backups.takeNow().catch((error: unknown) => {
         throw refusal(503, 'BACKUP_FAILED', (error as Error).message)
       })

@@ -42,8 +42,6 @@ export function registerReload(app: AdminApp, context: AdminContext): void {
     const users = auditUsersOf(identities)
     logRequest(context, request, 'reload the configuration')
     audit?.([{ session: '0x0', users, ip, operation: 'reloadConfig', result: 'invoked' }])
-    // The wait for a silent member is longer than a connection may be idle.
-    request.raw.socket.setTimeout(0)
     const ids = [...new Set([serverId, ...(membership?.memberById.keys() ?? [])])]
     const answerById = new Map(
       ids.filter((id) => id !== serverId).map((id) => [id, members.reload(id)]),

@@ -2,6 +2,7 @@
 import { type Maintenance, MaintenanceError, type MaintenanceErrorCode } from '@quorate/server'
 import { shownAddressOf } from '@quorate/server/internal'
 import type { FastifyRequest } from 'fastify'
+import { z } from 'zod'
 import { authenticate } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
@@ -22,6 +23,8 @@ const statusesByCode: Readonly<Record<MaintenanceErrorCode, number>> = {
   TRANSFER_FAILED: 503,
 }
 
+const querystring = z.object({ serverId: z.coerce.number().int().optional() })
+
 const schemas = {
   transfer: {
     summary: 'Make another voter the leader, and wait until it serves',
@@ -31,10 +34,15 @@ const schemas = {
   status: { summary: "The state of this server's drain", response: { 200: drainSchema } },
   drain: {
     summary: "Begin to hand over this server's leaderships and move its clients away",
+    querystring,
     body: drainBodySchema,
     response: { 200: drainSchema },
   },
-  undo: { summary: 'End the drain, and accept clients again', response: { 200: drainSchema } },
+  undo: {
+    summary: 'End the drain, and accept clients again',
+    querystring,
+    response: { 200: drainSchema },
+  },
 }
 
 const config = { access: 'administrator' } as const
@@ -57,7 +65,12 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     description: string,
     make: (maintenance: Maintenance) => Result | Promise<Result>,
   ): Promise<Result> {
-    const { maintenance } = context.requireOperations()
+    const { maintenance, diagnosis } = context.requireOperations()
+    const { serverId = diagnosis.serverId } = request.query as z.infer<typeof querystring>
+    if (serverId !== diagnosis.serverId) {
+      const message = `This is server ${diagnosis.serverId}, not ${serverId}. Use that server's own address.`
+      throw new HttpError(421, 'INVALID_REQUEST', message)
+    }
     logRequest(context, request, description)
     try {
       return await make(maintenance)

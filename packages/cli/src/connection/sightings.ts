@@ -1,0 +1,83 @@
+/**
+ * Finds out which members answer at a client address. Behind a load balancer, each connection may reach another one, so an ID and a state
+ * belong together only if they arrive in the same answer. See docs/adr/0042.
+ */
+import { hostResolver } from '@quorate/client/internal'
+import type { HostPort } from '@quorate/protocol'
+import { askWord, type MemberProbe } from '@quorate/server'
+import { type AdminListing, parseAdminListing, parseSrvr } from '@quorate/server/internal'
+import type { LoadedTls } from './security-options.ts'
+import { tlsConnectOptions } from './tls-diagnosis.ts'
+
+export interface Sighting {
+  readonly address: HostPort
+  readonly probe: MemberProbe
+  readonly listing?: AdminListing | undefined
+  /** Apache ZooKeeper and Quorate up to 0.7.0 do not name themselves. */
+  readonly id?: number | undefined
+}
+
+export interface Dialling {
+  readonly tls?: LoadedTls | undefined
+  readonly timeoutMs: number
+}
+
+/** A balancer that chooses at random hides one of seven members from this many connections once in 20,000 times. */
+export const connectionsMax = 64
+
+/** Repeats a word whose connection fails at once, because a balancer may have chosen a member that is down. */
+export const askAnyMember: typeof askWord = async (...question) => {
+  for (let attempt = 1; ; attempt++) {
+    const answer = await askWord(...question)
+    if (attempt === 6 || !answer.problem?.startsWith('connection')) return answer
+  }
+}
+
+/** @param host one of the IP addresses of `address` */
+async function ask(
+  word: 'srvr' | 'admn',
+  address: HostPort,
+  { tls, timeoutMs }: Dialling,
+  host: string = address.host,
+): Promise<Sighting> {
+  const secure = tls && tlsConnectOptions(address, tls)
+  const { text, problem } = await askAnyMember({ ...address, host }, word, secure, timeoutMs)
+  if (text === undefined) return { address, probe: { state: 'unreachable', reason: problem } }
+  const listing = parseAdminListing(text)
+  return { address, probe: parseSrvr(listing?.srvr ?? text), listing, id: listing?.serverId }
+}
+
+/** Asks `srvr` first, which keeps `admn` away from a serving Apache ZooKeeper. */
+export async function sight(address: HostPort, dialling: Dialling): Promise<Sighting> {
+  const { probe } = await ask('srvr', address, dialling)
+  if (
+    probe.state === 'serving' ? !probe.version.includes('quorate') : probe.state === 'unreachable'
+  )
+    return { address, probe }
+  const named = await ask('admn', address, dialling)
+  return named.id === undefined ? { ...named, probe } : named
+}
+
+/** @returns the last answer of each member at the same address that can be told apart, by its ID or else by its role */
+export async function sightAll(first: Sighting, dialling: Dialling): Promise<readonly Sighting[]> {
+  const hosts = await hostResolver.addressesOf(first.address.host).catch(() => [])
+  const word = first.id === undefined ? 'srvr' : 'admn'
+  const endMs = performance.now() + dialling.timeoutMs
+  const lastByMember = new Map<number | string | undefined, Sighting>()
+  let count = 0
+  const sample = async (): Promise<void> => {
+    while (count < (lastByMember.size > 1 ? connectionsMax : 24) && performance.now() < endMs) {
+      const one = await ask(word, first.address, dialling, hosts[count++ % hosts.length])
+      if (one.listing) lastByMember.set(one.id, one)
+      else if (one.probe.state === 'serving') lastByMember.set(one.probe.role, one)
+    }
+  }
+  // A member that hangs holds up only one of these.
+  await Promise.all([sample(), sample(), sample(), sample()])
+  return [...lastByMember.values()]
+}
+
+export async function isSharedAddress(address: HostPort, tls: Dialling['tls']): Promise<boolean> {
+  const dialling = { tls, timeoutMs: 5_000 }
+  return (await sightAll(await sight(address, dialling), dialling)).length > 1
+}

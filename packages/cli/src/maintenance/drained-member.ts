@@ -1,0 +1,94 @@
+/**
+ * Takes the requests of a drain to one member, also through a load balancer. They use the connection on which that member has named
+ * itself. They also carry its ID, because an HTTP proxy chooses a member for each request.
+ */
+import { Agent } from 'node:http'
+import { Agent as HttpsAgent } from 'node:https'
+import type { Drain } from '@quorate/admin/contract'
+import { parseConnectString } from '@quorate/client'
+import type { Failure } from '../arguments/command.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
+import type { AdminRequest } from '../connection/admin-request.ts'
+import { type AdminTarget, requestsTo } from '../connection/admin-target.ts'
+import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import { connectionsMax, isSharedAddress } from '../connection/sightings.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { askForMaintenance } from './maintenance-request.ts'
+import { memberAddresses } from './member-addresses.ts'
+
+type MemberRequest = AdminRequest & { readonly agent: Agent; readonly serverId: number }
+
+const oneConnection = { keepAlive: true, maxSockets: 1 }
+
+/** Without an ID, a drain takes the member that answers, and an undo one that is draining. */
+export async function reachMember(
+  target: AdminTarget,
+  { serverId, isUndo }: { readonly serverId: number | undefined; readonly isUndo: boolean },
+  messages: Messages,
+): Promise<MemberRequest> {
+  const credentials = await loadConnectionSecurity(target.flags, process.env, messages.warn)
+  const otherById = new Map<number, MemberRequest>()
+  let failure: Failure | undefined
+  const search = async (where: AdminTarget): Promise<MemberRequest | undefined> => {
+    const requests = new Set(await requestsTo(where, messages, credentials))
+    for (let turn = 0; turn < (otherById.size > 1 ? connectionsMax : 16); turn++)
+      for (const request of requests) {
+        const agent = new (request.url.protocol === 'https:' ? HttpsAgent : Agent)(oneConnection)
+        try {
+          const drain = await askForMaintenance<Drain>({ ...request, agent }, 'clientCount')
+          const found = { ...request, agent, serverId: drain.serverId }
+          const isCandidate = !isUndo || drain.state !== 'active'
+          if (serverId === undefined ? isCandidate : drain.serverId === serverId) return found
+          otherById.set(drain.serverId, found)
+        } catch (error) {
+          failure = error as Failure
+          // A balancer may have chosen a member that is down or starting. Other failures would recur.
+          const { code, status } = (failure.cause ?? {}) as { code?: string; status?: number }
+          if (!code?.startsWith('ECONN') && status !== 503) requests.delete(request)
+        }
+        agent.destroy()
+      }
+    return undefined
+  }
+  const found = await search(target)
+  if (found) return found
+  const [other] = otherById.values()
+  if (other === undefined) throw failure!
+  const [address] = target.addresses
+  // The members behind one client address may each name an admin address of their own.
+  const isShared =
+    otherById.size > 1 || (address && (await isSharedAddress(address, credentials.tls)))
+  if (serverId === undefined && !isShared) return other
+  // A balancer that checks readiness no longer offers a drained member.
+  const own = (isShared || isUndo) && (await memberAddresses(other)).get(serverId ?? -1)
+  if (own) {
+    const hostPort = own.includes(':') ? own : `${own}:${address?.port ?? 2181}`
+    const { servers } = parseConnectString(hostPort)
+    const direct = await search({ ...target, addresses: servers, direct: undefined }).catch(
+      (error: Failure) => void (failure = error),
+    )
+    if (direct) return direct
+  }
+  const wanted = serverId === undefined ? 'a draining server' : `server ${serverId}`
+  const message = `Nothing has changed, because ${wanted} did not answer at ${target.server}. Give its ID in --id, and its own address in --server. ${failure?.message ?? ''}`
+  throw new DataToolError('SERVER_UNREACHABLE', message.trim())
+}
+
+/** @throws DataToolError, also if only other members answer */
+export async function askAboutDrain(request: MemberRequest): Promise<Drain> {
+  const url = new URL(`?serverId=${request.serverId}`, request.url)
+  for (let left = connectionsMax; ; left--, request.agent.destroy()) {
+    const drain = await askForMaintenance<Drain>({ ...request, url }, 'clientCount').catch(
+      (error: Error) => {
+        if (left === 0 || (error.cause as { status?: number } | undefined)?.status !== 421)
+          throw error
+      },
+    )
+    if (drain?.serverId === request.serverId) return drain
+    // Quorate up to 0.7.0 ignores the ID, and has made the change.
+    if (drain && (request.method !== undefined || left === 0)) {
+      const message = `The request for server ${request.serverId} reached server ${drain.serverId}, which is now ${drain.state}. Give each server's own address in --server.`
+      throw new DataToolError('SERVER_UNREACHABLE', message)
+    }
+  }
+}
