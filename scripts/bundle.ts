@@ -2,7 +2,7 @@
  * The last step of the build. It bundles the `quorate` command into a few files, because a server starts twice as fast from these as
  * from some two hundred modules. Each command is a separate chunk. It then assembles the libraries of the root package.
  */
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type BuildOptions } from 'esbuild'
 import { assembleLibraries } from './assemble-libraries.ts'
@@ -38,12 +38,20 @@ await build({
   entryPoints: [join(rootDirectory, 'packages/server/src/backup/backup-worker.ts')],
 })
 
+// A chunk loads in one event-loop iteration of a serving server. Entry points divide the API's schemas and routes into small chunks.
+const api = join(rootDirectory, 'packages/admin/src/v1')
+const apiParts = globSync(['contract/*.ts', '*/routes.ts'], { cwd: api })
+  .toSorted()
+  .map((file) => [`api-${file.slice(0, -3).replace(/[\\/]/, '-')}`, join(api, file)] as const)
+
 const { metafile } = await build({
   ...common,
   entryPoints: {
     main: join(source, 'main.ts'),
-    // The admin server finds this chunk by its name, to load its imports in slices.
+    // The admin server finds these two chunks by their names, to load their imports in slices.
     'create-app': join(rootDirectory, 'packages/admin/src/app/create-app.ts'),
+    'json-api': join(rootDirectory, 'packages/admin/src/app/json-api.ts'),
+    ...Object.fromEntries(apiParts),
     'config-worker': join(rootDirectory, 'packages/config/src/reload/config-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),

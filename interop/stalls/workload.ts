@@ -36,7 +36,7 @@ export class Workload implements AsyncDisposable {
     const zk = this.#servers.connect(this.#servers.stalled[0]!)
     await zk.create(`${unit}/quiet`, '', { createParents: true })
     for (let count = 0; count < 60; count++) await zk.set(unit, 'x'.repeat(100_000))
-    for (const server of this.#servers.stalled) await adminRequest(server, '/commands/ruok')
+    for (const server of this.#servers.stalled) await adminRequest(server, '/v1/whoami')
   }
 
   async start(): Promise<void> {

@@ -1,9 +1,9 @@
-/** The Fastify application behind the admin port. */
+/** The Fastify applications behind the admin port. The JSON API has its own, so that admin commands and backups do not load it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { extname } from 'node:path'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { memoryBudgetOf } from '@quorate/server/internal'
-import { fastify, type FastifyError, type FastifyReply } from 'fastify'
-import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod'
+import { fastify, type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify'
 import { checkRouteAccess } from '../access/access.ts'
 import { Authenticator } from '../access/authenticator.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
@@ -11,13 +11,14 @@ import { registerCommands } from '../commands/routes.ts'
 import { registerShedCommand } from '../commands/shed-command.ts'
 import { HttpError, type HttpErrorCode, internalError } from '../http-error.ts'
 import { registerSnapshots } from '../snapshots/routes.ts'
-import { registerV1 } from '../v1/routes.ts'
 import { registerConsole } from './console-files.ts'
 import { closeEndedLogins } from './ended-logins.ts'
+import { fastifyOptions } from './fastify-options.ts'
+import { preload } from './preload.ts'
 import { UnreadReplies } from './unread-replies.ts'
 
 export interface LoadedApp {
-  route(request: IncomingMessage, response: ServerResponse): void
+  route(request: IncomingMessage, response: ServerResponse): Promise<void>
   close(): Promise<void>
 }
 
@@ -27,7 +28,6 @@ const routeModules: readonly RouteModule[] = [
   registerCommands,
   registerShedCommand,
   registerSnapshots,
-  registerV1,
   registerConsole,
 ]
 
@@ -38,36 +38,65 @@ const codesByStatus: Readonly<Record<number, HttpErrorCode>> = {
 }
 
 export async function createApp(context: AdminContext): Promise<LoadedApp> {
-  const sendError = (cause: unknown, reply: FastifyReply): void => {
-    const { status, headers, body } = httpErrorOf(cause, reply, context)
-    // The text bypasses the response schemas of the route.
-    void reply.code(status).headers(headers).type('application/json').send(JSON.stringify(body))
-  }
-  const app = fastify({
-    // Enough for the largest value in hexadecimal, with its path and ACL.
-    bodyLimit: Math.ceil(2.5 * context.config.juteMaxBuffer) + 65_536,
-    // A stalled event loop must not fail the load.
-    pluginTimeout: 0,
-    // Without factories of its own, Fastify loads Ajv and fast-json-stringify, which no route uses.
-    schemaController: {
-      compilersFactory: { buildValidator: unusedFactory, buildSerializer: unusedFactory },
-    },
-    frameworkErrors: (error, _request, reply) => sendError(error, reply),
-  })
-  await nextIteration()
-  app.setValidatorCompiler(validatorCompiler)
-  app.setSerializerCompiler(serializerCompiler)
-  // A form on another site can send text/plain without a preflight request.
-  app.removeContentTypeParser('text/plain')
-  closeEndedLogins(app, context)
-  app.decorate('authenticator', new Authenticator(context))
-  app.addHook('onRequest', checkRouteAccess)
   const unread = new UnreadReplies(() => {
     const pressure = context.operations()?.memory?.pressure
     const { httpBytes } = pressure?.budget ?? memoryBudgetOf(context.config)
     // The whole share would not fit into the headroom of a full server.
     return pressure?.isFull === true ? httpBytes / 8 : httpBytes
   }, context.log)
+  const authenticator = new Authenticator(context)
+  const base = await buildApp(context, authenticator, unread, routeModules)
+  let api: Promise<FastifyInstance> | undefined
+
+  async function loadApi(): Promise<FastifyInstance> {
+    try {
+      await preload([`./json-api${extname(import.meta.filename)}`])
+      const { registerV1 } = await import('./json-api.ts')
+      return await buildApp(context, authenticator, unread, [registerV1])
+    } catch (error) {
+      api = undefined
+      throw error
+    }
+  }
+
+  return {
+    async route(request, response) {
+      const { method = 'GET', url = '' } = request
+      const app = url.includes('/v1/') ? await (api ??= loadApi()) : undefined
+      // admin.commandURL may be below /v1 too.
+      if (app?.findRoute({ method, url })) app.routing(request, response)
+      else base.routing(request, response)
+    },
+    async close() {
+      await base.close()
+      await (await api?.catch(() => undefined))?.close()
+    },
+  }
+}
+
+async function buildApp(
+  context: AdminContext,
+  authenticator: Authenticator,
+  unread: UnreadReplies,
+  modules: readonly RouteModule[],
+): Promise<FastifyInstance> {
+  const sendError = (cause: unknown, reply: FastifyReply): void => {
+    const { status, headers, body } = httpErrorOf(cause, reply, context)
+    // The text bypasses the response schemas of the route.
+    void reply.code(status).headers(headers).type('application/json').send(JSON.stringify(body))
+  }
+  const app = fastify({
+    ...fastifyOptions,
+    // Enough for the largest value in hexadecimal, with its path and ACL.
+    bodyLimit: Math.ceil(2.5 * context.config.juteMaxBuffer) + 65_536,
+    frameworkErrors: (error, _request, reply) => sendError(error, reply),
+  })
+  await nextIteration()
+  // A form on another site can send text/plain without a preflight request.
+  app.removeContentTypeParser('text/plain')
+  closeEndedLogins(app, context)
+  app.decorate('authenticator', authenticator)
+  app.addHook('onRequest', checkRouteAccess)
   app.decorate('unreadReplies', unread)
   app.addHook('onSend', (request, reply, payload, done) => {
     // The socket keeps both the text and its encoded copy.
@@ -83,17 +112,14 @@ export async function createApp(context: AdminContext): Promise<LoadedApp> {
     const message = `There is no ${method} endpoint at this path. See /v1/openapi.json and ${context.admin.commandUrl}.`
     sendError(new HttpError(404, 'NOT_FOUND', message), reply)
   })
-  for (const register of routeModules)
+  for (const register of modules)
     void app.register(async (scope) => {
       await nextIteration()
       await register(scope.withTypeProvider(), context)
     })
   await app.ready()
-  return { route: (request, response) => app.routing(request, response), close: () => app.close() }
-}
-
-function unusedFactory(): never {
-  throw new Error('The schemas of all routes must be compiled by Zod.')
+  await nextIteration()
+  return app
 }
 
 function httpErrorOf(cause: unknown, reply: FastifyReply, { log }: AdminContext): HttpError {

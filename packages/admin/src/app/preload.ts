@@ -4,19 +4,22 @@
  *
  * This only fills Node's module cache. The real import that follows loads whatever was missed here, and reports any error.
  */
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { createRequire, isBuiltin } from 'node:module'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-/** A few milliseconds of work. */
-const sliceBytes = 16_384
-/** Finding and opening a file takes about as long as compiling this much code. */
-const fileCostBytes = 4_096
+/** Elapsed time, so that a server with little CPU does less in each slice. */
+const sliceMs = 1
+/** Larger files are the bundled core of the server, which is loaded already. Reading one would take several slices. */
+const scannedBytesMax = 400_000
 
 /** An indented `require` is conditional or inside a function, and may never run. */
 const topLevelRequire = /^(?![\s/*]).*?\brequire\(['"]([^'"]+)['"]\)/gm
 const staticImport = /^(?:import |(?:import|export) (?!type )[\w$\s,{}*]+ from )['"]([^'"]+)['"]/gm
+
+/** Shared by all calls, as Node's module cache is. */
+const loadedPaths = new Set<string>()
 
 interface Module {
   readonly path: string
@@ -32,10 +35,9 @@ export async function preload(specifiers: readonly string[]): Promise<void> {
 }
 
 class Preloader {
-  readonly #visitedPaths = new Set<string>()
   /** The visited modules that are not loaded yet, in the order of their visits. */
   readonly #waitingPaths: string[] = []
-  #spentBytes = 0
+  #sliceEndMs = 0
 
   /**
    * Loads a module after its imports. The modules of a cycle depend on their order, so they are left to the one that was visited first,
@@ -43,49 +45,53 @@ class Preloader {
    * @returns the lowest index of a waiting module that this one needs, or Infinity
    */
   async visit(find: () => Module): Promise<number> {
+    await this.#yieldIfDue()
     let module: Module
-    let source: string
+    let source = ''
     try {
       module = find()
       if (this.#waitingPaths.includes(module.path)) return this.#waitingPaths.indexOf(module.path)
-      if (this.#visitedPaths.has(module.path)) return Infinity
-      source = readFileSync(module.path, 'utf8')
+      if (loadedPaths.has(module.path)) return Infinity
+      if (!isBuiltin(module.path) && statSync(module.path).size <= scannedBytesMax)
+        source = readFileSync(module.path, 'utf8')
     } catch {
       return Infinity
     }
-    this.#visitedPaths.add(module.path)
     const index = this.#waitingPaths.push(module.path) - 1
     let lowest = index
     for (const next of importsOf(module.path, source))
       lowest = Math.min(lowest, await this.visit(next))
     if (lowest < index) return lowest
-    this.#waitingPaths.length = index
-    await this.#spend(source.length + fileCostBytes)
+    await this.#yieldIfDue()
     try {
       await module.load()
     } catch {}
+    for (const path of this.#waitingPaths.splice(index)) loadedPaths.add(path)
     return Infinity
   }
 
-  async #spend(bytes: number): Promise<void> {
-    this.#spentBytes += bytes
-    if (this.#spentBytes <= sliceBytes) return
-    this.#spentBytes = bytes
+  async #yieldIfDue(): Promise<void> {
+    if (performance.now() < this.#sliceEndMs) return
     await nextIteration()
+    this.#sliceEndMs = performance.now() + sliceMs
   }
 }
 
 function* importsOf(path: string, source: string): Generator<() => Module> {
   for (const [, specifier = ''] of source.matchAll(staticImport))
-    if (!isBuiltin(specifier)) yield () => imported(specifier, path)
-  const require = createRequire(path)
+    yield () => imported(specifier, path)
   for (const [, specifier = ''] of source.matchAll(topLevelRequire))
-    if (!isBuiltin(specifier))
-      yield () => ({ path: require.resolve(specifier), load: (): unknown => require(specifier) })
+    yield () => required(specifier, path)
+}
+
+function required(specifier: string, importerPath: string): Module {
+  const require = createRequire(importerPath)
+  return { path: require.resolve(specifier), load: (): unknown => require(specifier) }
 }
 
 /** Node resolves a package name only from the calling module. It finds the same copy for this package's dependencies and their peers. */
 function imported(specifier: string, importerPath: string): Module {
+  if (isBuiltin(specifier)) return required(specifier, importerPath)
   const isRelative = specifier.startsWith('.')
   const url = isRelative
     ? new URL(specifier, pathToFileURL(importerPath)).href

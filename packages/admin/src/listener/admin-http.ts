@@ -1,5 +1,6 @@
 /** Serves the admin port. Probes and scrapes are answered here, so a server that receives nothing else never loads the framework. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { HttpsAcceptor } from '@quorate/server'
 import { clientAddressOf } from '../access/client-address.ts'
 import { RateLimiter } from '../access/rate-limiter.ts'
@@ -32,6 +33,7 @@ export function serveAdmin(
     }
     if (request.url?.startsWith('/metrics') === true) {
       const { answerScrape } = await import('../metrics/endpoint.ts')
+      await nextIteration()
       if (answerScrape(context, request, response)) return
     }
     app ??= loadApp(context)
@@ -39,7 +41,7 @@ export function serveAdmin(
       app = undefined
       throw error
     })
-    loaded.route(request, response)
+    await loaded.route(request, response)
   }
 
   const http = httpHandler(admin.idleTimeoutMs, (request, response) => {

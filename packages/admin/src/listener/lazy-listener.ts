@@ -1,6 +1,7 @@
 /** A TCP port with bounded connections. The code that serves them is loaded when the first one arrives. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isWildcardHost } from '@quorate/protocol'
 import { listeningHost, type LogCode, type LogSink } from '@quorate/server'
 import { admitHttpConnection } from '@quorate/server/internal'
@@ -80,13 +81,21 @@ export class LazyListener {
       return
     }
     try {
-      const handler = await (this.#handler ??= this.#options.load())
+      const handler = await (this.#handler ??= this.#load())
       if (!socket.destroyed) handler.accept(socket)
     } catch (error) {
       this.#handler = undefined
       socket.destroy()
       this.#reportFailure(error as Error)
     }
+  }
+
+  /** Node's HTTP module, the handler's code and the first request each get an event-loop iteration. */
+  async #load(): Promise<ConnectionHandler> {
+    await nextIteration()
+    process.getBuiltinModule('node:http')
+    await nextIteration()
+    return await nextIteration(await this.#options.load())
   }
 
   #admit(socket: Socket): boolean {

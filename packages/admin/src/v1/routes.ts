@@ -1,6 +1,7 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { shownIdentities } from '@quorate/tree/internal'
+import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerAccess } from './access/routes.ts'
 import { registerChanges } from './changes/routes.ts'
@@ -20,25 +21,31 @@ import { grantsOf, needsGrants } from '../access/grants.ts'
 import { whoAmISchema } from './contract/identity.ts'
 
 export async function registerV1(app: AdminApp, context: AdminContext): Promise<void> {
-  await registerOpenApi(app)
-  await nextIteration()
+  app.setValidatorCompiler(validatorCompiler)
+  app.setSerializerCompiler(serializerCompiler)
+  registerOpenApi(app)
   registerIdentity(app, context)
   const users = new Users(context)
   registerTree(app, context, users)
   // Fastify runs these hooks in reverse order, so the sessions end before the tree's caches are cleared.
   app.addHook('onClose', () => users.close())
-  await nextIteration()
-  registerChanges(app, context, users)
-  registerUndo(app, context, users)
-  registerPartitions(app, context, users)
-  registerEnsemble(app, context)
-  registerMaintenance(app, context)
-  registerBackups(app, context)
-  registerReload(app, context)
-  registerSessions(app, context, users)
-  await nextIteration()
-  registerTraffic(app, context, users)
-  registerAccess(app, context, users)
+  for (const register of [
+    registerChanges,
+    registerUndo,
+    registerPartitions,
+    registerEnsemble,
+    registerMaintenance,
+    registerBackups,
+    registerReload,
+    registerSessions,
+    registerTraffic,
+    registerAccess,
+  ]) {
+    // Otherwise Fastify would finish setting up all routes in one iteration.
+    await app.after()
+    await nextIteration()
+    register(app, context, users)
+  }
 }
 
 /** Reports who the user is. It opens no session, so logging in works without a quorum. */

@@ -40,3 +40,12 @@ it('keeps the order of the modules in a cycle', async () => {
 it('leaves a missing module for the real import to report', async () => {
   assert.deepEqual(await preloaded({ main: "require('./absent.cjs')" }), ['main'])
 })
+
+it('loads one module per event-loop iteration if the process gets little CPU time', async (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => (nowMs += 10))
+  const leaf = "setImmediate(() => require('./order.json').push('iteration'))"
+  const main = "require('./first.cjs')\nrequire('./second.cjs')"
+  const order = await preloaded({ main, first: leaf, second: leaf })
+  assert.deepEqual(order, ['first', 'iteration', 'second', 'iteration', 'main'])
+})

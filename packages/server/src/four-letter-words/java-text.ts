@@ -14,20 +14,18 @@ export function javaAverage(value: number): string {
   return javaDouble(Math.round(value * 10_000) / 10_000)
 }
 
-/** Created once, on first use, because creating a format is much slower than using it. */
+/** Created once, and only outside UTC, because the first format of a process takes about 40 ms to load its locale data. */
 let zoneFormat: Intl.DateTimeFormat | undefined
 
 /** As Date.toString in the local time zone: "Sun Nov 22 15:41:49 UTC 2026". */
 export function javaDate(wallMs: number): string {
   const date = new Date(wallMs)
-  const [weekday, month, day, year, time] = date.toString().split(' ') as [
-    string,
-    string,
-    string,
-    string,
-    string,
-  ]
+  const [weekday, month, day, year, time] = date.toString().split(' ')
+  return `${weekday} ${month} ${day} ${time} ${zoneOf(date)} ${year}`
+}
+
+function zoneOf(date: Date): string {
+  if (date.toString().endsWith('(Coordinated Universal Time)')) return 'UTC'
   zoneFormat ??= new Intl.DateTimeFormat('en-US', { timeZoneName: 'short' })
-  const zone = zoneFormat.formatToParts(date).find((part) => part.type === 'timeZoneName')
-  return `${weekday} ${month} ${day} ${time} ${zone?.value ?? 'UTC'} ${year}`
+  return zoneFormat.formatToParts(date).find((part) => part.type === 'timeZoneName')?.value ?? 'UTC'
 }
