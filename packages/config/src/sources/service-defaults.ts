@@ -90,8 +90,10 @@ function asShellScript(text: string, passed: Map<string, string>): string {
 
 /** A line that systemd skips can change a property that it passes, but never removes one. That might turn off a required login. */
 function keepingProperties(passed: string, value: string): string {
-  const namesIn = (options: string): readonly string[] =>
-    options.match(/(?<![^\s"'])(?:-D[^\s=]+|(?:@|-XX:VMOptionsFile=)[^\s$]+)/g) ?? []
   const isKept = namesIn(passed).every((name) => namesIn(value).includes(name))
   return isKept ? value : `${passed} ${value}`
+}
+
+function namesIn(options: string): readonly string[] {
+  return options.match(/(?<![^\s"'])(?:-D[^\s=]+|(?:@|-XX:VMOptionsFile=)[^\s$]+)/g) ?? []
 }

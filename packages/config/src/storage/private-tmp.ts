@@ -13,8 +13,6 @@ const mountTable = '/proc/self/mountinfo'
 export function checkPrivateTmp(settings: Settings, directories: Directories): void {
   if (process.env['INVOCATION_ID'] === undefined || !existsSync(mountTable)) return
   const mounts = readFileSync(mountTable, 'utf8')
-  const problem = (key: string, path: string): string =>
-    `${key}=${path} is in the service's private temporary directory (PrivateTmp), which starts empty and is erased at every stop. Move the files to a permanent directory, such as one below /var/lib, and change ${key}.`
   for (const key of ['dataDir', 'dataLogDir'] as const) {
     if (directories[key] === '') continue
     let existing = resolve(directories[key])
@@ -39,4 +37,8 @@ export function isInPrivateTmp(path: string, mounts: string): boolean {
       `${path.replaceAll(' ', String.raw`\040`)}/`.startsWith(`${point}/`),
     )
   return privateRoot.test(mount?.[3] ?? '')
+}
+
+function problem(key: string, path: string): string {
+  return `${key}=${path} is in the service's private temporary directory (PrivateTmp), which starts empty and is erased at every stop. Move the files to a permanent directory, such as one below /var/lib, and change ${key}.`
 }
