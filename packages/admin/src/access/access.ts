@@ -30,8 +30,6 @@ export async function checkRouteAccess(request: FastifyRequest): Promise<void> {
   if (access === 'user') requireUser(request)
   if (access === 'administrator') requireAdministrator(request)
   if (!isRead(request) && !changesNothing) requireWritable(request)
-  // A change or a backup may take longer than a connection may be idle, and its reply must still arrive.
-  if (!isRead(request) && access === 'administrator') request.raw.socket.setTimeout(0)
 }
 
 /** The credentials of a request, which may be anonymous. Refuses cross-site requests and unknown host names. */

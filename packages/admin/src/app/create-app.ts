@@ -97,6 +97,10 @@ async function buildApp(
   closeEndedLogins(app, context)
   app.decorate('authenticator', authenticator)
   app.addHook('onRequest', checkRouteAccess)
+  app.addHook('preHandler', async ({ method, routeOptions, socket }) => {
+    // The body has arrived. A change or a backup may take longer than a connection may be idle.
+    if (method !== 'GET' && routeOptions.config.access === 'administrator') socket.setTimeout(0)
+  })
   app.decorate('unreadReplies', unread)
   app.addHook('onSend', (request, reply, payload, done) => {
     // The socket keeps both the text and its encoded copy.

@@ -47,28 +47,32 @@ async function ask(
   return { address, probe: parseSrvr(listing?.srvr ?? text), listing, id: listing?.serverId }
 }
 
-/** Asks `srvr` first, which keeps `admn` away from a serving Apache ZooKeeper. */
-export async function sight(address: HostPort, dialling: Dialling): Promise<Sighting> {
-  const { probe } = await ask('srvr', address, dialling)
-  if (
-    probe.state === 'serving' ? !probe.version.includes('quorate') : probe.state === 'unreachable'
-  )
-    return { address, probe }
-  const named = await ask('admn', address, dialling)
+/** Only the version in `srvr` keeps `admn` away from Apache ZooKeeper, which logs an unknown word as an error. */
+export async function sight(address: HostPort, how: Dialling, host?: string): Promise<Sighting> {
+  const { probe } = await ask('srvr', address, how, host)
+  if (probe.state !== 'serving' || !probe.version.includes('quorate')) return { address, probe }
+  const named = await ask('admn', address, how, host)
   return named.id === undefined ? { ...named, probe } : named
 }
+
+/** Whether the answer shows if the server names itself. */
+const showsKind = ({ id, probe }: Sighting): boolean =>
+  id !== undefined || probe.state === 'serving'
 
 /** @returns the last answer of each member at the same address that can be told apart, by its ID or else by its role */
 export async function sightAll(first: Sighting, dialling: Dialling): Promise<readonly Sighting[]> {
   const hosts = await hostResolver.addressesOf(first.address.host).catch(() => [])
-  const word = first.id === undefined ? 'srvr' : 'admn'
   const endMs = performance.now() + dialling.timeoutMs
   const lastByMember = new Map<number | string | undefined, Sighting>()
   let count = 0
   const sample = async (): Promise<void> => {
     while (count < (lastByMember.size > 1 ? connectionsMax : 24) && performance.now() < endMs) {
-      const one = await ask(word, first.address, dialling, hosts[count++ % hosts.length])
-      if (one.listing) lastByMember.set(one.id, one)
+      const host = hosts[count++ % hosts.length]
+      const one = await (showsKind(first)
+        ? ask(first.id === undefined ? 'srvr' : 'admn', first.address, dialling, host)
+        : sight(first.address, dialling, host))
+      if (!showsKind(first)) first = one
+      if (one.listing && first.id !== undefined) lastByMember.set(one.id, one)
       else if (one.probe.state === 'serving') lastByMember.set(one.probe.role, one)
     }
   }
@@ -79,5 +83,5 @@ export async function sightAll(first: Sighting, dialling: Dialling): Promise<rea
 
 export async function isSharedAddress(address: HostPort, tls: Dialling['tls']): Promise<boolean> {
   const dialling = { tls, timeoutMs: 5_000 }
-  return (await sightAll(await sight(address, dialling), dialling)).length > 1
+  return (await sightAll(await ask('admn', address, dialling), dialling)).length > 1
 }

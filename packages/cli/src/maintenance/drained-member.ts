@@ -6,6 +6,7 @@ import { Agent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import type { Drain } from '@quorate/admin/contract'
 import { parseConnectString } from '@quorate/client'
+import { formatHostPort } from '@quorate/protocol'
 import type { Failure } from '../arguments/command.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
@@ -19,6 +20,7 @@ import { memberAddresses } from './member-addresses.ts'
 type MemberRequest = AdminRequest & { readonly agent: Agent; readonly serverId: number }
 
 const oneConnection = { keepAlive: true, maxSockets: 1 }
+const withPort = (own: string, port = 2181): string => (own.includes(':') ? own : `${own}:${port}`)
 
 /** Without an ID, a drain takes the member that answers, and an undo one that is draining. */
 export async function reachMember(
@@ -29,15 +31,18 @@ export async function reachMember(
   const credentials = await loadConnectionSecurity(target.flags, process.env, messages.warn)
   const otherById = new Map<number, MemberRequest>()
   let failure: Failure | undefined
-  const search = async (where: AdminTarget): Promise<MemberRequest | undefined> => {
-    const requests = new Set(await requestsTo(where, messages, credentials))
+  const [address] = target.addresses
+  const search = async (where: readonly AdminRequest[]): Promise<MemberRequest | undefined> => {
+    const requests = new Set(where)
     for (let turn = 0; turn < (otherById.size > 1 ? connectionsMax : 16); turn++)
       for (const request of requests) {
         const agent = new (request.url.protocol === 'https:' ? HttpsAgent : Agent)(oneConnection)
         try {
           const drain = await askForMaintenance<Drain>({ ...request, agent }, 'clientCount')
           const found = { ...request, agent, serverId: drain.serverId }
-          const isCandidate = !isUndo || drain.state !== 'active'
+          const isOwn =
+            address && drain.address && withPort(drain.address) === formatHostPort(address)
+          const isCandidate = !isUndo || isOwn || drain.state !== 'active'
           if (serverId === undefined ? isCandidate : drain.serverId === serverId) return found
           otherById.set(drain.serverId, found)
         } catch (error) {
@@ -50,11 +55,10 @@ export async function reachMember(
       }
     return undefined
   }
-  const found = await search(target)
+  const found = await search(await requestsTo(target, messages, credentials))
   if (found) return found
   const [other] = otherById.values()
   if (other === undefined) throw failure!
-  const [address] = target.addresses
   // The members behind one client address may each name an admin address of their own.
   const isShared =
     otherById.size > 1 || (address && (await isSharedAddress(address, credentials.tls)))
@@ -62,11 +66,12 @@ export async function reachMember(
   // A balancer that checks readiness no longer offers a drained member.
   const own = (isShared || isUndo) && (await memberAddresses(other)).get(serverId ?? -1)
   if (own) {
-    const hostPort = own.includes(':') ? own : `${own}:${address?.port ?? 2181}`
-    const { servers } = parseConnectString(hostPort)
-    const direct = await search({ ...target, addresses: servers, direct: undefined }).catch(
-      (error: Failure) => void (failure = error),
-    )
+    const { servers: addresses } = parseConnectString(withPort(own, address?.port))
+    const ownTarget = { ...target, addresses, direct: undefined }
+    const direct = await requestsTo(ownTarget, messages, credentials)
+      // If a proxy ends TLS, the login must not go to the member's own port unencrypted.
+      .then((all) => all.filter(({ url }) => ['https:', other.url.protocol].includes(url.protocol)))
+      .then(search, (error: Failure) => void (failure = error))
     if (direct) return direct
   }
   const wanted = serverId === undefined ? 'a draining server' : `server ${serverId}`

@@ -21,6 +21,9 @@ const exitCodes: Readonly<Record<Health, number>> = {
 const unreachableAdvice =
   'Check that the server runs, and that --server or QUORATE_SERVERS names its client port. A server with only TLS does not listen on 2181: give its secureClientPort and the name in its certificate, as in "--server zk1:2281 --tls-ca ca.pem --tls-cert client-admin.pem".'
 
+/** Failures that TLS cannot explain. Diagnosing them could take another timeout. */
+const absence = /^(no answer|connection refused|unknown host|(connect |getaddrinfo )?E[A-Z_]{4})/
+
 export const run: Command = defineCommand(statusSyntax, report)
 
 async function report(
@@ -34,11 +37,8 @@ async function report(
   const status = options.discovers
     ? await withLoginChecked(assessed, security, options.timeoutMs)
     : assessed
-  // Diagnose TLS only for servers that did not time out, because probing the others would take another timeout.
   const rejecting = survey.members.flatMap(({ address, probe }) =>
-    address && probe?.state === 'unreachable' && !probe.reason.startsWith('no answer')
-      ? address
-      : [],
+    address && probe?.state === 'unreachable' && !absence.test(probe.reason) ? address : [],
   )
   const notes = [...status.notes, ...(await diagnoseTls(rejecting, security.tls))]
   if (status.health === 'unreachable' && notes.length === 0) notes.push(unreachableAdvice)

@@ -1,4 +1,5 @@
 /** Finds the members of an ensemble, probes each of them, and asks the leader for the state of autopilot. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { Autopilot } from '@quorate/admin/contract'
 import { hostResolver } from '@quorate/client/internal'
@@ -46,11 +47,8 @@ export async function surveyEnsemble(
 ): Promise<Survey> {
   const dialling = { ...security, timeoutMs }
   const distinct = new Map(addresses.map((address) => [formatHostPort(address), address]))
-  const given = await Promise.all(
-    Array.from(distinct.values(), (address): Promise<GivenMember> =>
-      discovers ? examine(address, dialling) : sight(address, dialling),
-    ),
-  )
+  const ask: typeof examine = discovers ? examine : sight
+  const given = await Promise.all(Array.from(distinct.values(), (one) => ask(one, dialling)))
   const [newest] = given
     .flatMap(({ discovery }) => discovery ?? [])
     .toSorted((a, b) => b.membership.version - a.membership.version)
@@ -79,17 +77,22 @@ async function examine(
   if (first.probe.state === 'unreachable') return first
   if (first.probe.state === 'serving' && first.probe.engine === 'standalone') return first
   const found = await withDiscovery(first)
-  const sharers = isOwnAddress(found) ? [] : await sightAll(first, dialling)
-  if (sharers.length < 2) return found
+  const sharers = (await isOwnAddress(found)) ? [] : await sightAll(first, dialling)
+  // The other members are asked next, and the leader may have changed since the first answer.
+  const { probe: latest } = (found.discovery && sharers.find(({ id }) => id === first.id)) ?? first
+  if (sharers.length < 2) return { ...found, probe: latest }
   const ready = sharers.find(({ probe }) => probe.state === 'serving' && !probe.notReady)
   return { ...(found.discovery || !ready ? found : await withDiscovery(ready)), sharers }
 }
 
 /** Whether the member that has answered has this host and port itself, so that no balancer is in between. */
-function isOwnAddress({ address, listing, discovery }: GivenMember): boolean {
+async function isOwnAddress({ address, listing, discovery }: GivenMember): Promise<boolean> {
   const member = discovery?.membership.memberById.get(discovery.serverId)
   const ports = listing?.clientPorts ?? [member?.clientAddress?.port]
-  return member?.quorumAddresses[0]!.host === address.host && ports.includes(address.port)
+  if (member === undefined || !ports.includes(address.port)) return false
+  const lookupLimit = delay<string[]>(500, [], { ref: false })
+  const own = await Promise.race([resolved(member.quorumAddresses[0]!.host), lookupLimit])
+  return (await resolved(address.host)).every((it) => own.includes(it))
 }
 
 /** An address that matches no member may belong to another ensemble, in which its ID means another server. */
@@ -180,11 +183,12 @@ function withSettledLag(
 ): Promise<readonly SurveyedMember[]> {
   const leaderZxid = leaderZxidOf(members) ?? -1
   return Promise.all(
-    members.map(async (member) =>
-      member.probe?.state === 'serving' && zxidLag(leaderZxid, member.probe.zxid) > 0
-        ? { ...member, probe: (await sightMember(member.id, member.address!, dialling)).probe }
-        : member,
-    ),
+    members.map(async (member) => {
+      if (member.probe?.state !== 'serving' || zxidLag(leaderZxid, member.probe.zxid) === 0)
+        return member
+      const { id, probe } = await sightMember(member.id, member.address!, dialling)
+      return member.sharers && id === undefined ? member : { ...member, probe }
+    }),
   )
 }
 

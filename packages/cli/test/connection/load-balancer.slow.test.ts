@@ -1,13 +1,15 @@
 /** Every command that takes `--server`, through one address for three members. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { after, it } from 'node:test'
+import { createServer as createTlsServer } from 'node:tls'
 import { startEnsemble } from '@quorate/testkit'
 import { adminLogin, adminSettings } from '../../../../harness/admin-api.ts'
+import { CertificateAuthority } from '../../../../harness/certificates.ts'
 import { quorateAt } from '../../../../harness/earlier-release.ts'
 import { Ensemble, threeServers } from '../../../../harness/ensemble.ts'
 import { JoinedCluster, promptAutopilot } from '../../../../harness/joined-cluster.ts'
@@ -123,6 +125,7 @@ const rows: readonly Row[] = [
   ['users remove app', 'admin'],
   [`backup ${scratch}/backup`, 'admin'],
   ['reload', 'admin', /Server 1 .*Server 2 .*Server 3 /s],
+  ['transfer-leader --to 1', 'admin'],
   ['transfer-leader --to 2', 'admin', /Server 2 .* is the leader/],
   ['drain --id 3 --force', 'admin', /Server 3 .* is drained/],
   ['drain --undo', 'admin', /Server 3 .* no longer/],
@@ -228,6 +231,48 @@ it('drains through a proxy that chooses a member for each HTTP request', async (
 it('uses the own address of a member that the balancer does not offer', async () => {
   await using admin = await TcpProxy.start(inTurn(adminPorts.slice(1)))
   await drainAndUndo(`http://${admin.address}`, adminPorts, 1)
+})
+
+it('does not go from an HTTPS proxy to the plain HTTP port of a member', async () => {
+  const authority = new CertificateAuthority(scratch)
+  const pem = readFileSync(authority.issue('proxy').store)
+  await using proxy = createTlsServer({ key: pem, cert: pem }, (client) => {
+    const member = connect(adminPorts[1], '127.0.0.1').on('error', () => client.destroy())
+    client.on('error', () => member.destroy())
+    client.pipe(member).pipe(client)
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  const url = `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+  const { errors } = await program.run(['drain', '--undo', '--id=1', `--server=${url}`], {
+    environment: { ...environment, NODE_EXTRA_CA_CERTS: authority.cert },
+  })
+  assert.match(errors, /Nothing has changed/)
+})
+
+const transfer = (id: number) => outcome(`transfer-leader --to ${id}`, `http://${admins.address}`)
+
+it('shows one leader if the leader changes while it examines a tunnel', async () => {
+  await transfer(3)
+  let count = 0
+  let change = Promise.resolve<unknown>(undefined)
+  await using tunnel = await TcpProxy.start(cluster.members[2].port, {
+    forward(client, dial) {
+      if (++count === 12) change = transfer(2).then(() => cluster.awaitVoters())
+      void change.then(() => client.pipe(dial()).pipe(client))
+    },
+  })
+  assert.deepEqual(await rolesAt(tunnel.address), ['follower', 'leader', 'follower'])
+})
+
+it('finds the members if the first that answers does not serve', async () => {
+  let count = 0
+  await using client = await TcpProxy.start(inTurn(portsOf(cluster.members)), {
+    forward(socket, dial) {
+      if (count++ > 0) socket.pipe(dial()).pipe(socket)
+      else socket.resume().end('This ZooKeeper instance is not currently serving requests\n')
+    },
+  })
+  assert.match(await outcome('status --timeout 30s', client.address), /Healthy: 3 of 3/)
 })
 
 it('takes a tunnel for the one member behind it', async () => {
