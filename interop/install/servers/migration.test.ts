@@ -76,6 +76,7 @@ step('a start beside the running ZooKeeper changes none of its files', 'java', a
   assert.equal(await machines.run(`systemctl stop quorate; ${files}`, 'zk1'), earlier)
 })
 
+const purge = `{ ${guide('apt purge')} } <<< y`
 const migrate = () => onEach(guide('disable zookeeper'), guide('journalctl'))
 
 step('each server is migrated', 'node', migrate)
@@ -87,8 +88,14 @@ step('each server is migrated again, and has an administrator', 'node', async ()
 })
 
 step('the purge is withheld while the service needs the package', 'node', async () => {
-  await machines.run(guide('apt purge'), 'zk1', 1)
+  await machines.run(purge, 'zk1', 1)
   await machines.run('ls /etc/zookeeper/conf/zoo.cfg', 'zk1')
+})
+
+step('nothing moves while a volume is mounted in the data directory', 'node', async () => {
+  await machines.run('mount --mkdir -t tmpfs tmpfs /var/lib/zookeeper/volume', 'zk1')
+  await machines.run(guide('--from=zookeeper'), 'zk1', 1)
+  await machines.run('umount /var/lib/zookeeper/volume', 'zk1')
 })
 
 step("the files move to Quorate's paths, and a repetition changes nothing", 'node', async () => {
@@ -96,9 +103,15 @@ step("the files move to Quorate's paths, and a repetition changes nothing", 'nod
   await machines.run(guide('--from=zookeeper'), 'zk1', 1)
 })
 
+step('the purge is withheld while the data is also mounted at an old path', 'node', async () => {
+  await machines.run('mount --bind /var/lib/quorate /var/log/zookeeper', 'zk1')
+  await machines.run(purge, 'zk1', 1)
+  await machines.run('umount /var/log/zookeeper', 'zk1')
+})
+
 step('ZooKeeper is purged without stopping Quorate', 'node', async () => {
   const pids = await machines.onServers('systemctl show -p MainPID quorate')
-  await machines.onServers(`{ ${guide('apt purge')} } <<< y; ! id zookeeper`)
+  await machines.onServers(`${purge}; ! id zookeeper`)
   assert.deepEqual(await machines.onServers('systemctl show -p MainPID quorate'), pids)
 })
 

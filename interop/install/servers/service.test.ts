@@ -66,6 +66,8 @@ OPTIONS=--set maxClientCnxns=77 --set admin.enableServer=true`
 })
 
 it('the service and its check read shell lines alike, and a reload keeps them', async () => {
+  await dropIn('RuntimeDirectoryPreserve=yes\nRuntimeDirectoryMode=0755')
+  assert.equal(await run(`${restart}; stat -c %a:%U /run/quorate/defaults`), '600:quorate\n')
   const defaults = `export JVMFLAGS="-Djute.maxbuffer=3000000"
 JVMFLAGS="$JVMFLAGS \\
   -Dzookeeper.snapCount=4321" # It's a comment.
@@ -98,6 +100,7 @@ it('an invalid configuration fails the restart, and the journal has priorities',
   await configure(`${usual}\ntickTime=soon\nticktim=1`)
   assert.match(await run(check, 2), /tickTime=soon/)
   await run(restart, 1)
+  await run('until systemctl status quorate | grep Status:.*tickTime=soon; do sleep 0.2; done')
   assert.match(await journal('err', 'CONFIG_VALUE_INVALID'), /^FATAL .*tickTime=soon/)
   assert.match(await journal('warning..warning', 'ticktim'), /^WARN /)
   await configure(`${usual}\nquorate.logFormat=json\nother=1`)

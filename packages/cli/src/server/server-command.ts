@@ -25,7 +25,7 @@ import type { Messages } from '../terminal/messages.ts'
 import { type CheckReport, checkReport, warningLines } from './check-report.ts'
 import { serveLocalReloads } from './local-reload.ts'
 import { type ServerArguments, serverSyntax } from './server-arguments.ts'
-import { notifyReady, writesToJournal } from './systemd.ts'
+import { notifyFailure, notifyReady, writesToJournal } from './systemd.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
 /** The delay before the log is opened: long enough to serve a waiting client first, and too short for an operator to notice. */
@@ -52,6 +52,7 @@ async function work(options: ServerArguments, messages: Messages): Promise<numbe
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     error.notices = [...notices, ...error.notices]
+    notifyFailure(error.message)
     if (writesToJournal()) return await logRefusal(error)
     process.stderr.write(warningLines(error.notices))
     throw error
@@ -99,6 +100,7 @@ async function serve(
   } catch (error) {
     if (!(error instanceof ServerError)) throw error
     log.write({ level: 'fatal', code: error.code, message: error.message })
+    notifyFailure(error.message)
     warn(`${error.message} (${error.code})`)
     await flush(log, error.exitCode)
     return error.exitCode

@@ -1,5 +1,6 @@
 /** What a server tells systemd, and how it recognises the journal. */
 import { fstatSync } from 'node:fs'
+import { printableText } from '@quorate/log'
 import type { LogCode, LogSink } from '@quorate/server'
 import { loadLibc } from '@quorate/server/internal'
 
@@ -16,15 +17,17 @@ export function writesToJournal(): boolean {
   return stream === `${dev}:${ino}`
 }
 
-/** Lets `systemctl start` return. Only the first call has an effect. Never rejects. */
+/** While a unit waits for its restart, `systemctl status` shows this text, but no longer the log. */
+export function notifyFailure(message: string): void {
+  notify(`STATUS=${printableText(message).slice(0, 1_000)}`)
+}
+
+/** Lets `systemctl start` return. Never rejects. */
 export async function notifyReady(log: LogSink<LogCode>): Promise<void> {
-  const env = { ...process.env }
-  const address = env['NOTIFY_SOCKET']
-  delete process.env['NOTIFY_SOCKET']
-  if (address === undefined || sendReady(address)) return
+  if (notify(ready)) return
   // This is the second choice, because systemd before 246 can miss the message of a process that has ended.
   const { execFile } = await import('node:child_process')
-  execFile('systemd-notify', [ready], { env }, (error) => {
+  execFile('systemd-notify', [ready], (error) => {
     if (error === null) return
     const message = `systemd could not be told that the server has started: ${error.message.trim()}. Put systemd-notify on the unit's PATH, or set Type=exec.`
     log.write({ level: 'warn', code: 'SERVICE_NOT_NOTIFIED', message })
@@ -32,7 +35,9 @@ export async function notifyReady(log: LogSink<LogCode>): Promise<void> {
 }
 
 /** Node.js has no datagram sockets in the Unix domain. @returns false if it fails, as it does without the optional package `koffi` */
-function sendReady(address: string): boolean {
+function notify(text: string): boolean {
+  const address = process.env['NOTIFY_SOCKET']
+  if (!address) return true
   try {
     const libc = loadLibc()
     const call = (prototype: string, ...args: unknown[]): number =>
@@ -41,7 +46,7 @@ function sendReady(address: string): boolean {
     const to = Buffer.concat([family, Buffer.from(address.replace(/^@/, '\0'))])
     const fd = call('int socket(int, int, int)', afUnix, sockDgram, 0)
     const sendto = 'intptr_t sendto(int, const char *, size_t, int, const void *, uint32_t)'
-    const sentBytes = call(sendto, fd, ready, ready.length, msgDontWait, to, to.length)
+    const sentBytes = call(sendto, fd, text, Buffer.byteLength(text), msgDontWait, to, to.length)
     call('int close(int)', fd)
     return sentBytes > 0
   } catch {

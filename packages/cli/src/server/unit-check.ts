@@ -22,7 +22,7 @@ export function checkUnit(unit: string): CheckReport {
   const copy = checkingUnit(definition ?? '', { report, isRunning })
   if (copy === undefined)
     throw new UsageError(
-      `systemd has no unit ${unit} whose ExecStart is a "quorate server" command. Correct the name, or run --check ZOO.CFG as the service's user.`,
+      `systemd has no unit ${unit} whose ExecStart is a "quorate server" command without a pipe or redirection. Correct the name, or run --check ZOO.CFG as the service's user.`,
     )
   try {
     writeFileSync(report, warnings, { mode: 0o600 })
@@ -40,7 +40,7 @@ export function checkUnit(unit: string): CheckReport {
   }
 }
 
-/** @param definition a unit with its drop-ins @returns undefined if `--check` might not reach Quorate, which would start a server */
+/** @param definition a unit with its drop-ins @returns undefined if `--check` might not reach Quorate, or a shell would take its output */
 export function checkingUnit(
   definition: string,
   { report, isRunning }: { readonly report: string; readonly isRunning: boolean },
@@ -53,11 +53,10 @@ export function checkingUnit(
     .flatMap((section) => section.split('\n'))
     .map((line) => line.trim().replace(/\s*=\s*/, '='))
   const start = lines.findLast((line) => line.startsWith('ExecStart=')) ?? ''
-  const command = start.replace(/\bquorate"?\s+server\b/, '$& --check')
+  const command = start.replace(/\bquorate"?\s+server\b(?!.*[|>;&])/, '$& --check')
   if (command === start) return undefined
   const kept = lines.filter(
-    (line) =>
-      !lifecycleKeys.test(line) || /^ExecStartPre=(?:$|.*QUORATE_UNIT_DIRECTORY)/.test(line),
+    (line) => !lifecycleKeys.test(line) || /^ExecStartPre=(?:$|.*quorate > defaults)/.test(line),
   )
   const own = ['Type=oneshot', 'RuntimeDirectory=%N', 'StandardError=inherit']
   const text = [...kept, ...own, `StandardOutput=append:${report}`, command, ''].join('\n')

@@ -21,4 +21,5 @@ it("the copy checks the last command, and has none of the unit's other effects",
 
 it('a script that might ignore --check is not run', () => {
   assert.equal(copyWith('[Service]\nExecStart=\nExecStart=/opt/quorate/start.sh'), undefined)
+  assert.equal(copyWith('[Service]\nExecStart=sh -c "quorate server | tee log"'), undefined)
 })

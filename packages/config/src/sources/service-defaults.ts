@@ -38,11 +38,14 @@ export function withServiceDefaults(
   let text = ''
   const files = new EnvironmentFiles(variables, optionVariables, (name) => {
     if (name !== path) return readFile(name)
+    const shown = copy('environment') ?? ''
+    // A drop-in has removed the file from the unit.
+    if (shown !== '' && !shown.includes(path)) return undefined
     text = (copy('defaults') ?? readFile(path) ?? '').replaceAll(/\r\n?/g, '\n')
     const script = asShellScript(text, passed)
     // The file's references to a variable mean its value from before systemd applied the file.
     for (const variable of passed.keys()) variables.delete(variable)
-    for (const word of parseShellScript(copy('environment') ?? '').commands[0]?.words ?? []) {
+    for (const word of parseShellScript(shown).commands[0]?.words ?? []) {
       const [variable = '', value = ''] = expandWord(word, variables).split(/=(.*)/s)
       if (passed.has(variable)) variables.set(variable, value)
     }
@@ -54,7 +57,10 @@ export function withServiceDefaults(
     const known = given[name] ?? (unitDirectory === undefined ? passed.get(name) : undefined) ?? ''
     // A later EnvironmentFile, or the caller, has replaced the file's value.
     if (passed.has(name) && passed.get(name) !== known) continue
-    environment[name] = keepingProperties(known, variables.get(name) ?? '')
+    const value = variables.get(name) ?? ''
+    // An `export` line overrides a value from elsewhere only by extending it.
+    const yields = !passed.has(name) && !value.includes(known)
+    environment[name] = yields ? `${value} ${known}` : keepingProperties(known, value)
     const message = `${name} was read from ${path}.`
     files.notices.push({ level: 'info', code: 'CONFIG_SOURCE_READ', message })
   }

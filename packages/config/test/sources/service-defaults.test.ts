@@ -47,8 +47,15 @@ for (const [text, passed, expected = passed] of [
   })
 
 it("the file extends the unit's own value, and yields to a later source", () => {
-  const extended = inUnit('JVMFLAGS="$JVMFLAGS -Db"', '$JVMFLAGS -Db', 'A=1 "JVMFLAGS=-Da -Dc"\n')
+  const extended = inUnit(
+    'JVMFLAGS="$JVMFLAGS -Db"',
+    '$JVMFLAGS -Db',
+    'A=1 "JVMFLAGS=-Da -Dc"\n/etc/default/quorate (ignore_errors=yes)\n',
+  )
   assert.equal(extended.environment['JVMFLAGS'], '-Da -Dc -Db')
+  const exported = 'export JVMFLAGS="-Da=1 -Db"'
+  assert.equal(inUnit(exported, '-Da=2').environment['JVMFLAGS'], '-Da=1 -Db -Da=2')
+  assert.equal(inUnit(exported, '-Da=2', 'JVMFLAGS=-Da=2\n').environment['JVMFLAGS'], '-Da=2')
   for (const later of ['-Dlater', undefined])
     assert.equal(inUnit('JVMFLAGS=-Da', later).environment['JVMFLAGS'], later)
   assert.deepEqual(inShell('JVMFLAGS=-Da', '/home/me/zoo.cfg'), { environment: {}, notices: [] })
