@@ -76,6 +76,10 @@ step('a start beside the running ZooKeeper changes none of its files', 'java', a
   assert.equal(await machines.run(`systemctl stop quorate; ${files}`, 'zk1'), earlier)
 })
 
+step('nothing moves while ZooKeeper runs', 'java', async () => {
+  await machines.run(guide('--from=zookeeper'), 'zk1', 3)
+})
+
 const purge = `{ ${guide('apt purge')} } <<< y`
 const migrate = () => onEach(guide('disable zookeeper'), guide('journalctl'))
 
@@ -124,6 +128,17 @@ step('the dependent unit starts Quorate, with its settings and files', 'node', a
   for (const report of reports) assert.match(report, /jute.maxbuffer=2000000.*with no warnings/s)
   const administer = guide('users list').replace('/etc/zookeeper', '/etc/quorate')
   await machines.run(`${healthy}; ${administer}`, 'zk2')
+})
+
+it('the standalone server that Debian ships is migrated, and its package purged', async () => {
+  await machines.run(`dpkg -i release/*.deb; quorate create /app kept; mkdir /etc/systemd/system/quorate.service.d
+    echo '${guide('[Service]')}' > $_/override.conf; systemctl daemon-reload
+    echo the-password-of-this-test > admin-password`)
+  const prepare = ['/tmp/zookeeper', 'adminPasswordFile', '/var/backups/zookeeper']
+  for (const part of [...prepare, 'disable zookeeper', '--from=zookeeper', 'daemon-reload'])
+    await machines.run(guide(part))
+  await machines.run(purge)
+  assert.match(await machines.run('systemctl restart quorate broker; quorate get /app'), /^kept/)
 })
 
 it("a purge of Quorate removes its unit's alias, and keeps the data", async () => {
