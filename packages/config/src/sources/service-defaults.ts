@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path'
 import type { LogCode } from '@quorate/consensus'
-import type { ConfigNotice } from '../problems/config-problem.ts'
+import { type ConfigNotice, describeSource } from '../problems/config-problem.ts'
 import { type ReadFile, readTextFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'
 import { type Environment, optionVariables } from './java-options.ts'
@@ -53,6 +53,15 @@ export function withServiceDefaults(
   })
   files.read(path)
 
+  for (const { variable, source } of files.conditionalAssignments) {
+    const prefix = `${describeSource(source)}: the assignment to ${variable}`
+    const at = files.notices.findIndex(({ message }) => message.startsWith(prefix))
+    const line = source.origin === path ? text.split('\n')[source.line! - 1]! : ''
+    if (at < 0 || /^\s*(\w+)\s*=/.exec(line)?.[1] !== variable) continue
+    if (unitDirectory === undefined) environment[variable] ??= passed.get(variable)
+    const message = `${prefix} depends on a condition, which systemd ignores. Remove the condition or the line.`
+    files.notices[at] = { ...files.notices[at]!, message }
+  }
   for (const name of new Set(files.assignments.map(({ variable }) => variable))) {
     const known = given[name] ?? (unitDirectory === undefined ? passed.get(name) : undefined) ?? ''
     // A later EnvironmentFile, or the caller, has replaced the file's value.
@@ -83,8 +92,10 @@ function asShellScript(text: string, passed: Map<string, string>): string {
     const value = head + rest.replaceAll(/\\(?:\n|(.))|[ \t]+$/g, '$1')
     passed.set(name, value)
     const tail = quoted !== '' && /^[#;]/.test(rest) ? rest : ''
+    const isOption = optionVariables.some((it) => it === name)
+    const meant = quoted === '' && !isOption ? value.replace(/(?<!\s)\s+#.*/s, '') : value
     // Within a word, such as a password, a dollar sign is text unless it names one of the file's variables.
-    const word = (tail === '' ? value : head).replaceAll(
+    const word = (tail === '' ? meant : head).replaceAll(
       /(?<!\S)(\$)(?=\{?\w)|\$(?=\{?(\w+))|["\\`$]/g,
       (char, leading?: string, variable: string = '') =>
         quoted[0] !== "'" && (leading !== undefined || assigned.has(variable)) ? char : `\\${char}`,

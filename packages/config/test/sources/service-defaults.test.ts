@@ -29,6 +29,7 @@ for (const [text, passed, expected = passed] of [
   ['JVMFLAGS="-Da=1"\nJVMFLAGS="$JVMFLAGS -Db=2"', '$JVMFLAGS -Db=2', '-Da=1 -Db=2'],
   ['JVMFLAGS=-Da=1\nJVMFLAGS+=" -Db=2"', '-Da=1', '-Da=1 -Db=2'],
   ['export D=/d\nJVMFLAGS=-Da=${D}/f', '-Da=${D}/f', '-Da=/d/f'],
+  ['D=/d # why\nJVMFLAGS=-Da=$D/f', '-Da=$D/f', '-Da=/d/f'],
   ['. /more\nJVMFLAGS="$MORE"', '$MORE', '-Dm=1'],
   ['JVMFLAGS="-Da=true" # why', '-Da=true# why', '-Da=true'],
   ['JVMFLAGS="-Da=true"; export JVMFLAGS', '-Da=true; export JVMFLAGS', '-Da=true'],
@@ -45,6 +46,14 @@ for (const [text, passed, expected = passed] of [
       )
     }
   })
+
+it('a plain line inside a condition applies, as it does for systemd', () => {
+  const text = 'if false; then\n  JVMFLAGS=-Da=1\nfi'
+  for (const { environment, notices } of [inUnit(text, '-Da=1'), inShell(text)]) {
+    assert.equal(environment['JVMFLAGS'], '-Da=1')
+    assert.match(notices[0]!.message, /line 2: .* a condition, which systemd ignores/)
+  }
+})
 
 it("the file extends the unit's own value, and yields to a later source", () => {
   const extended = inUnit(
