@@ -1,7 +1,6 @@
 /** `quorate history`: lists the retained changes of a node, or puts an earlier value back. */
 import { isUtf8 } from 'node:buffer'
-import type { Acl, HistoryEntry, NodeHistory, Stat, ZooKeeperError, Zxid } from '@quorate/client'
-import { hex, historyFields, statFields } from '@quorate/client/internal'
+import { hex, historyFields } from '@quorate/client/internal'
 import type { UndoRequest } from '@quorate/data-tools/undo'
 import { printableJson } from '@quorate/log'
 import type { Command } from '../arguments/command.ts'
@@ -16,31 +15,27 @@ import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { givenWords, undoCommandOf } from '../undo/undo-words.ts'
 import {
-  defineScript,
-  inSession,
-  type ScriptArguments,
-  scriptArgumentsOf,
-  scriptOptions,
-} from './script-command.ts'
-import { exitCodesWith, ScriptError } from './script-error.ts'
-import { written } from './write-outcome.ts'
+  aclAdvice,
+  beginning,
+  type Entry,
+  isEphemeral,
+  type Page,
+  type Pages,
+  restore,
+  type RestoreArguments,
+} from './history-restore.ts'
+import { defineScript, inSession, scriptArgumentsOf, scriptOptions } from './script-command.ts'
+import { exitCodesWith } from './script-error.ts'
 
-interface HistoryArguments extends ScriptArguments {
+interface HistoryArguments extends RestoreArguments {
   readonly sessionWords: readonly string[]
   readonly limit: number
-  readonly restored: Zxid | undefined
-  readonly version: number | undefined
-  readonly acl: readonly Acl[] | undefined
 }
 
-type Entry = HistoryEntry<Uint8Array | null>
-type Page = NodeHistory<Uint8Array | null>
-type Pages = AsyncIterable<Page>
 type OtherServers = NonNullable<UndoRequest['otherServers']>
 
 const pageEntries = 1000
 const shownValueLength = 80
-const aclAdvice = 'The history does not show the old ACL; world:anyone:cdrwa is open to all.'
 const heading = ['TIME', 'ZXID', 'TYPE', 'VERSION', 'SESSION', 'ADDRESS', 'IDENTITY', 'VALUE']
 
 export const run: Command = defineScript(
@@ -188,78 +183,6 @@ async function listTable(
     say(aclAdvice)
   }
   return latest === undefined
-}
-
-async function restore(
-  zk: Client,
-  pages: Pages,
-  options: HistoryArguments,
-  { say }: Messages,
-  output: TextOutput,
-): Promise<void> {
-  const { path, acl } = options
-  const present = await zk.exists(path)
-  const entry = await entryAt(pages, path, options.restored!)
-  const version = options.version ?? present?.version
-  const stat =
-    present === null || acl !== undefined
-      ? await recreate(zk, options, entry)
-      : await written(zk.set(path, entry.value!, { version: version! }))
-  if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
-  else say(`Restored the value of ${path} from ${hex(entry.zxid)} as version ${stat.version}.`)
-}
-
-/** The node gets its value in the same write, so that no reader sees it empty. Its ACL is not guessed, since that could expose the value. */
-async function recreate(zk: Client, { path, acl }: HistoryArguments, entry: Entry): Promise<Stat> {
-  if (isEphemeral(entry)) {
-    const message = `${path} was ephemeral, and would become permanent. Its owner must create it again.`
-    throw new ScriptError('NoNode', message)
-  }
-  if (acl === undefined) {
-    const message = `${path} does not exist. To create it with this value, add --acl ACL. ${aclAdvice}`
-    throw new ScriptError('NoNode', message)
-  }
-  try {
-    return (await written(zk.createWithStat(path, entry.value, { acl }))).stat
-  } catch (cause) {
-    const { code } = cause as ZooKeeperError
-    if (code === 'NoNode')
-      throw new ScriptError(code, `The parent of ${path} does not exist. Restore it first.`, {
-        cause,
-      })
-    if (code === 'NodeExists')
-      throw new ScriptError(code, `${path} exists. To replace its value, omit --acl.`, { cause })
-    throw cause
-  }
-}
-
-function isEphemeral({ stat }: Entry): boolean {
-  return stat !== undefined && stat.ephemeralOwner !== 0n
-}
-
-/** Returns the transaction's last change that has a value. The same transaction may have deleted the node afterwards. */
-async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Entry> {
-  const change = `change ${hex(zxid)} of ${path}`
-  let isDeletion = false
-  let last: Page | undefined
-  for await (last of pages)
-    for (const entry of last.entries) {
-      if (entry.zxid !== zxid) continue
-      if (entry.error !== undefined) throw entry.error
-      if (entry.value !== undefined) return entry
-      isDeletion = entry.type === 'deleted'
-      const missing = `No server has found the value of the ${change}. Raise --timeout for a longer search, or use "quorate undo --from" with a backup.`
-      if (!isDeletion) throw new ScriptError('VALUE_NOT_RETAINED', missing)
-    }
-  const message = isDeletion
-    ? `The ${change} is a deletion. To undo it, pass the zxid of the change before it.`
-    : `There is no ${change} that you may read. ${beginning(last!)}`
-  throw new ScriptError('VALUE_NOT_RETAINED', message)
-}
-
-function beginning({ beginsAt: { zxid, timeMs } }: Page): string {
-  const time = timeMs > 0 ? ` (${new Date(timeMs).toISOString()})` : ''
-  return `The retained history begins after zxid ${hex(zxid)}${time}.`
 }
 
 function rowOf(entry: Entry): readonly Cell[] {
