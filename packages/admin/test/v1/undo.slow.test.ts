@@ -121,6 +121,29 @@ test('an undo runs alone, keeps to its delete and outlives its connection', asyn
   assert.equal(await zk.allChildrenNumber('/app'), 3_000)
 })
 
+test('an anonymous preview delays a user, and ends for an administrator', async () => {
+  await using server = await startAdminServer({
+    'DigestAuthenticationProvider.superDigest': digestId('super:pw'),
+  })
+  const zk = await server.client()
+  await fill(zk, '/app', { count: 3_000 })
+  await zk.delete('/app', { recursive: true })
+  const url = urlOf(server, (await deletesOf(server))[0])
+  const administrator = { authorization: 'digest super:pw' }
+  for (const [method, headers, refusedCount] of [
+    ['GET', owner, 1],
+    ['GET', administrator, 2],
+    ['POST', administrator, 2],
+  ] as const) {
+    const previews = [send(url), send(url)]
+    await Promise.race(previews)
+    assert.equal((await send(url, { method, headers })).status, 200)
+    const refused = (await Promise.all(previews)).filter(({ status }) => status === 429)
+    assert.equal(refused.length, refusedCount)
+  }
+  assert.equal(await zk.allChildrenNumber('/app'), 3_000)
+})
+
 const post = async ({ adminUrl }: Served, query: string): Promise<unknown> =>
   (await send(`${adminUrl}/v1/undo?path=${query}`, { method: 'POST' })).json['code']
 

@@ -2,7 +2,7 @@
  * Previews and undoes a delete on a worker thread, in a session with the user's credentials.
  *
  * 1. One runs at a time, and only if the plan and the restored nodes fit in the memory budget.
- * 2. A preview ends with its connection. An undo does not.
+ * 2. A preview ends with its connection, or when an administrator waits for another user's. An undo does not.
  */
 import { on } from 'node:events'
 import { finished } from 'node:stream'
@@ -15,9 +15,9 @@ import { type Credentials, requireGrants, requireUser } from '../../access/acces
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { HttpError } from '../../http-error.ts'
 import { type Undo, type UndoQuery, undoQuerySchema, undoSchema } from '../contract/undo.ts'
-import { limited } from '../limited.ts'
 import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
+import { UndoQueue } from './undo-queue.ts'
 import type { UndoAnswer, UndoJob } from './undo-worker.ts'
 
 /** The peak memory of the thread itself, of each node, and of each byte of a value, in the thread and the tree together. */
@@ -25,7 +25,7 @@ const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 2_560, 3]
 const workerFile = import.meta.url.endsWith('.ts') ? './undo-worker.ts' : './undo-worker.js'
 
 export function registerUndo(app: AdminApp, context: AdminContext, users: Users): void {
-  const alone = limited(1, 'undo or preview')
+  const queue = new UndoQueue()
   const handle = (request: FastifyRequest<{ Querystring: UndoQuery }>, reply: FastifyReply) => {
     const { query, method } = request
     requireGrants(request, query.path)
@@ -34,14 +34,20 @@ export function registerUndo(app: AdminApp, context: AdminContext, users: Users)
     if (method === 'POST' && (query.toZxid ?? query.toTime) === undefined)
       throw new HttpError(400, 'INVALID_REQUEST', 'Pass the target of a preview.')
     reply.raw.setTimeout(0)
-    return users.use(request, () => alone(() => undo(context, query, reply)))
+    const job = (displaced: AbortSignal) => undo(context, query, reply, displaced)
+    return users.use(request, () => queue.run(requireUser(request), job))
   }
   const schema = { querystring: undoQuerySchema, response: { 200: undoSchema } }
   app.get('/v1/undo', { schema: { ...schema, summary: 'Preview the undo of a delete' } }, handle)
   app.post('/v1/undo', { schema: { ...schema, summary: 'Undo a delete' } }, handle)
 }
 
-async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply): Promise<Undo> {
+async function undo(
+  context: AdminContext,
+  query: UndoQuery,
+  reply: FastifyReply,
+  displaced: AbortSignal,
+): Promise<Undo> {
   const { path, toZxid, toTime, partial } = query
   const writes = reply.request.method === 'POST'
   const { loadBytes } = context.requireOperations().memory!.pressure.budget
@@ -52,7 +58,7 @@ async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply
   const message = `This undo does not fit in the server's memory budget. Nothing was changed. Run this with your connection options: ${command}`
   const tooLarge = new HttpError(413, 'UNDO_TOO_LARGE', message, { details: { command } })
   if (shareBytes <= 0) throw tooLarge
-  const answer = await inThread(context, reply, {
+  const answer = await inThread(context, reply, displaced, {
     root: path,
     deleted: true,
     toZxid: toZxid === undefined ? undefined : Number(toZxid),
@@ -66,6 +72,8 @@ async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply
   // The allocator would keep the thread's memory, which would count against the next request.
   if (processMemory.read().residentBytes > usedBytes + threadBytes) await processMemory.reclaim()
   if (!('code' in answer)) return { ...answer, command: commandOf({ path, ...answer.target }) }
+  if (displaced.aborted && !writes)
+    throw treeError('BUSY', "An administrator's request has ended this preview. Retry later.")
   const { code } = answer
   if (code === 'UNDO_TOO_LARGE') throw tooLarge
   if (!code.startsWith('UNDO_')) throw new ZooKeeperError(code as ZooKeeperErrorCode, { path })
@@ -77,6 +85,7 @@ async function undo(context: AdminContext, query: UndoQuery, reply: FastifyReply
 async function inThread(
   context: AdminContext,
   reply: FastifyReply,
+  displaced: AbortSignal,
   job: UndoJob,
 ): Promise<UndoAnswer> {
   const user = requireUser(reply.request)
@@ -84,7 +93,7 @@ async function inThread(
   const script = `import(${JSON.stringify(new URL(workerFile, import.meta.url).href)})`
   const resourceLimits = { maxYoungGenerationSizeMb: 8 }
   const worker = new Worker(script, { eval: true, workerData: job, resourceLimits })
-  if (!job.writes) finished(reply.raw, () => worker.postMessage('left'))
+  if (!job.writes) finished(reply.raw, { signal: displaced }, () => worker.postMessage('left'))
   try {
     for await (const [message] of on(worker, 'message', {
       signal: context.closing,
