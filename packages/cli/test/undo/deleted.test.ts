@@ -212,20 +212,38 @@ test('a consumer is told from a batched delete even if sessions are hidden', asy
   assert.match(warnings.join(), /sessions are hidden/)
 })
 
-test('a failed recursive delete and its repetition are one run', async () => {
-  await plant('/f')
-  const jobs = await produce('/f/q', 4)
-  await using first = await server.client()
-  await first.delete(jobs[0])
-  await produce('/f/q', 1)
-  for (const job of jobs.slice(1)) await first.delete(job)
-  await mark()
-  await remove('/f/q')
-  await zk.create('/f/q/new', '', { createParents: true })
-  await remove('/f')
-  const { create, deletion } = await undone(0, '/f', '--deleted')
-  assert.deepEqual([create.length, deletion!.clients.length], [8, 3])
-})
+for (const order of ['listed', 'reverse'])
+  for (const firstCount of [3, 12, 22, 24])
+    test(`a delete that another session resumed after ${firstCount} nodes is two runs, undone in ${order} order`, async () => {
+      const root = `/f-${order}-${firstCount}`
+      await plant(root, `${root}/q`)
+      const jobs = await produce(`${root}/q`, 24)
+      const state = await stateOf(zk, root)
+      await remove(...jobs.slice(0, firstCount).toReversed())
+      await remove(root)
+      const { output, notices } = await undo(root, '--deleted')
+      assert.match(output + notices.join(), /leaves out 1 other delete/)
+      const commands = output.match(/quorate undo .*--to-zxid.*/g)!
+      assert.equal(commands.length, 2)
+      for (const command of order === 'listed' ? commands : commands.toReversed())
+        assert.equal((await follow(command)).code, 0)
+      await assertState(zk, root, state)
+    })
+
+for (const restCount of [3, 20])
+  test(`a cleanup stays deleted when another session deletes the other ${restCount} nodes`, async () => {
+    const root = `/tenants${restCount}`
+    const tenants = Array.from({ length: 12 + restCount }, (_, at) => `${root}/t${at}`)
+    await plant(root, ...tenants)
+    await remove(...tenants.slice(0, 12))
+    const state = await stateOf(zk, root)
+    await remove(root)
+    const { code, output } = await undo(root, '--deleted', '--yes')
+    assert.match(output, /of 12 nodes/)
+    assert.equal(code, restCount < 10 ? 1 : 0)
+    if (code === 1) await follow(output.split('Another')[1])
+    await assertState(zk, root, state)
+  })
 
 test('a container that the servers deleted comes back with its children', async () => {
   await zk.create('/box', 'label', { container: true })

@@ -5,7 +5,7 @@
 import { ChangeType, hiddenSession } from '@quorate/protocol'
 import { pauseMsMax, type Run, widen } from './delete-runs.ts'
 import type { Change } from './history-pages.ts'
-import { isAtOrBelow, isMarker, isUnwritten, itemOf, parentOf } from './node-states.ts'
+import { isAtOrBelow, isMarker, itemOf, parentOf } from './node-states.ts'
 
 interface Burst {
   readonly run: Run
@@ -24,7 +24,6 @@ export class BurstFinder {
   readonly #root: string
   readonly #writeCountMax: number
   #bursts: Burst[] = []
-  #createdZxid = Infinity
   readonly #openBySession = new Map<bigint, Burst>()
   readonly #writeZxidBySession = new Map<bigint, number>()
   /** The writes that can be an undo's, by the value's length and the path. */
@@ -42,7 +41,6 @@ export class BurstFinder {
     if (session === 0n || !isAtOrBelow(path, this.#root) || isMarker(path)) return undefined
     if (type === ChangeType.deleted)
       return this.#extend(this.#burstOf(change, atMs, isAlone), change, atMs)
-    if (type === ChangeType.created) this.#createdZxid = zxid
     if (session !== hiddenSession && this.#openBySession.has(session))
       this.#writeZxidBySession.set(session, zxid)
     const isProduced = isAlone && this.#isItem(path)
@@ -61,13 +59,9 @@ export class BurstFinder {
     const { run } = burst
     const next = run.bursts[0]!.first
     const [parent, isItem] = [parentOf(path), this.#isItem(path)]
-    if (stat.cversion !== 0 && !isItem && run.parents.size < parentCountMax)
-      run.parents.set(path, isUnwritten(stat))
-    if (run.ctimeByParent.has(parent) || run.ctimeByParent.size < parentCountMax)
-      run.ctimeByParent.set(parent, Math.min(stat.ctime, run.ctimeByParent.get(parent) ?? Infinity))
+    if (stat.cversion !== 0 && !isItem && run.parents.size < parentCountMax) run.parents.add(path)
     run.isRecursive ||= path === this.#root || run.parents.has(parent)
     run.hasOtherWrites ||= (this.#writeZxidBySession.get(session) ?? Infinity) < next.zxid
-    run.hasProducer ||= this.#createdZxid < next.zxid
     if (stat.ephemeralOwner === 0n) {
       const isSibling = parent === parentOf(next.path) && !this.#isItem(parent)
       const isOutOfOrder = isSibling && path > next.path && stat.czxid >= next.stat.czxid
@@ -107,7 +101,7 @@ export class BurstFinder {
     const run: Run = {
       bursts: [{ first: change, last: { ...change, value: null }, pauseMs: 0 }], startMs: atMs, endMs: atMs, undoneMs: 0,
       nodeCount: 0, youngCount: 0, valueBytes: 0, top: path, isTopDeleted: true, oldestCtime: stat.ctime,
-      parents: new Map(), ctimeByParent: new Map(), shrunkMsByParent: new Map(), ctimeByLaterParent: new Map(),
+      parents: new Set(), shrunkMsByParent: new Map(), ctimeByLaterParent: new Map(),
       isInQueueOrder: true, precedesBatch,
     }
     burst = { run, czxids: [], czxidMin: Infinity, itemCzxidMin: Infinity, startsWithBatch: false }

@@ -21,10 +21,8 @@ export interface Run {
   top: string
   isTopDeleted: boolean
   oldestCtime: number
-  /** The deleted nodes that have had children, except queue items, and whether each was unwritten. */
-  readonly parents: Map<string, boolean>
-  /** The creation time of each parent's oldest deleted child. */
-  readonly ctimeByParent: Map<string, number>
+  /** The deleted nodes that have had children, except queue items. */
+  readonly parents: Set<string>
   /** When each parent last lost a child before the requested point. */
   readonly shrunkMsByParent: Map<string, number>
   /** The creation time of each parent that was deleted after that point. */
@@ -37,14 +35,12 @@ export interface Run {
   isPinned?: boolean | undefined
   /** During its last burst, its session also wrote. */
   hasOtherWrites?: boolean
-  /** During its last burst, nodes were created. */
-  hasProducer?: boolean
   /** It ends by taking a queue's head, and its session then deleted the rest in a batch. */
   readonly precedesBatch: boolean
 }
 
 export const pauseMsMax = 10_000
-/** The longest time between the parts of a recursive delete that has stalled or failed. */
+/** The longest time between the parts of a recursive delete that has stalled. */
 export const retryMsMax = 600_000
 /** Runs compete with each other for this long. */
 const rivalryMs = 86_400_000
@@ -106,6 +102,9 @@ export function rivalsOf(run: Run, runs: readonly Run[]): readonly Run[] {
 
 /** Whether only the operator can choose between the two. */
 export function contests(rival: Run, run: Run): boolean {
+  // The rival has deleted what the run had left. It is either a retry, or the mistake after a deliberate cleanup.
+  const tookRest = rival.endMs >= run.endMs && rival.oldestCtime < run.bursts[0]!.last.timeMs!
+  if (tookRest && rival.isTopDeleted && isAtOrBelow(run.top, rival.top)) return true
   if (rankOf(run) === Rank.bulk)
     return rankOf(rival) === Rank.bulk && rival.nodeCount > 2 * run.nodeCount
   return rival.nodeCount > run.nodeCount && rankOf(rival) !== Rank.single
@@ -126,19 +125,10 @@ export function isInRun({ bursts }: Run, { type, path, group, session, zxid }: C
 }
 
 /** @returns the runs, newest first */
-export function joinBursts(bursts: readonly Run[], joinsRetries = true): readonly Run[] {
+export function joinBursts(bursts: readonly Run[], spansStalls = true): readonly Run[] {
   const newestFirst = bursts.toSorted((a, b) => b.endMs - a.endMs)
   const runs = joined(newestFirst, pauseMsMax, continues)
-  if (!joinsRetries) return runs
-  const lastMsBySession = new Map(runs.toReversed().map((it) => [sessionOf(it), it.endMs]))
-  return joined(runs, retryMsMax, (run, earlier) => {
-    const isEnclosing =
-      (isSweep(run) || run.parents.has(run.top)) && isAtOrBelow(earlier.top, run.top)
-    if (!isEnclosing) return false
-    const hasStopped =
-      earlier.endMs <= run.startMs && lastMsBySession.get(sessionOf(earlier))! <= run.endMs
-    return resumes(run, earlier) || (hasStopped && retries(run, earlier))
-  })
+  return spansStalls ? joined(runs, retryMsMax, resumes) : runs
 }
 
 /** One session's deletes are several bursts if they span partition groups, or if some ACLs hide the session. */
@@ -156,19 +146,8 @@ function continues(run: Run, earlier: Run): boolean {
 function resumes(run: Run, earlier: Run): boolean {
   const session = sessionOf(earlier)
   if (session === hiddenSession || session !== run.bursts.at(-1)!.last.session) return false
-  return rankOf(earlier) > Rank.routine || mayBeSweep(earlier)
-}
-
-/** The run has completed a recursive delete that failed, or whose top an application created again. */
-function retries(run: Run, earlier: Run): boolean {
-  if (earlier.isTopDeleted && run.parents.get(earlier.top) !== true) return false
-  // Unlike a consumer, a delete in queue order takes exactly the items that it has listed, and fails on the new ones.
-  const listedMs = earlier.bursts.at(-1)!.first.timeMs! - listingMsMax
-  const leftOnlyNewItems = (run.ctimeByParent.get(earlier.top) ?? 0) >= listedMs
-  return (
-    isSweep(earlier) ||
-    (earlier.hasProducer === true && earlier.youngCount === 0 && leftOnlyNewItems)
-  )
+  const encloses = (isSweep(run) || run.parents.has(run.top)) && isAtOrBelow(earlier.top, run.top)
+  return encloses && (rankOf(earlier) > Rank.routine || mayBeSweep(earlier))
 }
 
 function sessionOf({ bursts }: Run): bigint {
@@ -203,9 +182,9 @@ function absorb(run: Run, part: Run): void {
   run.undoneMs = Math.max(run.undoneMs, part.undoneMs)
   run.bursts.push(...part.bursts)
   for (const sum of ['nodeCount', 'youngCount', 'valueBytes'] as const) run[sum] += part[sum]
-  for (const map of ['ctimeByParent', 'shrunkMsByParent', 'ctimeByLaterParent'] as const)
+  for (const map of ['shrunkMsByParent', 'ctimeByLaterParent'] as const)
     for (const entry of part[map]) run[map].set(...entry)
-  for (const entry of part.parents) run.parents.set(...entry)
+  for (const path of part.parents) run.parents.add(path)
   widen(run, part)
 }
 

@@ -118,10 +118,9 @@ test('the chosen run has the whole mistake and nothing else, or the rest is repo
     const { history, mistakes } = play(incident)
     const runs = history.runs()
     const run = likeliest(runs)!
-    const { shape, order, finisher, breakMs, breakAt } = incident
-    const isSorted = order.slice(1, breakAt).every((it, at) => it > order[at])
-    const isLikeConsumer = shape === 'queue' && isSorted && finisher !== operator
-    const foundAt = isLikeConsumer || breakMs > 600_000 ? breakAt : 0
+    const { finisher, breakMs, breakAt } = incident
+    const isSplit = finisher !== operator || breakMs > 600_000
+    const foundAt = isSplit ? breakAt : 0
     assert.deepEqual(
       history.changes.filter((it) => isInRun(run, it)),
       mistakes.slice(foundAt),
