@@ -7,7 +7,7 @@ export type ClientErrorName =
   | 'Aborted'
   /** The client was closed. */
   | 'Closed'
-  /** The changes after the cursor are no longer retained, or the ensemble was restored. Start again without a cursor, with `initial`. */
+  /** The changes after the cursor are no longer retained or precede the client's grant, or the ensemble was restored. Start again without a cursor, with `initial`. */
   | 'CursorExpired'
   /** The cursor is from another ensemble, or a restore or recovery undid its changes. Proceed as for `CursorExpired`. */
   | 'CursorForeign'

@@ -65,12 +65,12 @@ export function withoutDeadline(zk: Client): Client {
 }
 
 /** The client's own messages for these codes name its methods and options. */
-const sentences: Partial<Record<ZooKeeperErrorCode, (path: string) => string>> = {
+const sentences: Partial<Record<ZooKeeperErrorCode, (path: string, cause: unknown) => string>> = {
   AuthFailed: () =>
     'The session has ended, because the login is no longer accepted. Check the credentials, or ask an administrator.',
   NoAuth: (path) => `Permission denied on ${path}.`,
-  CursorExpired: (path) =>
-    `The changes of ${path} after this position are no longer retained, or the ensemble was restored. Start again with --initial and without --from to get the current nodes.`,
+  CursorExpired: (path, cause) =>
+    `The changes of ${path} after this position ${cause ? 'were made before your grant, so you may not read them' : 'are no longer retained, or the ensemble was restored'}. Start again with --initial and without --from to get the current nodes.`,
   CursorForeign: () =>
     'The position is from another ensemble, or names changes that were undone. Check --server, or start again with --initial and without --from.',
   NotEmpty: (path) => `${path} has children. Delete them first, or pass --recursive.`,
@@ -80,7 +80,7 @@ const sentences: Partial<Record<ZooKeeperErrorCode, (path: string) => string>> =
 
 function inOwnWords(cause: ZooKeeperError): ScriptError {
   const { code, path = 'the node', applied, message } = cause
-  const own = sentences[code]?.(path)
+  const own = sentences[code]?.(path, cause.cause)
   const doubt = applied === 'unknown' ? ' A part of the change was applied.' : ''
   const text = own === undefined ? message.slice(`${code}: `.length) : own + doubt
   return new ScriptError(code, text, { cause })

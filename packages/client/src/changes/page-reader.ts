@@ -164,7 +164,7 @@ export class PageReader implements PushListener {
     const wasWaitRefused = this.#isWaitRefused
     this.#isWaitRefused = status === ChangeStatus.tooManyStreams
     if (status !== ChangeStatus.ok) {
-      const error = statusError(status, { op, path: this.#target.node.client })
+      const error = statusError(status, { op, path: this.#target.node.client }, flags)
       if (this.#isWaitRefused && !this.#isOpened) this.#listener.failed(error)
       else this.#failed(error)
       return

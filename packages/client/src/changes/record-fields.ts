@@ -1,5 +1,5 @@
 /** Interprets the fields that pages of changes and pages of a node's history have in common. */
-import { ChangeStatus, ChangeType } from '@quorate/protocol'
+import { ChangePageFlag, ChangeStatus, ChangeType } from '@quorate/protocol'
 import { withoutStack } from '../calls/error-stack.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
@@ -23,12 +23,17 @@ export function unreadable(path: string): ZooKeeperError {
 export function statusError(
   status: number,
   call: { readonly op: string; readonly path: string },
+  flags = 0,
 ): ZooKeeperError {
   switch (status) {
     case ChangeStatus.later:
       return new ZooKeeperError('ThrottledOp', call)
-    case ChangeStatus.expired:
-      return new ZooKeeperError('CursorExpired', call)
+    case ChangeStatus.expired: {
+      if ((flags & ChangePageFlag.beforeGrant) === 0)
+        return new ZooKeeperError('CursorExpired', call)
+      const message = `The cursor is from before your grant on ${call.path}, so you may not read the changes that follow it. Start again without a cursor, with an initial listing.`
+      return new ZooKeeperError('CursorExpired', { ...call, message, cause: unreadable(call.path) })
+    }
     case ChangeStatus.foreign:
       return new ZooKeeperError('CursorForeign', call)
     case ChangeStatus.invalid:

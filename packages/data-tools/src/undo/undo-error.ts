@@ -25,7 +25,7 @@ export function ambiguous(): UndoError {
 }
 
 export function denied(what: string): UndoError {
-  const message = `You may not read ${what}. Nothing was changed. Log in as its owner or as an administrator.`
+  const message = `You may not read ${what}. An undo needs access both now and at the time of each change. Nothing was changed. Log in as its owner or as an administrator.`
   return new UndoError('UNDO_DENIED', message)
 }
 

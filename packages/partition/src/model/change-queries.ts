@@ -1,6 +1,6 @@
 /** The queries from which a gateway assembles change streams and histories. A replica without a journal refuses them as `invalid`. */
 import type { Acl, SubtreeHistoryRequest, SubtreePage } from '@quorate/protocol'
-import type { DeleteRun } from '@quorate/replica/internal'
+import type { DeleteRun, LatestNode, PastBounds } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { GroupId, StatZxid } from './records.ts'
 
@@ -60,6 +60,9 @@ export interface ReaderArgs {
   readonly identities: readonly Identity[]
   /** The latest ACLs of departed nodes, by {@link nodeKey}. The page assumes that all others are unchanged. */
   readonly acls: Readonly<Record<string, readonly Acl[]>>
+  /** The latest nodes at their paths. A server of release 0.7.0 or earlier knows neither this nor the bounds. */
+  readonly latestByPath?: Readonly<Record<string, LatestNode>>
+  readonly bounds?: PastBounds
 }
 
 /** A unit that the root group has reached in a listing, but does not serve. */
@@ -136,7 +139,10 @@ export interface ChangeQueries {
    */
   traceUnit: {
     args: DepartedNodes
-    result: { markers: readonly Placed[]; acls: ReaderArgs['acls']; mayGrow: boolean }
+    result: { markers: readonly Placed[]; mayGrow: boolean } & Pick<
+      ReaderArgs,
+      'acls' | 'latestByPath'
+    >
   }
   /**
    * Waits until something has changed since the previous answer with this ID, or for a few seconds. `units` has the empty string for

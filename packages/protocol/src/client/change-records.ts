@@ -62,6 +62,8 @@ export const ChangeFlag = {
   valueMissing: 4,
   /** With `valueMissing`: the server is searching its files, so a repeated request may get the value. */
   valuePending: 8,
+  /** With `unreadable`, or with `valueMissing` for a `wanted` change: the value has been forgotten on request. */
+  forgotten: 16,
 } as const
 
 /** byte type · byte flags · long zxid · string path · buffer value · Stat · buffer cursorSuffix */
@@ -110,6 +112,8 @@ export const ChangePageFlag = {
   endsListing: 2,
   /** The page has no changes, and a {@link PushedChangePage} follows for the same request. Its cursor may be null. */
   pending: 4,
+  /** With the status `expired`: the next change is retained, but was made before the reader had its grant. */
+  beforeGrant: 8,
 } as const
 
 /** byte status · byte flags · long zxid · buffer cursor · buffer cursorPrefix · vector<ChangeRecord> */

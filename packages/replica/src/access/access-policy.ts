@@ -17,6 +17,7 @@ import {
   type Password,
   type User,
 } from './access-rules.ts'
+import { GrantStarts } from './grant-starts.ts'
 import { GrantTree, Right } from './grant-tree.ts'
 
 export const configPath = '/zookeeper/config'
@@ -33,6 +34,8 @@ export class AccessPolicy {
   readonly #keeperApi: boolean | undefined
   readonly #revoked: ReadonlySet<string>
   readonly #networksBySubject = new Map<string, IpNetwork>()
+  readonly #readers = new WeakMap<readonly Identity[], { path: string; start: number }>()
+  #starts: GrantStarts | undefined
 
   constructor(
     rules: AccessRules,
@@ -161,6 +164,23 @@ export class AccessPolicy {
     return (
       this.grants.find(this.subjectsOf(identities), right, bytes, 0, bytes.length) !== undefined
     )
+  }
+
+  /** See {@link GrantStarts}. A stream asks for each page, so a connection's last answer is kept. */
+  startOf(identities: readonly Identity[], path: string): number {
+    if (this.rules.starts === undefined || isSuper(identities) || path === configPath) return 0
+    const last = this.#readers.get(identities)
+    if (last?.path === path) return last.start
+    const starts = (this.#starts ??= new GrantStarts(this.rules))
+    const late = [...namesIn(identities, 'digest')].flatMap(
+      (it) => this.lateLogin(it, identities, 0) ?? [],
+    )
+    const subjects = this.subjectsOf([...identities, ...late]).filter(
+      (it) => !it.startsWith('role:'),
+    )
+    const start = Math.min(...subjects.map((it) => starts.of(it, path)))
+    this.#readers.set(identities, { path, start })
+    return start
   }
 
   /** The subjects whose grants apply to these identities. */

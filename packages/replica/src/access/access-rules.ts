@@ -1,8 +1,8 @@
 /**
  * The users, grants and revocations that an administrator has set, as they are stored in one znode: {@link AccessRules} as JSON, with
- * `"version": 1`. A later release that adds a restriction must raise the version, because unknown fields are ignored.
+ * `"version": 1`. A later release that restricts access to present nodes must raise the version, because unknown fields are ignored.
  */
-import { type Acl, pathProblem, utf8Length } from '@quorate/protocol'
+import { type Acl, pathProblem, utf8Length, type Zxid } from '@quorate/protocol'
 import { parseIpNetwork } from '@quorate/tree/internal'
 import { fieldsOf, shown, subjectLengthMax } from '../admission/limits.ts'
 
@@ -19,6 +19,7 @@ export const accessCountsMax = {
   roles: 32,
   passwords: 2,
   digests: 64,
+  cuts: 128,
 } as const
 
 export const accessModes = ['off', 'report', 'enforce'] as const
@@ -32,7 +33,24 @@ export interface AccessRules {
   readonly grants: readonly Grant[]
   /** The `user:`, `x509:` and `sasl:` subjects that cannot log in, in any mode. */
   readonly revocations: readonly string[]
+  /** Its version also covers the fields named `since`. They hold the starts of `GrantStarts`, and a missing one is 0. */
+  readonly starts?: {
+    readonly version: 1
+    /** When enforcement ended. */
+    readonly openSince: Zxid
+    readonly cuts: readonly StartsCut[]
+  }
 }
+
+/** One moment in the histories of all groups. */
+export interface HistoryCut {
+  /** By group, with 0 for the root group or an unpartitioned tree. For a group that has not answered it is −1, and the time applies. */
+  readonly zxids: Readonly<Record<number, Zxid>>
+  readonly timeMs: number
+}
+
+/** Places the starts from `fromZxid` up to its own root zxid in the data groups. */
+export type StartsCut = HistoryCut & { readonly fromZxid: Zxid }
 
 export interface User {
   readonly name: string
@@ -41,6 +59,8 @@ export interface User {
   readonly passwords: readonly Password[]
   /** The `digest` identities of earlier passwords. A login gets them too, so the ACLs that name them keep matching. */
   readonly digests: readonly string[]
+  /** Since when it has had each `role:NAME`, and has been able to read each path whose grants would give it a later start. */
+  readonly since?: Readonly<Record<string, Zxid>>
 }
 
 export interface Password {
@@ -62,6 +82,7 @@ export interface Grant {
   readonly path: string
   /** `write` includes `read`. */
   readonly allow: GrantLevel
+  readonly since?: Zxid
 }
 
 export const noRules: AccessRules = { mode: 'off', users: [], grants: [], revocations: [] }
@@ -122,12 +143,34 @@ const expectedName = 'at most 64 letters, digits, and the characters _ . @ -'
 const reservedNames: ReadonlySet<string> = new Set(['admin', 'super', 'everyone'])
 
 function checkedRules(fields: Record<string, unknown>): AccessRules {
-  return {
+  const rules = {
     mode: oneOf('mode', fields['mode'], accessModes),
     users: checkedList('users', fields, checkedUser, ({ name }) => name),
     grants: checkedList('grants', fields, checkedGrant, (it) => `${it.path}\0${it.subject}`),
     revocations: checkedList('revocations', fields, checkedRevocation, String),
   }
+  const starts = fieldsOf(fields['starts'] ?? { version: 1, openSince: 0, cuts: [] })
+  if (starts['version'] !== 1)
+    throw invalid(`The version of the starts is ${shown(starts['version'])}; expected 1.`)
+  const openSince = checkedStart(starts['openSince'])
+  const cuts = checkedList('cuts', starts, checkedCut, ({ fromZxid }) => `${fromZxid}`)
+  const isUsed = openSince > 0 || [...rules.users, ...rules.grants].some((it) => 'since' in it)
+  return isUsed ? { ...rules, starts: { version: 1, openSince, cuts } } : rules
+}
+
+function checkedCut(value: unknown): StartsCut {
+  const { fromZxid, timeMs, zxids } = fieldsOf(value)
+  const byGroup = Object.fromEntries(checkedStarts(zxids))
+  return { fromZxid: checkedStart(fromZxid), timeMs: checkedStart(timeMs), zxids: byGroup }
+}
+
+function checkedStarts(value: unknown): (readonly [string, Zxid])[] {
+  return Object.entries(fieldsOf(value)).map(([key, it]) => [key, checkedStart(it)])
+}
+
+function checkedStart(value: unknown): number {
+  if (Number.isSafeInteger(value)) return value as number
+  throw invalid('The start of a grant is not an integer.')
 }
 
 const checkedRevocation = (it: unknown): string =>
@@ -154,16 +197,18 @@ function checkedUser(value: unknown): User {
     }
   }
   const checkedRole = (it: unknown): string => checkedText('role', it, isName, expectedName)
+  const since = checkedStarts(fields['since'] ?? {}).filter(([key, it]) => it > 0 || key[0] === '/')
   return {
     name,
     roles: checkedList('roles', fields, checkedRole, String),
     passwords: checkedList('passwords', fields, checkedPassword, ({ tag }) => tag),
     digests: checkedList('digests', fields, checkedDigest, String),
+    ...(since.length > 0 && { since: Object.fromEntries(since) }),
   }
 }
 
 function checkedGrant(value: unknown): Grant {
-  const { subject, path, allow } = fieldsOf(value)
+  const { subject, path, allow, since = 0 } = fieldsOf(value)
   const subjects = 'user:NAME, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone'
   return {
     subject: checkedText('subject', subject, isSubject, subjects),
@@ -174,6 +219,7 @@ function checkedGrant(value: unknown): Grant {
       'an absolute path such as /orders, of at most 32 levels',
     ),
     allow: oneOf('permission', allow, grantLevels),
+    ...(since !== 0 && { since: checkedStart(since) }),
   }
 }
 

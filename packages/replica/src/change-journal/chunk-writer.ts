@@ -10,6 +10,7 @@ import {
 } from '@quorate/protocol'
 import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
 import { nodeTypeOf, viewSlackBytes } from '@quorate/tree/internal'
+import { hashOf } from '../access/grant-tree.ts'
 import { valuesHeadLength } from './borrowed-values.ts'
 import {
   aclEntries,
@@ -32,6 +33,7 @@ import {
 } from './chunk.ts'
 import { DeleteRuns } from './delete-runs.ts'
 import { extendRange, noteOfRange, noteOfType } from './deleted-types.ts'
+import { ReplacedNodes } from './replaced-nodes.ts'
 
 interface OpenContent extends ChunkContent {
   readonly acls: (readonly Acl[])[]
@@ -43,7 +45,7 @@ interface OpenContent extends ChunkContent {
 /** See `JournalHooks.isRecorded`. */
 export type PathFilter = (tree: Tree, bytes: Uint8Array, start: number, end: number) => boolean
 
-/** The ids of ACLs start at −1. */
+/** The ids of ACLs start at −1, which is the open ACL. */
 const noAclId = -2
 const sparesMax = 16
 const bufferBytesMin = 1_024
@@ -76,6 +78,7 @@ export class ChunkWriter implements ChangeRecorder {
   readonly #isRecorded: PathFilter | undefined
   readonly #aclIndexesById = new Map<number, number>()
   readonly #aclVectors: JuteWriter
+  readonly #replaced = new ReplacedNodes()
   readonly #spares: JuteWriter[] = []
   #writer: JuteWriter
   /** Set from {@link beginEntry} until {@link leaveTree}. */
@@ -206,6 +209,10 @@ export class ChunkWriter implements ChangeRecorder {
 
   created(node: number, op: WrittenData): void {
     this.#addWritten(ChangeType.created, node, op)
+    const { znodes } = this.#tree!
+    const aclId = znodes.aclId(node)
+    if (aclId >= 0 && this.#replaced.hasOtherAcl(hashOf(op.bytes, op.pathStart, op.pathEnd), aclId))
+      this.#indexAcl(node, znodes.czxid(node), 0)
   }
 
   aclChanged(node: number, aclIdBefore: number): void {
@@ -222,7 +229,10 @@ export class ChunkWriter implements ChangeRecorder {
     const { znodes } = tree
     if (this.#isRecorded?.(tree, bytes, start, end) === false) return
     const kind = tree.ownerKind(node)
-    if (kind !== 'session') this.deleteRuns.add(tree, this, node, bytes, start, end, zxid)
+    if (kind !== 'session') {
+      this.deleteRuns.add(tree, this, node, bytes, start, end, zxid)
+      this.#replaced.deleted(hashOf(bytes, start, end), znodes.aclId(node))
+    }
     if (this.#typedRange === undefined) this.addNote((this.#typedRange = noteOfRange(zxid)))
     extendRange(this.#typedRange, zxid)
     if (kind === 'container' || kind === 'ttl')
@@ -233,15 +243,14 @@ export class ChunkWriter implements ChangeRecorder {
     this.#writer.writeSpan(bytes, start, end)
     this.#writer.writeInt(-1)
     this.#addStat(node)
-    if (znodes.aversion(node) === 0) return
+    if (znodes.aversion(node) !== 0) this.#indexAcl(node, zxid, znodes.czxid(node))
+  }
+
+  #indexAcl(node: number, zxid: Zxid, czxid: Zxid): void {
+    const { znodes } = this.#tree!
     const acl = this.#aclIndexOf(znodes.aclId(node))
-    this.content.deletions.push({
-      zxid,
-      czxid: znodes.czxid(node),
-      path: znodes.pathText(node),
-      acl,
-    })
-    this.#trailerBytes += end - start
+    this.content.deletions.push({ zxid, czxid, path: znodes.pathText(node), acl })
+    this.#trailerBytes += znodes.pathLength(node)
     this.isEntryIndexed = true
   }
 

@@ -56,7 +56,7 @@ export interface JournalMarker {
   readonly text: string
 }
 
-/** The deletion of a node whose ACL had been changed. */
+/** The deletion of a node whose ACL had been changed. With the czxid 0, the creation of one whose predecessor had another ACL. */
 export interface Deletion {
   readonly zxid: Zxid
   readonly czxid: Zxid

@@ -1,10 +1,11 @@
-/** The markers of the live chunks, and the last ACLs of the nodes that they delete, if those ACLs had been changed. */
+/** The markers of the live chunks, and the ACLs of their `deletions`. */
 import type { Acl, Zxid } from '@quorate/protocol'
 import type { ChunkContent, JournalMarker } from './chunk.ts'
 import type { ChunkList } from './chunk-list.ts'
 
-interface DeletedNode {
+export interface DeletedNode {
   readonly zxid: Zxid
+  readonly czxid: Zxid
   readonly acl: readonly Acl[]
   readonly bytes: number
 }
@@ -25,8 +26,9 @@ export class JournalIndex {
     return this.#deletedByKey.size > 0
   }
 
-  aclOf(path: string, czxid: Zxid): readonly Acl[] | undefined {
-    return this.#deletedByKey.get(keyOf(path, czxid))?.acl
+  /** @param czxid 0 for the path's last indexed node */
+  find(path: string, czxid: Zxid): DeletedNode | undefined {
+    return this.#deletedByKey.get(keyOf(path, czxid))
   }
 
   /** Adds what a chunk has in a range of zxids that is not indexed yet. */
@@ -37,8 +39,9 @@ export class JournalIndex {
       const acl = content.acls[index]!
       const aclBytes = acl.reduce((sum, { id }) => sum + aclEntryBytes + id.id.length, 0)
       const bytes = nodeBytes + path.length + aclBytes
-      this.#deletedByKey.set(keyOf(path, czxid), { zxid, acl, bytes })
-      this.bytes += bytes
+      const node = { zxid, czxid: czxid || zxid, acl, bytes }
+      this.#set(keyOf(path, czxid), node)
+      if (czxid !== 0) this.#set(path, { ...node, bytes: 0 })
     }
     const markers = content.markers.filter(({ position }) => isInRange(position))
     if (markers.length === 0) return
@@ -66,8 +69,15 @@ export class JournalIndex {
       this.bytes -= bytes
     }
   }
+
+  #set(key: string, node: DeletedNode): void {
+    const known = this.#deletedByKey.get(key)
+    if (known !== undefined && known.zxid > node.zxid) return
+    this.#deletedByKey.set(key, node)
+    this.bytes += node.bytes - (known?.bytes ?? 0)
+  }
 }
 
 function keyOf(path: string, czxid: Zxid): string {
-  return `${czxid}${path}`
+  return czxid === 0 ? path : `${czxid}${path}`
 }

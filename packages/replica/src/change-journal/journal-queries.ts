@@ -12,6 +12,7 @@ import {
 } from './chunk.ts'
 import type { ChunkKeeper, ChunkKeeperParts } from './chunk-keeper.ts'
 import type { ChunkList } from './chunk-list.ts'
+import type { DeletedNode } from './journal-index.ts'
 import { JournalReader, type PathTest } from './journal-reader.ts'
 import type { ValueArchive } from './value-archive.ts'
 
@@ -193,9 +194,19 @@ export abstract class JournalQueries {
     pathEnd: number,
     czxid: Zxid,
   ): readonly Acl[] | undefined {
+    return this.lastNodeAt(bytes, pathStart, pathEnd, czxid)?.acl
+  }
+
+  /** The last node at this path whose ACL differs from the one that it or its predecessor had before. */
+  lastNodeAt(
+    bytes: Uint8Array,
+    pathStart: number,
+    pathEnd: number,
+    czxid = 0,
+  ): DeletedNode | undefined {
     const { index } = this.keeper
     if (!index.hasDeletions) return undefined
-    return index.aclOf(this.parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
+    return index.find(this.parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
   }
 
   /** The notes of the chunk that has the entry with this zxid, oldest first. */

@@ -9,11 +9,13 @@ import {
   type AccessRules,
   auditUsersOf,
   formatAccess,
+  type HistoryCut,
   noRules,
   parseAccess,
   patchOf,
   type Refusal,
   withoutEndedKeys,
+  withStarts,
 } from '@quorate/replica/internal'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
@@ -112,7 +114,9 @@ export class AccessStore {
     })
     if (dryRun) return resultOf(planned)
 
-    const edit = await this.#store(request, editOf, generated !== undefined)
+    // A revocation starts no access, so it waits for no group.
+    const cut = await operations.historyCut(revoked === undefined ? undefined : 0)
+    const edit = await this.#store(request, editOf, cut, generated !== undefined)
     const { message, warning } = await this.#createParents(request, edit)
     const ending = options.endSessions === true ? revoked : undefined
     const review = await awaitReview(operations, ending)
@@ -154,13 +158,17 @@ export class AccessStore {
   async #store(
     request: FastifyRequest,
     editOf: (rules: AccessRules) => Edit,
+    cut: HistoryCut,
     isGenerated: boolean,
   ): Promise<Edit> {
     let edit: Edit | undefined
     try {
       await this.#users.useAsSuperuser(request, (zk) =>
         changeSetting(zk, this.#setting, (rules) =>
-          withoutEndedKeys({ ...rules, ...(edit = editOf(rules)) }, Date.now()),
+          withoutEndedKeys(
+            withStarts(rules, { ...rules, ...(edit = editOf(rules)) }, cut),
+            Date.now(),
+          ),
         ),
       )
     } catch (error) {

@@ -1,7 +1,7 @@
 /** Joins the runs of deletes of all groups into events. A user sees a run only if it could have found and read each of its nodes. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Acl, formatZxid, Perms } from '@quorate/protocol'
-import { deleteGapMs, type DeleteRun } from '@quorate/replica/internal'
+import { deleteGapMs, type DeleteRun, isBeforeGrant, pastBoundsOf } from '@quorate/replica/internal'
 import { absent, isAllowed, type Tree } from '@quorate/tree'
 import type { Credentials } from '../../access/credentials.ts'
 import { isGranted } from '../../access/grants.ts'
@@ -52,13 +52,16 @@ export class LargeDeletes {
 
   shownTo(user: Credentials): LargeDelete[] {
     const { skipAcl, clientSasl } = this.#context.config
-    const { tree } = this.#context.requireOperations().diagnosis.replica
+    const { tree, inspection } = this.#context.requireOperations().diagnosis.replica
     const allows = (acls: DeleteRun['acls'], perms: number): boolean =>
       user.isAdministrator ||
       skipAcl ||
       acls?.every((acl) => isAllowed(acl, perms, user.identities, clientSasl?.anyUserId)) === true
-    const runs = [...this.#runsByGroup.values()]
-      .flat()
+    const policy = user.isAdministrator ? undefined : inspection.access.policy
+    const hadGrant = ({ path, sample }: DeleteRun, group: number): boolean =>
+      !isBeforeGrant(pastBoundsOf(policy, user.identities, path, group), sample!)
+    const runs = [...this.#runsByGroup]
+      .flatMap(([group, all]) => all.filter((run) => hadGrant(run, group)))
       .filter(
         ({ path, acls, ancestorAcls }) =>
           isGranted(this.#context, user, path) &&

@@ -33,7 +33,7 @@ const translations: Partial<Record<ZooKeeperErrorCode, Translation>> = {
   ConnectionLoss: unavailable,
   CursorExpired: [
     'CURSOR_EXPIRED',
-    'The changes of % at this cursor are no longer retained, or the ensemble was restored. Start again without a cursor.',
+    'The changes of % at this cursor are no longer retained or were made before your grant, or the ensemble was restored. Start again without a cursor.',
   ],
   CursorForeign: [
     'CURSOR_FOREIGN',

@@ -226,7 +226,7 @@ export class ChangeStreams {
     // An empty page would make a listing pass its hidden nodes again on another connection, so it needs a reason.
     const isDue = leftMs <= 0 && (cursor?.listed === undefined || isStalled)
     if (refusal === unsupported) return this.#refuseNextRequest(pending)
-    if (refusal !== undefined) return this.#finish(pending, emptyPage(refusal))
+    if (refusal !== undefined) return this.#finish(pending, emptyPage(refusal, pass.refusalFlags))
     if (page.hasNews || isDue || (isCaughtUp && !pending.waits)) {
       const isVoid = cursor === undefined || (isStalled && !pass.hasReadGroup)
       for (const [group, zxid] of page.shown) this.#freshness.changesReleased(group, zxid)

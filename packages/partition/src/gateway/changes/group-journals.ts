@@ -5,6 +5,7 @@
  *    latest ACLs. If one of them no longer knows, the page counts as expired. If one was recovered while it had the unit, it is foreign.
  */
 import { type Acl, ChangeStatus } from '@quorate/protocol'
+import { type LatestNode, pastBoundsOf } from '@quorate/replica/internal'
 import type {
   ArrivalMarker,
   ChangeQueries,
@@ -64,25 +65,30 @@ export class GroupJournals {
     name: Name,
     args: Omit<ChangeQueries[Name]['args'], 'identities' | 'acls'>,
   ): Task<Answer<Result<Name>>> {
-    const { tasks, identities } = this.#session
+    const { tasks, identities, shared } = this.#session
     const acls: Record<string, readonly Acl[]> = {}
+    const latestByPath: Record<string, LatestNode> = {}
     const traced = new Set<string>()
+    const knownCount = (): number => Object.keys(acls).length + Object.keys(latestByPath).length
     for (;;) {
-      const all = { ...args, identities, acls } as ChangeQueries[Name]['args']
+      const bounds = pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group)
+      const all = { ...args, identities, acls, latestByPath, bounds } as ChangeQueries[Name]['args']
       const result = yield* this.ask(group, name, all)
       if (typeof result === 'number') return result
-      const countBefore = Object.keys(acls).length
+      const countBefore = knownCount()
       const open = result.departed.filter(({ nodes }) =>
         nodes.some((it) => !traced.has(nodeKey(it))),
       )
       for (let at = 0; at < open.length; at += traceCountMax) {
         const some = open.slice(at, at + traceCountMax)
-        for (const found of yield* tasks.all(some.map((it) => this.#latestAcls(group, it)))) {
+        for (const found of yield* tasks.all(
+          some.map((it) => this.#latestAcls(group, it, latestByPath)),
+        )) {
           if (typeof found === 'number') return found
           Object.assign(acls, found)
         }
       }
-      if (Object.keys(acls).length === countBefore) return result
+      if (knownCount() === countBefore) return result
       for (const { nodes } of open) for (const node of nodes) traced.add(nodeKey(node))
     }
   }
@@ -112,7 +118,11 @@ export class GroupJournals {
   }
 
   /** Asks each group that has had the unit since it left `first`. One answer covers all of a group's stays so far. */
-  *#latestAcls(first: GroupId, departed: DepartedNodes): Task<Answer<ReaderArgs['acls']>> {
+  *#latestAcls(
+    first: GroupId,
+    departed: DepartedNodes,
+    latestByPath: Record<string, LatestNode>,
+  ): Task<Answer<ReaderArgs['acls']>> {
     const acls = {}
     const coveredByGroup = new Map<GroupId, StatZxid>()
     const stays = [{ group: first, after: departed.after }]
@@ -133,6 +143,8 @@ export class GroupJournals {
         isHere = type === 'arrival'
       }
       Object.assign(acls, trace.acls)
+      for (const [path, node] of Object.entries(trace.latestByPath ?? {}))
+        if (node.zxid >= (latestByPath[path]?.zxid ?? 0)) latestByPath[path] = node
       coveredByGroup.set(group, arrivals.at(-1)?.releasedAt ?? after)
       for (const marker of trace.markers)
         if (marker.type === 'departure')

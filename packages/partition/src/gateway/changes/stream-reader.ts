@@ -41,6 +41,8 @@ export class Pass {
   readonly page: JoinedPage
   /** A ChangeStatus that ends the stream, or `unsupported`. The page is then void. */
   refusal: number | undefined
+  /** The ChangePageFlag bits that explain the refusal. */
+  refusalFlags = 0
   /** Whether another pass would get further at once. */
   isBehind = false
   /** Whether a group could not be read, or has to wait for another. */
@@ -281,6 +283,7 @@ export class StreamReader {
     const page = changePage.decode(new JuteReader(payload, 0, payload.length, { platform }))
     if (page.status !== ChangeStatus.ok) {
       pass.note(page.status)
+      pass.refusalFlags = page.flags
       return undefined
     }
     this.#cursor = pass.page.add(group, cursor, page, payload.length)

@@ -18,18 +18,18 @@ import {
   cursorAt,
   encodeCursor,
   encodeHistoryCursor,
+  type LatestNode,
+  latestNode,
   listingOf,
   readCursor,
   readHistoryCursor,
   stampedAt,
 } from '@quorate/replica/internal'
-import { absent } from '@quorate/tree'
 import { refused } from '../../channel/call-codec.ts'
 import { type ChangeQueries, nodeKey } from '../../model/change-queries.ts'
 import type { Outcome } from '../../model/commands.ts'
 import { overlaps } from '../../model/owners.ts'
 import { copyOf } from '../../rules/control-keys.ts'
-import { findNode } from '../../rules/unit-pins.ts'
 import { type QueryTable, succeeded } from '../queries/query-table.ts'
 import { HistoryView, StreamView, type ViewParts } from './group-views.ts'
 import { markersAfter } from './markers.ts'
@@ -187,12 +187,16 @@ function trace(
 ): ChangeQueries['traceUnit']['result'] {
   const { tree, platform } = units
   const acls: Record<string, readonly Acl[]> = {}
+  const latestByPath: Record<string, LatestNode> = {}
   for (const id of nodes) {
-    const node = units.has(unit) ? findNode(tree, id.path) : absent
     const path = platform.utf8Encode(id.path)
+    const latest: LatestNode | undefined = units.has(unit)
+      ? latestNode({ tree, journal }, path, 0, path.length)
+      : journal.lastNodeAt(path, 0, path.length)
+    if (latest !== undefined) latestByPath[id.path] = latest
     const acl =
-      node !== absent && tree.znodes.czxid(node) === id.czxid && tree.znodes.aversion(node) !== 0
-        ? tree.acl(node)
+      latest?.czxid === id.czxid && latest.aversion
+        ? latest.acl
         : journal.deletedAclOf(path, 0, path.length, id.czxid)
     if (acl !== undefined) acls[nodeKey(id)] = acl
   }
@@ -200,5 +204,10 @@ function trace(
     (it) => it.unit === unit || it.type === 'recovery',
   )
   // The seal precedes the release, so a copy that is not sealed has been activated.
-  return { markers, acls, mayGrow: copyOf(tree, unit)?.state === 'sealed' || changes.mayFillGap }
+  return {
+    markers,
+    acls,
+    latestByPath,
+    mayGrow: copyOf(tree, unit)?.state === 'sealed' || changes.mayFillGap,
+  }
 }

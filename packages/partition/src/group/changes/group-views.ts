@@ -7,7 +7,7 @@
  */
 import { type Acl, Perms, type Zxid } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
-import type { ChangeJournal, GroupView } from '@quorate/replica/internal'
+import type { ChangeJournal, DepartedNode, GroupView, PastBounds } from '@quorate/replica/internal'
 import { absent, isAllowed } from '@quorate/tree'
 import {
   type ChangeQueries,
@@ -63,7 +63,11 @@ class ReaderView<Args extends ReaderArgs> {
     }))
   }
 
-  allowsLatest(bytes: Uint8Array, czxid: Zxid, zxid: Zxid, perms: number): boolean | undefined {
+  get bounds(): PastBounds | undefined {
+    return this.args.bounds
+  }
+
+  departedNode(bytes: Uint8Array, czxid: Zxid, zxid: Zxid): DepartedNode | undefined {
     const leftAtByUnit = (this.#leftAtByUnit ??= new Map(
       this.markers.flatMap((it) => (it.type === 'arrival' ? [] : [[it.unit, it.position.zxid]])),
     ))
@@ -76,8 +80,7 @@ class ReaderView<Args extends ReaderArgs> {
     departed.after = Math.min(departed.after, zxid)
     departed.nodes.set(nodeKey(node), node)
     this.#departedByUnit.set(unit, departed)
-    const acl = this.args.acls[nodeKey(node)]
-    return acl === undefined || this.allows(acl, perms)
+    return { acl: this.args.acls[nodeKey(node)], latest: this.args.latestByPath?.[node.path] }
   }
 
   /** Read once per attempt to build the page, which may have to wait. */

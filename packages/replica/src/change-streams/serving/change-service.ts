@@ -129,8 +129,8 @@ export class ChangeService {
     const isAdmitted = isFree || this.#scheduler.admits(request.reader)
     const page = isAdmitted ? this.#build(request, cursor) : 'queued'
     if (typeof page === 'object' && !(request.waits && isIdle(page))) return this.#delivered(page)
-    if (page === 'expired' || page === 'foreign' || page === 'gap' || page === 'throttled')
-      return emptyPage(this.#statusOf(page))
+    if (typeof page === 'string' && page !== 'ahead' && page !== 'queued' && page !== 'missed')
+      return this.#refusal(page)
     if (!this.#limits.add(request)) return emptyPage(ChangeStatus.tooManyStreams)
     const stream = this.#addPending(request, cursor)
     if (typeof page === 'object') {
@@ -367,7 +367,12 @@ export class ChangeService {
       return
     }
     this.cancel(request)
-    request.push(typeof page === 'object' ? this.#delivered(page) : emptyPage(this.#statusOf(page)))
+    request.push(typeof page === 'object' ? this.#delivered(page) : this.#refusal(page))
+  }
+
+  #refusal(problem: CursorProblem): Uint8Array {
+    const flags = problem === 'before-grant' ? ChangePageFlag.beforeGrant : 0
+    return emptyPage(this.#statusOf(problem), flags)
   }
 
   /** A cursor that is still ahead after a sync with the leader is not part of this history. */

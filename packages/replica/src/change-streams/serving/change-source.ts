@@ -1,7 +1,8 @@
 /** What pages of changes are built from, and for whom. */
-import type { Platform, Zxid } from '@quorate/protocol'
+import type { Acl, Platform, Zxid } from '@quorate/protocol'
 import type { Identity, Tree } from '@quorate/tree'
 import type { AccessPolicy } from '../../access/access-policy.ts'
+import type { PastBounds } from '../../access/past-bounds.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 
 /** Only tests change these. Each works down to 1. */
@@ -52,6 +53,8 @@ export interface ChangeReader {
 
 /** Adapts a request to one group of a partitioned ensemble. It is consulted while a page is built. */
 export interface GroupView {
+  /** The gateway has the rules, and a data group does not. */
+  readonly bounds?: PastBounds | undefined
   /** A stream reads no transaction after this zxid. A page that stops there is not caught up. */
   readonly untilZxid?: Zxid | undefined
   /** A history ends without the transactions up to this zxid, and without the earlier state. */
@@ -62,8 +65,24 @@ export interface GroupView {
   readonly listedTop?: Uint8Array | undefined
   /** `skip` leaves out the node and its descendants. `stop` ends the page before the node. */
   lists?(path: Uint8Array): 'node' | 'skip' | 'stop'
-  /** Whether the latest ACL of a node that has left the group since `zxid` grants `perms`. Undefined if it has not left. `path` is a view. */
-  allowsLatest?(path: Uint8Array, czxid: Zxid, zxid: Zxid, perms: number): boolean | undefined
+  /** What other groups know of a node that has left this one since `zxid`. Undefined if it has not left. `path` is a view. */
+  departedNode?(path: Uint8Array, czxid: Zxid, zxid: Zxid): DepartedNode | undefined
+}
+
+export interface DepartedNode {
+  /** Its own latest ACL, if that has been changed. */
+  readonly acl: readonly Acl[] | undefined
+  readonly latest: LatestNode | undefined
+}
+
+/** The latest known node at a path. It has versions only while it exists. */
+export interface LatestNode {
+  /** When it had the ACL. For a node that exists, it is above every zxid. */
+  readonly zxid: Zxid
+  readonly czxid: Zxid
+  readonly acl: readonly Acl[]
+  readonly version?: number
+  readonly aversion?: number
 }
 
 /** A page makes about this many blocking reads of a stored tree at most, which is half of what an event-loop iteration allows. */

@@ -12,7 +12,7 @@ import { hasSameDigest, type JournalPosition } from '../../change-journal/chunk.
 import { emptyTree, type Stamp, stampedAt, stampOf } from './stamp.ts'
 
 /** Why a cursor cannot be served now. A `gap` may still be filled from another member. */
-export type CursorProblem = Exclude<PositionCheck, 'ok'> | 'throttled'
+export type CursorProblem = Exclude<PositionCheck, 'ok'> | 'throttled' | 'before-grant'
 
 /** How far the members' clocks, and their starts after a restore, may be apart. */
 const memberSkewMs = 600_000

@@ -26,7 +26,7 @@ import type { WantedValue } from '../../change-journal/value-archive.ts'
 import { valueBefore } from './archived-values.ts'
 import type { ChangeReader, ChangeSource, GroupView } from './change-source.ts'
 import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
-import { ReaderAccess } from './reader-access.ts'
+import { ReaderAccess, statOf, Visibility } from './reader-access.ts'
 import { stampedAfter } from './stamp.ts'
 
 export interface HistoryQuery {
@@ -63,7 +63,7 @@ export class HistoryBuilder {
   constructor(source: ChangeSource, query: HistoryQuery) {
     this.#source = source
     this.#query = query
-    this.#access = new ReaderAccess(source, query.reader.identities, query.view)
+    this.#access = new ReaderAccess(source, query.reader.identities, query)
   }
 
   /** The records have no addresses and identities yet. @param before a cursor that `CursorCheck` has admitted */
@@ -71,16 +71,20 @@ export class HistoryBuilder {
     const { journal } = this.#source
     this.#oldestZxid = before?.oldestZxid ?? 0
     const beginZxid = journal.begin.zxid
+    const { grant, forgotten = [] } = this.#access.bounds
+    const oldest = grant || forgotten.length > 0 ? this.#oldestChange() : undefined
+    if (oldest !== undefined) this.#access.passed(oldest)
     const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1, this.#isOwnPath)
     const next = this.#addChanges(entries, before)
     this.costBytes += entries.scannedBytes + this.#lengthBytes
     if (next === undefined && this.#query.view?.downToZxid === undefined) this.#addEarlierState()
+    const start = grant && grant.zxid > beginZxid ? journal.lastEntry(grant.zxid) : undefined
     // The journal has failed to read values, but still retains their changes.
     const isIncomplete = entries.isBroken && journal.begin.zxid === beginZxid
     return {
       status: isIncomplete ? ChangeStatus.later : ChangeStatus.ok,
-      beginsAtZxid: journal.begin.zxid,
-      beginsAtMs: journal.beginMs,
+      beginsAtZxid: start?.zxid ?? journal.begin.zxid,
+      beginsAtMs: start?.timeMs ?? journal.beginMs,
       next: next === undefined ? null : encodeHistoryCursor(next),
       records: isIncomplete ? [] : this.#records,
       wanted: isIncomplete ? undefined : this.#wanted,
@@ -126,51 +130,53 @@ export class HistoryBuilder {
   }
 
   #recordOf(change: JournalReader): HistoryRecord | undefined {
-    const visibility = this.#access.visibilityOf(change)
-    if (visibility === 'hidden') return undefined
-    const { type, zxid, timeMs, bytes } = change
+    this.#access.passed(change)
+    if (this.#access.showsStateAtGrant(change)) return existing(statOf(change), valueOf(change))
+    const flags = this.#access.visibilityOf(change)
+    if (flags === Visibility.hidden) return undefined
+    const { type, zxid, timeMs } = change
     const session = this.#access.allowsOn(change, Perms.admin) ? change.session : noSession
-    const head = { ...noWriter, type, zxid, timeMs, session }
-    if (visibility === 'unreadable')
-      return { ...head, flags: ChangeFlag.unreadable, value: null, stat: noStat }
-    const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
-    return { ...head, flags: 0, value, stat: statAt(bytes, change.statAt) }
+    const head = { ...noWriter, type, flags, zxid, timeMs, session }
+    if (flags !== Visibility.full) return { ...head, value: null, stat: noStat }
+    return { ...head, value: valueOf(change), stat: statOf(change) }
   }
 
   #addEarlierState(): void {
     const { journal, tree } = this.#source
-    if (this.#oldestZxid > journal.begin.zxid) return this.#addStateBefore(this.#oldestZxid)
+    const oldest = this.#oldestChange()
+    if (oldest !== undefined) return this.#addStateBefore(oldest)
     // An earlier page had a change that this server does not retain, so the state before it is unknown.
     if (this.#oldestZxid !== 0) return
     const node = this.#readableNode()
     if (node === absent || tree.znodes.mzxid(node) > journal.begin.zxid) return
     const bytes = new Uint8Array(statLength)
     tree.writeStat(node, bytes, 0)
-    this.#addExisting(statAt(bytes, 0), tree.znodes.dataCopy(node))
+    this.#add(existing(decode(stat, bytes), tree.znodes.dataCopy(node)))
   }
 
-  #addStateBefore(zxid: Zxid): void {
-    const change = this.#source.journal.readAfter(zxid - 1, this.#isOwnPath)
+  /** The node's first change in the oldest transaction that the reader has been sent. */
+  #oldestChange(): JournalReader | undefined {
+    const [{ journal }, zxid] = [this.#source, this.#oldestZxid]
+    if (zxid <= journal.begin.zxid) return undefined
+    const change = journal.readAfter(zxid - 1, this.#isOwnPath)
     const isFound = change.nextEntry() && change.zxid === zxid && this.#nextChange(change)
     this.costBytes += change.scannedBytes
-    if (!isFound || !this.#access.allowsOn(change, Perms.read)) return
-    const { type, bytes, previousStatAt } = change
-    const after = statAt(bytes, change.statAt)
-    if (previousStatAt !== -1) {
-      const value = valueAt(bytes, change.previousValueStart, change.previousValueEnd)
-      this.#addExisting(statAt(bytes, previousStatAt), value)
-    } else if (type === ChangeType.deleted) {
-      this.#wanted = valueBefore({ type, zxid, path: utf8Decode(this.#query.path), stat: after })
-      this.#addExisting(after, null, ChangeFlag.valueMissing)
-    } else if (type === ChangeType.acl && this.#access.allows(change.otherAcl, Perms.read)) {
-      const value = valueAt(change.valueBytes, change.valueStart, change.valueEnd)
-      this.#addExisting({ ...after, aversion: (after.aversion - 1) | 0 }, value)
-    }
+    return isFound ? change : undefined
   }
 
-  #addExisting(state: Stat, value: Uint8Array | null, flags = 0): void {
-    const head = { type: ChangeType.existing, flags, zxid: state.mzxid, timeMs: state.mtime }
-    this.#add({ ...noWriter, ...head, value, stat: state })
+  #addStateBefore(change: JournalReader): void {
+    const access = this.#access
+    if (!access.allowsOn(change, Perms.read) || access.isForgotten(change, 'before')) return
+    const { type, zxid, bytes, previousStatAt } = change
+    const after = statOf(change)
+    if (previousStatAt !== -1) {
+      const value = valueAt(bytes, change.previousValueStart, change.previousValueEnd)
+      this.#add(existing(statOf(change, previousStatAt), value))
+    } else if (type === ChangeType.deleted) {
+      this.#wanted = valueBefore({ type, zxid, path: utf8Decode(this.#query.path), stat: after })
+      this.#add(existing(after, null, ChangeFlag.valueMissing))
+    } else if (type === ChangeType.acl && access.allows(change.otherAcl, Perms.read))
+      this.#add(existing({ ...after, aversion: (after.aversion - 1) | 0 }, valueOf(change)))
   }
 
   #add(record: HistoryRecord): void {
@@ -211,6 +217,11 @@ function valueAt(bytes: Uint8Array, start: number, end: number): Uint8Array | nu
   return end < start ? null : new Uint8Array(bytes.subarray(start, end))
 }
 
-function statAt(bytes: Uint8Array, at: number): Stat {
-  return decode(stat, bytes.subarray(at, at + statLength))
+function valueOf({ valueBytes, valueStart, valueEnd }: JournalReader): Uint8Array | null {
+  return valueAt(valueBytes, valueStart, valueEnd)
+}
+
+function existing(state: Stat, value: Uint8Array | null, flags = 0): HistoryRecord {
+  const head = { type: ChangeType.existing, flags, zxid: state.mzxid, timeMs: state.mtime }
+  return { ...noWriter, ...head, value, stat: state }
 }

@@ -6,10 +6,12 @@
  *    the listed part is exact after each page.
  * 3. A cursor names no path that the reader may not see.
  * 4. A listing descends only through nodes that the reader may read, as a walk with getChildren would.
+ * 5. No cursor passes a change of the stream that precedes the reader's grant.
  */
 import { assertInvariant, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
+import { isBeforeGrant } from '../../access/past-bounds.ts'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import { sliceNames } from '../../requests/child-indexer.ts'
@@ -22,7 +24,7 @@ import {
 import { type Cursor, cursorAt, type Listing } from './cursor.ts'
 import type { CursorProblem } from './cursor-check.ts'
 import type { PageWriter } from './page-writer.ts'
-import type { ReaderAccess } from './reader-access.ts'
+import { type ReaderAccess, Visibility } from './reader-access.ts'
 import { stampedAfter } from './stamp.ts'
 import { covers, type StreamScope } from './stream-scope.ts'
 
@@ -114,7 +116,8 @@ export class PageBuilder implements JournalPosition {
       if (this.#index > 0 && entries.zxid !== this.zxid + 1) return 'foreign'
       if (entries.zxid > untilZxid) return 'stopped'
       this.zxid = entries.zxid - 1
-      if (!this.#addTransaction(entries)) return 'stopped'
+      const end = this.#addTransaction(entries)
+      if (end !== undefined) return end
       const isSpent = this.#isFull() || entries.scannedBytes >= limits.scanBytes
       if (isSpent && entries.zxid < journal.lastEntryZxid) return 'stopped'
     }
@@ -124,25 +127,26 @@ export class PageBuilder implements JournalPosition {
     return journal.end.zxid > this.zxid ? 'foreign' : 'ahead'
   }
 
-  /** @returns false if the page ends within the transaction */
-  #addTransaction(change: JournalReader): boolean {
+  /** @returns why the page ends within the transaction, if it does */
+  #addTransaction(change: JournalReader): 'stopped' | 'before-grant' | undefined {
     const out = this.#out
     const countBefore = out.count
     for (let index = 0; change.nextChange(); index++) {
       if (index < this.#index || !this.#follows(change)) continue
       this.#index = index
-      if (this.#hasBlockedEnough()) return false
+      if (isBeforeGrant(this.#access.bounds, change)) return 'before-grant'
+      if (this.#hasBlockedEnough()) return 'stopped'
       const visibility = this.#access.visibilityOf(change)
-      if (visibility === 'hidden') continue
+      if (visibility === Visibility.hidden) continue
       // A full page still looks for the next visible change, to know whether its last one ends the transaction.
-      if (this.#isFull()) return false
+      if (this.#isFull()) return 'stopped'
       if (this.hiddenUntil !== undefined) this.#reveal(change)
-      out.addChange(change, visibility === 'full')
+      out.addChange(change, visibility)
       out.addCursor(this, index + 1, this.#listing)
     }
     this.#moveTo(stampedAfter(change))
     if (out.count > countBefore) out.endTransaction(this)
-    return true
+    return undefined
   }
 
   #follows({ bytes, pathStart, pathEnd }: JournalReader): boolean {

@@ -40,10 +40,11 @@ export class PageWriter {
     this.#changes.clear()
   }
 
-  /** {@link addCursor} must follow. */
-  addChange(change: JournalReader, isReadable: boolean): void {
+  /** {@link addCursor} must follow. @param flags a `Visibility` */
+  addChange(change: JournalReader, flags: number): void {
+    const isReadable = flags === 0
     const { bytes, pathStart, statAt } = change
-    this.#begin(change.type, isReadable ? 0 : ChangeFlag.unreadable, change.zxid)
+    this.#begin(change.type, flags, change.zxid)
     const isWhole = isReadable && change.isContiguous
     this.#changes.writeBytes(bytes, pathStart - 4, isWhole ? statAt + statLength : change.pathEnd)
     if (isWhole) return

@@ -1,63 +1,140 @@
 /**
- * Decides what one reader may see of changes and nodes, for the time of one page.
+ * Decides what one reader may see of changes and nodes, for the time of one page. Streams, histories and undos all ask it (ADR 76).
  *
- * 1. A change is shown in full only if the node's ACL at that time and its latest ACL both allow reading. The latest ACL is the present
- *    one or the one at the node's deletion, and never that of a later node with the same path.
- * 2. Otherwise a reader that could list the parent learns of a creation or deletion, and one that could read the node learns of the ACL
- *    change that ended its access. Neither learns the value or the Stat.
+ * 1. A change is shown in full only if the reader had a grant at that time, and three ACLs allow reading: the node's at that time, its
+ *    latest one, and that of the path's latest node.
+ * 2. Otherwise a reader that could list the parent then and now learns of a creation or deletion. One that could read the node learns of
+ *    the ACL change or deletion after which it must drop its copy. Neither learns the value or the Stat.
+ * 3. A value that was written before a grant or before a request to forget is shown only if it is known to have outlasted that moment.
  */
-import { type Acl, ChangeType, Perms, type Zxid } from '@quorate/protocol'
+import {
+  type Acl,
+  ChangeFlag,
+  ChangeType,
+  decode,
+  lastSlash,
+  Perms,
+  type Stat,
+  stat,
+  statLength,
+  type Zxid,
+} from '@quorate/protocol'
 import { absent, type Identity, isAllowed, isSuper } from '@quorate/tree'
+import { isBeforeGrant, type PastBounds, pastBoundsOf } from '../../access/past-bounds.ts'
 import { isAccessNode, isAccessPath } from '../../access/stored-access.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
-import type { ChangeSource, GroupView } from './change-source.ts'
+import type { ChangeSource, GroupView, LatestNode } from './change-source.ts'
 
-export type Visibility = 'full' | 'unreadable' | 'hidden'
+/** The ChangeFlag bits with which a change is shown. */
+export const Visibility: Readonly<Record<'full' | 'unreadable' | 'forgotten' | 'hidden', number>> =
+  {
+    full: 0,
+    unreadable: ChangeFlag.unreadable,
+    forgotten: ChangeFlag.unreadable | ChangeFlag.forgotten,
+    hidden: -1,
+  }
 
 const nobody: readonly Identity[] = []
 
 export class ReaderAccess {
-  /** Whether every decision so far would have been the same for any reader. */
+  /** Whether every decision so far would have been the same for any reader whose grant is old enough. */
   isCommon: boolean
+  readonly bounds: PastBounds
   readonly #source: ChangeSource
   readonly #identities: readonly Identity[]
   readonly #view: GroupView | undefined
   readonly #isUnrestricted: boolean
+  readonly #lastForgottenZxid: Zxid = 0
+  /** A subtree's key ends with a slash. */
+  #forgottenByPath: Map<string, Zxid> | undefined
+  /** The states that were replaced only after the grant, and the values that were replaced only after their path was forgotten. */
+  #outlasting: Set<string> | undefined
   /** The last two ACLs that allowed reading: as a rule, the journal's and the tree's copy of the same one. */
   #readable: readonly Acl[] | undefined
   #readableBefore: readonly Acl[] | undefined
 
-  constructor(source: ChangeSource, identities: readonly Identity[], view: GroupView | undefined) {
-    const { skipAcl } = source.options
+  constructor(
+    source: ChangeSource,
+    identities: readonly Identity[],
+    { path, view }: { readonly path: Uint8Array; readonly view?: GroupView | undefined },
+  ) {
+    const { skipAcl, platform } = source.options
     this.#source = source
     this.#identities = identities
     this.#view = view
     this.#isUnrestricted = skipAcl || isSuper(identities)
     this.isCommon = skipAcl || !this.#isUnrestricted
+    this.bounds =
+      view?.bounds ??
+      pastBoundsOf(source.access?.policy, identities, platform.utf8Decode(path, 0, path.length))
+    for (const { zxid } of this.bounds.forgotten ?? [])
+      this.#lastForgottenZxid = Math.max(this.#lastForgottenZxid, zxid)
   }
 
-  visibilityOf(change: JournalReader): Visibility {
-    if (this.allowsOn(change, Perms.read)) return 'full'
-    if (change.type === ChangeType.changed) return 'hidden'
-    return this.allows(change.otherAcl, Perms.read) ? 'unreadable' : 'hidden'
+  /** @returns a {@link Visibility} */
+  visibilityOf(change: JournalReader): number {
+    const { type } = change
+    const isDeletion = type === ChangeType.deleted
+    if (this.allowsOn(change, Perms.read))
+      return !isDeletion && this.isForgotten(change, 'after')
+        ? Visibility.forgotten
+        : Visibility.full
+    if (type === ChangeType.changed || isBeforeGrant(this.bounds, change)) return Visibility.hidden
+    const mayHaveCopy =
+      type !== ChangeType.created &&
+      this.allows(isDeletion ? change.acl : change.otherAcl, Perms.read)
+    const isListed = (): boolean =>
+      this.allows(change.otherAcl, Perms.read) && this.#listsNow(change)
+    return mayHaveCopy || isListed() ? Visibility.unreadable : Visibility.hidden
   }
 
-  /** Whether the reader had the permission when the change was made, and has it under the node's latest ACL. */
+  /** For a reader that keeps no copies. */
+  showsName(change: JournalReader): boolean {
+    const visibility = this.visibilityOf(change)
+    return visibility === Visibility.unreadable
+      ? this.#listsNow(change)
+      : visibility !== Visibility.hidden
+  }
+
+  /** Whether the reader had the permission when the change was made, and has it now. */
   allowsOn(change: JournalReader, perms: number, acl: readonly Acl[] = change.acl): boolean {
-    if (isAccessPath(change.bytes, change.pathStart, change.pathEnd)) return false
-    if (this.#isUnrestricted) return true
-    if (!this.allows(acl, perms)) return false
-    if (change.type === ChangeType.deleted) return true
-    const { bytes, pathStart, pathEnd, czxid, zxid } = change
-    const verdict = this.#view?.allowsLatest?.(
-      bytes.subarray(pathStart, pathEnd),
-      czxid,
-      zxid,
-      perms,
+    return !isBeforeGrant(this.bounds, change) && this.#aclsAllow(change, perms, acl)
+  }
+
+  /** Whether the change precedes the grant, but has left the state that the reader could read once it had the grant. */
+  showsStateAtGrant(change: JournalReader): boolean {
+    if (change.type === ChangeType.deleted || !isBeforeGrant(this.bounds, change)) return false
+    return (
+      this.#hasOutlasted(change, stateKey) &&
+      this.#aclsAllow(change, Perms.read, change.acl) &&
+      !this.isForgotten(change, 'after')
     )
-    if (verdict !== undefined) return verdict
-    const latest = latestAcl(this.#source, bytes, pathStart, pathEnd, czxid)
-    return latest === undefined || this.allows(latest, perms)
+  }
+
+  /** Whether the node's value on that side of the change is forgotten. */
+  isForgotten(change: JournalReader, side: 'before' | 'after'): boolean {
+    if (change.zxid > this.#lastForgottenZxid || change.zxid > this.#forgottenZxidOf(change))
+      return false
+    return (
+      (side === 'before' && change.type !== ChangeType.acl) || !this.#hasOutlasted(change, valueKey)
+    )
+  }
+
+  /** When reading backwards, call it for each change. It shows how long the state before it has lasted. */
+  passed(change: JournalReader): void {
+    const { type } = change
+    const hasBounds = this.bounds.grant !== undefined || this.#lastForgottenZxid > 0
+    if (!hasBounds || type === ChangeType.created) return
+    const before = { ...statOf(change) }
+    if (type === ChangeType.changed) before.version = (before.version - 1) | 0
+    if (type === ChangeType.acl) before.aversion = (before.aversion - 1) | 0
+    const [path, outlasting] = [this.pathOf(change), (this.#outlasting ??= new Set())]
+    if (!isBeforeGrant(this.bounds, change)) outlasting.add(stateKey(before) + path)
+    if (!this.isForgotten(change, 'before')) outlasting.add(valueKey(before) + path)
+  }
+
+  pathOf({ bytes, pathStart, pathEnd }: JournalReader): string {
+    return this.#source.options.platform.utf8Decode(bytes, pathStart, pathEnd)
   }
 
   shown(acl: readonly Acl[]): readonly Acl[] {
@@ -83,17 +160,85 @@ export class ReaderAccess {
     }
     return true
   }
+
+  #aclsAllow(change: JournalReader, perms: number, acl: readonly Acl[]): boolean {
+    const { type, bytes, pathStart, pathEnd } = change
+    if (isAccessPath(bytes, pathStart, pathEnd)) return false
+    if (this.#isUnrestricted) return true
+    if (!this.allows(acl, perms)) return false
+    const { czxid } = change
+    const departed = this.#view?.departedNode?.(
+      bytes.subarray(pathStart, pathEnd),
+      czxid,
+      change.zxid,
+    )
+    const latest = departed ? departed.latest : latestNode(this.#source, bytes, pathStart, pathEnd)
+    if (latest !== undefined && latest.czxid >= czxid && !this.allows(latest.acl, perms))
+      return false
+    if (type === ChangeType.deleted || (latest?.czxid === czxid && latest.version !== undefined))
+      return true
+    const last = departed
+      ? departed.acl
+      : this.#source.journal.deletedAclOf(bytes, pathStart, pathEnd, czxid)
+    return last === undefined || this.allows(last, perms)
+  }
+
+  #listsNow(change: JournalReader): boolean {
+    const { bytes, pathStart, pathEnd, zxid } = change
+    const parent = this.#latestAt(
+      change,
+      Math.max(lastSlash(bytes, pathStart, pathEnd), pathStart + 1),
+    )
+    return parent === undefined || parent.zxid < zxid || this.allows(parent.acl, Perms.read)
+  }
+
+  /** The latest node at the change's path up to `end`. */
+  #latestAt({ bytes, pathStart, zxid }: JournalReader, end: number): LatestNode | undefined {
+    const departed = this.#view?.departedNode?.(bytes.subarray(pathStart, end), 0, zxid)
+    return departed ? departed.latest : latestNode(this.#source, bytes, pathStart, end)
+  }
+
+  #hasOutlasted(change: JournalReader, keyOf: typeof valueKey): boolean {
+    const key = keyOf(statOf(change))
+    if (this.#outlasting?.has(key + this.pathOf(change)) === true) return true
+    return keyOf(this.#latestAt(change, change.pathEnd) ?? {}) === key
+  }
+
+  #forgottenZxidOf(change: JournalReader): Zxid {
+    const byPath = (this.#forgottenByPath ??= new Map(
+      this.bounds
+        .forgotten!.toSorted((a, b) => a.zxid - b.zxid)
+        .map(({ path, isSubtree, zxid }) => [path.replace(/\/?$/, isSubtree ? '/' : ''), zxid]),
+    ))
+    const path = this.pathOf(change).replace(/\/?$/, '/')
+    let zxid = byPath.get(path.slice(0, -1)) ?? 0
+    for (let end = 1; end > 0; end = path.indexOf('/', end) + 1)
+      zxid = Math.max(zxid, byPath.get(path.slice(0, end)) ?? 0)
+    return zxid
+  }
 }
 
-/** The latest ACL of the node that `czxid` created at this path. Undefined if it is gone and its ACL was never changed. */
-function latestAcl(
-  { tree, journal }: ChangeSource,
+const valueKey = ({ czxid, version }: Partial<Stat>): string => `${czxid} ${version}`
+const stateKey = (state: Partial<Stat>): string => `${valueKey(state)} ${state.aversion}`
+
+export function statOf({ bytes, statAt }: JournalReader, at: number = statAt): Stat {
+  return decode(stat, bytes.subarray(at, at + statLength))
+}
+
+/** The node at the path, or else the last one there whose ACL the journal has indexed. */
+export function latestNode(
+  { tree, journal }: Pick<ChangeSource, 'tree' | 'journal'>,
   bytes: Uint8Array,
   start: number,
   end: number,
-  czxid: Zxid,
-): readonly Acl[] | undefined {
-  const node = tree.znodes.find(bytes, start, end)
-  if (node !== absent && tree.znodes.czxid(node) === czxid) return tree.acl(node)
-  return journal.deletedAclOf(bytes, start, end, czxid)
+): LatestNode | undefined {
+  const { znodes } = tree
+  const node = znodes.find(bytes, start, end)
+  if (node === absent) return journal.lastNodeAt(bytes, start, end)
+  const [czxid, version, aversion] = [
+    znodes.czxid(node),
+    znodes.version(node),
+    znodes.aversion(node),
+  ]
+  return { zxid: Number.MAX_SAFE_INTEGER, czxid, acl: tree.acl(node), version, aversion }
 }

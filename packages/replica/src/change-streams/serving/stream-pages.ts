@@ -44,10 +44,11 @@ export class StreamPages {
     identities: readonly Identity[],
   ): StreamPage | CursorProblem {
     const source = this.#source
-    const isSharable = query.view === undefined && from.listing === undefined
+    const access = new ReaderAccess(source, identities, query)
+    const isGranted = from.zxid >= (access.bounds.grant?.zxid ?? 0)
+    const isSharable = isGranted && query.view === undefined && from.listing === undefined
     if (isSharable && this.#isShared(query, from)) return this.#shared!.page
     const out = this.#out
-    const access = new ReaderAccess(source, identities, query.view)
     const { view } = query
     const builder = new PageBuilder({ source, query, cursor: from, access, out })
     this.#shared = undefined

@@ -1,7 +1,7 @@
 /**
  * Builds one page of a subtree's history, by reading the journal backwards (ADR 63).
  *
- * 1. A state is shown only if its own ACL and the node's latest one allow reading. Other users' password hashes need ADMIN under both.
+ * 1. `ReaderAccess` decides whether a state is shown. Other users' password hashes need ADMIN, by the same rule.
  * 2. A change that the reader may not learn of is never left out silently: the page is marked as denied.
  * 3. A page is complete only if the journal has every change since the requested time.
  */
@@ -10,12 +10,9 @@ import {
   ChangeScope,
   ChangeStatus,
   ChangeType,
-  decode,
   emptySubtreePage,
   hiddenSession,
   Perms,
-  stat,
-  statLength,
   type SubtreeHistoryRequest,
   type SubtreePage,
   type SubtreeRecord,
@@ -30,7 +27,7 @@ import { blockingReadsOf, blockingReadsPerPageMax, type ChangeSource } from './c
 import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
 import type { CursorProblem } from './cursor-check.ts'
 import { type HistoryQuery, noStat, recordBytes } from './history-builder.ts'
-import { ReaderAccess } from './reader-access.ts'
+import { ReaderAccess, statOf } from './reader-access.ts'
 import { stampedAfter } from './stamp.ts'
 import { covers } from './stream-scope.ts'
 
@@ -60,7 +57,7 @@ export class SubtreeHistory {
     this.#source = source
     this.#query = query
     this.#showsWrites = query.sinceMs < 0 && query.wanted === undefined
-    this.#access = new ReaderAccess(source, query.reader.identities, query.view)
+    this.#access = new ReaderAccess(source, query.reader.identities, query)
   }
 
   /** The values are views of the journal, so encode the page at once. */
@@ -125,7 +122,7 @@ export class SubtreeHistory {
       ) {
         if (entry.zxid !== zxid || !this.#covers(entry.bytes, entry.pathStart, entry.pathEnd))
           continue
-        const found = this.#pathOf(entry)
+        const found = this.#access.pathOf(entry)
         if (!offsetByPath.has(found)) offsetByPath.set(found, at)
       }
       if (offsetByPath.has(path)) {
@@ -176,15 +173,16 @@ export class SubtreeHistory {
     change.nextChangeAt = at
     change.nextChange()
     this.costBytes += recordBytes + change.pathEnd - change.pathStart
-    const { type, zxid, timeMs, session, bytes, statAt } = change
-    const after = decode(stat, bytes.subarray(statAt, statAt + statLength))
+    const { type, zxid, timeMs, session } = change
+    const after = statOf(change)
     const isEphemeral = after.ephemeralOwner !== 0n
     const isTaken =
       type === ChangeType.deleted && session !== 0n && session !== after.ephemeralOwner
     if (isEphemeral && !(isTaken && this.#query.wanted?.length === 0)) return
-    if (this.#showsWrites && type === ChangeType.deleted) return
     const access = this.#access
-    const path = this.#pathOf(change)
+    access.passed(change)
+    if (this.#showsWrites && type === ChangeType.deleted) return
+    const path = access.pathOf(change)
     const isKnown = session === 0n || access.allowsOn(change, Perms.admin)
     const head = {
       type,
@@ -195,9 +193,10 @@ export class SubtreeHistory {
       session: isKnown ? session : hiddenSession,
     }
     const exact = type === ChangeType.acl && !this.#showsWrites ? change.otherAcl : change.acl
-    if (!access.allowsOn(change, Perms.read, exact)) {
+    const isStateAtGrant = this.#showsWrites && access.showsStateAtGrant(change)
+    if (!isStateAtGrant && !access.allowsOn(change, Perms.read, exact)) {
       if (this.#showsWrites || isEphemeral) return
-      if (access.visibilityOf(change) === 'hidden') this.#isDenied = true
+      if (!access.showsName(change)) this.#isDenied = true
       else this.#records.push({ ...head, ...unreadable })
       return
     }
@@ -208,8 +207,11 @@ export class SubtreeHistory {
       if (this.#types?.notes !== change.notes) this.#types = new DeletedTypes(change.notes)
       head.nodeType = this.#types.of(after.czxid, head)
     }
-    const value = isEphemeral ? undefined : this.#valueOf(change)
-    const flags = value === undefined ? ChangeFlag.valueMissing : 0
+    const isForgotten = access.isForgotten(change, this.#showsWrites ? 'after' : 'before')
+    const value = isEphemeral || isForgotten ? undefined : this.#valueOf(change)
+    let flags: number = value === undefined ? ChangeFlag.valueMissing : 0
+    // This keeps the value from being searched in the files. In other pages, an earlier client would take it for an empty value.
+    if (isForgotten && this.#query.wanted?.length) flags |= ChangeFlag.forgotten
     this.#records.push({
       ...head,
       flags,
@@ -218,10 +220,6 @@ export class SubtreeHistory {
       acl: access.shown(acl),
     })
     this.costBytes += acl.reduce((sum, { id }) => sum + 20 + id.id.length, value?.length ?? 0)
-  }
-
-  #pathOf({ bytes, pathStart, pathEnd }: JournalReader): string {
-    return this.#source.options.platform.utf8Decode(bytes, pathStart, pathEnd)
   }
 
   #valueOf(change: JournalReader): Uint8Array | null | undefined {

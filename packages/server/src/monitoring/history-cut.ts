@@ -1,0 +1,28 @@
+/** Finds the present place in the history of each group. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Zxid } from '@quorate/protocol'
+import type { HistoryCut } from '@quorate/replica/internal'
+import type { PartitionHost } from '../partitions/partition-host.ts'
+
+export async function historyCutOf(
+  rootZxid: Zxid,
+  partitions: Pick<PartitionHost, 'node' | 'enter'> | undefined,
+  waitMs = 3_000,
+): Promise<HistoryCut> {
+  const zxids: Record<number, Zxid> = { 0: rootZxid }
+  if (partitions !== undefined) {
+    const { groups, placement } = partitions.node
+    const answers = [0, ...placement.groups.map(({ id }) => id)].map(async (id) => {
+      zxids[id] ??= -1
+      await new Promise<void>((resolve) => {
+        const reached = (isReached: boolean): void => {
+          if (isReached) zxids[id] = Math.max(zxids[id]!, groups.position(id))
+          resolve()
+        }
+        partitions.enter(() => groups.barrier(id, reached))
+      })
+    })
+    await Promise.race([Promise.all(answers), delay(waitMs, 0, { ref: false })])
+  }
+  return { zxids: { ...zxids }, timeMs: Date.now() }
+}
