@@ -123,7 +123,7 @@ function keptStarts(
   return kept
 }
 
-/** Beyond the limit, the two cuts that are closest for their age become the later one. */
+/** Beyond the limit, the cut whose neighbours are closest for their age is merged into the next one. */
 function withCut(known: readonly StartsCut[], cut: HistoryCut): readonly StartsCut[] {
   if (known.some(({ fromZxid }) => fromZxid === cut.zxids[0])) return known
   const cuts = [...known, { ...cut, fromZxid: cut.zxids[0]! }].toSorted(
@@ -131,10 +131,10 @@ function withCut(known: readonly StartsCut[], cut: HistoryCut): readonly StartsC
   )
   if (cuts.length <= accessCountsMax.cuts) return cuts
   const gaps = cuts
-    .slice(1)
+    .slice(2)
     .map(
       ({ timeMs }, at) => Math.abs(timeMs - cuts[at]!.timeMs) / (1 + Math.abs(cut.timeMs - timeMs)),
     )
-  const at = gaps.indexOf(Math.min(...gaps))
+  const at = 1 + gaps.indexOf(Math.min(...gaps))
   return cuts.toSpliced(at, 2, { ...cuts[at + 1]!, fromZxid: cuts[at]!.fromZxid })
 }

@@ -98,3 +98,38 @@ test('with skipACL, everyone reads everything', () => {
   put(writer, '/app/a', 'one', ownerAcl)
   assert.deepEqual(stranger.lines(), ['created /app/a one'])
 })
+
+for (const isBornPrivate of [true, false])
+  test(`a successor that ${isBornPrivate ? 'is created' : 'becomes'} private hides earlier values, also once it is deleted`, () => {
+    const { world, leader, writer } = scene()
+    const { cursor } = new StreamClient(leader).open()
+    const isShown = (login = 'a:b'): boolean[] => {
+      const reader = new StreamClient(leader)
+      authenticate(reader.client, login)
+      const views = [reader.lines({ cursor }), reader.history('/app/a').map(lineOf)]
+      return views.map((lines) => lines.join().includes('hunter2'))
+    }
+    put(writer, '/app/a', 'hunter2')
+    remove(writer, '/app/a')
+    put(writer, '/app/a', 'open')
+    assert.deepEqual(isShown(), [true, true])
+    if (isBornPrivate) {
+      remove(writer, '/app/a')
+      put(writer, '/app/a', 'hunter2', ownerAcl)
+    } else setAcl(writer, '/app/a', ownerAcl)
+    assert.deepEqual(isShown(), [false, false])
+    remove(writer, '/app/a')
+    leader.crash({ losesPower: true })
+    leader.start()
+    world.establish()
+    assert.deepEqual([...isShown(), ...isShown('owner:secret')], [false, false, true, true])
+  })
+
+test('the names of private nodes are hidden once their parent cannot be listed', () => {
+  const { leader, writer } = scene()
+  const stranger = new StreamClient(leader).open()
+  put(writer, '/app/a', 'x', ownerAcl)
+  remove(writer, '/app/a')
+  setAcl(writer, '/app', ownerAcl)
+  assert.deepEqual(stranger.lines(), ['acl /app ?'])
+})

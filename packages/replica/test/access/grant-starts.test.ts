@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import * as fc from 'fast-check'
+import { AccessPolicy, userIdentity } from '../../src/access/access-policy.ts'
+import {
+  accessCountsMax,
+  accessModes,
+  type AccessRules,
+  formatAccess,
+  noRules,
+  parseAccess,
+} from '../../src/access/access-rules.ts'
+import { withStarts } from '../../src/access/grant-starts.ts'
+import { Right } from '../../src/access/grant-tree.ts'
+import { pastBoundsOf } from '../../src/access/past-bounds.ts'
+import { grant, password, user } from './rules-fixture.ts'
+
+const loginOf = (name: string) => [userIdentity(name, password(name, 'first'))]
+const fixture = (name: string) =>
+  readFileSync(new URL(`../fixtures/${name}.json`, import.meta.url), 'utf8')
+const boundOf = (rules: AccessRules, name: string, path: string, group = 0) =>
+  pastBoundsOf(new AccessPolicy(rules, 1), loginOf(name), path, group).grant
+
+function edited(rules: AccessRules, edit: Partial<AccessRules>, zxids: Record<number, number>) {
+  return parseAccess(
+    formatAccess(withStarts(rules, { ...rules, ...edit }, { zxids, timeMs: zxids[0] })),
+  )
+}
+
+test("a user's start is the beginning of its uninterrupted access, after any edits", () => {
+  const [names, paths] = [
+    ['a', 'b'],
+    ['/', '/x', '/x/y', '/xy'],
+  ]
+  const name = fc.constantFrom(...names)
+  const subject = fc.constantFrom('everyone', 'user:a', 'user:b', 'role:r', 'role:r', 'role:s')
+  const step = fc.oneof(
+    fc.record({ mode: fc.constantFrom(...accessModes, 'enforce', 'enforce') }),
+    fc.record({ revocations: fc.subarray(['user:a']) }),
+    { weight: 2, arbitrary: fc.record({ name, roles: fc.subarray(['r', 's']) }) },
+    { weight: 5, arbitrary: fc.record({ subject, path: fc.constantFrom(...paths) }) },
+  )
+  const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
+    let rules: AccessRules = { ...noRules, users: names.map((it) => user(it)) }
+    const expected = new Map<string, number>()
+    for (const [at, it] of steps.entries()) {
+      const others = rules.grants.filter(
+        (one) => !('path' in it) || one.subject !== it.subject || one.path !== it.path,
+      )
+      let edit: Partial<AccessRules>
+      if ('name' in it)
+        edit = { users: rules.users.map((one) => (one.name === it.name ? user(it.name, it) : one)) }
+      else if (!('path' in it)) edit = it
+      else
+        edit = {
+          grants:
+            others.length < rules.grants.length ? others : [...others, grant(it.subject, it.path)],
+        }
+      rules = edited(rules, edit, { 0: at + 1 })
+      const policy = new AccessPolicy(rules, 1)
+      for (const each of names)
+        for (const path of paths) {
+          const login = rules.revocations.includes(`user:${each}`) ? [] : loginOf(each)
+          const reads = rules.mode !== 'enforce' || policy.allows(login, Right.read, path)
+          const start = reads ? Math.min(expected.get(each + path) ?? 0, at + 1) : Infinity
+          const actual = reads ? policy.startOf(login, path) : Infinity
+          // Only a user has a record that outlasts the removal of a grant.
+          assert.ok(login.length > 0 ? actual === start : actual >= start, `${each} on ${path}`)
+          expected.set(each + path, actual)
+        }
+    }
+  })
+  fc.assert(property, { seed: 1, numRuns: 120 })
+})
+
+test('grants of earlier releases have no start, even after an edit', () => {
+  const rules = parseAccess(fixture('access-1'))
+  const later = edited(rules, { grants: [...rules.grants, grant('user:orders', '/new')] }, { 0: 9 })
+  assert.equal(boundOf(later, 'orders', '/orders/db'), undefined)
+  assert.equal(boundOf(later, 'orders', '/new')?.zxid, 9)
+})
+
+test('version 1 of the starts is read, and a later version is refused', () => {
+  const text = fixture('access-starts-1')
+  const rules = parseAccess(text)
+  assert.deepEqual(JSON.parse(formatAccess(rules)), JSON.parse(text))
+  assert.deepEqual(
+    [0, 1, 2, 3].map((group) => boundOf(rules, 'orders', '/orders', group)),
+    [
+      { zxid: 20, timeMs: -1 },
+      { zxid: 700, timeMs: -1 },
+      { zxid: -1, timeMs: 1_798_848_000_000 },
+      undefined,
+    ],
+  )
+  assert.equal(boundOf(rules, 'orders', '/orders/old')?.zxid, 5)
+  const later = { ...JSON.parse(text), starts: { ...rules.starts, version: 2 } }
+  assert.throws(() => parseAccess(JSON.stringify(later)), { code: 'ACCESS_UNREADABLE' })
+})
+
+test('a burst of grants bounds the cuts, moves no start back, and leaves an old one alone', () => {
+  let rules: AccessRules = { ...noRules, mode: 'enforce', users: [user('a')] }
+  const times = [1, ...Array.from({ length: 200 }, (_, at) => 1e6 + at)]
+  for (const at of times)
+    rules = edited(
+      rules,
+      { grants: [...rules.grants, grant('user:a', `/${at}`)] },
+      { 0: at, 1: at },
+    )
+  assert.equal(rules.starts!.cuts.length, accessCountsMax.cuts)
+  for (const at of times) {
+    const lateness = boundOf(rules, 'a', `/${at}`, 1)!.zxid - at
+    assert.ok(lateness >= 0 && lateness < 5, `${at}: ${lateness}`)
+  }
+})
