@@ -106,7 +106,7 @@ async function recreate(shared: Shared, zk: ZooKeeper): Promise<void> {
   await dialog.getByLabel('Access').selectOption('Only me')
   await screenshot(page, 'history-recreate')
   await button(dialog, 'Restore').click()
-  await page.getByRole('heading', { name: 'Version 0 (current)' }).waitFor()
+  await page.getByRole('heading', { name: 'Version 55 (current)' }).waitFor()
   assert.deepEqual([await zk.get('/lost'), (await zk.getAcl('/lost')).acl], ['v55', acl])
 
   await page.goto(`${shared.standalone.url}#/tree?path=/lease&tab=history`)

@@ -39,7 +39,10 @@ test(
     ])
     assert.deepEqual(imported.notices, [])
     const { output, notices } = await runTool(exportCommand, ['/copy', ...address])
-    const sample = fixture('export-v2.json').toString().replaceAll('"/app', '"/copy')
+    const sample = fixture('export-v2.json')
+      .toString()
+      .replaceAll('"/app', '"/copy')
+      .replace('"version":2', '"version":3')
     assert.equal(output, sample.replaceAll(/"type":"\w+",("ttl":\d+,)?/g, ''))
     assert.match(notices.join(), /does not report node types/)
   },

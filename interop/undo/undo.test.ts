@@ -51,6 +51,8 @@ async function plant(zk: ZooKeeper, count: number): Promise<void> {
       .create(`${queue}/first`)
       .create(marker)
       .delete(marker)
+      .set(unit, unit)
+      .set(unit, unit)
       .commit()
     for (let at = 0; at < count / units.length; at += 250) {
       const batch = zk.transaction()
@@ -148,6 +150,8 @@ for (const name of modes.split(' '))
         await assertState(zk, root, state)
         for (const [at, counter] of (await countersOf(zk)).entries())
           assert.ok(counter >= counters[at]!)
+        const stats = await Promise.all(units.slice(1).map((unit) => zk.exists(unit)))
+        for (const stat of stats) assert.deepEqual([stat!.version, stat!.mzxid], [2, stat!.czxid])
       }
       for (const member of ensemble.members)
         await adminRequest(member, '/commands/snapshot?streaming=false')

@@ -9,7 +9,7 @@ export {
 export { ancestorRequestOf, mayNameAncestor } from './acl/ancestor-acl.ts'
 export { withoutDuplicates } from './acl/acl-check.ts'
 export { identityName, isAuthenticated, shownIdentities, userScheme } from './acl/identity.ts'
-export { isKeeperWrite, nextOperation } from './prepare/write-request.ts'
+export { isKeeperWrite, nextOperation, versionMark } from './prepare/write-request.ts'
 export { controlPath, keeperPath } from './prepare/reserved-paths.ts'
 export { noResult, resultMarkLength } from './apply/txn-op.ts'
 export { sequenceMarker, sequenceMax } from './prepare/sequential-path.ts'

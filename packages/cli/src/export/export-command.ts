@@ -28,9 +28,9 @@ interface ExportArguments extends SessionArguments {
 const syntax = defineSyntax({
   name: 'export',
   usage: ['PATH [options]'],
-  description: `Writes a node and its descendants as JSON, with their values, ACLs, types and
-sequence counters. Ephemeral nodes and /zookeeper are left out. The nodes are
-read one by one, so the result is not a consistent view of a changing subtree.`,
+  description: `Writes a node and its descendants as JSON, with their values, ACLs, types,
+versions and sequence counters. Ephemeral nodes and /zookeeper are left out. The
+nodes are read one by one, so a changing subtree gives no consistent view.`,
   operandsMax: 1,
   options: {
     output: { value: 'FILE', help: 'a new, private file (default: standard output)' },

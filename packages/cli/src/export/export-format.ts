@@ -1,12 +1,12 @@
 /**
  * The file that `quorate export` writes and `quorate import` reads. It is one JSON object, in which each node follows its parent:
  *
- *     {"format":"quorate-export","version":2,"root":"/app","nodes":[
- *     {"path":"/app","data":"text","sequence":7,"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]},
+ *     {"format":"quorate-export","version":3,"root":"/app","nodes":[
+ *     {"path":"/app","data":"text","version":4,"sequence":7,"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]},
  *     {"path":"/app/a","dataBase64":"AP8=","type":"ttl","ttl":60000}
  *     ]}
  *
- * Version 1 has no `sequence`.
+ * Nodes have `sequence` since version 2, and `version` since version 3.
  */
 import type { Acl } from '@quorate/client'
 import { dataFields } from '@quorate/client/internal'
@@ -16,7 +16,7 @@ import { sequenceMax } from '@quorate/tree/internal'
 import { permsText } from '../shell/acl-text.ts'
 
 export const formatName = 'quorate-export'
-export const formatVersion = 2
+export const formatVersion = 3
 /** An import keeps all paths in memory to validate the file. */
 export const nodeCountMax = 5_000_000
 
@@ -27,10 +27,12 @@ export interface ExportedNode {
   readonly acl: readonly Acl[] | undefined
   readonly type: 'persistent' | 'container' | 'ttl'
   readonly ttl?: number | undefined
+  readonly version?: number | undefined
   /** The number of its next sequential child. Default 0. */
   readonly sequence?: number | undefined
 }
 
+const nodeFields = ['path', 'data', 'dataBase64', 'type', 'ttl', 'version', 'sequence', 'acl']
 const allPerms = 31
 const permBits = Array.from({ length: 5 }, (_, at) => 1 << at)
 
@@ -38,11 +40,13 @@ export function headLine(root: string): string {
   return `{"format":"${formatName}","version":${formatVersion},"root":${printableJson(root)},"nodes":[`
 }
 
-export function nodeToJson({ path, data, acl, type, ttl, sequence = 0 }: ExportedNode): string {
+export function nodeToJson(node: ExportedNode): string {
+  const { path, data, acl, type, ttl, version = 0, sequence = 0 } = node
   return printableJson({
     path,
     ...dataFields(data, 'data'),
     ...(type !== 'persistent' && { type, ttl }),
+    ...(version !== 0 && { version }),
     ...(sequence > 0 && { sequence }),
     acl: acl?.map(({ id, perms }) => ({
       scheme: id.scheme,
@@ -54,8 +58,8 @@ export function nodeToJson({ path, data, acl, type, ttl, sequence = 0 }: Exporte
 
 /** @throws Error that says which field is wrong */
 export function nodeFromJson(value: unknown): ExportedNode {
-  const fields = fieldsOf(value, ['path', 'data', 'dataBase64', 'type', 'ttl', 'sequence', 'acl'])
-  const { type = 'persistent', ttl, sequence = 0, acl } = fields
+  const fields = fieldsOf(value, nodeFields)
+  const { type = 'persistent', ttl, version = 0, sequence = 0, acl } = fields
   const path = checkedPath('path', fields['path'])
   if (type !== 'persistent' && type !== 'container' && type !== 'ttl')
     throw new Error('"type" must be "persistent", "container" or "ttl"')
@@ -64,6 +68,8 @@ export function nodeFromJson(value: unknown): ExportedNode {
     throw new Error(
       `"ttl" goes with the type "ttl", and must be a whole number from 1 to ${ttlMax}`,
     )
+  if (typeof version !== 'number' || version !== (version | 0))
+    throw new Error('"version" must be a signed 32-bit integer')
   if (typeof sequence !== 'number' || sequence !== (sequence & sequenceMax))
     throw new Error(`"sequence" must be a whole number from 0 to ${sequenceMax}`)
   if (acl !== undefined && !(Array.isArray(acl) && acl.length > 0))
@@ -73,6 +79,7 @@ export function nodeFromJson(value: unknown): ExportedNode {
     data: dataOf(fields),
     type,
     ttl: isTtl ? ttl : undefined,
+    version,
     sequence,
     acl: acl?.map(aclEntryOf),
   }

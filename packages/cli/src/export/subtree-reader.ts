@@ -93,6 +93,7 @@ export class SubtreeReader {
           acl,
           type: kind?.type ?? 'persistent',
           ttl,
+          version: stat.version,
           sequence: sequenceOf(stat),
         },
         children,

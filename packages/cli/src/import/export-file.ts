@@ -157,7 +157,7 @@ function headOf(frame: unknown, runCount: number): Pick<Outline, 'root' | 'versi
   const { format, version } = (frame ?? {}) as Record<string, unknown>
   if (format !== formatName)
     throw new Error(`it lacks "format": "${formatName}", so it is not an export`)
-  if (version !== 1 && version !== formatVersion)
+  if (version !== 1 && version !== 2 && version !== formatVersion)
     throw new Error(
       `its version is ${JSON.stringify(version)?.slice(0, 20)}, and this Quorate reads versions 1 to ${formatVersion}`,
     )

@@ -1,7 +1,14 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
 import { counted, reasonOf } from '@quorate/data-tools/reporting'
-import { hasCode, nodeExists, parentOf } from '@quorate/data-tools/undo'
+import {
+  hasCode,
+  nodeExists,
+  olderLeader,
+  parentOf,
+  versionRisk,
+  withOlderLeader,
+} from '@quorate/data-tools/undo'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { type Client, isSystemPath, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -21,19 +28,24 @@ export const run: Command = defineCommand(importSyntax, (options, messages) =>
 async function work(path: string, options: ImportArguments, messages: Messages): Promise<void> {
   const file = new ExportFile(path, options.file === '-' ? 'standard input' : options.file)
   try {
-    const outline = file.validate((node, root) => checkNode(placed(node, root, options), options))
+    const versioned: string[] = []
+    const outline = file.validate((node, root) => {
+      checkNode(placed(node, root, options), options)
+      if (node.version !== 0) versioned.push(movedPath(node.path, root, options.to))
+    })
     const root = options.to ?? outline.root
     await withSession(options, messages, async (zk, { digest, sasl, tls }) => {
-      const writer = new SubtreeWriter(
-        zk,
-        options.existing,
-        (digest ?? sasl ?? tls?.cert) !== undefined,
-      )
+      const writer = new SubtreeWriter(zk, options, (digest ?? sasl ?? tls?.cert) !== undefined)
       const sequences = new MissingSequences(outline)
       const total = outline.childCountByPath.size
       const progress = startProgress('Importing')
       try {
         if (options.existing === 'fail') await checkAbsent(zk, outline, options)
+        const older = new Set(await withOlderLeader(zk, versioned, options))
+        if (older.size > 0)
+          messages.warn(
+            `The version of ${counted(older.size, 'node')} cannot be imported, because ${olderLeader}. ${versionRisk}`,
+          )
         if (options.isDryRun)
           return messages.say(
             `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
@@ -41,8 +53,9 @@ async function work(path: string, options: ImportArguments, messages: Messages):
         await createAncestors(writer, root, options, messages)
         for (const node of file.nodes()) {
           if (writer.failure !== undefined) break
+          const moved = { ...placed(node, outline.root, options), sequence: sequences.of(node) }
           await writer.write(
-            { ...placed(node, outline.root, options), sequence: sequences.of(node) },
+            older.has(moved.path) ? { ...moved, version: 0 } : moved,
             outline.childCountByPath.get(node.path) !== 0,
           )
           progress.update({
@@ -51,7 +64,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
             unit: 'nodes',
           })
         }
-        await writer.raiseCounters(options)
+        await writer.raiseCounters()
       } catch (error) {
         if (error instanceof DataToolError) throw error
         writer.failure ??= error
@@ -175,6 +188,7 @@ function incomplete(
   const parts = [
     `The import failed${path}, after creating ${counted(createdCount, 'node')}: ${reasonOf(failure)}.`,
     hasCode(failure, 'Unimplemented') && 'TTL nodes need extendedTypesEnabled=true on the server.',
+    hasCode(failure, 'BadVersion') && `Versions cannot be imported while ${olderLeader}.`,
     unsecuredPaths.length > 0 &&
       `The final ACL is missing on ${counted(unsecuredPaths.length, 'node')}, such as ${unsecuredPaths[0]}.`,
     // Do not suggest `overwrite` after `skip`, because it would replace the nodes that the user asked to keep.

@@ -7,18 +7,26 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
+import { commitMulti } from '@quorate/client/internal'
 import {
+  bytesOf,
   type CounterLimits,
+  createAtVersion,
   hasCode,
+  isAbove,
   nodeExists,
   parentOf,
   raiseCounter,
+  raising,
+  unless,
 } from '@quorate/data-tools/undo'
+import { OpCode } from '@quorate/protocol'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]
+type Options = CounterLimits & { readonly existing: Existing }
 
 const inFlightMax = 32
 
@@ -33,20 +41,24 @@ export class SubtreeWriter {
   readonly lowCounters: { readonly path: string; readonly reason: string }[] = []
   readonly #counters: { readonly path: string; readonly sequence: number }[] = []
   readonly #zk: Client
-  readonly #existing: Existing
+  readonly #options: Options
   readonly #inFlight: Promise<void>[] = []
   readonly #finalAcls: { readonly path: string; readonly acl: readonly Acl[] }[] = []
   #ownId: Acl['id'] | undefined
 
-  constructor(zk: Client, existing: Existing, isAuthenticated: boolean) {
+  constructor(zk: Client, options: Options, isAuthenticated: boolean) {
     this.#zk = zk
-    this.#existing = existing
+    this.#options = options
     this.#ownId = isAuthenticated ? { scheme: 'auth', id: '' } : undefined
   }
 
   /** Resolves when another write may be started. */
   async write(node: ExportedNode, hasChildren: boolean): Promise<void> {
-    await this.#track(this.#put(node, await this.#prepare(node, hasChildren)))
+    // A long value may take several requests, which the node's children must not overtake.
+    const isLong =
+      Boolean(node.version) && (node.data?.length ?? 0) > this.#options.requestBytesMax / 2
+    await this.#track(this.#put(node, await this.#prepare(node, hasChildren, isLong)))
+    if (isLong) await this.#inFlight.at(-1)
   }
 
   /** Creates a node above the imported ones, unless it exists. It is not counted. @returns whether it was missing */
@@ -68,12 +80,12 @@ export class SubtreeWriter {
   }
 
   /** Call it after the last node, because each create raises a counter too. */
-  async raiseCounters(limits: CounterLimits): Promise<void> {
+  async raiseCounters(): Promise<void> {
     await Promise.all(this.#inFlight.splice(0))
     for (const counter of this.#counters) {
       if (this.failure !== undefined) return
       const raise = async (): Promise<void> => {
-        const reason = await raiseCounter(this.#zk, counter, limits)
+        const reason = await raiseCounter(this.#zk, counter, this.#options)
         if (reason !== undefined) this.lowCounters.push({ path: counter.path, reason })
       }
       await this.#track(raise())
@@ -105,32 +117,35 @@ export class SubtreeWriter {
   async #prepare(
     { path, acl = openAcl, sequence = 0 }: Pick<ExportedNode, 'path' | 'acl' | 'sequence'>,
     hasChildren: boolean,
+    isLong = false,
   ): Promise<Acl | undefined> {
     if (sequence > 0) this.#counters.push({ path, sequence })
-    else if (!hasChildren) return undefined
-    const needed = sequence > 0 ? Perms.all & ~Perms.write : Perms.create
+    else if (!hasChildren && !isLong) return undefined
+    const needed = isLong ? Perms.all : sequence > 0 ? Perms.all & ~Perms.write : Perms.create
     const isOpen = acl.some(({ id, perms }) => id.scheme === 'world' && (perms & needed) === needed)
     return isOpen ? undefined : { perms: needed | Perms.admin, id: await this.#identity() }
   }
 
   async #track(work: Promise<void>): Promise<void> {
-    this.#inFlight.push(work.catch((error: unknown) => void (this.failure ??= error)))
+    // Replies can settle out of order, and a parent's error explains those of its children.
+    const settled = Promise.allSettled([work, this.#inFlight.at(-1)])
+    this.#inFlight.push(
+      settled.then(([it]) => void (this.failure ??= 'reason' in it ? it.reason : undefined)),
+    )
     if (this.#inFlight.length >= inFlightMax) await this.#inFlight.shift()
   }
 
   async #put(node: ExportedNode, grant: Acl | undefined): Promise<void> {
-    const { path, data, acl = openAcl, type, ttl } = node
+    const { path, data, acl = openAcl, type, ttl, version = 0 } = node
     if (path === '/') return this.#handleExisting(node)
     try {
-      await this.#zk.create(path, data, {
-        acl: grant === undefined ? acl : [...acl, grant],
-        container: type === 'container',
-        ...(ttl !== undefined && { ttl }),
-      })
+      const kind = { type, ...(ttl !== undefined && { ttl }) }
+      const created = { path, value: data, acl: grant ? [...acl, grant] : acl, kind, version }
+      await createAtVersion(this.#zk, created, this.#options)
     } catch (error) {
       if (grant !== undefined && error instanceof ZooKeeperError && error.applied === 'unknown')
         this.unsecuredPaths.push(path)
-      if (this.#existing === 'fail') throw error
+      if (this.#options.existing === 'fail') throw error
       // NoAuth may hide an existing node, because the server checks the parent's ACL before it looks for the node.
       const exists =
         hasCode(error, 'NodeExists') ||
@@ -143,14 +158,19 @@ export class SubtreeWriter {
   }
 
   /** Writes only what differs, so that a repeated import fires no watches. */
-  async #handleExisting({ path, data, acl }: ExportedNode): Promise<void> {
-    if (this.#existing === 'overwrite') {
-      const [value, secured] = await Promise.all([
-        unlessDenied(this.#zk.get(path)),
-        unlessDenied(this.#zk.getAcl(path)),
+  async #handleExisting({ path, data, acl, version = 0 }: ExportedNode): Promise<void> {
+    if (this.#options.existing === 'overwrite') {
+      const [{ value, stat } = {}, secured] = await Promise.all([
+        unless(this.#zk.getWithStat(path), 'NoAuth'),
+        unless(this.#zk.getAcl(path), 'NoAuth'),
       ])
       const isSame = value && data ? Buffer.compare(value, data) === 0 : value === data
-      if (!isSame) await this.#zk.set(path, data)
+      const set = { type: OpCode.setData, path, data, version: stat?.version ?? 0 }
+      const ops = stat && isAbove(version, stat.version) ? raising(set, version, this.#options) : []
+      const fits =
+        ops.length > 0 && bytesOf(ops, this.#options.chroot) <= this.#options.requestBytesMax
+      const isRaised = fits && (await unless(commitMulti(this.#zk, ops), 'NoAuth', 'BadVersion'))
+      if (!isRaised && !isSame) await this.#zk.set(path, data)
       if (acl !== undefined && !isDeepStrictEqual(secured?.acl, acl))
         this.#finalAcls.push({ path, acl })
     }
@@ -162,14 +182,5 @@ export class SubtreeWriter {
     if (this.#ownId !== undefined) return this.#ownId
     const address = (await this.#zk.whoAmI()).find(({ authScheme }) => authScheme === 'ip')
     return (this.#ownId = { scheme: 'ip', id: address?.user ?? '' })
-  }
-}
-
-async function unlessDenied<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read
-  } catch (error) {
-    if (hasCode(error, 'NoAuth')) return undefined
-    throw error
   }
 }

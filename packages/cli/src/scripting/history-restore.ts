@@ -2,6 +2,7 @@
 import type { Acl, HistoryEntry, NodeHistory, Stat, ZooKeeperError, Zxid } from '@quorate/client'
 import { hex, statFields } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
+import { juteMaxBufferDefault } from '@quorate/protocol'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
@@ -18,6 +19,8 @@ export interface RestoreArguments extends ScriptArguments {
 export type Entry = HistoryEntry<Uint8Array | null>
 export type Page = NodeHistory<Uint8Array | null>
 export type Pages = AsyncIterable<Page>
+/** `stats` has the last Stat of each node that has had the path since the entry, newest first. */
+type Found = { readonly entry: Entry; readonly stats: readonly Stat[] }
 
 export const aclAdvice = 'The history does not show the old ACL; world:anyone:cdrwa is open to all.'
 
@@ -25,23 +28,29 @@ export async function restore(
   zk: Client,
   pages: Pages,
   options: RestoreArguments,
-  { say }: Messages,
+  { say, warn }: Messages,
   output: TextOutput,
 ): Promise<void> {
   const { path, acl } = options
   const present = await zk.exists(path)
-  const entry = await entryAt(pages, path, options.restored!)
+  const { entry, stats } = await entryAt(pages, path, options.restored!)
   const version = options.version ?? present?.version
   const stat =
     present === null || acl !== undefined
-      ? await recreate(zk, options, entry)
+      ? await recreate(zk, options, entry, stats, warn)
       : await written(zk.set(path, entry.value!, { version: version! }))
   if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
   else say(`Restored the value of ${path} from ${hex(entry.zxid)} as version ${stat.version}.`)
 }
 
 /** The node gets its value in the same write, so that no reader sees it empty. Its ACL is not guessed, since that could expose the value. */
-async function recreate(zk: Client, { path, acl }: RestoreArguments, entry: Entry): Promise<Stat> {
+async function recreate(
+  zk: Client,
+  { path, acl, chroot }: RestoreArguments,
+  entry: Entry,
+  stats: readonly Stat[],
+  warn: Messages['warn'],
+): Promise<Stat> {
   if (isEphemeral(entry)) {
     const message = `${path} was ephemeral, and would become permanent. Its owner must create it again.`
     throw new ScriptError('NoNode', message)
@@ -50,8 +59,19 @@ async function recreate(zk: Client, { path, acl }: RestoreArguments, entry: Entr
     const message = `${path} does not exist. To create it with this value, add --acl ACL. ${aclAdvice}`
     throw new ScriptError('NoNode', message)
   }
+  const undo = await import('@quorate/data-tools/undo')
+  const value = entry.value!
+  // A longer value shows that the servers have a higher limit.
+  const isLonger = (value?.length ?? 0) > juteMaxBufferDefault
+  const limits = { chroot, requestBytesMax: isLonger ? 2 * value.length : juteMaxBufferDefault }
+  let version = undo.versionAfter(entry.stat!, stats.reduce(undo.higherOf))
+  if (version !== 0 && (await undo.withOlderLeader(zk, [path], limits)).length > 0) {
+    warn(`${path} cannot get version ${version}, because ${undo.olderLeader}. ${undo.versionRisk}`)
+    version = 0
+  }
   try {
-    return (await written(zk.createWithStat(path, entry.value, { acl }))).stat
+    const node = { path, value, acl, kind: undefined, version }
+    return await written(undo.createAtVersion(zk, node, limits))
   } catch (cause) {
     const { code } = cause as ZooKeeperError
     if (code === 'NoNode')
@@ -69,15 +89,17 @@ export function isEphemeral({ stat }: Entry): boolean {
 }
 
 /** Returns the transaction's last change that has a value. The same transaction may have deleted the node afterwards. */
-async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Entry> {
+async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Found> {
+  const stats: Stat[] = []
   const change = `change ${hex(zxid)} of ${path}`
   let isDeletion = false
   let last: Page | undefined
   for await (last of pages)
     for (const entry of last.entries) {
+      if (entry.stat && entry.stat.czxid !== stats.at(-1)?.czxid) stats.push(entry.stat)
       if (entry.zxid !== zxid) continue
       if (entry.error !== undefined) throw entry.error
-      if (entry.value !== undefined) return entry
+      if (entry.value !== undefined) return { entry, stats }
       isDeletion = entry.type === 'deleted'
       const missing = `No server has found the value of the ${change}. Raise --timeout for a longer search, or use "quorate undo --from" with a backup.`
       if (!isDeletion) throw new ScriptError('VALUE_NOT_RETAINED', missing)

@@ -71,6 +71,11 @@ export async function compareWithBackup(
     }
     if (!backup.isConfirmedBy(witnesses, timeMs))
       warn(`No remaining node confirms that ${from} belongs to this ensemble.`)
+    const unknown = [...past].find(([path, it]) => it?.version && !it.highest && !live.has(path))
+    if (unknown !== undefined)
+      warn(
+        `The history lacks the last version of deleted nodes such as ${unknown[0]}. If they were written after that point, their later versions will be used again.`,
+      )
     return { past, live }
   } catch (error) {
     const isUncovered = error instanceof BackupError && error.code === 'BACKUP_POINT_UNREACHABLE'
@@ -90,7 +95,7 @@ export async function compareWithBackup(
   }
 }
 
-/** A deleted queue may have issued more numbers after the time. The history knows them, as far as it reaches. */
+/** A deleted queue may have issued more numbers after the time, and a deleted node more versions. The history knows them, as far as it reaches. */
 async function addHistory(
   zk: Client,
   scope: Scope,
@@ -101,9 +106,10 @@ async function addHistory(
   const period = await history.period()
   if (period === undefined) return []
   await history.scanAvailable(Math.max(timeMs, period.fromMs))
-  return Array.from(history.traceByPath, ([path, { first, sequence }]) => {
+  return Array.from(history.traceByPath, ([path, { first, sequence, highest }]) => {
     const node = past.get(path)
-    if (node !== undefined) node.sequence = Math.max(node.sequence, sequence)
+    if (node !== undefined)
+      past.set(path, { ...node, sequence: Math.max(node.sequence, sequence), highest })
     return [path, first.stat]
   })
 }

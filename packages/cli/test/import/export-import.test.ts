@@ -20,7 +20,7 @@ after(async () => {
   await server[Symbol.asyncDispose]()
 })
 
-const sample = fixture('export-v2.json').toString()
+const sample = fixture('export-v3.json').toString()
 const empty = new Uint8Array(0)
 
 function exported(...args: string[]): Promise<ToolRun> {
@@ -56,6 +56,18 @@ describe('export and import', () => {
     }
   })
 
+  it('read version 2, whose nodes have no versions', async () => {
+    const old = fixture('export-v2.json').toString().replaceAll('"/app', '"/v2')
+    assert.deepEqual((await imported(old)).notices, [])
+    assert.equal((await exported('/v2')).output, old.replace('"version":2', '"version":3'))
+  })
+
+  it('keep the version of a read-only parent whose value fits in no multi', async () => {
+    const long = sample.replaceAll('"/app', '"/long').replace(/grüß.*?\\n/, 'x'.repeat(1_048_520))
+    assert.deepEqual((await imported(long)).notices, [])
+    assert.ok((await exported('/long')).output === long)
+  })
+
   it('read gzip, and refuse it if it is cut off', async () => {
     const gzipped = gzipSync(sample)
     const cut = await imported(gzipped.subarray(0, -4), '--to', '/gzipped')
@@ -66,14 +78,15 @@ describe('export and import', () => {
 
   it('validate the whole file before the first write', async () => {
     const edits = [
-      ['"version":2', '"version":3', /version is 3/],
+      ['"version":3', '"version":4', /version is 4/],
+      [':2500', ':2147483648', /"version" must be/],
       [':700', ':-1', /"sequence" must be/],
       [':700', ':2147483648', /"sequence" must be/],
       ['\n]}', '', /before the JSON is complete/],
       ['\n]}', ',\n]}', /not valid JSON/],
       ['\n]}', ',7]}', /one list of objects/],
       ['AP8=', 'AP8', /line 3.*base64/],
-      ['"ttl":86400000000,"acl"', '"ttl":86400000000,"acls"', /unknown field "acls"/],
+      ['-7,"acl"', '-7,"acls"', /unknown field "acls"/],
       ['/app/ttl', '/app/binary', /appears twice/],
       ['/app/ttl', '/other/ttl', /does not follow its parent/],
       ['/app/ttl', '/app/../x', /relative component/],
@@ -103,7 +116,10 @@ describe('export and import', () => {
     assert.equal(output, 'Created 3 nodes at /used, and kept 2 existing nodes.\n')
     assert.deepEqual([...(await zk.get('/used/binary'))!], [2])
     assert.equal((await imported(sample, '--to', '/used', '--existing', 'overwrite')).code, 0)
-    assert.equal((await exported('/used')).output, sample.replaceAll('"/app', '"/used'))
+    assert.equal(
+      (await exported('/used')).output,
+      sample.replaceAll('"/app', '"/used').replace('AP8=",', '$&"version":1,'),
+    )
   })
 
   it('report a refused write, and still remove the temporary ACL entries', async () => {

@@ -152,7 +152,7 @@ describe('quorate history', { timeout }, () => {
     await zk.transaction().set('/undone', 'last').delete('/undone').commit()
     const [advice] = /--restore 0x\w+ --acl/.exec((await run('history /undone')).output)!
     const restore = `history /undone ${advice} world:anyone:ra`
-    assert.match((await run(restore)).output, /^Restored .* as version 0\.\n$/)
+    assert.match((await run(restore)).output, /^Restored .* as version 1\.\n$/)
     assert.equal(await zk.get('/undone'), 'last')
     await assert.rejects(zk.set('/undone', ''), { code: 'NoAuth' })
     assert.equal((await run(restore)).code, 110)

@@ -2,6 +2,7 @@
 import {
   ChangeStatus,
   type MultiOp,
+  type MultiResult,
   type SubtreeHistoryRequest,
   type SubtreePage,
 } from '@quorate/protocol'
@@ -9,7 +10,6 @@ import { backOffMs, CallBudget } from '../calls/call-budget.ts'
 import { callerByClient } from '../calls/caller.ts'
 import * as operations from '../calls/operations.ts'
 import { multiFailure } from '../nodes/transaction.ts'
-import type { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** Repeats the request while its status is `later`. With `waiting`, which may throw, each such answer renews the deadline. */
 export async function readSubtreePage(
@@ -38,12 +38,18 @@ export async function readSubtreePage(
   }
 }
 
-/** Sends a multi that may check Stats. @returns the error of the operation that failed, if any */
-export async function tryMulti(
+/** Sends a multi that may check Stats. @throws ZooKeeperError, with an `index` if an operation has failed */
+export async function commitMulti(
   client: object,
   ops: readonly MultiOp[],
-): Promise<ZooKeeperError | undefined> {
+): Promise<readonly MultiResult[]> {
   const caller = callerByClient.get(client)!
   const resolved = ops.map((op) => ({ ...op, path: caller.chroot.resolve(op.path).server }))
-  return multiFailure(await caller.multi(resolved, {}), [])
+  const results = await caller.multi(resolved, {})
+  const failure = multiFailure(
+    results,
+    resolved.map((op, at) => ({ op, path: ops[at]!.path })),
+  )
+  if (failure !== undefined) throw failure
+  return results
 }

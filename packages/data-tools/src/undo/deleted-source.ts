@@ -16,6 +16,8 @@ import { fillValues, isMissing, stateBefore, versionBefore } from './missing-val
 import {
   ancestorsOf,
   checkCount,
+  higherOf,
+  isAbove,
   isMarker,
   isUnwritten,
   itemOf,
@@ -60,7 +62,11 @@ export async function compareWithRun(
         'two deleted nodes had this name, and only the older one can come back',
       )
     const sequence = changes.reduce((most, { stat }) => Math.max(most, sequenceOf(stat)), 0)
-    const node = stateBefore(deletion, deletion, sequence)
+    const lastStats = changes.flatMap(({ type, stat }) => (type === ChangeType.deleted ? stat : []))
+    const node = stateBefore(deletion, deletion, {
+      sequence,
+      highest: lastStats.reduceRight(higherOf),
+    })
     const now = live.get(path)
     const isWanted = !isDeletedAgain && (deletion.session === 0n || isInRun(run, deletion))
     if (now === undefined) {
@@ -84,6 +90,8 @@ export async function compareWithRun(
       ...node,
       value: now.value,
       isLost: false,
+      // Only the restored value may get the earlier version.
+      ...((isNewItem || !isOwn || !hasValue(node, now)) && { version: 0, highest: undefined }),
       ...(!isOwn && { ...now.stat, acl: now.acl }),
     }
     past.set(path, isEmpty ? node : kept)
@@ -141,10 +149,12 @@ async function readRun(history: HistorySource, run: Run, point: Point): Promise<
   const { limit, backup } = history.options
   checkCount({ size: run.nodeCount }, limit, run.valueBytes)
   const paths = new Set<string>()
+  const lastVersions = new Set<string>()
   const isDenied = await history.after(point, (change) => {
     if (!isInRun(run, change)) return
     if (change.stat.ephemeralOwner === 0n) paths.add(change.path)
     else ephemerals.push(change)
+    if (change.stat.version !== 0) lastVersions.add(`${change.stat.version} ${change.path}`)
   })
   if (isDenied) throw denied(`all changes in ${scope.top}`)
   const ancestors = ancestorsOf([...paths, ...ephemerals.map(({ path }) => path)], scope)
@@ -156,9 +166,13 @@ async function readRun(history: HistorySource, run: Run, point: Point): Promise<
     const { path, type, stat, value } = change
     if (type === ChangeType.deleted && ancestors.has(queueOf(change))) counters.push(change)
     if (stat.ephemeralOwner !== 0n || !(paths.has(path) || ancestors.has(path))) return
-    // An undo writes a value as version 0, or as version 1 of an unwritten parent.
-    if (type !== ChangeType.deleted && (type !== ChangeType.changed || versionBefore(change) > 1))
-      return
+    // An undo writes a value with its last version. Under an older leader, it is version 0, or version 1 of an unwritten parent.
+    const before = versionBefore(change)
+    const mayEndReturn =
+      type === ChangeType.changed &&
+      stat.mzxid !== stat.czxid &&
+      (!isAbove(before, 1) || lastVersions.has(`${before} ${path}`))
+    if (type !== ChangeType.deleted && !mayEndReturn) return
     checkCount({ size: found.push(change) / 4 }, limit, (bytes += value?.length ?? 0))
   })
   const changesByPath = Map.groupBy(oldestFirst(found), ({ path }) => path)

@@ -6,14 +6,20 @@
 import { ChangeType } from '@quorate/protocol'
 import { type Change, HistoryPages, type Point } from './history-pages.ts'
 import { fillValues, stateBefore } from './missing-values.ts'
-import { checkCount, kindOf, type PastNodes, sequenceOf } from './node-states.ts'
+import {
+  checkCount,
+  higherOf,
+  kindOf,
+  type PastNode,
+  type PastNodes,
+  sequenceOf,
+} from './node-states.ts'
 import { denied, UndoError } from './undo-error.ts'
 
 /** What is known of one path. */
-interface Trace {
+interface Trace extends Pick<PastNode, 'sequence' | 'highest'> {
   first: Change
   firstDeletion: Change | undefined
-  sequence: number
   count: number
 }
 
@@ -67,10 +73,10 @@ export class HistorySource extends HistoryPages {
       firsts.filter(({ type }) => type !== ChangeType.created),
     )
     const past: PastNodes = new Map()
-    for (const [path, { first, firstDeletion, sequence }] of this.traceByPath)
+    for (const [path, { first, firstDeletion, ...used }] of this.traceByPath)
       past.set(
         path,
-        first.type === ChangeType.created ? undefined : stateBefore(first, firstDeletion, sequence),
+        first.type === ChangeType.created ? undefined : stateBefore(first, firstDeletion, used),
       )
     this.traceByPath.clear()
     return past
@@ -93,6 +99,7 @@ export class HistorySource extends HistoryPages {
     if (type === ChangeType.deleted) {
       if (zxid <= (trace.firstDeletion?.zxid ?? zxid)) trace.firstDeletion = record
       trace.sequence = Math.max(trace.sequence, sequenceOf(stat))
+      trace.highest = higherOf(trace.highest, stat)
     }
     trace.count++
     this.#heldBytes += trace.first.value?.length ?? 0

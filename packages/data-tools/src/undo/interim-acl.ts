@@ -39,6 +39,7 @@ export class UserRights {
   }
 
   #matches(id: Acl['id']): boolean {
+    if (id.scheme === 'auth') return this.#identities.some(isAuthenticated)
     if (id.scheme === 'digest')
       return this.#identities.some((it) => it.scheme === 'digest' && it.id === identityName(id))
     return isAllowed([{ perms: Perms.all, id }], Perms.all, this.#identities)

@@ -13,6 +13,7 @@ export function isMissing({ flags }: Change): boolean {
   return flags === ChangeFlag.valueMissing
 }
 
+/** A version never jumps in a transaction's first change of a node (ADR 77). */
 export function versionBefore({ type, stat }: Change): number {
   return type === ChangeType.changed ? (stat.version - 1) | 0 : stat.version
 }
@@ -20,13 +21,13 @@ export function versionBefore({ type, stat }: Change): number {
 export function stateBefore(
   change: Change,
   deletion: Change | undefined,
-  sequence: number,
+  { sequence, highest }: Pick<PastNode, 'sequence' | 'highest'>,
 ): PastNode {
   const { type, value, acl } = change
   const { czxid, ctime, aversion } = change.stat
   // prettier-ignore
   return {
-    value, acl, sequence, czxid, ctime, kind: deletion && kindOf(deletion.nodeType), isLost: isMissing(change),
+    value, acl, sequence, highest, czxid, ctime, kind: deletion && kindOf(deletion.nodeType), isLost: isMissing(change),
     version: versionBefore(change), aversion: type === ChangeType.acl ? aversion - 1 : aversion,
   }
 }

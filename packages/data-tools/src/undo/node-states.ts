@@ -28,6 +28,8 @@ export interface PastNode
   extends NodeState, Pick<Stat, 'czxid' | 'ctime' | 'version' | 'aversion'> {
   /** The lowest number that its next sequential child may get. */
   sequence: number
+  /** Of the nodes that were deleted at its path since, the one with the highest version. */
+  highest?: Stat | undefined
   /** No source has its value. */
   readonly isLost?: boolean
 }
@@ -74,8 +76,29 @@ export function itemOf(path: string): string | undefined {
   return /^.*\d{10}(?=\/|$)/.exec(path)?.[0]
 }
 
-export function isUnwritten({ version, dataLength }: Stat): boolean {
-  return version === 0 && dataLength === 0
+/** A restored node gets its version in the transaction that creates it. */
+export function isUnwritten({ version, czxid, mzxid, dataLength }: Stat): boolean {
+  return (version === 0 || mzxid === czxid) && dataLength === 0
+}
+
+/** Versions wrap around to negative numbers, so they are compared as unsigned. */
+export function isAbove(version: number, other: number): boolean {
+  return version >>> 0 > other >>> 0
+}
+
+/** The Stat with the higher version, or else the first. */
+export function higherOf(first: Stat | undefined, second: Stat): Stat {
+  return first === undefined || isAbove(second.version, first.version) ? second : first
+}
+
+/** The version for an earlier value. It passes that of a later node at the path, unless that node was itself a restored copy. */
+export function versionAfter(
+  past: Pick<Stat, 'czxid' | 'version'>,
+  later: Stat | undefined,
+): number {
+  if (later === undefined || isAbove(past.version, later.version)) return past.version
+  const isSame = later.version === past.version && [past.czxid, later.mzxid].includes(later.czxid)
+  return isSame ? past.version : (later.version + 1) | 0
 }
 
 /** All ancestors of these paths within the scope. */

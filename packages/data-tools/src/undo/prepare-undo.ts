@@ -1,6 +1,6 @@
 /** Reads both states and plans an undo. Nothing is written before `apply`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ZooKeeperError } from '@quorate/client'
+import { Perms, ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
 import { hiddenSession } from '@quorate/protocol'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
@@ -20,9 +20,17 @@ import {
   type Scope,
   unless,
 } from './node-states.ts'
+import { olderLeader, versionRisk, withOlderLeader } from './node-versions.ts'
 import type { CounterLimits } from './sequence-counters.ts'
 import { ambiguous, notCovered, UndoError } from './undo-error.ts'
-import { hasOtherKind, isPlaceholder, planUndo, type States, type Step } from './undo-plan.ts'
+import {
+  dropVersion,
+  hasOtherKind,
+  isPlaceholder,
+  planUndo,
+  type States,
+  type Step,
+} from './undo-plan.ts'
 import { type Findings, reportOf, type UndoReport } from './undo-report.ts'
 import type { UndoRequest } from './undo-request.ts'
 import { UndoWriter } from './undo-writer.ts'
@@ -54,7 +62,7 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
     sequenceStepsMax: 1_000_000,
     ...request,
   }
-  const { root, toTimeMs = 0, backup, deleted } = options
+  const { root, toTimeMs = 0, backup, deleted, requestBytesMax } = options
   const scope = await scopeOf(zk, options)
   const history = new HistorySource(zk, scope, options)
   const startMs = (await history.period())?.untilMs ?? Date.now()
@@ -85,8 +93,9 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
   const changedPaths = deleted
     ? new Set<string>()
     : await new HistorySource(zk, scope).changedSince(startMs)
-  const steps = planUndo({ ...states, root, rights, isConcurrent, changedPaths })
+  const steps = planUndo({ ...states, root, rights, requestBytesMax, isConcurrent, changedPaths })
   checkWrites(steps, options, warnings)
+  warnings.push(...(await checkVersions(zk, steps, rights, options)))
   const conflicts = survey ? await outerConflicts(history, survey) : []
   const findings = { ...(await describe(history, survey, warnings)), lost, warnings, conflicts }
   const guess = (options.toTimeMs ?? options.toZxid) === undefined ? survey?.run : undefined
@@ -225,6 +234,33 @@ function checkWrites(steps: readonly Step[], options: Options, warnings: string[
     warnings.push(
       `The history does not have the type of ${counted(length, 'node')}, so containers and TTL nodes among them become persistent. Backups have the types.`,
     )
+}
+
+/** Drops the versions that cannot be put back. @returns the warnings */
+async function checkVersions(
+  zk: Client,
+  steps: readonly Step[],
+  rights: UserRights,
+  options: Options,
+): Promise<string[]> {
+  const raised = steps.filter(({ version }) => version !== 0)
+  // A new node has the leader of its nearest ancestor that stays.
+  const anchorOf = ({ path, creates, parent }: Step): string =>
+    creates && parent ? anchorOf(parent) : path
+  const older = new Set(await withOlderLeader(zk, [...new Set(raised.map(anchorOf))], options))
+  const stepsByReason = Map.groupBy(raised, (step) => {
+    if (older.has(anchorOf(step))) return olderLeader
+    if (step.creates) return undefined
+    if (!rights.has(step.live!.acl, Perms.admin)) return 'that needs the ADMIN permission'
+    return step.live!.stat.dataLength > options.requestBytesMax * 0.9
+      ? 'the present value is too long'
+      : undefined
+  })
+  stepsByReason.delete(undefined)
+  return Array.from(stepsByReason, ([reason, dropped]) => {
+    for (const step of dropped) dropVersion(step)
+    return `The version of ${counted(dropped.length, 'node')}, such as ${dropped[0]!.path}, cannot be put back, because ${reason}. ${versionRisk}`
+  })
 }
 
 async function write(

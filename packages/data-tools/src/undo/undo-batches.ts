@@ -1,12 +1,15 @@
 /** Turns steps into multis, and splits those that are too long or have failed. */
 import { childPath, openAcl, type Stat } from '@quorate/client'
 import { CreateMode, type MultiOp, OpCode, type SessionId } from '@quorate/protocol'
-import { sequenceMarker } from '@quorate/tree/internal'
-import { sequenceOf, depthOf } from './node-states.ts'
-import type { Step } from './undo-plan.ts'
+import { sequenceMarker, versionMark } from '@quorate/tree/internal'
+import { sequenceOf, depthOf, type NodeState } from './node-states.ts'
+import type { CounterLimits } from './sequence-counters.ts'
+import { overwrites, type Step } from './undo-plan.ts'
 
 /** What a node must still have when it is written. */
 export type Expected = Pick<Stat, 'czxid' | 'version' | 'aversion'>
+export type RequestLimits = Pick<CounterLimits, 'chroot' | 'requestBytesMax'>
+type ValueWrite = Extract<MultiOp, { readonly data: unknown }>
 
 // prettier-ignore
 const anyStat = { mzxid: -1, pzxid: -1, ctime: -1, mtime: -1, cversion: -1, ephemeralOwner: -1n as SessionId, dataLength: -1, numChildren: -1 }
@@ -20,17 +23,30 @@ export function deleteOf({ path, live }: Step): MultiOp {
   return { type: OpCode.delete, path, version: live!.stat.version }
 }
 
-export function writesOf({ path, past, live, creates, changes, interimAcl }: Step): MultiOp[] {
-  const { value: data, acl, kind } = past!
-  if (changes.includes('value'))
-    return [{ type: OpCode.setData, path, data, version: live!.stat.version }]
-  if (!creates) return []
-  const node = { path, data, acl: interimAcl ?? acl }
+export function writesOf(step: Step, limits: RequestLimits): MultiOp[] {
+  const { path, past, live, creates, interimAcl, version } = step
+  if (creates)
+    return raising(createOf(path, { ...past!, acl: interimAcl ?? past!.acl }), version, limits)
+  if (!overwrites(step)) return []
+  const set = { type: OpCode.setData, path, data: past!.value, version: live!.stat.version }
+  return raising(set, version, limits)
+}
+
+export function createOf(path: string, { value: data, acl, kind }: NodeState): ValueWrite {
+  const node = { path, data, acl }
   if (kind?.ttl !== undefined)
-    return [{ type: OpCode.createTTL, ...node, flags: CreateMode.persistentWithTtl, ttl: kind.ttl }]
+    return { type: OpCode.createTTL, ...node, flags: CreateMode.persistentWithTtl, ttl: kind.ttl }
   if (kind?.type === 'container')
-    return [{ type: OpCode.createContainer, ...node, flags: CreateMode.container }]
-  return [{ type: OpCode.create, ...node, flags: CreateMode.persistent }]
+    return { type: OpCode.createContainer, ...node, flags: CreateMode.container }
+  return { type: OpCode.create, ...node, flags: CreateMode.persistent }
+}
+
+/** Adds the write that raises the version, if one is needed. Change streams show both, so both have the value unless it is long. */
+export function raising(write: ValueWrite, version: number, limits: RequestLimits): MultiOp[] {
+  if (version === 0 || ('version' in write && version === ((write.version + 1) | 0))) return [write]
+  const { path, data } = write
+  const first = (data?.length ?? 0) > limits.requestBytesMax / 4 ? { ...write, data: null } : write
+  return [first, { type: OpCode.setData, path, data, version, mark: versionMark }]
 }
 
 /**

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
 import { maskDigests } from '@quorate/tree'
 import {
+  isAbove,
   isUnwritten,
   sequenceOf,
   parentOf,
@@ -11,6 +12,7 @@ import {
   type NodeState,
   type PastNode,
   type PastNodes,
+  versionAfter,
 } from './node-states.ts'
 import { forCommonReaders, isMasked, type UserRights } from './interim-acl.ts'
 import { denied, UndoError } from './undo-error.ts'
@@ -23,7 +25,9 @@ export interface Step {
   readonly live: LiveNode | undefined
   deletes: boolean
   creates: boolean
-  readonly changes: ('value' | 'acl' | 'sequence')[]
+  changes: ('value' | 'acl' | 'sequence' | 'version')[]
+  /** The version to raise the node's to, or 0 if an ordinary write is enough. */
+  version: number
   /** The counter to raise the node's to, or 0 if creating its children is enough. */
   sequence: number
   /** Set if the node needs another ACL until the end. */
@@ -56,6 +60,7 @@ export interface States {
 export interface Comparison extends States {
   readonly root: string
   readonly rights: UserRights
+  readonly requestBytesMax: number
   /** Whether a write at this time happened while the states were read. */
   readonly isConcurrent: (timeMs: number) => boolean
   /** What the history shows to have changed meanwhile. No Stat has the time of a deletion or of an ACL change. */
@@ -75,7 +80,7 @@ export function planUndo(comparison: Comparison): readonly Step[] {
     // prettier-ignore
     const step: Step = {
       path, parent: stepByPath.get(parentOf(path)), past: past.get(path), live: live.get(path), deletes: false, creates: false, changes: [],
-      sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
+      version: 0, sequence: 0, interimAcl: undefined, createdCount: 0, deletedCount: 0, hasSequentialChild: false, isKept: false, problem: undefined,
     }
     stepByPath.set(path, step)
     step.conflict = additive?.conflictByPath.get(path)
@@ -143,6 +148,8 @@ function compare(step: Step): void {
   if (past === undefined || step.problem !== undefined) return
   step.deletes &&= hasOtherKind(step) || parent?.deletes === true
   step.creates = live === undefined || step.deletes
+  if (!step.creates && !hasValue(past, live!)) step.changes.push('value')
+  decideVersion(step, past)
   if (live === undefined || step.deletes) {
     if (parent === undefined) return
     if (parent.past === undefined && (parent.live === undefined || parent.deletes)) {
@@ -153,17 +160,39 @@ function compare(step: Step): void {
     parent.hasSequentialChild ||= /\d{10}$/.test(path)
     return
   }
-  if (!hasValue(past, live)) step.changes.push('value')
   if (past.czxid === live.stat.czxid && past.aversion === live.stat.aversion) return
   // Hidden hashes may differ, so no value is written under them.
   const isSame = isMasked(live.acl)
-    ? step.changes.length === 0 && isDeepStrictEqual(maskDigests(past.acl), live.acl)
+    ? hasValue(past, live) && isDeepStrictEqual(maskDigests(past.acl), live.acl)
     : isDeepStrictEqual(past.acl, live.acl)
   if (!isSame) step.changes.push('acl')
 }
 
+/** A version never falls. A parent whose value is lost stays unwritten, so that a later undo can fill it. */
+function decideVersion(step: Step, past: PastNode): void {
+  const { live, creates, changes } = step
+  const wanted = versionAfter(past, past.highest)
+  const reached = live ? (live.stat.version + Number(!hasValue(past, live))) | 0 : 0
+  if (creates) step.version = isAbove(wanted, reached) ? wanted : reached
+  else if (isAbove(wanted, reached) && !past.isLost && past.czxid !== live!.stat.czxid) {
+    changes.push('version')
+    step.version = wanted
+  }
+}
+
+/** Leaves the node the version that ordinary writes give it. */
+export function dropVersion(step: Step): void {
+  step.version = 0
+  step.changes = step.changes.filter((it) => it !== 'version')
+}
+
+/** Whether the step sends a setData to an existing node. */
+export function overwrites({ changes }: Step): boolean {
+  return changes.includes('value') || changes.includes('version')
+}
+
 /** Decides the counter and the interim ACL, which depend on the node's children. */
-function complete(step: Step, { root, rights, additive }: Comparison): void {
+function complete(step: Step, { root, rights, additive, requestBytesMax }: Comparison): void {
   const { path, past, live, creates, changes, createdCount } = step
   const kept = creates ? undefined : live
   if (past !== undefined) {
@@ -186,7 +215,9 @@ function complete(step: Step, { root, rights, additive }: Comparison): void {
   let needed = createdCount > 0 ? Perms.create : 0
   if (step.sequence > 0) needed |= Perms.create | Perms.delete | Perms.admin
   if (step.deletedCount > 0 && !creates) needed |= Perms.delete
-  if (changes.includes('value')) needed |= Perms.write | Perms.read
+  if (overwrites(step)) needed |= Perms.write | Perms.read
+  // A long value may need a write of its own.
+  if (step.version !== 0 && (past!.value?.length ?? 0) > requestBytesMax / 2) needed |= Perms.write
   // An unwritten parent has no value to protect, so it gets its ACL before its children return.
   const isEarly = changes.includes('acl') && isPlaceholder(past, live!)
   const isNarrowed = changes.includes('value') && changes.includes('acl')

@@ -6,17 +6,19 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, ZooKeeperError } from '@quorate/client'
-import { tryMulti } from '@quorate/client/internal'
+import { commitMulti } from '@quorate/client/internal'
 import { assertInvariant, type MultiOp } from '@quorate/protocol'
 import {
   type Client,
   hasCode,
   inParallel,
+  isAbove,
   itemOf,
   type NodeState,
   readNode,
   unless,
 } from './node-states.ts'
+import { createAtVersion, olderLeader, withOlderLeader } from './node-versions.ts'
 import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 import { isMasked, isSameAcl } from './interim-acl.ts'
 import {
@@ -28,7 +30,7 @@ import {
   split,
   writesOf,
 } from './undo-batches.ts'
-import { concurrentChange, hasValue, type Step } from './undo-plan.ts'
+import { concurrentChange, dropVersion, hasValue, overwrites, type Step } from './undo-plan.ts'
 
 const batchStepsMax = 2_000
 const batchBytesMax = 256 * 1_024
@@ -78,7 +80,7 @@ export class UndoWriter {
       if (it.deletes && (it.creates || replaced.has(it.parent!))) replaced.add(it)
     await this.#write([...replaced].toReversed(), true)
     await this.#write(
-      steps.filter((it) => it.creates || it.changes.includes('value') || it.sequence > 0),
+      steps.filter((it) => it.creates || overwrites(it) || it.sequence > 0),
       false,
     )
     await this.#write(steps.filter((it) => it.deletes && !replaced.has(it)).toReversed(), true)
@@ -94,6 +96,13 @@ export class UndoWriter {
     const steps = planned.filter(({ problem }) => problem === undefined)
     if (steps.length === 0) return
     const code = steps.length > batchStepsMax ? 'split' : await this.#send(steps, isDeleting)
+    // An older leader reads the new version as the expected one, and checks the WRITE permission.
+    if (
+      !isDeleting &&
+      (code === 'BadVersion' || code === 'NoAuth') &&
+      (await this.#dropVersions(steps))
+    )
+      return await this.#write(steps, false)
     if (code !== undefined && steps.length > 1) {
       for (const part of split(steps, isDeleting)) await this.#write(part, isDeleting)
       return
@@ -103,19 +112,36 @@ export class UndoWriter {
     for (const step of steps.filter(({ problem }) => problem === undefined)) {
       if (isDeleting) this.#interim.delete(step)
       else if (step.creates && step.interimAcl !== undefined) this.#interim.add(step)
-      else if (step.changes.includes('value')) {
+      else if (overwrites(step)) {
         const expected = this.#expected(step)
-        this.#expectedByStep.set(step, { ...expected, version: (expected.version + 1) | 0 })
+        this.#expectedByStep.set(step, {
+          ...expected,
+          version: step.version || (expected.version + 1) | 0,
+        })
       }
     }
+  }
+
+  /** @returns whether the steps, which share a leader, must now do without their versions */
+  async #dropVersions(steps: readonly Step[]): Promise<boolean> {
+    const raised = steps.filter(({ version }) => version !== 0)
+    const probed = raised.slice(0, 1).map(({ path }) => path)
+    if ((await withOlderLeader(this.#zk, probed, this.#options)).length === 0) return false
+    for (const step of raised) {
+      step.conflict = `its version stays below ${step.version}, because ${olderLeader}`
+      dropVersion(step)
+    }
+    return true
   }
 
   /** @returns the code of the failure, if any */
   async #send(steps: readonly Step[], isDeleting: boolean): Promise<string | undefined> {
     const { chroot, requestBytesMax } = this.#options
-    const guarded = steps.filter(({ changes }) => isDeleting || changes.includes('value'))
+    const guarded = steps.filter((step) => isDeleting || overwrites(step))
     const checks = guarded.map((step) => checkOf(step.path, this.#expected(step)))
-    const writes = isDeleting ? steps.map(deleteOf) : steps.flatMap(writesOf)
+    const writes = isDeleting
+      ? steps.map(deleteOf)
+      : steps.flatMap((it) => writesOf(it, this.#options))
     const markers = isDeleting ? [] : markersOf(steps)
     const bytes = bytesOf([...checks, ...writes, ...markers], chroot)
     if (steps.length > 1 && bytes > Math.min(batchBytesMax, requestBytesMax / 2)) return 'split'
@@ -138,21 +164,28 @@ export class UndoWriter {
       : code
   }
 
-  #multi(ops: readonly MultiOp[]): Promise<ZooKeeperError | undefined> {
-    const reply = tryMulti(this.#zk, ops)
+  #multi(ops: readonly MultiOp[]): Promise<undefined> {
+    return this.#track(commitMulti(this.#zk, ops))
+  }
+
+  #track(reply: Promise<unknown>): Promise<undefined> {
     reply.catch((error: unknown) => (this.#hasLostReply ||= hasCode(error, 'ConnectionLoss')))
-    return reply
+    return reply.then(() => undefined)
   }
 
   /** A value near the request limit fits only in a request of its own. */
   async #sendLarge(step: Step): Promise<string | undefined> {
-    const { path, past, live, creates } = step
+    const { path, past, live, creates, interimAcl: acl = past!.acl, version } = step
     const failure = await attempt(async () => {
-      const refusal = creates
-        ? await this.#multi(writesOf({ ...step, past: { ...past!, value: null } }))
-        : !(await this.#isUnchanged(step)) && new ZooKeeperError('BadVersion')
-      if (refusal) throw refusal
-      await this.#zk.set(path, past!.value, { version: creates ? 0 : live!.stat.version })
+      if (creates)
+        return this.#track(
+          createAtVersion(this.#zk, { ...past!, path, acl, version }, this.#options),
+        )
+      if (!(await this.#isUnchanged(step))) throw new ZooKeeperError('BadVersion')
+      const before = version === 0 ? live!.stat.version : (version - 1) | 0
+      const kept = { ...step, past: { ...past!, value: live!.value }, version: before }
+      if (before !== live!.stat.version) await this.#multi(writesOf(kept, this.#options))
+      return this.#track(this.#zk.set(path, past!.value, { version: before }))
     })
     return failure?.code
   }
@@ -172,6 +205,7 @@ export class UndoWriter {
       (step.creates ? isAsCreated(step, now) : now.stat.czxid === step.live!.stat.czxid)
     const isProduced = step.creates && itemOf(step.path) === step.path && !this.#hasLostReply
     if (!isApplied || isProduced) step.problem = problemOf(code)
+    else if (isAbove(step.version, now.stat.version)) step.conflict = problemOf(code)
   }
 
   async #finish(step: Step): Promise<void> {

@@ -34,13 +34,14 @@ import type { JuteWriter } from '../jute/jute-writer.ts'
 import { OpCode } from './op-code.ts'
 import type { Stat } from './stat.ts'
 
+/** A `mark` is sent as the header's `err`, which Apache ZooKeeper ignores in a request. It is not decoded. */
 export type MultiOp =
   | ({ readonly type: 1 | 15 | 19 | 502 } & CreateRequest)
   | ({ readonly type: 21 } & CreateTtlRequest)
-  | ({ readonly type: 2 | 13 | 501 | 505 } & PathVersionRequest)
+  | ({ readonly type: 2 | 13 | 501 | 505; readonly mark?: number } & PathVersionRequest)
   | ({ readonly type: 503 } & PathLimitRequest)
   | ({ readonly type: 504 } & CheckStatRequest)
-  | ({ readonly type: 5 } & SetDataRequest)
+  | ({ readonly type: 5; readonly mark?: number } & SetDataRequest)
   | ({ readonly type: 4 | 8 } & PathWatchRequest)
 
 /** A result has its operation's type, except that every create that returns a Stat has type 15, and an error has type −1. */
@@ -89,7 +90,9 @@ const resultCodecs = new Map<number, Codec<never>>([
 ] as [number, Codec<never>][])
 
 /** @throws JuteError JUTE_UNKNOWN_TYPE for an op that a multi cannot hold */
-export const multiRequest: Codec<readonly MultiOp[]> = sequence<MultiOp>(requestCodecs, () => -1)
+export const multiRequest: Codec<readonly MultiOp[]> = sequence<MultiOp>(requestCodecs, (op) =>
+  'mark' in op ? op.mark : -1,
+)
 /** @throws JuteError JUTE_UNKNOWN_TYPE for a result type that is unknown */
 export const multiResponse: Codec<readonly MultiResult[]> = sequence<MultiResult>(
   resultCodecs,

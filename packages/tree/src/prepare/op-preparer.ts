@@ -259,16 +259,24 @@ export class OpPreparer {
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
-    if (!this.isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
+    const { hasVersionMark, version } = request
+    const zxid = context.zxid + this.#changes.zxidOffset
+    // Compatibility: a marked setData raises the version of a node that its multi has created or, with ADMIN, has just written.
+    const isAuthorized = hasVersionMark
+      ? node.czxid === zxid || this.isAllowed(node, Perms.admin, context)
+      : this.isAllowed(node, Perms.write, context)
+    if (!isAuthorized) return ErrorCode.NoAuth
+    if (hasVersionMark && (node.mzxid !== zxid || version >>> 0 <= node.version >>> 0))
+      return ErrorCode.BadArguments
     const path = { bytes, start: pathStart, end: pathEnd }
     const growth = { count: 0, bytes: request.dataLength - node.dataLength }
     if (this.#options.enforceQuota && this.#exceedsQuota(path, growth))
       return ErrorCode.QuotaExceeded
-    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
+    if (!hasVersionMark && version !== -1 && version !== node.version) return ErrorCode.BadVersion
     const { digester } = this.#state
     this.#changes.edit(node, context.zxid)
-    node.version = (node.version + 1) | 0
-    node.mzxid = context.zxid + this.#changes.zxidOffset
+    node.version = hasVersionMark ? version : (node.version + 1) | 0
+    node.mzxid = zxid
     node.mtime = context.timeMs
     node.dataLength = request.dataLength
     const pathCrc = digester.pathCrc(bytes, pathStart, pathEnd)
@@ -326,11 +334,16 @@ export class OpPreparer {
   #prepareCheck(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
     const { bytes, pathStart, pathEnd } = request
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    writer.writeSpan(bytes, pathStart, pathEnd)
+    // A marked check only asks whether the leader knows the mark.
+    if (request.hasVersionMark) {
+      writer.writeInt(-1)
+      return ErrorCode.Ok
+    }
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
     if (!this.isAllowed(node, Perms.read, context)) return ErrorCode.NoAuth
     if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
-    writer.writeSpan(bytes, pathStart, pathEnd)
     writer.writeInt((node.version + 1) | 0)
     return ErrorCode.Ok
   }

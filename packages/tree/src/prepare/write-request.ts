@@ -14,6 +14,9 @@ import {
 } from '@quorate/protocol'
 import type { RequestedEntry } from '../acl/null-entries.ts'
 
+/** "QVER" as the `err` of a multi's header, where stock clients send −1 or 0. A marked setData names the node's new version (ADR 77). */
+export const versionMark = 0x5156_4552
+
 export class WriteRequest {
   /** The operation to perform. For a create, the flags can select another one than the request's op code. */
   type = 0
@@ -36,6 +39,7 @@ export class WriteRequest {
   ttl = 0
   /** Expected version; −1 matches any. */
   version = -1
+  hasVersionMark = false
   /** For a removeRecursive, the most nodes to remove. */
   limit = 0
   /** For a checkStat, where the expected Stat starts. */
@@ -58,6 +62,7 @@ export class WriteRequest {
     this.type = this.keeperType === 0 ? type : ordinaryTypeOf(type)
     this.bytes = reader.bytes
     this.data = null
+    this.hasVersionMark = false
     const pathLength = reader.skipBuffer()
     this.isPathNull = pathLength < 0
     this.pathEnd = reader.position
@@ -84,9 +89,11 @@ export class WriteRequest {
     reader.position += statLength
   }
 
-  /** As {@link read}, for an operation of a multi. There, a createTTL without a TTL flag ignores its TTL (Op.create). */
+  /** As {@link read}, right after a header of a multi. There, a createTTL without a TTL flag ignores its TTL (Op.create). */
   readMultiOp(type: number, reader: JuteReader): void {
+    const mark = readInt32(reader.bytes, reader.position - 4)
     this.read(type, reader)
+    this.hasVersionMark = mark === versionMark && this.keeperType === 0
     const { flags } = this
     if (type !== OpCode.createTTL || !isCreateMode(flags) || hasTtl(flags)) return
     this.type = flags === CreateMode.container ? OpCode.createContainer : OpCode.create

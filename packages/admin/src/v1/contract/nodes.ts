@@ -97,6 +97,7 @@ export const createNodeBodySchema = z.strictObject({
   container: z.boolean().default(false),
   ttlMs: z.int().min(1).optional(),
   createParents: z.boolean().default(false),
+  version: z.int32().optional().describe('The stat.version of a restored node. Default: 0'),
 })
 export type CreateNodeBody = z.input<typeof createNodeBodySchema>
 

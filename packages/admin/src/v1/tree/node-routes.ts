@@ -1,12 +1,11 @@
 /** The routes that read and change single nodes. */
 import { posix } from 'node:path'
-import { openAcl } from '@quorate/client'
 import type { AdminApp } from '../../admin-context.ts'
 import * as contract from '../contract/nodes.ts'
 import type { Users } from '../users/users.ts'
 import type { ChildLists } from './child-lists.ts'
 import { aclJson, aclOf, statJson, valueBytes, valueJson } from './node-json.ts'
-import { deleteNode, writeExpecting } from './node-writes.ts'
+import { createNode, deleteNode, writeExpecting } from './node-writes.ts'
 
 const schemas = {
   get: {
@@ -67,15 +66,15 @@ export function registerNodeReads(app: AdminApp, users: Users): void {
   )
 }
 
-export function registerNodeWrites(app: AdminApp, users: Users, lists: ChildLists): void {
+export function registerNodeWrites(
+  app: AdminApp,
+  users: Users,
+  lists: ChildLists,
+  requestBytesMax: number,
+): void {
   app.post('/v1/node', { schema: schemas.create }, (request, reply) =>
     users.use(request, async (zk) => {
-      const { value, acl, ttlMs, ...options } = request.body
-      const { path, stat } = await zk.createWithStat(request.query.path, valueBytes(value), {
-        ...options,
-        acl: acl === undefined ? openAcl : aclOf(acl),
-        ...(ttlMs === undefined ? {} : { ttl: ttlMs }),
-      })
+      const { path, stat } = await createNode(zk, request.query.path, request.body, requestBytesMax)
       lists.forget(posix.dirname(path))
       reply.code(201)
       return { path, stat: statJson(stat) }

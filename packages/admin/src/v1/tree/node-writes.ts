@@ -1,7 +1,13 @@
 /** Changes that depend on the version of a node. */
-import { deletedDescendantsMax, type DeleteNodeQuery } from '../contract/nodes.ts'
+import { openAcl, type Stat } from '@quorate/client'
+import type { z } from 'zod'
+import {
+  type createNodeBodySchema,
+  deletedDescendantsMax,
+  type DeleteNodeQuery,
+} from '../contract/nodes.ts'
 import type { UserClient } from '../users/user-client.ts'
-import { readState } from './node-json.ts'
+import { aclOf, readState, valueBytes } from './node-json.ts'
 import { hasCode, treeError } from './tree-error.ts'
 
 export interface Expectation {
@@ -35,6 +41,28 @@ export async function writeExpecting<T>(
     const message = `${path} has ${found}, but ${version} was expected. Nothing was changed. Read it again before retrying.`
     throw treeError('BAD_VERSION', message, { path, stat })
   }
+}
+
+export async function createNode(
+  zk: UserClient,
+  path: string,
+  body: z.output<typeof createNodeBodySchema>,
+  requestBytesMax: number,
+): Promise<{ readonly path: string; readonly stat: Stat }> {
+  const { value: json, acl: entries, ttlMs: ttl, version, ...options } = body
+  const [value, acl] = [valueBytes(json), entries === undefined ? openAcl : aclOf(entries)]
+  if (!version)
+    return await zk.createWithStat(path, value, { ...options, acl, ...(ttl && { ttl }) })
+  if (ttl !== undefined || Object.values(options).includes(true))
+    throw treeError('BAD_ARGUMENTS', '"version" goes only with "value" and "acl".', { path })
+  const { createAtVersion, olderLeader, withOlderLeader } = await import('@quorate/data-tools/undo')
+  const limits = { chroot: '', requestBytesMax }
+  if ((await withOlderLeader(zk, [path], limits)).length > 0) {
+    const message = `${path} cannot get version ${version}, because ${olderLeader}. Nothing was written. Upgrade the leader, or restore the node with version 0.`
+    throw treeError('UNIMPLEMENTED', message, { path })
+  }
+  const node = { path, value, acl, kind: undefined, version }
+  return { path, stat: await createAtVersion(zk, node, limits) }
 }
 
 /** @returns the number of nodes that were deleted */

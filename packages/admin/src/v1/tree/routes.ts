@@ -76,7 +76,7 @@ export function registerTree(app: AdminApp, context: AdminContext, users: Users)
   const stream = limited(streamsMax, 'watch streams')
   app.addHook('onClose', async () => lists.clear())
   registerNodeReads(app, users)
-  registerNodeWrites(app, users, lists)
+  registerNodeWrites(app, users, lists, context.config.juteMaxBuffer)
   app.get('/v1/children', { schema: schemas.children, preHandler }, (request) =>
     users.use(request, (zk) => childrenPage(zk, lists, request.query)),
   )

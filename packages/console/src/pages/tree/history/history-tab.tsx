@@ -56,6 +56,7 @@ export function HistoryTab({ path, node }: HistoryTabProps) {
         <RestoreDialog
           path={path}
           version={restoring}
+          entries={entries}
           node={node}
           onRestored={showNewest}
           onClose={() => setRestoring(undefined)}

@@ -1,6 +1,7 @@
 /** Confirms that an earlier value is written again. The write fails unless the node is still in the state that the dialog shows. */
 import type {
   CreateNodeBody,
+  HistoryEntry,
   NodeAcl,
   SetValueBody,
   TreeNode,
@@ -19,11 +20,12 @@ import { UserText } from '../../../components/user-text.tsx'
 import { aclChoices } from '../node/create-dialog.tsx'
 import { parentOf } from '../paths.ts'
 import { DiffView } from './diff-view.tsx'
-import type { Version } from './versions.ts'
+import { restoredVersion, type Version } from './versions.ts'
 
 export interface RestoreDialogProps {
   readonly path: string
   readonly version: Version
+  readonly entries: readonly HistoryEntry[]
   readonly node: Resource<TreeNode>
   readonly onRestored: () => void
   readonly onClose: () => void
@@ -104,14 +106,16 @@ function Overwrite(props: RestoreDialogProps & { readonly opened: TreeNode }) {
 }
 
 /** The history does not show ACLs, so the user must choose one. There is no default, which could be wider than the former ACL. */
-function Recreate({ path, version, node, onRestored, onClose }: RestoreDialogProps) {
+function Recreate({ path, version, entries, node, onRestored, onClose }: RestoreDialogProps) {
   const parent = useResource<NodeAcl>('v1/acl', { query: { path: parentOf(path) } })
   const acls = aclChoices(parent.data?.acl)
   const [access, setAccess] = useState('')
   const write = useWrite(node.reload)
+  const isVersionRefused = write.error?.code === 'UNIMPLEMENTED'
   const isOrphan = parent.error?.code === 'NO_NODE'
   const change = async (): Promise<void> => {
     const body: CreateNodeBody = { value: version.value, acl: acls.get(access)! }
+    if (!isVersionRefused) body.version = restoredVersion(entries, version)
     await request<WrittenNode>('v1/node', { method: 'POST', query: { path }, body })
     toast('Created the node again')
     onRestored()
@@ -119,7 +123,7 @@ function Recreate({ path, version, node, onRestored, onClose }: RestoreDialogPro
   return (
     <Confirmation
       title="Create this node again?"
-      action="Restore"
+      action={isVersionRefused ? 'Restore with version 0' : 'Restore'}
       isDisabled={isOrphan || !acls.has(access)}
       write={write}
       change={change}

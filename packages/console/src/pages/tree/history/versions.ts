@@ -16,6 +16,17 @@ export function versionAt(entries: readonly HistoryEntry[], index: number): Vers
   return isLast && last.stat.version === entry.stat?.version ? last : undefined
 }
 
+/** The version for a deleted node that returns with this value. It passes those of later values. Versions wrap around as unsigned numbers. */
+export function restoredVersion(entries: readonly HistoryEntry[], { stat: past }: Version): number {
+  let version = past.version >>> 0
+  for (const { stat } of entries) {
+    if (stat === null || BigInt(stat.czxid) < BigInt(past.czxid)) continue
+    const isSame = stat.version === past.version && [past.czxid, stat.mzxid].includes(stat.czxid)
+    if (!isSame) version = Math.max(version, (stat.version >>> 0) + 1)
+  }
+  return version | 0
+}
+
 /** Why a deleted node must not be created again with `version`; undefined if it may. */
 export function recreationProblem(
   entries: readonly HistoryEntry[],

@@ -1,0 +1,140 @@
+/** Restored versions in an ensemble with Apache ZooKeeper and Quorate 0.7.0. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { hex } from '@quorate/client/internal'
+import { prepareUndo } from '@quorate/data-tools/undo'
+import { apache } from '../../harness/apache-server.ts'
+import { quorateAt } from '../../harness/earlier-release.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { fixturePath } from '../../packages/cli/test/tool-run.ts'
+
+const timeout = 180_000
+const earlier = await quorateAt('6e8d362e')
+const configuration = ['extendedTypesEnabled=true']
+const paths = ['/t', '/t/a', '/t/b', '/t/c']
+const versions = [5, 0, 1, 40]
+
+/** Deletes the nodes, and creates their parent again as an application would. */
+async function plantAndDelete({ address }: ServerProcess): Promise<void> {
+  await using zk = new ZooKeeper(address)
+  for (const [at, path] of paths.entries()) {
+    await zk.create(path, path)
+    await Promise.all(Array.from({ length: versions[at]! }, () => zk.set(path, path)))
+  }
+  await zk.delete('/t', { recursive: true })
+  await zk.create('/t')
+}
+
+async function assertVersions(
+  { address }: ServerProcess,
+  expected: readonly number[],
+): Promise<void> {
+  await using zk = new ZooKeeper(address)
+  await zk.sync()
+  for (const [at, path] of paths.entries()) {
+    const { value, stat } = await zk.getWithStat(path)
+    assert.deepEqual([value, stat.version], [path, expected[at]])
+  }
+}
+
+/** @returns the warnings */
+async function succeed({ address }: ServerProcess, ...args: string[]): Promise<string> {
+  const { status, output, errors } = await quorate.run([...args, '--server', address])
+  assert.equal(status, 0, output + errors)
+  return errors
+}
+
+test(
+  'older followers apply and replay an undo with the same versions and digest',
+  { timeout },
+  async () => {
+    await using ensemble = await Ensemble.start({
+      voters: [apache, earlier, quorate],
+      configuration,
+    })
+    const [zookeeper, old] = [ensemble.member(1), ensemble.member(2)]
+    await plantAndDelete(old)
+    assert.equal(await succeed(old, 'undo', '/t', '--deleted', '--yes'), '')
+    assert.equal(await succeed(zookeeper, 'import', fixturePath('export-v3.json')), '')
+    await using zk = new ZooKeeper(ensemble.member(3).address)
+    assert.equal((await zk.exists('/app'))!.version, 2_500)
+    // Each server keeps the digest of every 128th transaction.
+    await Promise.all(Array.from({ length: 128 }, () => zk.set('/', '')))
+    const digests = new Set<string>()
+    for (const member of ensemble.members) {
+      await assertVersions(member, versions)
+      digests.add((await fourLetterWord(member.port, 'hash')).trim().split('\n').at(-1)!)
+    }
+    assert.match([...digests].join(), /^[\da-f]+: \d+$/)
+    for (const member of [zookeeper, old]) {
+      await member.kill()
+      await member.start()
+      await member.awaitServing()
+      await assertVersions(member, versions)
+      assert.doesNotMatch(member.log(), /digests are not matching|digest.mismatch/i)
+    }
+  },
+)
+
+for (const [name, leader] of Object.entries({ ZooKeeper: apache, '0.7.0': earlier }))
+  test(
+    `under a ${name} leader, the commands warn and restore the values`,
+    { timeout },
+    async () => {
+      await using ensemble = await Ensemble.start({
+        voters: [quorate, quorate, leader],
+        configuration,
+      })
+      const member = ensemble.member(1)
+      const warning = /version.*because the leader is Apache ZooKeeper/
+      await plantAndDelete(member)
+      assert.match(await succeed(member, 'undo', '/t', '--deleted'), warning)
+      assert.match(await succeed(member, 'undo', '/t', '--deleted', '--yes'), warning)
+      await assertVersions(member, [1, 0, 0, 0])
+      assert.match(
+        await succeed(member, 'import', fixturePath('export-v3.json'), '--dry-run'),
+        warning,
+      )
+      assert.match(await succeed(member, 'import', fixturePath('export-v3.json')), warning)
+      await using zk = new ZooKeeper(member.address)
+      const { mzxid } = await zk.set(await zk.create('/one'), 'value')
+      await zk.delete('/one')
+      assert.match(
+        await succeed(
+          member,
+          'history',
+          '/one',
+          '--restore',
+          hex(mzxid),
+          '--acl',
+          'world:anyone:r',
+        ),
+        warning,
+      )
+
+      await ensemble.member(3).stop()
+      await zk.sync()
+      await succeed(member, 'undo', '/t', '--deleted', '--yes')
+      await assertVersions(member, versions)
+    },
+  )
+
+test('an older leader that takes over after the plan causes conflicts', { timeout }, async () => {
+  await using ensemble = await Ensemble.start({ voters: [earlier, earlier, quorate] })
+  const member = ensemble.member(1)
+  await plantAndDelete(member)
+  await using zk = new ZooKeeper(member.address, { codec: 'bytes' })
+  const undo = await prepareUndo(zk, { root: '/t', deleted: true })
+  assert.deepEqual(undo.report().warnings, [])
+  await ensemble.member(3).stop()
+  await undo.apply()
+  assert.deepEqual(
+    undo.report().conflicts.map(({ path }) => path),
+    ['/t', '/t/b', '/t/c'],
+  )
+  await assertVersions(member, [1, 0, 0, 0])
+})

@@ -1,0 +1,74 @@
+/** Gives a node its version back, in the multi that writes its value (ADR 77). */
+import { Perms, type Stat, ZooKeeperError } from '@quorate/client'
+import { commitMulti } from '@quorate/client/internal'
+import { type MultiOp, OpCode } from '@quorate/protocol'
+import { versionMark } from '@quorate/tree/internal'
+import { UserRights } from './interim-acl.ts'
+import { type Client, type NodeState } from './node-states.ts'
+import { bytesOf, createOf, raising, type RequestLimits } from './undo-batches.ts'
+
+export const olderLeader = 'the leader is Apache ZooKeeper, or Quorate 0.7.0 or earlier'
+export const versionRisk = 'Restart the applications that remember versions, such as Kafka.'
+
+const probedCountMax = 500
+/** What a multi adds to the length of its only operation. */
+const multiBytes = 18
+
+/** The paths whose leader cannot raise a version. No node changes. Any other refusal is left for the writes to report. */
+export async function withOlderLeader(
+  zk: Client,
+  paths: readonly string[],
+  limits: RequestLimits,
+): Promise<readonly string[]> {
+  if (paths.length === 0) return []
+  const checks = paths.map((path): MultiOp => ({
+    type: OpCode.check,
+    path,
+    version: -2,
+    mark: versionMark,
+  }))
+  const fits =
+    paths.length <= probedCountMax && bytesOf(checks, limits.chroot) <= limits.requestBytesMax / 16
+  if (fits || paths.length === 1) {
+    const code = await commitMulti(zk, checks).then(
+      () => 'Ok',
+      (error: ZooKeeperError) => error.code,
+    )
+    if (code === 'NoNode' || code === 'BadVersion') return paths
+    // BadArguments means that the paths span partition units.
+    if ((code !== 'BadArguments' && code !== 'NoAuth') || paths.length === 1) return []
+  }
+  const first = await withOlderLeader(zk, paths.slice(0, paths.length >> 1), limits)
+  return first.concat(await withOlderLeader(zk, paths.slice(paths.length >> 1), limits))
+}
+
+/**
+ * A value that fits in no multi follows in a second write. If the ACL forbids that, the node gets version 0.
+ * @throws ZooKeeperError, which is BadVersion if the leader cannot raise a version
+ */
+export async function createAtVersion(
+  zk: Client,
+  node: NodeState & { readonly path: string; readonly version: number },
+  limits: RequestLimits,
+): Promise<Stat> {
+  const { path, value, acl, kind, version } = node
+  const create = createOf(path, node)
+  const ops = raising(create, version, limits)
+  if (version !== 0 && bytesOf(ops, limits.chroot) <= limits.requestBytesMax)
+    return ((await commitMulti(zk, ops))[1] as { readonly stat: Stat }).stat
+  const fitsAlone = (op: MultiOp): boolean =>
+    bytesOf([op], limits.chroot) - multiBytes <= limits.requestBytesMax
+  if (
+    fitsAlone(create) &&
+    (version === 0 || !new UserRights(await zk.whoAmI()).has(acl, Perms.write))
+  ) {
+    const type =
+      kind?.ttl === undefined ? { container: kind?.type === 'container' } : { ttl: kind.ttl }
+    return (await zk.createWithStat(path, value, { acl, ...type })).stat
+  }
+  if (!fitsAlone({ type: OpCode.setData, path, data: value, version }))
+    throw new ZooKeeperError('RequestTooLarge', { path })
+  const before = version && (version - 1) | 0
+  await commitMulti(zk, raising({ ...create, data: null }, before, limits))
+  return await zk.set(path, value, { version: before })
+}
