@@ -69,6 +69,16 @@ describe('nodes', () => {
     assert.equal(path, '/s/q/0000000000')
   })
 
+  it('creates a restored node with its version, or writes nothing', async () => {
+    const [query, version] = [{ path: '/restored' }, 2_500]
+    const refuse = (more: object) => api.failure('POST node', query, { version, ...more })
+    assert.equal(await refuse({ sequential: true }), '400 BAD_ARGUMENTS')
+    assert.equal(await refuse({ value: text('x'.repeat(200_001)) }), '413 TOO_LARGE')
+    const { stat } = await api.ok<v1.WrittenNode>('POST node', query, { version })
+    assert.equal(stat.version, version)
+    assert.equal(await refuse({}), '409 NODE_EXISTS')
+  })
+
   it('reports a conflict with the current Stat and overwrites nothing', async () => {
     const query = { path: await zk.create('/edited', 'first') }
     const { czxid } = (await api.ok<v1.TreeNode>('GET node', query)).stat
