@@ -178,7 +178,7 @@ export class AccessPolicy {
     const subjects = this.subjectsOf([...identities, ...late]).filter(
       (it) => !it.startsWith('role:'),
     )
-    const start = Math.min(...subjects.map((it) => starts.of(it, path)))
+    const start = starts.of(subjects, path)
     this.#readers.set(identities, { path, start })
     return start
   }

@@ -19,6 +19,7 @@ export const accessCountsMax = {
   roles: 32,
   passwords: 2,
   digests: 64,
+  ended: 256,
   cuts: 128,
 } as const
 
@@ -38,8 +39,18 @@ export interface AccessRules {
     readonly version: 1
     /** When enforcement ended. */
     readonly openSince: Zxid
+    /** The latest ones. They show that access was continuous, as in a move to another role. */
+    readonly ended: readonly Period[]
     readonly cuts: readonly StartsCut[]
   }
+}
+
+/** When a subject had a grant on a path, or a user had a `role:NAME`. */
+export interface Period {
+  readonly subject: string
+  readonly target: string
+  readonly since: Zxid
+  readonly until: Zxid
 }
 
 /** One moment in the histories of all groups. */
@@ -59,7 +70,7 @@ export interface User {
   readonly passwords: readonly Password[]
   /** The `digest` identities of earlier passwords. A login gets them too, so the ACLs that name them keep matching. */
   readonly digests: readonly string[]
-  /** Since when it has had each `role:NAME`, and has been able to read each path whose grants would give it a later start. */
+  /** Since when it has had each `role:NAME`. */
   readonly since?: Readonly<Record<string, Zxid>>
 }
 
@@ -103,10 +114,15 @@ export class AccessError extends Error {
   }
 }
 
-/** @throws AccessError ACCESS_INVALID */
-export function formatAccess(rules: AccessRules): string {
+/**
+ * @param roomBytes beyond this, the ended periods are left out, so that a removal always frees space
+ * @throws AccessError ACCESS_INVALID
+ */
+export function formatAccess(rules: AccessRules, roomBytes: number = accessBytesMax): string {
   const text = JSON.stringify({ version: 1, ...checkedRules({ ...rules }) })
   const length = utf8Length(text)
+  if (length > Math.min(roomBytes, accessBytesMax) && rules.starts?.ended.length)
+    return formatAccess({ ...rules, starts: { ...rules.starts, ended: [] } })
   if (length <= accessBytesMax) return text
   throw invalid(`The users and grants take ${length} bytes; at most ${accessBytesMax} are allowed.`)
 }
@@ -149,13 +165,21 @@ function checkedRules(fields: Record<string, unknown>): AccessRules {
     grants: checkedList('grants', fields, checkedGrant, (it) => `${it.path}\0${it.subject}`),
     revocations: checkedList('revocations', fields, checkedRevocation, String),
   }
-  const starts = fieldsOf(fields['starts'] ?? { version: 1, openSince: 0, cuts: [] })
+  const starts = fieldsOf(fields['starts'] ?? { version: 1, openSince: 0, ended: [], cuts: [] })
   if (starts['version'] !== 1)
     throw invalid(`The version of the starts is ${shown(starts['version'])}; expected 1.`)
   const openSince = checkedStart(starts['openSince'])
-  const cuts = checkedList('cuts', starts, checkedCut, ({ fromZxid }) => `${fromZxid}`)
+  const cuts = checkedList('cuts', starts, checkedCut, (it) => it)
+  const ended = checkedList('ended', starts, checkedPeriod, (it) => it)
   const isUsed = openSince > 0 || [...rules.users, ...rules.grants].some((it) => 'since' in it)
-  return isUsed ? { ...rules, starts: { version: 1, openSince, cuts } } : rules
+  return isUsed ? { ...rules, starts: { version: 1, openSince, ended, cuts } } : rules
+}
+
+function checkedPeriod(value: unknown): Period {
+  const { subject, target, since, until } = fieldsOf(value)
+  if (typeof subject !== 'string' || typeof target !== 'string')
+    throw invalid('An ended grant is damaged.')
+  return { subject, target, since: checkedStart(since), until: checkedStart(until) }
 }
 
 function checkedCut(value: unknown): StartsCut {
@@ -197,7 +221,7 @@ function checkedUser(value: unknown): User {
     }
   }
   const checkedRole = (it: unknown): string => checkedText('role', it, isName, expectedName)
-  const since = checkedStarts(fields['since'] ?? {}).filter(([key, it]) => it > 0 || key[0] === '/')
+  const since = checkedStarts(fields['since'] ?? {}).filter(([, it]) => it > 0)
   return {
     name,
     roles: checkedList('roles', fields, checkedRole, String),
@@ -272,7 +296,7 @@ function checkedList<T>(
   name: keyof typeof accessCountsMax,
   fields: Record<string, unknown>,
   checked: (value: unknown) => T,
-  keyOf: (entry: T) => string,
+  keyOf: (entry: T) => unknown,
 ): T[] {
   const values = fields[name]
   if (!Array.isArray(values)) throw invalid(`The list of ${name} is missing.`)

@@ -1,5 +1,5 @@
 /**
- * Since when each subject has been able to read a path without interruption (ADR 76). A start is a zxid of the root group, or 0 for
+ * Since when a reader has been able to read a path without interruption (ADR 76). A start is a zxid of the root group, or 0 for
  * "always". While grants are not enforced, everyone can read everything.
  */
 import type { Zxid } from '@quorate/protocol'
@@ -8,119 +8,90 @@ import {
   type AccessRules,
   type Grant,
   type HistoryCut,
+  type Period,
   type StartsCut,
-  type User,
 } from './access-rules.ts'
 
+/** The subject of the periods without enforcement. */
+const anyone = ''
+
 export class GrantStarts {
-  /** The start of everyone's access to everything. */
-  readonly openZxid: Zxid
-  readonly #revoked: ReadonlySet<string>
-  readonly #usersBySubject = new Map<string, User>()
-  readonly #startsBySubject = new Map<string, Map<string, Zxid>>()
+  /** Those that have not ended. */
+  readonly periods: Period[] = []
+  /** By subject and target. A period that has not ended comes first. */
+  readonly #periodsBySubject = new Map<string, Map<string, Period[]>>()
 
   constructor({ mode, users, grants, revocations, starts }: AccessRules) {
-    this.openZxid = mode === 'enforce' ? Infinity : (starts?.openSince ?? 0)
-    this.#revoked = new Set(revocations)
-    for (const user of users) this.#usersBySubject.set(`user:${user.name}`, user)
-    for (const { subject, path, since = 0 } of grants) {
-      const byPath = this.#startsBySubject.get(subject) ?? new Map<string, Zxid>()
-      if (!this.#revoked.has(subject)) this.#startsBySubject.set(subject, byPath.set(path, since))
+    const revoked = new Set(revocations)
+    const add = (subject: string, target: string, since = 0): void => {
+      if (!revoked.has(subject)) this.periods.push({ subject, target, since, until: Infinity })
+    }
+    if (mode !== 'enforce') add(anyone, '/', starts?.openSince)
+    for (const { subject, path, since } of grants) add(subject, path, since)
+    for (const { name, roles, since } of users)
+      for (const role of roles) add(`user:${name}`, `role:${role}`, since?.[`role:${role}`])
+    for (const period of [...this.periods, ...(starts?.ended ?? [])]) {
+      const byTarget = this.#periodsBySubject.get(period.subject) ?? new Map<string, Period[]>()
+      byTarget.set(period.target, [...(byTarget.get(period.target) ?? []), period])
+      this.#periodsBySubject.set(period.subject, byTarget)
     }
   }
 
-  /** Undefined if the subject is revoked or is not a user. */
-  userOf(subject: string): User | undefined {
-    return this.#revoked.has(subject) ? undefined : this.#usersBySubject.get(subject)
+  /** The start of exactly this grant or role, if the subject has it. */
+  ownOf(subject: string, target: string): Zxid | undefined {
+    const period = this.#periodsBySubject.get(subject)?.get(target)?.[0]
+    return period?.until === Infinity ? period.since : undefined
   }
 
-  /** The starts of the subject's own grants, by path. */
-  ownOf(subject: string): ReadonlyMap<string, Zxid> {
-    return this.#startsBySubject.get(subject) ?? none
-  }
-
-  /** Includes the grants of everyone and of a user's roles. Infinity if the subject cannot read the path. */
-  of(subject: string, path: string): Zxid {
-    const user = this.userOf(subject)
-    let start = this.openZxid
-    for (const top of pathsAtOrAbove(path)) {
-      const own = (it: string): Zxid => this.ownOf(it).get(top) ?? Infinity
-      start = Math.min(start, own('everyone'), own(subject), user?.since?.[top] ?? Infinity)
-      for (const role of rolesOf(user))
-        start = Math.min(start, Math.max(own(role), user!.since?.[role] ?? 0))
-    }
+  /** Includes the grants of everyone and of a user's roles. Infinity if none of the subjects can read the path. */
+  of(subjects: readonly string[], path: string): Zxid {
+    // No grant is deeper than 32 levels.
+    const tops = path.split('/', 33).map((_, at, names) => names.slice(0, at + 1).join('/') || '/')
+    const grantsOf = (subject: string): Period[] =>
+      tops.flatMap((top) => this.#periodsBySubject.get(subject)?.get(top) ?? [])
+    const periods: Pick<Period, 'since' | 'until'>[] = [anyone, 'everyone', ...subjects].flatMap(
+      grantsOf,
+    )
+    for (const subject of subjects)
+      for (const [target, roles] of this.#periodsBySubject.get(subject) ?? [])
+        for (const { since, until } of target.startsWith('/') ? [] : roles)
+          for (const grant of grantsOf(target))
+            periods.push({
+              since: Math.max(since, grant.since),
+              until: Math.min(until, grant.until),
+            })
+    let start = Infinity
+    for (const { since, until } of periods.toSorted((a, b) => b.since - a.since))
+      if (until >= start) start = since
     return start
   }
 }
 
-const none: ReadonlyMap<string, Zxid> = new Map()
-const rolesOf = (user?: User): string[] => user?.roles.map((it) => `role:${it}`) ?? []
-
-/** No grant is deeper than 32 levels. */
-function pathsAtOrAbove(path: string): string[] {
-  const names = path.split('/', 33)
-  return names.map((_, at) => names.slice(0, at + 1).join('/') || '/')
-}
-
 /** Gives edited rules their starts. Access that continues keeps its start, and all other access starts at the cut. */
 export function withStarts(before: AccessRules, edited: AccessRules, cut: HistoryCut): AccessRules {
-  const was = new GrantStarts(before)
+  const [was, is, zxid] = [new GrantStarts(before), new GrantStarts(edited), cut.zxids[0]!]
   let cuts = before.starts?.cuts ?? []
-  const orNow = (start: Zxid): Zxid => {
+  const startOf = (subject: string, target: string, path = target): Zxid => {
+    if (is.ownOf(subject, target) === undefined) return 0
+    const start = was.ownOf(subject, target) ?? was.of([subject], path)
     if (start !== Infinity) return start
-    if (Object.keys(cut.zxids).length > 1) cuts = withCut(before.starts?.cuts ?? [], cut)
-    return cut.zxids[0]!
+    if (Object.keys(cut.zxids).length > 1) cuts = withCut(cuts, cut)
+    return zxid
   }
-  const revoked = new Set(edited.revocations)
-  const grants = edited.grants.map(({ subject, path, allow }): Grant => {
-    if (revoked.has(subject)) return { subject, path, allow }
-    const since = was.ownOf(subject).get(path) ?? orNow(was.of(subject, path))
-    return { subject, path, allow, since }
-  })
+  const grants = edited.grants.map((it): Grant => ({ ...it, since: startOf(it.subject, it.path) }))
   const users = edited.users.map((user) => {
-    const known = was.userOf(`user:${user.name}`)
     const since: Record<string, Zxid> = {}
-    for (const role of revoked.has(`user:${user.name}`) ? [] : rolesOf(user))
-      since[role] = rolesOf(known).includes(role)
-        ? (known!.since?.[role] ?? 0)
-        : orNow(was.openZxid)
+    for (const role of user.roles)
+      since[`role:${role}`] = startOf(`user:${user.name}`, `role:${role}`, '/')
     return { ...user, since }
   })
-  const openSince = edited.mode === 'enforce' ? 0 : orNow(was.openZxid)
-  const after = { ...edited, grants, users, starts: { version: 1, openSince, cuts } } as const
-  const is = new GrantStarts(after)
-  const removed = before.grants.filter(({ subject, path }) => !is.ownOf(subject).has(path))
-  for (const { name, since } of users) Object.assign(since, keptStarts(name, removed, was, is))
-  return after
-}
-
-/** A user who loses one of two ways to a path, as in a move to another role, keeps the earlier start. */
-function keptStarts(
-  name: string,
-  removed: readonly Grant[],
-  was: GrantStarts,
-  is: GrantStarts,
-): Record<string, Zxid> {
-  const user = `user:${name}`
-  const subjectsIn = (rules: GrantStarts): string[] => [
-    'everyone',
-    user,
-    ...rolesOf(rules.userOf(user)),
-  ]
-  const [had, has] = [subjectsIn(was), subjectsIn(is)]
-  const lost = [
-    ...Object.keys(was.userOf(user)?.since ?? {}).filter((it) => it.startsWith('/')),
-    ...removed.flatMap(({ subject, path }) => (had.includes(subject) ? path : [])),
-    ...had.flatMap((it) => (has.includes(it) ? [] : [...was.ownOf(it).keys()])),
-  ]
-  const kept: Record<string, Zxid> = {}
-  if (lost.length === 0) return kept
-  const paths = has.flatMap((it) => [...is.ownOf(it).keys()])
-  for (const path of [...lost, ...paths.filter((it) => lost.some((top) => it.startsWith(top)))]) {
-    const [earlier, start] = [was.of(user, path), is.of(user, path)]
-    if (earlier < start && start !== Infinity) kept[path] = earlier
-  }
-  return kept
+  const openSince = startOf(anyone, '/')
+  const lost = was.periods.filter(({ subject, target }) => is.ownOf(subject, target) === undefined)
+  const revoked = new Set(edited.revocations)
+  const ended = [...(before.starts?.ended ?? []), ...lost.map((it) => ({ ...it, until: zxid }))]
+    .filter(({ subject }) => !revoked.has(subject))
+    .slice(-accessCountsMax.ended)
+  return { ...edited, grants, users, starts: { version: 1, openSince, ended, cuts } }
 }
 
 /** Beyond the limit, the cut whose neighbours are closest for their age is merged into the next one. */

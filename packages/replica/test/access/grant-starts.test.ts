@@ -59,15 +59,15 @@ test("a user's start is the beginning of its uninterrupted access, after any edi
         }
       rules = edited(rules, edit, { 0: at + 1 })
       const policy = new AccessPolicy(rules, 1)
-      for (const each of names)
+      for (const each of ['stranger', ...names])
         for (const path of paths) {
-          const login = rules.revocations.includes(`user:${each}`) ? [] : loginOf(each)
+          const isRevoked = rules.revocations.includes(`user:${each}`)
+          const login = isRevoked ? [] : loginOf(each)
           const reads = rules.mode !== 'enforce' || policy.allows(login, Right.read, path)
-          const start = reads ? Math.min(expected.get(each + path) ?? 0, at + 1) : Infinity
-          const actual = reads ? policy.startOf(login, path) : Infinity
-          // Only a user has a record that outlasts the removal of a grant.
-          assert.ok(login.length > 0 ? actual === start : actual >= start, `${each} on ${path}`)
-          expected.set(each + path, actual)
+          const earlier = expected.get((isRevoked ? 'stranger' : each) + path) ?? 0
+          const start = reads ? Math.min(earlier, at + 1) : Infinity
+          expected.set(each + path, start)
+          if (reads) assert.equal(policy.startOf(login, path), start, `${each} on ${path}`)
         }
     }
   })
@@ -113,4 +113,10 @@ test('a burst of grants bounds the cuts, moves no start back, and leaves an old 
     const lateness = boundOf(rules, 'a', `/${at}`, 1)!.zxid - at
     assert.ok(lateness >= 0 && lateness < 5, `${at}: ${lateness}`)
   }
+})
+
+test('ended periods give way when space is short', () => {
+  const rules = parseAccess(fixture('access-starts-1'))
+  const short = parseAccess(formatAccess(rules, formatAccess(rules).length - 1))
+  assert.equal(boundOf(short, 'orders', '/orders/old')?.zxid, 20)
 })

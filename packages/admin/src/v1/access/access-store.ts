@@ -71,7 +71,7 @@ export class AccessStore {
       empty: noRules,
       parse: (text) => (text ? parseAccess(text) : noRules),
       format(rules) {
-        const text = formatAccess(rules)
+        const text = formatAccess(rules, bytesMax)
         if (Buffer.byteLength(text) <= bytesMax) return text
         throw invalid(
           `The users and grants would exceed ${bytesMax} bytes. Remove some, or raise jute.maxbuffer on every member.`,
