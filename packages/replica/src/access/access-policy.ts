@@ -51,11 +51,10 @@ export class AccessPolicy {
     this.#revoked = new Set(rules.revocations)
     for (const path of keeperApi === true ? [configPath, '/keeper'] : [configPath])
       this.grants.add({ subject: 'everyone', path, allow: 'read' })
-    for (const grant of rules.grants) {
-      const { subject } = grant
-      this.grants.add(grant)
-      if (subject.startsWith('ip:'))
-        this.#networksBySubject.set(subject, parseIpNetwork(subject.slice(3))!)
+    for (const grant of rules.grants) this.grants.add(grant)
+    for (const { subject } of [...rules.grants, ...(rules.starts?.ended ?? [])]) {
+      const network = subject.startsWith('ip:') ? parseIpNetwork(subject.slice(3)) : undefined
+      if (network !== undefined) this.#networksBySubject.set(subject, network)
     }
   }
 
