@@ -5,6 +5,7 @@ import {
   purePlatform,
   type SaslServer,
 } from '@quorate/protocol'
+import type { ForgetHandler } from './access/forgotten-paths.ts'
 import type { AuditSink } from './audit/audit-event.ts'
 import type { ChangeLimits } from './change-streams/serving/change-source.ts'
 import type { Thresholds } from './front/thresholds.ts'
@@ -112,6 +113,8 @@ export interface ReplicaOptions {
   readonly leaderServes?: boolean | undefined
   /** Receives the events of the audit log. Default: none are produced. */
   readonly audit?: AuditSink | undefined
+  /** Default: requests to forget values fail with Unimplemented. */
+  readonly forget?: ForgetHandler | undefined
   /** Is notified of slow requests and of what happens to sessions. Default: none. */
   readonly observer?: ServiceObserver | undefined
   /** Makes the replica one group of a partitioned ensemble. Default: it holds the whole tree. */

@@ -16,6 +16,7 @@ import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
 import { Ensemble } from './ensemble/ensemble.ts'
 import { InspectedMember } from './ensemble/inspected-member.ts'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
+import { forgetRequests } from './forget/forget-requests.ts'
 import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
@@ -45,6 +46,7 @@ import { ServerMeters } from './monitoring/server-meters.ts'
 import { ServerMetrics } from './monitoring/server-metrics.ts'
 import { historyCutOf } from './monitoring/history-cut.ts'
 import type { ServerOperations } from './monitoring/server-operations.ts'
+import { termObservers } from './monitoring/term-observers.ts'
 import {
   type BoundAddress,
   ClientPort,
@@ -73,6 +75,7 @@ export class Server implements RunningServer {
   readonly #unlimitedLog: LogSink<LogCode>
   readonly #log: LogSink<LogCode>
   readonly #meters = new ServerMeters(monotonicMs())
+  readonly #stopped = new AbortController()
   readonly #digests = new DigestHistory()
   readonly #syncPolicy = new SyncPolicy(() => this.#clientPort.connectionCount)
   readonly #memory: MemoryMonitor
@@ -297,6 +300,7 @@ export class Server implements RunningServer {
       livenessProbed: () => this.#syncPolicy.livenessProbed(),
       members: new MemberReports({
         ...records,
+        config: this.#config,
         questions: ensemble?.questions,
         lagReported: () => this.#progress.lagReported(),
         driver,
@@ -413,16 +417,7 @@ export class Server implements RunningServer {
         digests: config.digestEnabled ? this.#digests : undefined,
         ensemble: ensemble?.terms,
       }),
-      termObserver: {
-        termStarted: (...term) => {
-          this.#diagnosis.termStarted(...term)
-          ensemble?.terms.termStarted(...term)
-        },
-        termEnded: () => {
-          this.#diagnosis.termEnded()
-          ensemble?.terms.termEnded()
-        },
-      },
+      termObserver: termObservers(this.#diagnosis, ensemble?.terms),
       eventEnded: () => {
         this.#diagnosis.eventEnded()
         ensemble?.eventEnded()
@@ -444,6 +439,7 @@ export class Server implements RunningServer {
       sessionPasswords: this.#security.sessionKeys?.passwords(),
       audit: this.#security.audit?.record,
       observer: this.#diagnosis,
+      forget: forgetRequests(this, { config: this.#config, log: this.#log }, this.#stopped.signal),
       memory: this.#memory.pressure,
       admitSession: (attempt) => this.#clientPort.admitSession(attempt),
       ensembleNameChecked: (outcome) => void this.#meters.ensembleAuthCounts[outcome]++,
@@ -539,6 +535,7 @@ export class Server implements RunningServer {
   }
 
   async #shutDown(): Promise<void> {
+    this.#stopped.abort()
     this.#ticker?.stop()
     this.#stopFollowing?.()
     for (const sampler of [this.operations.loadHistory, this.#memory]) sampler.stop()

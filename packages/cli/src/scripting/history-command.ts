@@ -14,6 +14,7 @@ import { alignedLines, type Cell } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { givenWords, undoCommandOf } from '../undo/undo-words.ts'
+import { forget } from './forget-values.ts'
 import {
   aclAdvice,
   beginning,
@@ -30,6 +31,7 @@ import { exitCodesWith } from './script-error.ts'
 interface HistoryArguments extends RestoreArguments {
   readonly sessionWords: readonly string[]
   readonly limit: number
+  readonly forgets: boolean
 }
 
 type OtherServers = NonNullable<UndoRequest['otherServers']>
@@ -41,7 +43,11 @@ const heading = ['TIME', 'ZXID', 'TYPE', 'VERSION', 'SESSION', 'ADDRESS', 'IDENT
 export const run: Command = defineScript(
   defineSyntax({
     name: 'history',
-    usage: ['PATH [options]', 'PATH --restore ZXID [--if-version N | --acl ACL] [options]'],
+    usage: [
+      'PATH [options]',
+      'PATH --restore ZXID [--if-version N | --acl ACL] [options]',
+      'PATH --forget [options]',
+    ],
     description: `Lists the retained changes of a node, newest first, and says where the retained
 history begins. The node need not exist any more. The type "existing" is the
 state from before that point. Session, address and identity need the ADMIN
@@ -65,12 +71,16 @@ Apache ZooKeeper keeps no history.`,
       acl: aclOption(
         'restore a deleted node, as a persistent node with these entries of the form scheme:id:cdrwa',
       ),
+      forget: {
+        help: 'make the earlier values of the node and its descendants unreadable, for good',
+      },
       ...scriptOptions,
     },
     examples: [
       '/app/config',
       '/app/config --restore 0x10000002a --if-version 3',
       '/app/deleted --restore 0x10000002a --acl world:anyone:cdrwa',
+      '/app/password --forget',
     ],
     exitCodes: exitCodesWith(101, 103, 110, 121),
     parse(values, operands, { given }): HistoryArguments {
@@ -82,10 +92,13 @@ Apache ZooKeeper keeps no history.`,
         throw new Error('--acl is for a deleted node, so it cannot be combined with --if-version')
       if (restored !== undefined && given.has('limit'))
         throw new Error('--limit cannot be combined with --restore')
+      if (values.forget && (restored !== undefined || given.has('limit')))
+        throw new Error('--forget cannot be combined with --restore or --limit')
       const sessionWords = givenWords(values, given, Object.keys(sessionOptions))
       return {
         ...scriptArgumentsOf(values, operands, given),
         limit,
+        forgets: values.forget,
         restored,
         version,
         acl,
@@ -95,6 +108,7 @@ Apache ZooKeeper keeps no history.`,
   }),
   (options, messages, output) =>
     inSession(options, messages, async (zk, credentials) => {
+      if (options.forgets) return forget(zk, options, output)
       const pages = pagesOf(zk, options, async () =>
         (await import('../undo/other-servers.ts')).otherServers(zk, options, credentials, messages),
       )
@@ -194,7 +208,8 @@ function rowOf(entry: Entry): readonly Cell[] {
 }
 
 /** The table escapes control characters. Quotes tell a value from a remark in parentheses. */
-function valueText({ value, error, isValueMissing }: Entry): Cell {
+function valueText({ value, error, isValueMissing, isForgotten }: Entry): Cell {
+  if (isForgotten) return '(forgotten)'
   if (error !== undefined) return '(no permission)'
   if (isValueMissing) return '(not retained)'
   if (value === undefined || value === null) return value

@@ -98,6 +98,11 @@ async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Found> {
     for (const entry of last.entries) {
       if (entry.stat && entry.stat.czxid !== stats.at(-1)?.czxid) stats.push(entry.stat)
       if (entry.zxid !== zxid) continue
+      if (entry.isForgotten)
+        throw new ScriptError(
+          'VALUE_NOT_RETAINED',
+          `The value of the ${change} was forgotten. Only a backup can have it.`,
+        )
       if (entry.error !== undefined) throw entry.error
       if (entry.value !== undefined) return { entry, stats }
       isDeletion = entry.type === 'deleted'

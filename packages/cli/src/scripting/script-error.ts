@@ -8,6 +8,10 @@ export type ScriptErrorCode =
   | 'VALUE_UNREADABLE'
   /** No value is retained for that zxid. Choose one from `quorate history`. */
   | 'VALUE_NOT_RETAINED'
+  /** Nothing was forgotten, for example because a member runs an earlier release. The message has the remedy. */
+  | 'FORGET_REFUSED'
+  /** Some server may still show the values. Repeat the command when all members are up. */
+  | 'FORGET_UNCONFIRMED'
   /** An unanswered write may have been applied. Read the node before retrying. */
   | 'OUTCOME_UNKNOWN'
   /** `--wait` has passed, and the command was not run. */
@@ -41,7 +45,10 @@ const exits: Readonly<
     meaning: 'no server answered',
     codes: ['SERVER_UNREACHABLE', 'ConnectionLoss', 'OperationTimeout', 'SessionExpired'],
   },
-  121: { meaning: 'the write may have been applied', codes: ['OUTCOME_UNKNOWN'] },
+  121: {
+    meaning: 'the write may have been applied',
+    codes: ['OUTCOME_UNKNOWN', 'FORGET_UNCONFIRMED'],
+  },
   122: {
     meaning: 'the cursor has expired, or is not valid here',
     codes: ['CursorExpired', 'CursorForeign', 'CursorInvalid'],

@@ -28,6 +28,8 @@ import {
   type GetNodeTypeResponse,
   getNodeTypeResponse,
   hasTtl,
+  type ForgetReply,
+  forgetReply,
   type HistoryPage,
   historyPage,
   historyRequest,
@@ -228,6 +230,11 @@ export function getSubtreeHistory(
   const request = [subtreeHistoryRequest, { ...fields, path: path.server }] as const
   const base = read(OpCode.getSubtreeHistory, path, request, subtreePage)
   return { ...base, capability: Capability.subtreeHistory }
+}
+
+export function forgetHistory(path: NodePath): Operation<ForgetReply> {
+  const base = read(OpCode.forgetHistory, path, [pathRecord, { path: path.server }], forgetReply)
+  return { ...base, capability: Capability.forgetting }
 }
 
 /** Errors name the operation `multi`, as they do when the client deletes the subtree itself. The server also runs it as a multi. */

@@ -40,6 +40,8 @@ export type StreamedChange<V> = {
   readonly cursor: string
   /** False if the next item belongs to the same transaction. That item has already arrived. */
   readonly endsTransaction: boolean
+  /** Set if the value was forgotten, in which case `error` is `NoAuth`. A later change replaces the value or deletes the node. */
+  readonly isForgotten?: true
 } & (
   | {
       readonly type: 'existing' | 'created' | 'changed' | 'acl'

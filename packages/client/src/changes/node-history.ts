@@ -49,6 +49,8 @@ export interface HistoryEntry<V> {
   readonly error: ZooKeeperError | undefined
   /** Whether the server lacks the value, or has not found it in its files within half the deadline (10 s without one). */
   readonly isValueMissing: boolean
+  /** Set if the value was forgotten, in which case `error` is `NoAuth`. */
+  readonly isForgotten?: true
   /** The session that made the change, if any. Like `address` and `identities`, it needs the ADMIN permission on the node. */
   readonly sessionId: SessionId | undefined
   /** The address of the client that made the change, if a server knows it. */
@@ -125,12 +127,13 @@ function entryOf<V>(
     stat: isReadable ? record.stat : undefined,
     error: undefined,
     isValueMissing: (flags & ChangeFlag.valueMissing) !== 0,
+    ...((flags & ChangeFlag.forgotten) !== 0 && { isForgotten: true as const }),
     sessionId: session === 0n ? undefined : session,
     address: address === '' ? undefined : address,
     identities,
   }
   if (type === 'deleted' || entry.isValueMissing) return entry
-  if (!isReadable) return { ...entry, error: unreadable(path) }
+  if (!isReadable) return { ...entry, error: unreadable(path, flags) }
   try {
     return { ...entry, value: decode(record.value) }
   } catch (error) {

@@ -20,6 +20,7 @@ export class Item {
   error: ZooKeeperError | undefined = undefined
   readonly zxid: Zxid
   endsTransaction = true
+  declare isForgotten?: true
   readonly #prefix: Uint8Array | null
   readonly #bytes: Uint8Array
   readonly #start: number
@@ -103,10 +104,11 @@ export class PageDecoder {
     item.endsTransaction = (flags & ChangeFlag.endsTransaction) !== 0
     const isReadable = (flags & ChangeFlag.unreadable) === 0
     if (isReadable) item.stat = stat
+    else if ((flags & ChangeFlag.forgotten) !== 0) item.isForgotten = true
     if (type === 'deleted') return item
     try {
       if (isReadable) item.value = this.#decodeValue(path, bytes)
-      else item.error = unreadable(path)
+      else item.error = unreadable(path, flags)
     } catch (error) {
       item.error = error as ZooKeeperError
     }

@@ -1,5 +1,5 @@
 /** Interprets the fields that pages of changes and pages of a node's history have in common. */
-import { ChangePageFlag, ChangeStatus, ChangeType } from '@quorate/protocol'
+import { ChangeFlag, ChangePageFlag, ChangeStatus, ChangeType } from '@quorate/protocol'
 import { withoutStack } from '../calls/error-stack.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
@@ -15,8 +15,10 @@ export function recordType(number: number): RecordType {
 }
 
 /** Stands for a value that the server withheld. */
-export function unreadable(path: string): ZooKeeperError {
-  return withoutStack(() => new ZooKeeperError('NoAuth', { path }))
+export function unreadable(path: string, flags = 0): ZooKeeperError {
+  const message = `This value of ${path} was forgotten with "quorate history --forget".`
+  const details = (flags & ChangeFlag.forgotten) === 0 ? { path } : { path, message }
+  return withoutStack(() => new ZooKeeperError('NoAuth', details))
 }
 
 /** The error for a page whose status is not `ok`. */

@@ -1,6 +1,7 @@
-/** The requests that only `quorate undo` sends. Their paths are those of the client's chroot. */
+/** The requests that only `quorate undo` and `quorate history` send. Their paths are those of the client's chroot. */
 import {
   ChangeStatus,
+  type ForgetReply,
   type MultiOp,
   type MultiResult,
   type SubtreeHistoryRequest,
@@ -36,6 +37,11 @@ export async function readSubtreePage(
     const call = { op: 'getSubtreeHistory', path: request.path }
     await budget.pause(backOffMs(shared.world.random, count), call)
   }
+}
+
+export function askToForget(client: object, path: string): Promise<ForgetReply> {
+  const caller = callerByClient.get(client)!
+  return caller.call({}, () => operations.forgetHistory(caller.chroot.resolve(path)))
 }
 
 /** Sends a multi that may check Stats. @throws ZooKeeperError, with an `index` if an operation has failed */

@@ -28,6 +28,7 @@ const ownCapabilities =
   Capability.partitioned |
   Capability.changes |
   Capability.subtreeHistory |
+  Capability.forgetting |
   Capability.statChecks |
   Capability.keeperApi |
   Capability.keeperScans

@@ -45,6 +45,7 @@ export function changeFields(change: StreamedChange<Uint8Array | null>): object 
     cursor,
     zxid: hex(zxid),
     endsTransaction,
+    ...(change.isForgotten && { forgotten: true }),
     ...(stat === undefined ? { unreadable: true } : statFields(stat)),
   }
 }
@@ -57,6 +58,7 @@ export function historyFields(entry: HistoryEntry<Uint8Array | null>): object {
     timeMs,
     ...(value === undefined ? {} : dataFields(value, 'value')),
     ...(entry.isValueMissing ? { valueMissing: true } : {}),
+    ...(entry.isForgotten && { forgotten: true }),
     ...(stat === undefined ? { unreadable: true } : statFields(stat)),
     ...(sessionId === undefined ? {} : { session: hex(sessionId) }),
     ...(address === undefined ? {} : { address }),

@@ -37,6 +37,8 @@ const table = {
   ADMIN_READER_SLOW: { area: 'clients', level: 'warn', meaning: 'An HTTP connection was closed, because unread replies and streams took too much memory.', action: 'Fix the client that is not reading.' },
   ADMIN_CONNECTION_REFUSED: { area: 'clients', level: 'warn', meaning: 'An HTTP connection exceeded a connection limit, or its TLS handshake failed.', action: 'Check the client.' },
   ADMIN_LOGINS_LIMITED: { area: 'clients', level: 'warn', meaning: 'An HTTP request waits, because its address has tried many wrong passwords for the user.', action: 'Find out who is guessing passwords.' },
+  FORGOTTEN_UNREADABLE: { area: 'clients', level: 'error', meaning: 'The list of forgotten paths is damaged or from a later release, so the server hides all earlier values.', action: 'Upgrade the server. Or delete `/zookeeper/cluster/forgotten` as a superuser, and forget those paths again.' },
+  HISTORY_FORGOTTEN: { area: 'clients', level: 'info', meaning: 'The named client made the earlier values of a subtree unreadable, through this server.' },
   ACCESS_EDITED: { area: 'clients', level: 'info', meaning: 'The named administrator changed users, grants or revocations through this server.' },
   MAINTENANCE_REQUESTED: { area: 'process', level: 'info', meaning: 'The named address requested a backup, leadership transfer, drain or its end, session termination, unit move or limit change, or sent `csnp`, `rqld` or `ydld`.' },
   ADMIN_REQUEST_FAILED: { area: 'process', level: 'error', meaning: 'An HTTP request failed unexpectedly.', action: 'Report a bug, unless resources ran out.' },

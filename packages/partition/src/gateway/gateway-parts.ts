@@ -1,6 +1,6 @@
 /** What a gateway is built from, and what it counts. */
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
-import type { AccessPolicy, FrontOptions } from '@quorate/replica/internal'
+import type { AccessPolicy, ForgottenList, FrontOptions } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
@@ -20,6 +20,7 @@ export type GatewayOptions = FrontOptions &
     | 'holdsConnections'
     | 'sessionPasswords'
     | 'changeLimits'
+    | 'forget'
   >
 
 export interface AdminRequest {
@@ -38,6 +39,8 @@ export interface GatewayParts extends GroupAccess {
   readonly storedLimits?: (() => Uint8Array | undefined) | undefined
   /** The users and grants there. Default: there are none. */
   readonly accessPolicy?: (() => AccessPolicy) | undefined
+  /** The forgotten paths there. Default: there are none. */
+  readonly forgotten?: (() => ForgottenList) | undefined
   /** This server's replica of the root group, while it has a service. Default, as on a standalone server: sessions need no confirmation. */
   readonly rootService?: (() => GroupService | undefined) | undefined
   /** See `PartitionSettings`. Default: false. */

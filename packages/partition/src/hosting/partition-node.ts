@@ -119,6 +119,7 @@ export class PartitionNode {
       admin: partitionAdmin({ ...shared, settings, tree }),
       rootService: root.ensemble && (() => this.#endpoint.service),
       storedLimits: () => this.root.inspection.storedLimits,
+      forgotten: () => this.root.inspection.access.forgotten,
       requiresAdministrator: settings.requiresAdministrator,
       patterns,
       observer: parts.observer,

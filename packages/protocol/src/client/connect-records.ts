@@ -53,6 +53,8 @@ export const Capability = {
   subtreeHistory: 16_384,
   /** A multi may contain OpCode.checkStat without `keeperApi`. It fails with Unimplemented while the leader does not know that. */
   statChecks: 32_768,
+  /** OpCode.forgetHistory. */
+  forgetting: 65_536,
 } as const
 
 /**

@@ -65,6 +65,8 @@ export const OpCode = {
   getHistory: 608,
   /** An extension, only for clients that announced it: a page of a subtree's earlier states, newest first. */
   getSubtreeHistory: 609,
+  /** An extension, only for clients that announced it: makes a subtree's earlier values unreadable. */
+  forgetHistory: 610,
   error: -1,
   createSession: -10,
   closeSession: -11,

@@ -153,3 +153,21 @@ export function emptySubtreePage(status: number, beginsAtMs = 0): SubtreePage {
   const flags = { isComplete: false, isDenied: false }
   return { status, beginsAtMs, nowMs: 0, ...flags, next: null, groups: [], records: [] }
 }
+
+/** The reply to {@link OpCode.forgetHistory}, whose request is a path: string code · string message · long expiresAtMs · int snapshotCount */
+export interface ForgetReply {
+  /** `ok`, `pending` if the client must repeat the request, or the code of the error that `message` describes. */
+  readonly code: string
+  readonly message: string
+  /** When the values will have left every member's journal. */
+  readonly expiresAtMs: number
+  /** The most snapshots that a member's purge keeps, or 0 if a member never purges. */
+  readonly snapshotCount: number
+}
+
+export const forgetReply: Codec<ForgetReply> = record({
+  code: string,
+  message: string,
+  expiresAtMs: long,
+  snapshotCount: int,
+})

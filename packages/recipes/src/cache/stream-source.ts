@@ -3,7 +3,7 @@
  * so nothing is read again.
  *
  * 1. Whole transactions are applied in one step, so the copy is always exact once the listing has ended.
- * 2. A cursor that the server rejects causes a new listing.
+ * 2. A cursor that the server rejects, or a value that it has forgotten, causes a new listing.
  * 3. A watch takes over if the server has no stream, or if the stream lags. A watch skips versions, so it keeps up with any write rate.
  * 4. Waiting callers continue in a later turn than the readers of the changes, so what those derive from the copy is complete too.
  */
@@ -116,6 +116,8 @@ export class StreamSource implements Source {
     for (const change of batch)
       if (change.type === 'ready') endsListing = true
       else lastByPath.set(change.path, change)
+    if (batch.some((it) => it.isForgotten && lastByPath.get(it.path) === it))
+      return this.#owner.replace('stream')
     for (const change of batch) {
       // A later change may open a node whose children the listing has left out.
       const isUnlisted = change.type === 'existing' && change.error !== undefined

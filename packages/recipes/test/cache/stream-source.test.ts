@@ -1,7 +1,9 @@
 /** What a cache does only on a server with the change stream, and how it switches between the stream and a watch. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { nodeWorld } from '@quorate/client'
 import { creatorAcl, openAcl, ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import { askToForget } from '@quorate/client/internal'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import {
@@ -96,6 +98,27 @@ describe('a cache on the change stream', { timeout: 60_000 }, () => {
       assert.equal(world.ops.filter((op) => readOps.has(op)).length, 0)
       assert.ok(world.receivedBytes < largeValue.length, `${world.receivedBytes} bytes arrived`)
     })
+
+  it('passes over forgotten values without reporting their nodes as invalid', async () => {
+    await using own = await startServer()
+    await using writer = new ZooKeeper(own.connectString, {}, nodeWorld)
+    await fill(writer, '0')
+    await using reader = steered(own)
+    await using tree = cache(reader.client, path)
+    await tree.ready()
+    const reading = (async () => {
+      for await (const { type } of tree.changes()) assert.notEqual(type, 'invalid')
+    })()
+    reader.world.disconnect()
+    await writer.set(`${path}/changed`, 'secret')
+    await writer.set(`${path}/same`, largeValue.repeat(50))
+    await writer.set(`${path}/changed`, 'new')
+    await until(async () => (await askToForget(writer, path)).code === 'ok')
+    reader.world.connectTo(own)
+    await until(() => tree.get(`${path}/changed`) === 'new')
+    await tree.close()
+    await reading
+  })
 
   it('keeps a configuration and a provider current through a reconnection', async () => {
     const schema = { parse: (value: unknown) => value as string }

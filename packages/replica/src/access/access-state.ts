@@ -2,6 +2,7 @@
 import type { SessionId } from '@quorate/protocol'
 import type { AuditSink } from '../audit/audit-event.ts'
 import { type AccessPolicy, noPolicy } from './access-policy.ts'
+import type { ForgottenList } from './forgotten-paths.ts'
 import { LastLogins } from './last-logins.ts'
 import { LoginThrottle } from './login-throttle.ts'
 
@@ -16,6 +17,9 @@ interface FailedLogin {
 export class AccessState {
   /** The rules of the tree that was served last. */
   policy: AccessPolicy = noPolicy
+  /** The forgotten paths of that tree, and the transaction that stored them. */
+  forgotten: ForgottenList = []
+  forgottenZxid = 0
   /** False until a tree has been served, so {@link policy} may be wrong. */
   isKnown = false
   /** Whether `sasl` identities are Kerberos principals, which no user replaces. */

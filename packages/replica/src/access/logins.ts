@@ -16,7 +16,7 @@ import type { Password } from './access-rules.ts'
 import type { AccessState } from './access-state.ts'
 import type { LoginDelays } from './login-delays.ts'
 import type { LoginAttempt } from './login-throttle.ts'
-import { isAccessPath, readAccessPolicy } from './stored-access.ts'
+import { isAccessPath, isForgottenPath, readAccessPolicy, readForgotten } from './stored-access.ts'
 
 interface LoginHost extends Pick<
   AuthorityHost,
@@ -51,6 +51,7 @@ export class Logins {
   readonly #host: LoginHost
   readonly #options: ReplicaOptions
   #isChanged = true
+  #isForgottenChanged = true
   #unreviewed: ClientConnection[] = []
   /** When the next password ends. */
   #reviewAtMs = Infinity
@@ -62,6 +63,7 @@ export class Logins {
     state.usesKerberos = options.sasl?.usesKerberos === true
     this.stop = host.tree.observePaths((bytes, start, end) => {
       if (isAccessPath(bytes, start, end)) this.#isChanged = true
+      else if (isForgottenPath(bytes, start, end)) this.#isForgottenChanged = true
     })
   }
 
@@ -71,6 +73,7 @@ export class Logins {
 
   /** Call it after each transaction, and before a term is served. */
   applied(): void {
+    if (this.#isForgottenChanged) this.#readForgotten()
     if (!this.#isChanged) return
     this.#isChanged = false
     const { policy, error } = readAccessPolicy(this.#host.tree, this.#options)
@@ -167,6 +170,15 @@ export class Logins {
     const subjects = this.policy.revokedAmong(connection.identities, this.#host.wallMs)
     if (subjects.length > 0) this.#drop(connection, subjects)
     return subjects.length > 0
+  }
+
+  #readForgotten(): void {
+    this.#isForgottenChanged = false
+    Object.assign(this.state, readForgotten(this.#host.tree))
+    if (this.state.forgotten !== 'unreadable') return
+    const message =
+      'Cannot read the list of forgotten paths, so all earlier values are hidden. Upgrade this server.'
+    this.#host.report({ level: 'error', code: 'FORGOTTEN_UNREADABLE', message })
   }
 
   #reviewAll(): void {

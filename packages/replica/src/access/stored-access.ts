@@ -1,10 +1,12 @@
-/** Reads the access rules from a tree, and recognises their node, whose value no client may read. */
+/** Reads the access rules and the forgotten paths from a tree, and recognises the node of the rules, whose value no client may read. */
 import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { AccessPolicy, noPolicy } from './access-policy.ts'
 import { AccessError, accessPath, noRules, parseAccess } from './access-rules.ts'
+import { type ForgottenList, forgottenPath, parseForgotten } from './forgotten-paths.ts'
 
 const accessPathBytes = utf8Encode(accessPath)
+const forgottenPathBytes = utf8Encode(forgottenPath)
 
 export function isAccessPath(bytes: Uint8Array, start: number, end: number): boolean {
   return end - start === accessPathBytes.length && spanEquals(accessPathBytes, bytes, start, end)
@@ -37,4 +39,20 @@ export function accessPolicyOf(
     if (!(error instanceof AccessError)) throw error
     return { policy: new AccessPolicy({ ...noRules, mode: 'enforce' }, zxid, options), error }
   }
+}
+
+export function isForgottenPath(bytes: Uint8Array, start: number, end: number): boolean {
+  return (
+    end - start === forgottenPathBytes.length && spanEquals(forgottenPathBytes, bytes, start, end)
+  )
+}
+
+export function readForgotten({ znodes }: Tree): {
+  forgotten: ForgottenList
+  forgottenZxid: number
+} {
+  const node = znodes.find(forgottenPathBytes, 0, forgottenPathBytes.length)
+  const value = node === absent ? null : znodes.dataCopy(node)
+  if (value === null) return { forgotten: [], forgottenZxid: 0 }
+  return { forgotten: parseForgotten(utf8Decode(value)), forgottenZxid: znodes.mzxid(node) }
 }

@@ -49,7 +49,7 @@ const basicCapabilities =
   Capability.nodeTypes |
   Capability.childPages |
   Capability.moves
-const journalCapabilities = Capability.changes | Capability.subtreeHistory
+const journalCapabilities = Capability.changes | Capability.subtreeHistory | Capability.forgetting
 const keeperCapabilities = Capability.keeperApi | Capability.keeperScans
 
 /** The length that ClickHouse declares for its ConnectRequest, whatever it adds to it. */

@@ -130,6 +130,7 @@ const rows: Readonly<Record<OpName, Row>> = {
   deleteSubtree: { ...long, grant: 'subtree', paths: 'first', use: 'read', scansStore: true, capability: Capability.subtreeDeletes },
   getHistory: { ...long, paths: 'first', use: 'data', capability: Capability.changes },
   getSubtreeHistory: { ...long, paths: 'first', capability: Capability.subtreeHistory },
+  forgetHistory: { ...long, grant: 'subtree', paths: 'first', capability: Capability.forgetting },
   readChanges: { grant: 'read', paths: 'second', route: 'gateway', capability: Capability.changes },
   partitionAdmin: { grant: 'ensemble', route: 'gateway' },
 

@@ -9,7 +9,7 @@ import { AuditFile } from './audit-file.ts'
 type Fields = Readonly<Record<string, string | undefined>>
 
 export interface AuditEntry extends Omit<AuditEvent, 'operation'> {
-  readonly operation: AuditEvent['operation'] | 'changeAccess' | 'reloadConfig'
+  readonly operation: AuditEvent['operation'] | 'changeAccess' | 'reloadConfig' | 'forgetHistory'
   /** For `changeAccess` and `reloadConfig`, which only Quorate has: what has changed. */
   readonly change?: string | undefined
 }

@@ -2,8 +2,10 @@
  * Lets the admin server of one member read the records of the others, and end a session on them. The questions travel between the quorum
  * ports, so the other members need no admin server and no client address in their lines.
  */
+import type { ServerConfig } from '@quorate/config'
 import type { SessionId } from '@quorate/protocol'
 import {
+  journalSettingsOf,
   noRefusals,
   noTraffic,
   type RefusalReport,
@@ -53,6 +55,16 @@ export interface ConnectedSession {
   readonly watchCount: number
 }
 
+export interface ForgetReport {
+  /** The transaction that stored the member's list of forgotten paths. */
+  readonly zxid: number
+  readonly ageMsMax: number
+  /** How many snapshots a purge keeps, or 0 without purges. */
+  readonly snapshotCount: number
+  /** The members that follow this one. An Apache ZooKeeper follower would otherwise seem down, because its quorum port is closed. */
+  readonly learnerIds: readonly number[]
+}
+
 /** `nowMs` is the member's time on the clock that the rest of the answer uses. */
 interface MemberAnswers {
   readonly srvr: {
@@ -65,6 +77,7 @@ interface MemberAnswers {
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
   readonly traffic: TrafficReport
   readonly refusals: RefusalReport
+  readonly forgotten: ForgetReport
   readonly 'access-review': {
     readonly reviewedZxid: number
     /** An admin server of 0.6.0 requires it. */
@@ -83,6 +96,7 @@ export interface MemberReportsParts {
   /** Undefined on a standalone server. */
   readonly questions: Pick<PeerQuestions, 'ask'> | undefined
   readonly driver: ReplicaDriver
+  readonly config?: ServerConfig
   readonly diagnosis: ServerDiagnosis
   readonly inspection: ServerInspection
   readonly loadHistory: LoadHistory
@@ -128,7 +142,10 @@ export class MemberReports {
   }
 
   /** Asks a member, which may be this server. The caller must check the answer. Never rejects. */
-  async ask(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
+  async ask(
+    serverId: number,
+    question: MemberQuestion | { readonly type: 'forgotten' },
+  ): Promise<object | NoAnswer> {
     const { diagnosis, questions } = this.#parts
     if (serverId === diagnosis.serverId) return (await this.reply(question)) ?? 'unsupported'
     if (question.type === 'access-survey')
@@ -137,6 +154,7 @@ export class MemberReports {
     if (
       question.type === 'end-session' ||
       question.type === 'access-review' ||
+      question.type === 'forgotten' ||
       question.type === 'can-enforce'
     )
       return await questions!.ask(serverId, question, endAnswerMsMax)
@@ -157,7 +175,7 @@ export class MemberReports {
 
   /** Undefined if the question is unknown or malformed. */
   answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
-    const { diagnosis, inspection, loadHistory } = this.#parts
+    const { config, diagnosis, inspection, loadHistory } = this.#parts
     const { type, since, after, limit, id, ...rest } = (question ?? {}) as Record<string, unknown>
     if ((rest['prefers'] ?? type) === 'refusals') return this.#refusals()
     if (type === 'access-review') return this.#accessReview(rest['subjectHash'])
@@ -168,6 +186,7 @@ export class MemberReports {
         undoFromMsByGroup: inspection.undoReach,
       }
     if (type === 'can-enforce') return {}
+    if (type === 'forgotten') return config && this.#forgotten(config)
     if (type === 'lagging') {
       this.#parts.lagReported()
       return {}
@@ -278,6 +297,16 @@ export class MemberReports {
     const sessionIds =
       subjectHash === undefined ? [] : sessionsOfSubject(access.revokedSessions, subjectHash)
     return { reviewedZxid: access.reviewedZxid, areSessionPasswordsSecret, sessionIds }
+  }
+
+  #forgotten({ history, purgeIntervalMs, snapRetainCount }: ServerConfig): ForgetReport {
+    const { replica } = this.#parts.driver
+    return {
+      zxid: replica.inspection.access.forgottenZxid,
+      ageMsMax: journalSettingsOf(history).ageMsMax,
+      snapshotCount: purgeIntervalMs === 0 ? 0 : snapRetainCount,
+      learnerIds: replica.engineStatus()?.learners.map((it) => it.serverId) ?? [],
+    }
   }
 
   #end(id: SessionId): MemberAnswers['end-session'] {

@@ -75,6 +75,7 @@ export const codecsByNeed: Record<'read' | 'write', Partial<Record<p.OpName, Enc
     tryRemove: p.pathVersionRequest,
     removeRecursive: p.pathLimitRequest,
     deleteSubtree: p.deleteSubtreeRequest,
+    forgetHistory: p.pathRecord,
   },
 }
 

@@ -21,15 +21,16 @@ export async function nodeHistory(
     return await nodeHistory(zk, { path, before, limit: count }, signal)
   return {
     path,
-    entries: entries.map(({ type, zxid, timeMs, value, stat, sessionId, address, identities }) => ({
+    entries: entries.map(({ type, zxid, timeMs, value, stat, sessionId, address, ...entry }) => ({
       type,
       zxid: hex(zxid),
       timeMs,
       ...(value !== undefined && { value: valueJson(value) }),
+      ...(entry.isForgotten && { forgotten: true }),
       stat: stat === undefined ? null : statJson(stat),
       sessionId: sessionId === undefined ? null : hex(sessionId),
       address: address ?? null,
-      identities: [...identities],
+      identities: [...entry.identities],
     })),
     next: next ?? null,
     beginsAt: { zxid: hex(beginsAt.zxid), timeMs: beginsAt.timeMs },

@@ -43,6 +43,7 @@ export const changeEventSchema = z.discriminatedUnion('type', [
       zxid: zxidSchema,
       endsTransaction: z.boolean(),
       unreadable: z.literal(true).optional().describe('Replaces the value and the Stat'),
+      forgotten: z.literal(true).optional().describe('With `unreadable`: the value was forgotten'),
       ...statFieldsSchema.partial().shape,
     })
     .describe('A change or a listed node, with the fields of `quorate watch --json`'),
@@ -69,6 +70,7 @@ export const historyEntrySchema = z.object({
   value: valueSchema
     .optional()
     .describe('Absent for a deletion, and if the value is not readable or was not retained'),
+  forgotten: z.literal(true).optional().describe('The value was forgotten'),
   stat: statSchema
     .nullable()
     .describe('After the change, or before a deletion. Null if not readable.'),

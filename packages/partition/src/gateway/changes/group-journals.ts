@@ -5,7 +5,7 @@
  *    latest ACLs. If one of them no longer knows, the page counts as expired. If one was recovered while it had the unit, it is foreign.
  */
 import { type Acl, ChangeStatus } from '@quorate/protocol'
-import { type LatestNode, pastBoundsOf } from '@quorate/replica/internal'
+import { type LatestNode, forgottenBoundsOf, pastBoundsOf } from '@quorate/replica/internal'
 import type {
   ArrivalMarker,
   ChangeQueries,
@@ -71,7 +71,11 @@ export class GroupJournals {
     const traced = new Set<string>()
     const knownCount = (): number => Object.keys(acls).length + Object.keys(latestByPath).length
     for (;;) {
-      const bounds = pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group)
+      const { from } = args as Partial<ChangeQueries['readChanges']['args']>
+      const bounds = {
+        ...pastBoundsOf(shared.accessPolicy?.(), identities, args.path, group),
+        forgotten: forgottenBoundsOf(shared.forgotten?.(), args.path, group, from?.zxid),
+      }
       const all = { ...args, identities, acls, latestByPath, bounds } as ChangeQueries[Name]['args']
       const result = yield* this.ask(group, name, all)
       if (typeof result === 'number') return result

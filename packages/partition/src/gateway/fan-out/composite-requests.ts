@@ -4,6 +4,7 @@ import {
   type Codec,
   deleteSubtreeRequest,
   ErrorCode,
+  forgetReply,
   historyRequest,
   JuteError,
   type JuteReader,
@@ -66,6 +67,10 @@ export function* answerComposite(
       return yield* withRecord(subtreeHistoryRequest, body, (asked) =>
         answerSubtreeHistory(session, asked),
       )
+    case OpCode.forgetHistory: {
+      const reply = session.shared.options.forget?.(session.connection, body.readString() ?? '')
+      return reply ? replyFrame(forgetReply, reply) : emptyReply(ErrorCode.Unimplemented)
+    }
     case OpCode.addWatch:
       return yield* watches.addRecursive(request.watch!, frame)
     case OpCode.removeWatches:

@@ -71,7 +71,7 @@ export class RequestClassifier {
     const type = request.operation
     const { route, paths, use, isWrite } = operationOf(type)
     if (route === 'root' || !this.#isKnown(type)) return
-    if (type === OpCode.getEphemerals) reader.skipBuffer()
+    if (type === OpCode.getEphemerals || type === OpCode.forgetHistory) reader.skipBuffer()
     if (route === 'gateway') request.kind = 'composite'
     else if (paths === 'read') this.#classifyNodeRead(request, reader)
     else if (paths === 'write') this.#classifyWrite(request, reader)

@@ -1,5 +1,5 @@
 /**
- * Operations 607 (readChanges), 608 (getHistory) and 609 (getSubtreeHistory) on client connections.
+ * Operations 607 (readChanges), 608 (getHistory), 609 (getSubtreeHistory) and 610 (forgetHistory) on client connections.
  *
  * 1. A stream has at most one pending request, which ends with its last push, with the stream's next request or with the connection.
  * 2. A history request stays parked until its page is ready, so the connection's replies keep their order.
@@ -8,7 +8,9 @@ import {
   ChangeRequestFlag,
   ChangeScope,
   ChangeStatus,
+  encode,
   ErrorCode,
+  forgetReply,
   isValidPath,
   type JuteReader,
   type JuteWriter,
@@ -21,6 +23,7 @@ import type { Identity } from '@quorate/tree'
 import type { ClientConnection } from '../../connection/client-connection.ts'
 import { isAnnounced } from '../../front/operations.ts'
 import { unlessMalformed } from '../../malformed-record.ts'
+import type { ReplicaOptions } from '../../replica-options.ts'
 import type { ChangeService, StreamRequest } from './change-service.ts'
 import type { ChangeReader } from './change-source.ts'
 import { emptyPage } from './page-writer.ts'
@@ -62,6 +65,7 @@ export class ChangeRequests {
   readonly #service: ChangeService
   readonly #host: ChangeRequestsHost
   readonly #largeReplyBytes: number
+  readonly #forget: ReplicaOptions['forget']
   readonly #prepared: (connection: ClientConnection) => void
   readonly #readerByConnection = new Map<ClientConnection, ConnectionReader>()
 
@@ -69,12 +73,13 @@ export class ChangeRequests {
   constructor(
     service: ChangeService,
     host: ChangeRequestsHost,
-    options: { readonly queuedReplyBytesMax: number },
+    options: Pick<ReplicaOptions, 'queuedReplyBytesMax' | 'forget'>,
     prepared: (connection: ClientConnection) => void,
   ) {
     this.#service = service
     this.#host = host
     this.#largeReplyBytes = options.queuedReplyBytesMax
+    this.#forget = options.forget
     this.#prepared = prepared
   }
 
@@ -87,7 +92,9 @@ export class ChangeRequests {
     const reply =
       type === OpCode.readChanges
         ? this.#readChanges(connection, xid, reader)
-        : this.#takeHistory(connection)
+        : asksHistory(type)
+          ? this.#takeHistory(connection)
+          : this.#forgetHistory(connection, reader)
     const { lastZxid } = this.#host
     if (typeof reply === 'number') connection.reply(xid, lastZxid, reply)
     else this.#endReply(connection, connection.beginReply(xid, lastZxid, ErrorCode.Ok), reply)
@@ -161,6 +168,13 @@ export class ChangeRequests {
     return page
   }
 
+  #forgetHistory(connection: ClientConnection, reader: JuteReader): Uint8Array | number {
+    const path = unlessMalformed(() => reader.readString() ?? '')
+    if (path === undefined) return ErrorCode.MarshallingError
+    const reply = this.#forget?.(connection, path)
+    return reply ? encode(forgetReply, reply) : ErrorCode.Unimplemented
+  }
+
   #prepareHistory(connection: ClientConnection, type: number, reader: JuteReader): PreparedHistory {
     const fields = unlessMalformed(() => readHistoryRequest(type, reader))
     if (fields === undefined) return { reply: ErrorCode.MarshallingError, isParked: false }
@@ -214,7 +228,8 @@ export class ChangeRequests {
 
 /** For a client that has not announced the extension, the operations are unknown. A gateway does not ask through its lanes. */
 function asksChanges(connection: ClientConnection, type: number): boolean {
-  if (type !== OpCode.readChanges && !asksHistory(type)) return false
+  if (type !== OpCode.readChanges && type !== OpCode.forgetHistory && !asksHistory(type))
+    return false
   return isAnnounced(connection, type) && connection.lane === undefined
 }
 

@@ -2,6 +2,7 @@
 import type { Acl, Platform, Zxid } from '@quorate/protocol'
 import type { Identity, Tree } from '@quorate/tree'
 import type { AccessPolicy } from '../../access/access-policy.ts'
+import type { ForgottenList } from '../../access/forgotten-paths.ts'
 import type { PastBounds } from '../../access/past-bounds.ts'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
 
@@ -35,7 +36,7 @@ export interface ChangeSource {
   readonly tree: Tree
   readonly journal: ChangeJournal
   readonly limits: ChangeLimits
-  readonly access?: { readonly policy: AccessPolicy }
+  readonly access?: { readonly policy: AccessPolicy; readonly forgotten?: ForgottenList }
   readonly options: {
     readonly platform: Platform
     readonly skipAcl: boolean

@@ -20,6 +20,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { absent, type Identity, isAllowed, isSuper } from '@quorate/tree'
+import { forgottenBoundsOf } from '../../access/forgotten-paths.ts'
 import { isBeforeGrant, type PastBounds, pastBoundsOf } from '../../access/past-bounds.ts'
 import { isAccessNode, isAccessPath } from '../../access/stored-access.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
@@ -57,6 +58,7 @@ export class ReaderAccess {
     source: ChangeSource,
     identities: readonly Identity[],
     { path, view }: { readonly path: Uint8Array; readonly view?: GroupView | undefined },
+    fromZxid: Zxid = 0,
   ) {
     const { skipAcl, platform } = source.options
     this.#source = source
@@ -64,9 +66,11 @@ export class ReaderAccess {
     this.#view = view
     this.#isUnrestricted = skipAcl || isSuper(identities)
     this.isCommon = skipAcl || !this.#isUnrestricted
-    this.bounds =
-      view?.bounds ??
-      pastBoundsOf(source.access?.policy, identities, platform.utf8Decode(path, 0, path.length))
+    const text = platform.utf8Decode(path, 0, path.length)
+    this.bounds = view?.bounds ?? {
+      ...pastBoundsOf(source.access?.policy, identities, text),
+      forgotten: forgottenBoundsOf(source.access?.forgotten, text, 0, fromZxid),
+    }
     for (const { zxid } of this.bounds.forgotten ?? [])
       this.#lastForgottenZxid = Math.max(this.#lastForgottenZxid, zxid)
   }

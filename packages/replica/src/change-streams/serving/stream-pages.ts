@@ -44,7 +44,7 @@ export class StreamPages {
     identities: readonly Identity[],
   ): StreamPage | CursorProblem {
     const source = this.#source
-    const access = new ReaderAccess(source, identities, query)
+    const access = new ReaderAccess(source, identities, query, from.zxid)
     const isGranted = from.zxid >= (access.bounds.grant?.zxid ?? 0)
     const isSharable = isGranted && query.view === undefined && from.listing === undefined
     if (isSharable && this.#isShared(query, from)) return this.#shared!.page

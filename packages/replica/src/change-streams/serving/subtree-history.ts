@@ -19,7 +19,7 @@ import {
   utf8Encode,
   wantedCountMax,
 } from '@quorate/protocol'
-import { maskDigests } from '@quorate/tree'
+import { isAgent, maskDigests } from '@quorate/tree'
 import { isWithin } from '@quorate/tree/internal'
 import { DeletedTypes, unknownType } from '../../change-journal/deleted-types.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
@@ -178,7 +178,9 @@ export class SubtreeHistory {
     const isEphemeral = after.ephemeralOwner !== 0n
     const isTaken =
       type === ChangeType.deleted && session !== 0n && session !== after.ephemeralOwner
-    if (isEphemeral && !(isTaken && this.#query.wanted?.length === 0)) return
+    // The agent checks who may forget the subtree's values, so it needs every node and no value.
+    const isCheck = isAgent(this.#query.reader.identities)
+    if (isEphemeral && !isCheck && !(isTaken && this.#query.wanted?.length === 0)) return
     const access = this.#access
     access.passed(change)
     if (this.#showsWrites && type === ChangeType.deleted) return
@@ -208,7 +210,7 @@ export class SubtreeHistory {
       head.nodeType = this.#types.of(after.czxid, head)
     }
     const isForgotten = access.isForgotten(change, this.#showsWrites ? 'after' : 'before')
-    const value = isEphemeral || isForgotten ? undefined : this.#valueOf(change)
+    const value = isEphemeral || isForgotten || isCheck ? undefined : this.#valueOf(change)
     let flags: number = value === undefined ? ChangeFlag.valueMissing : 0
     // This keeps the value from being searched in the files. In other pages, an earlier client would take it for an empty value.
     if (isForgotten && this.#query.wanted?.length) flags |= ChangeFlag.forgotten

@@ -22,7 +22,7 @@ export function EntryTable({ history }: { readonly history: History }) {
     {
       title: 'Change',
       isWide: true,
-      cell: ({ index, type, stat }) => (
+      cell: ({ index, type, stat, forgotten }) => (
         <label class="history-choice">
           <input
             type="radio"
@@ -31,7 +31,7 @@ export function EntryTable({ history }: { readonly history: History }) {
             onChange={() => select({ index })}
           />
           <Badge tone={lookByType[type][1]}>{lookByType[type][0]}</Badge>{' '}
-          <span>{stat === null ? 'Not readable' : `Version ${stat.version}`}</span>
+          <span>{stat ? `Version ${stat.version}` : forgotten ? 'Forgotten' : 'Not readable'}</span>
         </label>
       ),
     },

@@ -1,0 +1,135 @@
+/** `quorate history --forget` in ensembles. `INTEROP_FORGET` has modes of `ModeServers`, separated by spaces. */
+import assert from 'node:assert/strict'
+import { globSync, rmSync } from 'node:fs'
+import { test } from 'node:test'
+import { creatorAcl, ZooKeeper } from '@quorate/client'
+import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { quorateAt } from '../../harness/earlier-release.ts'
+import { Ensemble, threeServers } from '../../harness/ensemble.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
+import { ModeServers } from '../mode-servers.ts'
+
+const modes = process.env['INTEROP_FORGET'] ?? 'zab,joined raft,rocksdb,tls paxos,partitions'
+const timeout = 300_000
+const [unit, secret, gone, other] = [
+  '/tenants/a',
+  '/tenants/a/secret',
+  '/tenants/a/gone',
+  '/tenants/b',
+]
+
+function forget({ address }: ServerProcess, path: string) {
+  return quorate.run(['history', path, '--forget', '--server', address])
+}
+
+async function valuesAt({ address }: ServerProcess, path: string): Promise<string[]> {
+  await using zk = new ZooKeeper(address)
+  return (await zk.history(path)).entries.flatMap(({ value }) => value ?? [])
+}
+
+async function leak({ address }: ServerProcess, path = secret): Promise<void> {
+  await using zk = new ZooKeeper(address)
+  await zk.set(await zk.create(path, 'hunter2', { createParents: true }), 'new')
+}
+
+for (const mode of modes.split(' '))
+  test(
+    `values stay forgotten through a replay, an absence and a lost disk: ${mode}`,
+    { timeout },
+    async () => {
+      await using servers = new ModeServers(`${mode},no-backups`)
+      const { members, connectString } = await servers.start([])
+      const [first, zk] = [members[0]!, servers.connect()]
+      const move = async (group: number): Promise<void> => {
+        if (!servers.mode.isPartitioned) return
+        await using operator = new PartitionOperator(connectString)
+        await operator.place(unit, group)
+      }
+      const assertForgotten = async (): Promise<void> => {
+        for (const member of members) {
+          assert.deepEqual(await valuesAt(member, secret), ['new'])
+          assert.deepEqual(await valuesAt(member, gone), [])
+        }
+      }
+      await zk.create(unit, '', { createParents: true })
+      await move(1)
+      for (const path of [secret, gone, other]) await zk.create(path, 'hunter2')
+      const time = await mark()
+      await move(2)
+      for (const path of [secret, other]) await zk.set(path, 'new')
+      await zk.delete(gone)
+      await zk.addAuth('digest', 'app:secret')
+      await zk.delete(await zk.create(`${other}/private`, '', { acl: creatorAcl, ephemeral: true }))
+      await zk.close()
+
+      assert.equal((await forget(first, '/tenants')).status, 102)
+      const { status, errors } = await forget(first, unit)
+      assert.equal(status, 0, errors)
+      await assertForgotten()
+      assert.deepEqual(await valuesAt(first, other), ['new', 'hunter2'])
+      await move(1)
+      const undone = await quorate.run([
+        'undo',
+        unit,
+        '--to-time',
+        time,
+        '--yes',
+        '--server',
+        connectString,
+      ])
+      assert.match(undone.errors, /has the value of 2 nodes/)
+      await assertForgotten()
+
+      await Promise.all(members.map((member) => member.kill()))
+      for (const folder of globSync(`${first.dataDirectory}/**/changes`))
+        rmSync(folder, { recursive: true })
+      await Promise.all(members.map((member) => member.restart()))
+      await servers.awaitSettled()
+      await assertForgotten()
+      await leak(first, '/missed')
+      await members[2]!.kill()
+      await servers.group.awaitLeader()
+      await first.awaitServing()
+      assert.match((await forget(first, '/missed')).errors, /except on server/)
+      await members[2]!.restart()
+      assert.deepEqual(await valuesAt(members[2]!, '/missed'), ['new'])
+      await servers.awaitSettled()
+      await servers.wipe(members[1]!)
+      await assertForgotten()
+    },
+  )
+
+test(
+  'a member that hangs or is down is named, and forgets when it returns',
+  { timeout },
+  async () => {
+    await using ensemble = await Ensemble.start(threeServers)
+    const [absent, present] = [ensemble.member(1), ensemble.member(2)]
+    await leak(absent)
+    for (const fault of ['suspend', 'kill'] as const) {
+      await absent[fault]()
+      const { status, errors } = await forget(present, secret)
+      assert.equal(status, 121, errors)
+      assert.match(errors, /except on server 1,/)
+      assert.deepEqual(await valuesAt(present, secret), ['new'])
+    }
+    await absent.restart()
+    assert.deepEqual(await valuesAt(absent, secret), ['new'])
+    assert.equal((await forget(present, secret)).status, 0)
+  },
+)
+
+for (const name of ['0.7.0', 'apache'] as const)
+  test(`nothing is forgotten while a member runs ${name}`, { timeout }, async () => {
+    const older = name === 'apache' ? name : await quorateAt('6e8d362e')
+    await using ensemble = await Ensemble.start({ voters: [older, 'quorate', 'quorate'] })
+    await leak(ensemble.member(2))
+    for (const member of ensemble.members) {
+      const { status, errors } = await forget(member, secret)
+      assert.equal(status, 1, errors)
+      assert.match(errors, /earlier release.*Nothing was forgotten/s)
+    }
+    assert.deepEqual(await valuesAt(ensemble.member(2), secret), ['new', 'hunter2'])
+  })

@@ -1,0 +1,213 @@
+/** `quorate history --forget` on a standalone server. `interop/undo/forget.test.ts` has the ensembles. */
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { after, before, describe, it } from 'node:test'
+import { creatorAcl, ZooKeeper } from '@quorate/client'
+import { askToForget, changeFields, hex } from '@quorate/client/internal'
+import { forgottenPath } from '@quorate/replica/internal'
+import { adminLogin, adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
+import { startQuorate } from '../../../../harness/quorate-server.ts'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
+import type { ServerProcess } from '../../../../harness/server-process.ts'
+import { run as history } from '../../src/scripting/history-command.ts'
+import { run as undo } from '../../src/undo/undo-command.ts'
+import { jsonLines, runTool } from '../tool-run.ts'
+import { mark } from './undo-scene.ts'
+
+const directory = scratchDirectory('forget')
+const alice = 'alice:the-password-of-alice'
+const settings = Object.entries(adminSettings).map((setting) => setting.join('='))
+
+async function call(
+  server: ServerProcess,
+  args: readonly string[],
+  login = 'stranger:x',
+  command = history,
+) {
+  const [user, password] = login.split(':') as [string, string]
+  writeFileSync(`${directory}/${user}`, password, { mode: 0o600 })
+  const flags = ['--digest-user', user, '--digest-password-file', `${directory}/${user}`]
+  const { code, output, notices } = await runTool(command, [
+    ...args,
+    '--server',
+    server.address,
+    ...flags,
+  ])
+  return { code, text: output + notices.join('\n') }
+}
+
+async function valuesOf(zk: ZooKeeper, path: string): Promise<string[]> {
+  return (await zk.history(path)).entries.flatMap(({ value }) => value ?? [])
+}
+
+async function leak(zk: ZooKeeper, path: string, options: object = {}): Promise<void> {
+  await zk.create(path, 'hunter2', options)
+  await zk.set(path, 'new')
+}
+
+describe('forgetting', () => {
+  let server: ServerProcess
+  let zk: ZooKeeper
+  const forget = async (path: string, login?: string) =>
+    (await call(server, [path, '--forget'], login)).code
+  before(async () => {
+    const audit = ['audit.enable=true', `quorate.audit.file=${directory}/audit`]
+    server = await startQuorate({ configuration: [...settings, ...audit] })
+    zk = new ZooKeeper(server.address)
+    await zk.addAuth('digest', alice)
+  })
+  after(async () => {
+    await zk.close()
+    await server.dispose()
+  })
+
+  it('hides the earlier values of a subtree, and keeps present, later and other ones', async () => {
+    for (const path of ['/a', '/a/b', '/a/gone', '/ab']) await leak(zk, path)
+    await zk.delete('/a/gone')
+    const { code, text } = await call(server, ['/a', '--forget'])
+    assert.equal(code, 0, text)
+    assert.match(text, /disks.* by 20\d\d-.*3 more snapshots.*Backups/s)
+    await zk.set('/a', 'later')
+    const values = await Promise.all(
+      ['/a', '/a/b', '/a/gone', '/ab'].map((path) => valuesOf(zk, path)),
+    )
+    assert.deepEqual(values, [['later', 'new'], ['new'], [], ['new', 'hunter2']])
+    assert.match((await call(server, ['/a'], adminLogin)).text, /created.*\(forgotten\)/)
+    await server.program.awaitOutput(/HISTORY_FORGOTTEN.*digest:stranger/)
+    assert.match(
+      readFileSync(`${directory}/audit`, 'utf8'),
+      /stranger.*forgetHistory.*\/a\b.*success/,
+    )
+  })
+
+  it('marks the value in JSON, over HTTP and in a stream, which continues', async () => {
+    using start = zk.changes('/marked')
+    await start.opened()
+    const from = start.cursor
+    await leak(zk, '/marked')
+    for (const flags of [['--forget'], []])
+      assert.equal(
+        jsonLines((await call(server, ['/marked', '--json', ...flags])).text).at(-1)!['forgotten'],
+        true,
+      )
+    const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
+    const page = await (await fetch(`${origin}/v1/history?path=/marked`)).text()
+    assert.match(page, /"forgotten":true/)
+    assert.doesNotMatch(page, /hunter2/)
+    using stream = zk.changes('/marked', { from, codec: 'bytes' })
+    assert.partialDeepStrictEqual((await stream.nextBatch())!.map(changeFields), [
+      { type: 'created', forgotten: true },
+      { value: 'new' },
+    ])
+  })
+
+  it('leaves --restore and undo nothing to write', async () => {
+    const { stat } = await zk.createWithStat('/undone', 'hunter2')
+    const time = await mark()
+    await zk.set('/undone', 'new')
+    assert.equal(await forget('/undone'), 0)
+    assert.match(
+      (await call(server, ['/undone', '--restore', hex(stat.czxid)])).text,
+      /was forgotten/,
+    )
+    const args = ['/undone', '--to-time', time, '--yes']
+    assert.match((await call(server, args, adminLogin, undo)).text, /has the value of 1 node/)
+    await call(server, [...args, '--partial'], adminLogin, undo)
+    assert.equal(await zk.get('/undone'), 'new')
+  })
+
+  for (const kind of ['present', 'ephemeral', 'tightened', 'deleted', 'replaced'])
+    it(`needs the owner of a private node that is ${kind}, also below an open parent`, async () => {
+      const parent = await zk.create(`/${kind}`)
+      const path = `${parent}/secret`
+      await leak(
+        zk,
+        path,
+        kind === 'tightened' ? {} : { acl: creatorAcl, ephemeral: kind === 'ephemeral' },
+      )
+      if (kind === 'tightened') await zk.setAcl(path, creatorAcl)
+      if (kind === 'deleted' || kind === 'replaced') await zk.delete(path)
+      if (kind === 'replaced') await zk.create(path, 'open')
+      for (const top of [path, parent, '/']) assert.equal(await forget(top), 102)
+      assert.ok((await valuesOf(zk, path)).includes('hunter2'))
+      assert.equal(await forget(path, alice), 0)
+      assert.ok(!(await valuesOf(zk, path)).includes('hunter2'))
+      assert.equal(await forget(parent), 0)
+    })
+
+  it('refuses a mistyped path, a system node and conflicting flags', async () => {
+    assert.equal(await forget('/mistyped', adminLogin), 101)
+    assert.equal(await forget('/zookeeper/config', adminLogin), 1)
+    assert.equal((await call(server, ['/a', '--forget', '--restore', '0x1'])).code, 2)
+    await assert.rejects(askToForget(zk, 'relative'))
+  })
+
+  it('keeps its list from clients', async () => {
+    assert.equal(await forget(await zk.create('/listed')), 0)
+    for (const attempt of [
+      () => zk.get(forgottenPath),
+      () => zk.set(forgottenPath, ''),
+      () => zk.delete(forgottenPath),
+    ])
+      await assert.rejects(attempt, { code: 'NoAuth' })
+    assert.deepEqual(await valuesOf(zk, forgottenPath), [])
+  })
+
+  it('reserves a part of the list for administrators', async () => {
+    await zk.create('/full')
+    const paths = await Promise.all(
+      ['a', 'b'].map((name) => zk.create(`/full/${name.repeat(70_000)}`)),
+    )
+    assert.deepEqual([await forget(paths[0]), await forget(paths[1])], [0, 1])
+    assert.equal(await forget(paths[1], adminLogin), 0)
+    assert.equal(await forget('/full'), 0)
+  })
+})
+
+it('a tenant needs a write grant, and cannot forget the values of its predecessor', async () => {
+  await using server = await startQuorate({ configuration: settings })
+  await using zk = new ZooKeeper(server.address)
+  await zk.addAuth('digest', adminLogin)
+  const forget = async (path: string) => (await call(server, [path, '--forget'], alice)).code
+  const grant = (allow: string) =>
+    adminRequest(server, '/v1/access/grants', { subject: 'alice', path: '/t', allow }, 'PUT')
+  await adminRequest(server, '/v1/access/users', { name: 'alice', password: alice.slice(6) })
+  await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
+  await leak(zk, '/t')
+  await grant('read')
+  await leak(zk, '/t/own')
+  assert.equal(await forget('/t/own'), 102)
+  await grant('write')
+  assert.deepEqual([await forget('/t/own'), await forget('/t')], [0, 102])
+  assert.deepEqual(await valuesOf(zk, '/t'), ['new', 'hunter2'])
+})
+
+it('forgetting needs no administrator, and says when nothing purges the logs', async () => {
+  await using server = await startQuorate({ configuration: ['autopurge.purgeInterval=0'] })
+  await using zk = new ZooKeeper(server.address)
+  await leak(zk, '/a')
+  assert.match((await call(server, ['/', '--forget'])).text, /until you purge/)
+  assert.deepEqual(await valuesOf(zk, '/a'), ['new'])
+})
+
+it('a list of a later version hides all earlier values, and is not overwritten', async () => {
+  await using server = await startQuorate({ configuration: settings })
+  await using zk = new ZooKeeper(server.address)
+  await zk.addAuth('digest', adminLogin)
+  await leak(zk, '/a')
+  await zk.create(forgottenPath, '{"version":2}', { createParents: true })
+  assert.deepEqual(await valuesOf(zk, '/a'), ['new'])
+  assert.match((await call(server, ['/a', '--forget'])).text, /Cannot read/)
+  await server.program.awaitOutput(/FORGOTTEN_UNREADABLE/)
+})
+
+it('a request that is being checked does not keep a stopping server alive', async () => {
+  await using server = await startQuorate()
+  const zk = new ZooKeeper(server.address)
+  assert.equal((await call(server, ['/', '--forget'])).code, 0)
+  await Promise.all(Array.from({ length: 5_000 }, (_, at) => leak(zk, `/${at}`)))
+  await askToForget(zk, '/')
+  await zk.close()
+  await server.stop()
+  assert.equal(server.program.exitCode, 0)
+})

@@ -1,0 +1,96 @@
+/**
+ * Decides whether a client may forget a subtree's earlier values. Unless it is an administrator:
+ *
+ * 1. It needs ADMIN on the top node, and under the latest ACL of each node, present or deleted, that would lose a value.
+ * 2. None of those values was replaced before its grant began.
+ */
+import type { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import { readSubtreePage } from '@quorate/client/internal'
+import type { ServerConfig } from '@quorate/config'
+import { type Acl, ChangeStatus, ChangeType, Perms, type SubtreeRecord } from '@quorate/protocol'
+import {
+  type AccessState,
+  forgets,
+  type ForgottenPath,
+  isBeforeGrant,
+  pastBoundsOf,
+} from '@quorate/replica/internal'
+import { type Identity, isAllowed, isSuper } from '@quorate/tree'
+
+export class Refusal extends Error {
+  readonly code: 'NoAuth' | 'NoNode' | 'FORGET_REFUSED'
+
+  constructor(code: Refusal['code'], message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+/** Beyond this, a node may be checked again. */
+const checkedCountMax = 100_000
+
+/** @param zk the server's agent @throws Refusal */
+export async function authorize(
+  zk: ZooKeeper,
+  { config, access }: { readonly config: ServerConfig; readonly access: AccessState },
+  identities: readonly Identity[],
+  { path, zxids }: ForgottenPath,
+): Promise<void> {
+  const denied = (reason: string): Refusal =>
+    new Refusal('NoAuth', `Permission denied on ${path}: ${reason}. Ask an administrator.`)
+  const owns = (acl: readonly Acl[]): boolean =>
+    config.skipAcl || isAllowed(acl, Perms.admin, identities, config.clientSasl?.anyUserId)
+  const top = await unless(zk.getAcl(path), 'NoNode')
+  if (top && !owns(top.acl)) throw denied('you need the ADMIN permission on the node')
+  const checked = new Set<string>()
+  const check = async (change: SubtreeRecord & { readonly group: number }): Promise<void> => {
+    if (change.type !== ChangeType.changed && change.type !== ChangeType.deleted) return
+    const bounds = pastBoundsOf(access.policy, identities, change.path, change.group)
+    const isGranted = !isBeforeGrant(bounds, { zxid: change.zxid, timeMs: change.timeMs! })
+    const key = `${change.stat.czxid} ${change.path}`
+    if (isGranted && checked.has(key)) return
+    if (checked.size === checkedCountMax) checked.clear()
+    checked.add(key)
+    const now =
+      change.type === ChangeType.changed
+        ? await unless(zk.getAcl(change.path), 'NoNode')
+        : undefined
+    if (isGranted && owns(now?.stat.czxid === change.stat.czxid ? now.acl : change.acl)) return
+    if (access.forgotten !== 'unreadable' && access.forgotten.some((it) => forgets(it, change)))
+      return
+    throw denied(
+      isGranted
+        ? 'its history includes a present or deleted node on which you lack the ADMIN permission'
+        : 'its history includes values from before your grant',
+    )
+  }
+  let isFound = top !== undefined
+  const groups = new Set([0])
+  for (const group of groups) {
+    if (zxids[group] === -1)
+      throw new Refusal(
+        'FORGET_REFUSED',
+        `Partition group ${group} did not answer. Check "quorate status".`,
+      )
+    let before: Uint8Array | null = null
+    do {
+      const page = await readSubtreePage(zk, { path, group, before, sinceMs: 0, wanted: [] })
+      // A group that has been removed has no history left.
+      if (page.status !== ChangeStatus.ok && group in zxids && !isSuper(identities))
+        throw denied('a part of its history cannot be checked')
+      for (const { id } of page.groups) groups.add(id)
+      isFound ||= page.records.length > 0
+      if (isFound && isSuper(identities)) break
+      await Promise.all(page.records.map((it) => check({ ...it, group })))
+      before = page.next
+    } while (before !== null)
+  }
+  if (!isFound)
+    throw new Refusal('NoNode', `${path} does not exist, and this server retains no changes of it.`)
+}
+
+export function unless<T>(call: Promise<T>, code: ZooKeeperError['code']): Promise<T | undefined> {
+  return call.catch((error: ZooKeeperError) =>
+    error.code === code ? undefined : Promise.reject(error),
+  )
+}
