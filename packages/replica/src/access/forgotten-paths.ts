@@ -65,11 +65,11 @@ export function forgottenBoundsOf(
   fromZxid = 0,
 ): NonNullable<PastBounds['forgotten']> {
   if (list === undefined || isAtOrBelow(path, '/zookeeper')) return []
-  if (list === 'unreadable') return [{ path: '/', isSubtree: true, zxid: Number.MAX_SAFE_INTEGER }]
+  if (list === 'unreadable') return [{ path: '/', zxid: Number.MAX_SAFE_INTEGER }]
   return list
     .filter((it) => (it.zxids[group] ?? -1) >= fromZxid)
     .filter((it) => isAtOrBelow(path, it.path) || isAtOrBelow(it.path, path))
-    .map((it) => ({ path: it.path, isSubtree: true, zxid: it.zxids[group]! }))
+    .map((it) => ({ path: it.path, zxid: it.zxids[group]! }))
 }
 
 /** Whether the entry hides the value that this change replaced or deleted. */

@@ -7,12 +7,8 @@ import type { AccessPolicy } from './access-policy.ts'
 export interface PastBounds {
   /** The reader had no grant for the changes up to this zxid, or up to this time. */
   readonly grant?: EntryMoment | undefined
-  /** Nobody may read the values that had been replaced or deleted by these zxids. */
-  readonly forgotten?: readonly {
-    readonly path: string
-    readonly isSubtree: boolean
-    readonly zxid: Zxid
-  }[]
+  /** Nobody may read the values in these subtrees that had been replaced or deleted by their zxids. */
+  readonly forgotten?: readonly { readonly path: string; readonly zxid: Zxid }[]
 }
 
 export function pastBoundsOf(

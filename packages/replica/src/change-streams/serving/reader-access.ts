@@ -46,7 +46,7 @@ export class ReaderAccess {
   readonly #view: GroupView | undefined
   readonly #isUnrestricted: boolean
   readonly #lastForgottenZxid: Zxid = 0
-  /** A subtree's key ends with a slash. */
+  /** Each path ends with a slash. */
   #forgottenByPath: Map<string, Zxid> | undefined
   /** The states that were replaced only after the grant, and the values that were replaced only after their path was forgotten. */
   #outlasting: Set<string> | undefined
@@ -212,10 +212,10 @@ export class ReaderAccess {
     const byPath = (this.#forgottenByPath ??= new Map(
       this.bounds
         .forgotten!.toSorted((a, b) => a.zxid - b.zxid)
-        .map(({ path, isSubtree, zxid }) => [path.replace(/\/?$/, isSubtree ? '/' : ''), zxid]),
+        .map(({ path, zxid }) => [path.replace(/\/?$/, '/'), zxid]),
     ))
     const path = this.pathOf(change).replace(/\/?$/, '/')
-    let zxid = byPath.get(path.slice(0, -1)) ?? 0
+    let zxid = 0
     for (let end = 1; end > 0; end = path.indexOf('/', end) + 1)
       zxid = Math.max(zxid, byPath.get(path.slice(0, end)) ?? 0)
     return zxid
