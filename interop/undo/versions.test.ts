@@ -1,9 +1,10 @@
-/** Restored versions in an ensemble with Apache ZooKeeper and Quorate 0.7.0. */
+/** Restored versions in an ensemble with Apache ZooKeeper and Quorate 0.7.0, and with partitions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
 import { prepareUndo } from '@quorate/data-tools/undo'
+import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { apache } from '../../harness/apache-server.ts'
 import { quorateAt } from '../../harness/earlier-release.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
@@ -11,6 +12,7 @@ import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { fixturePath } from '../../packages/cli/test/tool-run.ts'
+import { ModeServers } from '../mode-servers.ts'
 
 const timeout = 180_000
 const earlier = await quorateAt('6e8d362e')
@@ -137,4 +139,21 @@ test('an older leader that takes over after the plan causes conflicts', { timeou
     ['/t', '/t/b', '/t/c'],
   )
   await assertVersions(member, [1, 0, 0, 0])
+})
+
+test('a re-created top of a unit gets its version in a data group', { timeout }, async () => {
+  await using servers = new ModeServers('raft,partitions', [])
+  const ensemble = await servers.start([])
+  await using operator = new PartitionOperator(ensemble.connectString)
+  const zk = servers.connect()
+  const nodes = ['/tenants', '/tenants/a', '/tenants/a/x', '/tenants/b']
+  for (const path of nodes) {
+    await zk.create(path)
+    for (let count = 0; count < 3; count++) await zk.set(path, path)
+  }
+  await zk.delete('/tenants', { recursive: true })
+  await operator.place(await zk.create('/tenants/a', '', { createParents: true }), 1)
+  assert.equal(await succeed(ensemble.members[0]!, 'undo', '/tenants', '--deleted', '--yes'), '')
+  await zk.sync()
+  for (const path of nodes) assert.equal((await zk.exists(path))!.version, 3)
 })
