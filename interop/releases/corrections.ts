@@ -22,11 +22,19 @@ export const corrections: readonly Correction[] = [
     reason: 'An imported queue put new items before the old ones, because its counter was lost.',
     releases: ['0.5.0'],
     results: [
-      [/^json .*export .* \.version$/, '2'],
       [/^json export \/app \.nodes\.0\.sequence$/, '5'],
       [/^json writer: export .* \.nodes\.0\.sequence$/, '3'],
       [/^json create \/imported\/jobs\/.* \.path$/, '"/imported/jobs/job-0000000042"'],
       [/^(node|acl) \/imported\/jobs\/job-0+(1|42)$/, { asIn: '0.6.0' }],
+    ],
+  },
+  {
+    reason: 'An export and an import lost the versions of nodes.',
+    releases: ['0.5.0', '0.6.0'],
+    results: [
+      [/^json .*export .* \.version$/, '3'],
+      [/^json .*export .* \.nodes\.\d\.version$/, '1'],
+      [/^node \/copies\/team\/value$/, 'persistent v1 "two"'],
     ],
   },
   {
