@@ -1,5 +1,6 @@
 /** What Quorate's I/O-free packages share with the client. This is not a public API, and it may change in any release. */
 export { abandonSession } from './calls/caller.ts'
+export { readSubtreePage } from './changes/undo-calls.ts'
 export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'
 export { hasEnded } from './session/session-state.ts'
 export { hasCode } from './zookeeper-error.ts'

@@ -21,6 +21,7 @@ import {
   noApplications,
 } from './client/applications.ts'
 import type { ClientProcess, ClientSettings } from './client/client-process.ts'
+import { PastClient } from './client/past-client.ts'
 import { RealClient } from './client/real-client.ts'
 import { SimulatedClient } from './client/simulated-client.ts'
 import type { LineSink } from './event-log.ts'
@@ -51,7 +52,8 @@ import {
   lightFlood,
   LimitChanges,
 } from './workload/floods.ts'
-import { readerName } from './workload/guarded.ts'
+import { guestName, readerName } from './workload/guarded.ts'
+import { GuestRules } from './workload/guest-rules.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
 import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
@@ -368,14 +370,28 @@ class Simulation extends Runner {
     const isPartitioned = this.#fleet.rootCheckers !== undefined
     this.checkers.add([...checkers, new OwedEvents(grants, { isPartitioned })])
     this.#fleet.rootCheckers?.add(checkers)
-    const changes = new AccessChanges(world.random.fork('access'))
+    const readsPast = world.isJournalOff !== true && this.#options.streamClientCount !== 0
+    const changes = new (readsPast ? GuestRules : AccessChanges)(world.random.fork('access'))
     const tenants = new Tenants(world.random.fork('tenants'), changes)
     return [
       this.#createExtra('access-administrator', administratorSettings, changes),
       ...Array.from({ length: tenantClientCount }, (_, at) =>
         this.#createExtra(`tenant${at + 1}`, tenantSettings, tenants),
       ),
+      ...(changes instanceof GuestRules ? this.#createPastClients(changes) : []),
     ]
+  }
+
+  #createPastClients(rules: GuestRules): readonly ClientProcess[] {
+    const { world, network, turns } = this
+    const settings = { ...tenantSettings, thinkMostMs: 300, servers: this.#fleet.clientHosts }
+    const shared = { cursors: [], seen: [] }
+    this.checkers.add([rules])
+    return [shared, { ...shared, login: rules.login }].map((plan) => {
+      const host = new Host(plan === shared ? 'owner' : guestName, this.scheduler)
+      network.addHost(host)
+      return new PastClient(host, { world, network, turns, settings }, plan)
+    })
   }
 
   #createExtra(

@@ -36,3 +36,15 @@ for (const [consensus, storage, partitions] of [
     }
     assert.deepEqual([...missing], [])
   })
+
+for (const partitions of [false, true])
+  test(`a guest reads only its own past${partitions ? ', while the subtree moves' : ''}`, async () => {
+    const ways = ['node', 'stream', 'subtree', 'writes', 'wanted'].map((it) => `${it} items`)
+    const missing = new Set([...ways, 'stream CursorExpired', 'stream NoAuth'])
+    const light = { tenantClientCount: 1, clientCount: 1, loadPerSecond: 5, durationMs: 6_000 }
+    for (let seed = 1; seed <= 12 && missing.size > 0; seed++) {
+      const { reports } = await passes({ seed, partitions, faultNames: [], ...light })
+      for (const what of missing) if (reports.get(`PAST guest ${what}`)) missing.delete(what)
+    }
+    assert.deepEqual([...missing], [])
+  })

@@ -2,6 +2,7 @@ import type { ConsensusName } from '@quorate/consensus'
 import { voterChangeBounds } from '../autopilot/autopilot-settings.ts'
 import { CommittedTree } from '../history/committed-tree.ts'
 import { TxnHistory } from '../history/txn-history.ts'
+import { PastAccess } from './access/past-access.ts'
 import { MemberIds } from './autopilot/member-ids.ts'
 import { VoterChanges } from './autopilot/voter-changes.ts'
 import { AcknowledgedWrites } from './consensus/acknowledged-writes.ts'
@@ -116,6 +117,7 @@ export function standardCheckers(options: {
     new RecoveredState(committed),
     ...recipeCheckers(committed),
     new ChangeStreams(committed),
+    new PastAccess(committed),
     new HistoryRetention(),
     new Linearizability(history),
     new FailureTolerance(history),

@@ -137,6 +137,7 @@ function decodeRarer(code: number, reader: JuteReader): Operation {
     case OpCode.readChanges:
       return { type: 'readChanges' }
     case OpCode.getHistory:
+    case OpCode.getSubtreeHistory:
       return { type: 'getHistory' }
     case OpCode.getACL:
       return { type: 'getAcl', path: pathRecord.decode(reader).path }

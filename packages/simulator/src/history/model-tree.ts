@@ -16,13 +16,15 @@ import {
   type TxnBody,
   type Zxid,
 } from '@quorate/protocol'
+import { addresses } from '../workload/guarded.ts'
 import { charsOf, type NodeView } from './tree-view.ts'
 import { effectiveBodies, parentOf } from './txn-steps.ts'
 
 export interface ModelNode extends NodeView {
   readonly childCount: number
-  /** Whether its ACL does not let everybody read it. */
+  /** Whether its ACL keeps the readers of streams from reading it, and whether it does so for the guest. */
   readonly isPrivate: boolean
+  readonly barsGuest: boolean
 }
 
 /** What one operation did to a node. */
@@ -146,7 +148,7 @@ export class ModelTree {
       case OpCode.setACL:
         this.#change(body.path, header.zxid, ({ aversion }) => ({
           aversion: aversion + 1,
-          isPrivate: isPrivate(body.acl),
+          ...privacyOf(body.acl),
         }))
         this.#record('acl', body.path, header)
         break
@@ -162,7 +164,7 @@ export class ModelTree {
   ): void {
     if (isSystemPath(path)) return
     const node = newNode(header, charsOf(data), owner)
-    this.#put(path, header.zxid, isPrivate(acl) ? { ...node, isPrivate: true } : node)
+    this.#put(path, header.zxid, Object.assign(node, privacyOf(acl)))
     this.#record('created', path, header)
     if (owner === header.clientId) {
       const paths = this.#pathsByOwner.get(owner)
@@ -213,8 +215,12 @@ function membershipNode(mzxid: Zxid): ModelNode {
   return { ...newNode({ zxid: 0, time: 0 }, '', noOwner), mzxid }
 }
 
-function isPrivate(acl: readonly Acl[] | null): boolean {
-  return acl?.every(({ id, perms }) => id.scheme !== 'world' || (perms & Perms.read) === 0) === true
+function privacyOf(acl: readonly Acl[] | null): Pick<ModelNode, 'isPrivate' | 'barsGuest'> {
+  const bars = (address: string): boolean =>
+    acl?.some(
+      ({ id, perms }) => (id.scheme === 'world' || id.id === address) && (perms & Perms.read) !== 0,
+    ) === false
+  return { isPrivate: bars(addresses.reader), barsGuest: bars(addresses.tenant) }
 }
 
 export function isSystemPath(path: string): boolean {
@@ -239,5 +245,6 @@ export function newNode(
     owner,
     childCount: 0,
     isPrivate: false,
+    barsGuest: false,
   }
 }

@@ -52,6 +52,34 @@ export interface HistoryRead {
   readonly beginsAt: Zxid | undefined
 }
 
+/** A process of `client/past-client.ts` calls `sync`, and then reads. */
+export interface PastAsked {
+  readonly type: 'pastAsked'
+  readonly client: string
+}
+
+/** What it has read. The last three ways are the forms of a subtree's history. */
+export interface PastRead {
+  readonly type: 'pastRead'
+  readonly client: string
+  readonly credentials: string | undefined
+  readonly way: 'node' | 'stream' | 'subtree' | 'writes' | 'wanted'
+  readonly path: string
+  readonly items: {
+    readonly path: string
+    readonly zxid: Zxid
+    readonly value: string | null | undefined
+    /** Whether it has a Stat. */
+    readonly isFull: boolean
+    /** Set for a state instead of a change. `zxid` is then its mzxid. */
+    readonly aversion?: number
+  }[]
+  /** The range that the items claim to cover. */
+  afterZxid: Zxid
+  untilZxid?: Zxid
+  error?: string
+}
+
 /** The beginning of a server's retained history has moved. It is first at zxid 0. */
 export interface Retained {
   readonly type: 'retained'
@@ -68,4 +96,10 @@ export interface HistoryUnwritable {
   readonly server: string
 }
 
-export type StreamObservation = Streamed | HistoryRead | Retained | HistoryUnwritable
+export type StreamObservation =
+  | Streamed
+  | HistoryRead
+  | PastAsked
+  | PastRead
+  | Retained
+  | HistoryUnwritable

@@ -8,6 +8,8 @@ export const guardedRoot = '/guarded'
 export const entryPath: string = `${guardedRoot}/entry`
 /** The name of each reader's host begins with this. */
 export const readerName = 'reader'
+/** The host and the user of the restricted reader of `past.ts`. */
+export const guestName = 'guest'
 
 export const addresses = { tenant: '127.0.0.3', reader: '127.0.0.2', other: '127.0.0.1' } as const
 const nodeCount = 2
@@ -24,7 +26,7 @@ export function isTenant(hostName: string): boolean {
 }
 
 export function addressOf(hostName: string): string {
-  if (isTenant(hostName)) return addresses.tenant
+  if (isTenant(hostName) || hostName === guestName) return addresses.tenant
   return hostName.startsWith(readerName) ? addresses.reader : addresses.other
 }
 

@@ -3,6 +3,7 @@ import { CreateMode, digestId, ErrorCode } from '@quorate/protocol'
 import {
   type AccessMode,
   accessPath,
+  type AccessRules,
   formatAccess,
   type Grant,
   type Password,
@@ -14,7 +15,7 @@ import { superCredentials } from '../client/super-user.ts'
 import type { Replied } from '../history/observation.ts'
 import { create } from '../partitions/workload/areas.ts'
 import type { Prng } from '../prng.ts'
-import { addresses, isTenant } from './guarded.ts'
+import { addresses, addressOf } from './guarded.ts'
 import type { Workload } from './workload.ts'
 
 /** In a partitioned run, these subtrees move between groups. */
@@ -47,7 +48,10 @@ export const tenantSettings: Omit<ClientSettings, 'servers'> = {
 
 /** Such a request has had no effect, and has no transaction. The tenants' nodes have open ACLs. */
 export function isRefusedByGrants({ client, err }: Replied): boolean {
-  return (err === ErrorCode.NoAuth || err === ErrorCode.AuthFailed) && isTenant(client)
+  return (
+    (err === ErrorCode.NoAuth || err === ErrorCode.AuthFailed) &&
+    addressOf(client) === addresses.tenant
+  )
 }
 
 export class AccessChanges implements Workload {
@@ -71,8 +75,12 @@ export class AccessChanges implements Workload {
     return [{ type: 'auth', credentials: superCredentials }, ...creates, this.next()]
   }
 
-  /** Consecutive versions have little in common, so that a server with stale rules soon gives a wrong answer. */
   next(): Operation {
+    return { type: 'setData', path: accessPath, data: formatAccess(this.drawRules()), version: -1 }
+  }
+
+  /** Consecutive versions have little in common, so that a server with stale rules soon gives a wrong answer. */
+  protected drawRules(): AccessRules {
     const random = this.#random
     const mode: AccessMode = random.chance(0.9) ? 'enforce' : random.pick(['off', 'report'])
     const grants = ['/', ...lastingPaths]
@@ -81,13 +89,12 @@ export class AccessChanges implements Workload {
         const allow = random.chance(0.7) ? 'write' : 'read'
         return { subject: random.pick(subjects), path, allow }
       })
-    const data = formatAccess({
+    return {
       mode,
       users: userNames.map((name, at) => this.#user(name, at)),
       grants: [...fixedGrants, ...grants],
       revocations: userNames.filter(() => random.chance(0.04)).map((name) => `user:${name}`),
-    })
-    return { type: 'setData', path: accessPath, data, version: -1 }
+    }
   }
 
   answered(): void {}
@@ -97,14 +104,14 @@ export class AccessChanges implements Workload {
     if (random.chance(0.06)) this.#serials[at]!++
     const serial = this.#serials[at]!
     const passwords = (serial > 0 && random.chance(0.8) ? [serial, serial - 1] : [serial]).map(
-      (it): Password => ({
-        tag: `${it}`,
-        digest: digestId(`${name}:${it}`),
-        saslKey: '0'.repeat(32),
-      }),
+      (it) => passwordOf(name, it),
     )
     return { name, roles: random.chance(0.5) ? ['staff'] : [], passwords, digests: [] }
   }
+}
+
+export function passwordOf(name: string, serial: number): Password {
+  return { tag: `${serial}`, digest: digestId(`${name}:${serial}`), saslKey: '0'.repeat(32) }
 }
 
 export class Tenants implements Workload {

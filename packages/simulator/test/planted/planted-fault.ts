@@ -44,6 +44,8 @@ export interface PlantedFault {
   readonly hasMembers?: boolean
   /** Several processes read change streams. Otherwise none does, so that their checker does not report the bug first. */
   readonly hasStreams?: boolean
+  /** The runs are exactly the default seeds, with the readers that those draw. */
+  readonly hasDefaultReaders?: boolean
   /** Two clients flood the servers while an administrator changes the limits. */
   readonly hasFloods?: boolean
   /** An administrator changes the grants and passwords of three clients. */

@@ -148,7 +148,8 @@ export async function search(
         ...(fault.hasMembers === true ? memberMix : {}),
         ...(fault.hasFloods === true ? floodMix : {}),
         ...(fault.hasTenants === true ? tenantMix : {}),
-        ...(fault.hasStreams === true ? streamMix : { streamClientCount: 0 }),
+        streamClientCount: fault.hasDefaultReaders === true ? undefined : 0,
+        ...(fault.hasStreams === true ? streamMix : {}),
       }
       const runStartMs = performance.now()
       const result = await seeds.run(request)

@@ -40,11 +40,21 @@ export function allows(
   credentials: string | undefined,
   needs: readonly Need[],
 ): boolean {
+  if (rules === undefined || credentials === undefined) return allowsUser(rules, undefined, needs)
+  const id = digestId(credentials)
+  const user = rules.users.find(({ passwords }) => passwords.some(({ digest }) => digest === id))
+  return user !== undefined && allowsUser(rules, user.name, needs)
+}
+
+export function allowsUser(
+  rules: AccessRules | undefined,
+  name: string | undefined,
+  needs: readonly Need[],
+): boolean {
   if (rules === undefined) return true
   const subjects = ['everyone', `ip:${addresses.tenant}`]
-  if (credentials !== undefined) {
-    const id = digestId(credentials)
-    const user = rules.users.find(({ passwords }) => passwords.some(({ digest }) => digest === id))
+  if (name !== undefined) {
+    const user = rules.users.find((it) => it.name === name)
     if (user === undefined || rules.revocations.includes(`user:${user.name}`)) return false
     subjects.push(`user:${user.name}`, ...user.roles.map((role) => `role:${role}`))
   }

@@ -2,14 +2,17 @@
  * The changes of the committed history, as a stream must show them.
  *
  * 1. Changes are ordered within a lane: a unit of a partitioned tree, or all nodes outside units. Their zxids rise within it.
- * 2. A reader is shown a change in full only if it could read the node then, and can under the latest ACL that its server knows for that
- *    incarnation of the node. Servers lag, so both answers can be right.
+ * 2. A reader is shown a change in full only if it could read the node then, can under that node's latest ACL, and can read the node
+ *    that has the path now. Servers lag, so both answers can be right.
  */
 import { OpCode, type Zxid } from '@quorate/protocol'
+import { type ForgottenPath, forgottenPath } from '@quorate/replica/internal'
+import { textOf } from '../../client/operation-codec.ts'
 import type { CommittedTree } from '../../history/committed-tree.ts'
 import type { ModelChange, ModelNode } from '../../history/model-tree.ts'
 import type { StreamItem } from '../../history/stream-observation.ts'
-import { formatZxid } from '../../history/txn-history.ts'
+import { CommittedCursor, formatZxid } from '../../history/txn-history.ts'
+import { isAtOrBelow } from '../../partitions/model/units.ts'
 import { statProblem } from '../read-state.ts'
 
 /** How the committed history maps to a partitioned tree. */
@@ -32,11 +35,16 @@ export interface Change extends ModelChange {
   /** The previous and the next change of the same path. */
   readonly previous: Change | undefined
   next: Change | undefined
+  /** Whether a request to forget its path was committed after it. */
+  precedesForget: boolean
 }
 
 export class CommittedChanges {
   readonly lanes: Lanes
+  /** The requests to forget, each with the list that it has stored. */
+  readonly forgets: { readonly path: string; readonly text: string }[] = []
   readonly #committed: CommittedTree
+  readonly #txns: CommittedCursor
   readonly #byLane = new Map<string, Change[]>()
   readonly #lastByPath = new Map<string, Change>()
   #transaction: Change[] = []
@@ -44,6 +52,7 @@ export class CommittedChanges {
 
   constructor(committed: CommittedTree, lanes: Lanes) {
     this.#committed = committed
+    this.#txns = new CommittedCursor(committed.history)
     this.lanes = lanes
   }
 
@@ -63,6 +72,15 @@ export class CommittedChanges {
   update(): void {
     const { changes } = this.#committed.now
     while (this.#count < changes.length) this.#add(changes[this.#count]!)
+    for (let next = this.#txns.next(); next !== undefined; next = this.#txns.next()) {
+      const { body } = next.txn
+      if (body.type !== OpCode.setData || body.path !== forgottenPath) continue
+      const text = textOf(body.data)
+      const { path } = (JSON.parse(text) as { paths: ForgottenPath[] }).paths.at(-1)!
+      this.forgets.push({ path, text })
+      for (const it of this.#byLane.get(this.lanes.laneOf(path)) ?? [])
+        it.precedesForget ||= it.header.zxid < next.zxid && isAtOrBelow(it.path, path)
+    }
   }
 
   /** The node as of a zxid of its lane. */
@@ -89,6 +107,7 @@ export class CommittedChanges {
       transaction: this.#transaction,
       previous: this.#lastByPath.get(path),
       next: undefined,
+      precedesForget: false,
     }
     if (change.previous !== undefined) change.previous.next = change
     this.#transaction.push(change)
@@ -110,10 +129,12 @@ export function hasOrder({ header }: Change): boolean {
 }
 
 /** Whether a reader may be given nothing for this change. It must learn of creations, deletions and the loss of its access. */
-export function mayOmit(change: Change): boolean {
+export function mayOmit(change: Change, knownCount = 0): boolean {
   const { type, node, previous } = change
   const isRevoked = type === 'acl' && node.isPrivate && !previous!.node.isPrivate
-  return (type === 'changed' || type === 'acl') && !isRevoked && mayWithhold(change)
+  return (
+    (type === 'changed' || type === 'acl') && !isRevoked && !aclVerdict(change, knownCount).must
+  )
 }
 
 /**
@@ -125,10 +146,12 @@ export function changeProblem(
   change: Change,
   knownCount: number,
 ): string | undefined {
+  const { may, must } = aclVerdict(change, knownCount)
   if (item.stat === undefined)
-    return mayWithhold(change) ? undefined : 'it is withheld, although the reader may read it'
-  if (change.node.isPrivate || !mayBeReadable(change, knownCount))
-    return 'it is shown, although the reader may not read it'
+    return must && !mayBeForgotten(change)
+      ? 'it is withheld, although the reader may read it'
+      : undefined
+  if (!may) return 'it is shown, although the reader may not read it'
   return nodeProblem(item, change.node)
 }
 
@@ -152,20 +175,38 @@ export function describeChange({
   return `${type} ${path} at ${formatZxid(zxid)}`
 }
 
-function mayWithhold(change: Change): boolean {
-  for (let at: Change | undefined = change; at !== undefined; at = nextInIncarnation(at))
-    if (at.node.isPrivate) return true
-  return false
+/** The change that has replaced or deleted the value which this one left. */
+export function endOfValue({ next }: Change): Change | undefined {
+  return next?.type === 'acl' ? endOfValue(next) : next
 }
 
-/** Whether the node was readable in any state that the server may have taken for its latest. */
-function mayBeReadable(change: Change, knownCount: number): boolean {
-  for (let at: Change | undefined = change; at !== undefined; at = nextInIncarnation(at))
-    if (!at.node.isPrivate && (nextInIncarnation(at)?.ordinal ?? Infinity) >= knownCount)
-      return true
-  return false
+/** A server that reads forwards knows that a value has been replaced, but not whether that preceded the request to forget. */
+export function mayBeForgotten(change: Change): boolean {
+  return change.precedesForget && change.type !== 'deleted' && endOfValue(change) !== undefined
 }
 
-function nextInIncarnation({ type, next }: Change): Change | undefined {
-  return type === 'deleted' ? undefined : next
+/** Whether something is to be shown in some state that the server may have been in, and whether in all of them. */
+export interface Verdict {
+  readonly may: boolean
+  readonly must: boolean
+}
+
+export function aclVerdict(
+  change: Change,
+  knownCount: number,
+  isClosed = (node: ModelNode): boolean => node.isPrivate,
+): Verdict {
+  let [may, must, own, wasDeletedClosed] = [false, true, change, false]
+  for (let at: Change | undefined = change; at !== undefined; at = at.next) {
+    const isGone = at.type === 'deleted'
+    if (own.type !== 'deleted') own = at
+    wasDeletedClosed ||= isGone && isClosed(at.node)
+    if ((at.next?.ordinal ?? Infinity) < knownCount) continue
+    const isAllowed =
+      !isClosed(change.node) && !isClosed(own.node) && (isGone || !isClosed(at.node))
+    may ||= isAllowed
+    // While the path has no node, the ACL of a later, deleted one may still apply.
+    must &&= isAllowed && !(isGone && wasDeletedClosed)
+  }
+  return { may, must }
 }

@@ -15,7 +15,7 @@ export function historyProblem(
   /** Passes the changes that the reader need not have been given, up to the one that is sought. */
   const seek = (isSought: (change: Change) => boolean, isFirst: boolean): void => {
     while (next !== undefined && !isSought(next)) {
-      if (!mayOmit(next) && !(isFirst && next.ordinal >= knownCount)) return
+      if (!mayOmit(next, knownCount) && !(isFirst && next.ordinal >= knownCount)) return
       next = next.previous
     }
   }

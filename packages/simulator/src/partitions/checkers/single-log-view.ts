@@ -7,6 +7,7 @@
  * 2. A cache has no such index, because events carry no zxid. Its contents are not checked.
  */
 import { ErrorCode, OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import { PastAccess } from '../../checkers/access/past-access.ts'
 import type { Checker } from '../../checkers/checker.ts'
 import { CheckerSet } from '../../checkers/checker-set.ts'
 import { AcknowledgedWrites } from '../../checkers/consensus/acknowledged-writes.ts'
@@ -54,6 +55,10 @@ export class SingleLogView implements Checker {
 
   constructor(runner: Runner, history: CombinedHistory, views: SessionViews) {
     const violate = runner.violate.bind(runner)
+    const lanes = {
+      laneOf: (path: string) => unitOf(path) ?? '/',
+      shownZxid: (index: number) => this.#statZxids[index]!,
+    }
     this.#runner = runner
     this.#history = history
     this.#views = views
@@ -68,10 +73,8 @@ export class SingleLogView implements Checker {
       new MultiAtomicity(),
       new NodeRemovals(this.#tree),
       ...recipeCheckers(this.#tree),
-      new ChangeStreams(this.#tree, {
-        laneOf: (path) => unitOf(path) ?? '/',
-        shownZxid: (index) => this.#statZxids[index]!,
-      }),
+      new ChangeStreams(this.#tree, lanes),
+      new PastAccess(this.#tree, lanes),
       new Linearizability(this.#log),
     ])
   }

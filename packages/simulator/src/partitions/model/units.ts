@@ -8,6 +8,7 @@ export const workloadUnits: readonly string[] = [
   '/data-recipes',
   '/member-recipes',
   '/guarded',
+  '/past',
 ]
 
 export const unitPatternTexts: readonly string[] = ['/units/*', '/apps/*/shard-*', ...workloadUnits]

@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const pageBuilder = 'replica/src/change-streams/serving/page-builder.ts'
+const readerAccess = 'replica/src/change-streams/serving/reader-access.ts'
 
 const faults: readonly PlantedFault[] = [
   {
@@ -70,9 +71,63 @@ const faults: readonly PlantedFault[] = [
     explanation: 'A stream shows the earlier values of a node that its reader may no longer read.',
     edits: [
       {
-        file: 'replica/src/change-streams/serving/reader-access.ts',
-        original: 'return latest === undefined || this.allows(latest, perms)',
-        planted: 'return true',
+        file: readerAccess,
+        original: 'const { czxid } = change',
+        planted: 'const { czxid } = change; return true',
+      },
+    ],
+  },
+  {
+    name: 'grant-opens-past',
+    explanation: 'A new grant shows the changes from before it was given.',
+    hasDefaultReaders: true,
+    isAlwaysSearched: true,
+    edits: [
+      {
+        file: 'replica/src/access/past-bounds.ts',
+        original: 'if (start === 0) return undefined',
+        planted: 'return undefined',
+      },
+    ],
+  },
+  {
+    name: 'earlier-node-ignores-present-acl',
+    explanation: 'A deleted node stays readable although a private node has its path.',
+    hasDefaultReaders: true,
+    isAlwaysSearched: true,
+    edits: [
+      { file: readerAccess, original: 'latest.czxid >= czxid', planted: 'latest.czxid === czxid' },
+    ],
+  },
+  {
+    name: 'closed-parent-shows-names',
+    explanation: 'The history names the children of a node that its reader may no longer list.',
+    hasDefaultReaders: true,
+    edits: [
+      { file: readerAccess, original: 'this.allows(parent.acl, Perms.read)', planted: 'true' },
+    ],
+  },
+  {
+    name: 'edit-restarts-grants',
+    explanation: 'Each edit of the rules hides the past from readers whose access continues.',
+    hasDefaultReaders: true,
+    edits: [
+      {
+        file: 'replica/src/access/grant-starts.ts',
+        original: 'if (start !== Infinity) return start',
+        planted: 'if (start === 0) return start',
+      },
+    ],
+  },
+  {
+    name: 'forget-spares-descendants',
+    explanation: 'A request for a node ignores that the subtree around it is forgotten.',
+    hasDefaultReaders: true,
+    edits: [
+      {
+        file: 'replica/src/access/forgotten-paths.ts',
+        original: 'isAtOrBelow(path, it.path) || ',
+        planted: '',
       },
     ],
   },
@@ -93,5 +148,5 @@ const faults: readonly PlantedFault[] = [
 
 export const streamFaults: readonly PlantedFault[] = faults.map((fault) => ({
   ...fault,
-  hasStreams: true,
+  hasStreams: fault.hasDefaultReaders !== true,
 }))

@@ -1,0 +1,113 @@
+/** An administrator who also edits the access of the guest of `past.ts` in small steps, and forgets values, as the commands do. */
+import { ErrorCode, type Zxid } from '@quorate/protocol'
+import {
+  accessPath,
+  type AccessRules,
+  addForgotten,
+  type ForgottenPath,
+  forgottenPath,
+  formatAccess,
+  parseForgotten,
+  type Grant,
+  noRules,
+  withStarts,
+} from '@quorate/replica/internal'
+import type { Checker } from '../checkers/checker.ts'
+import type { Operation } from '../client/operation.ts'
+import type { Observation } from '../history/observation.ts'
+import { create } from '../partitions/workload/areas.ts'
+import type { Prng } from '../prng.ts'
+import { addresses, guestName as name } from './guarded.ts'
+import { pastFolders, pastPaths, pastRoot } from './past.ts'
+import { AccessChanges, passwordOf } from './tenants.ts'
+
+const subjects = [
+  `user:${name}`,
+  `user:${name}`,
+  'role:guests',
+  'role:guests',
+  `ip:${addresses.tenant}`,
+]
+
+export class GuestRules extends AccessChanges implements Checker {
+  readonly name = 'guest-rules'
+  readonly reads: Checker['reads'] = ['applied', 'committing']
+  readonly #random: Prng
+  readonly #zxids: Record<number, Zxid> = { 0: 0 }
+  #timeMs = 0
+  #rules = noRules
+  #forgotten = ''
+  readonly #versionByPath = { [accessPath]: 0, [forgottenPath]: 0 }
+  /** It is repeated until it has taken effect, so that the next edit knows the stored rules. */
+  #pending: Operation | undefined
+  #serial = 1
+  #roles = ['guests']
+  #grants: readonly Grant[] = []
+
+  constructor(random: Prng) {
+    super(random)
+    this.#random = random.fork(name)
+  }
+
+  readonly login = (): string => `${name}:${this.#serial}`
+
+  observe(it: Observation): undefined {
+    if (it.type === 'committing') {
+      this.#zxids[it.commit.group] = it.commit.statZxid
+      this.#timeMs = it.commit.header.time
+    } else if (it.type === 'applied' && !it.isReplay && it.zxid > this.#zxids[0]!) {
+      this.#zxids[0] = it.zxid
+      this.#timeMs = it.txn.header.time
+    }
+  }
+
+  override opening(): readonly Operation[] {
+    return super.opening().toSpliced(-1, 0, create(forgottenPath))
+  }
+
+  override next(): Operation {
+    if (this.#pending !== undefined) return this.#pending
+    const cut = { zxids: { ...this.#zxids }, timeMs: this.#timeMs }
+    const path = this.#random.chance(0.03) ? forgottenPath : accessPath
+    if (path === forgottenPath) {
+      const entries = parseForgotten(this.#forgotten) as readonly ForgottenPath[]
+      const added = { ...cut, path: this.#random.pick(pastPaths) }
+      this.#forgotten = addForgotten(entries, added, { bytesMax: Infinity, expiredMs: 0 })!
+    } else this.#rules = withStarts(this.#rules, this.#edited(), cut)
+    const data = path === accessPath ? formatAccess(this.#rules) : this.#forgotten
+    return (this.#pending = { type: 'setData', path, data, version: this.#versionByPath[path]++ })
+  }
+
+  override answered(operation?: Operation, err?: number): void {
+    if (operation === this.#pending && (err === ErrorCode.Ok || err === ErrorCode.BadVersion))
+      this.#pending = undefined
+  }
+
+  #edited(): AccessRules {
+    const random = this.#random
+    const { mode, users, grants, revocations } = this.drawRules()
+    if (random.chance(0.05)) this.#serial++
+    if (random.chance(0.2))
+      this.#roles = random.pick([[], ['guests'], ['guests'], ['guests', 'staff']])
+    if (random.chance(this.#grants.length === 0 ? 0.6 : 0.25)) {
+      const added: Grant = {
+        subject: random.pick(subjects),
+        path: random.pick([pastRoot, ...pastFolders]),
+        allow: random.pick(['read', 'write']),
+      }
+      const kept = this.#grants.filter((it) => it.subject !== added.subject && random.chance(0.6))
+      this.#grants = random.chance(0.7) ? [...kept, added] : kept
+    }
+    // A removal also takes the user's grants, and revokes its name.
+    const isRemoved = random.chance(0.02)
+    if (isRemoved) this.#grants = this.#grants.filter(({ subject }) => subject !== `user:${name}`)
+    const passwords = [this.#serial, this.#serial - 1].map((it) => passwordOf(name, it))
+    return {
+      mode,
+      users: isRemoved ? users : [...users, { name, roles: this.#roles, passwords, digests: [] }],
+      grants: [...grants, ...this.#grants],
+      revocations:
+        isRemoved || random.chance(0.02) ? [...revocations, `user:${name}`] : revocations,
+    }
+  }
+}
