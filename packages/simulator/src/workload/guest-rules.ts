@@ -9,6 +9,7 @@ import {
   formatAccess,
   parseForgotten,
   type Grant,
+  type HistoryCut,
   noRules,
   withStarts,
 } from '@quorate/replica/internal'
@@ -69,12 +70,7 @@ export class GuestRules extends AccessChanges implements Checker {
     if (this.#pending !== undefined) return this.#pending
     const cut = { zxids: { ...this.#zxids }, timeMs: this.#timeMs }
     const path = this.#random.chance(0.03) ? forgottenPath : accessPath
-    if (path === forgottenPath) {
-      const entries = parseForgotten(this.#forgotten) as readonly ForgottenPath[]
-      const added = { ...cut, path: this.#random.pick(pastPaths) }
-      this.#forgotten = addForgotten(entries, added, { bytesMax: Infinity, expiredMs: 0 })!
-    } else this.#rules = withStarts(this.#rules, this.#edited(), cut)
-    const data = path === accessPath ? formatAccess(this.#rules) : this.#forgotten
+    const data = path === accessPath ? this.#edit(cut) : this.#forget(cut)
     return (this.#pending = { type: 'setData', path, data, version: this.#versionByPath[path]++ })
   }
 
@@ -83,9 +79,26 @@ export class GuestRules extends AccessChanges implements Checker {
       this.#pending = undefined
   }
 
-  #edited(): AccessRules {
+  #forget(cut: HistoryCut): string {
+    const entries = parseForgotten(this.#forgotten) as readonly ForgottenPath[]
+    const added = { ...cut, path: this.#random.pick(pastPaths) }
+    return (this.#forgotten = addForgotten(entries, added, { bytesMax: Infinity, expiredMs: 0 })!)
+  }
+
+  /** The tenants' users and grants get no starts. They change so often that their ended periods would slow the run. */
+  #edit(cut: HistoryCut): string {
+    const drawn = this.drawRules()
+    const { users, grants } = (this.#rules = withStarts(this.#rules, this.#edited(drawn), cut))
+    const others = drawn.grants.filter(({ path }) => path !== '/')
+    return formatAccess({
+      ...this.#rules,
+      users: [...drawn.users, ...users],
+      grants: [...grants, ...others],
+    })
+  }
+
+  #edited({ mode, grants, revocations }: AccessRules): AccessRules {
     const random = this.#random
-    const { mode, users, grants, revocations } = this.drawRules()
     if (random.chance(0.05)) this.#serial++
     if (random.chance(0.2))
       this.#roles = random.pick([[], ['guests'], ['guests'], ['guests', 'staff']])
@@ -104,8 +117,8 @@ export class GuestRules extends AccessChanges implements Checker {
     const passwords = [this.#serial, this.#serial - 1].map((it) => passwordOf(name, it))
     return {
       mode,
-      users: isRemoved ? users : [...users, { name, roles: this.#roles, passwords, digests: [] }],
-      grants: [...grants, ...this.#grants],
+      users: isRemoved ? [] : [{ name, roles: this.#roles, passwords, digests: [] }],
+      grants: [...grants.filter(({ path }) => path === '/'), ...this.#grants],
       revocations:
         isRemoved || random.chance(0.02) ? [...revocations, `user:${name}`] : revocations,
     }

@@ -41,7 +41,7 @@ export const treeFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/prepare/op-preparer.ts',
-        original: `    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
+        original: `    if (!hasVersionMark && version !== -1 && version !== node.version) return ErrorCode.BadVersion
     const { digester } = this.#state`,
         planted: '    const { digester } = this.#state',
       },
