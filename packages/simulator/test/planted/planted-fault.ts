@@ -44,7 +44,7 @@ export interface PlantedFault {
   readonly hasMembers?: boolean
   /** Several processes read change streams. Otherwise none does, so that their checker does not report the bug first. */
   readonly hasStreams?: boolean
-  /** The runs are exactly the default seeds, with the readers that those draw. */
+  /** The runs keep the readers of streams and histories that default seeds have. */
   readonly hasDefaultReaders?: boolean
   /** Two clients flood the servers while an administrator changes the limits. */
   readonly hasFloods?: boolean

@@ -103,6 +103,7 @@ const faults: readonly PlantedFault[] = [
     name: 'closed-parent-shows-names',
     explanation: 'The history names the children of a node that its reader may no longer list.',
     hasDefaultReaders: true,
+    hasTenants: true,
     edits: [
       { file: readerAccess, original: 'this.allows(parent.acl, Perms.read)', planted: 'true' },
     ],
@@ -111,6 +112,7 @@ const faults: readonly PlantedFault[] = [
     name: 'edit-restarts-grants',
     explanation: 'Each edit of the rules hides the past from readers whose access continues.',
     hasDefaultReaders: true,
+    hasTenants: true,
     edits: [
       {
         file: 'replica/src/access/grant-starts.ts',
@@ -123,6 +125,7 @@ const faults: readonly PlantedFault[] = [
     name: 'forget-spares-descendants',
     explanation: 'A request for a node ignores that the subtree around it is forgotten.',
     hasDefaultReaders: true,
+    hasTenants: true,
     edits: [
       {
         file: 'replica/src/access/forgotten-paths.ts',
