@@ -43,6 +43,8 @@ export interface GatewayParts extends GroupAccess {
   readonly forgotten?: (() => ForgottenList) | undefined
   /** This server's replica of the root group, while it has a service. Default, as on a standalone server: sessions need no confirmation. */
   readonly rootService?: (() => GroupService | undefined) | undefined
+  /** Without `rootService`, such a session's output waits for a confirmation that never comes. */
+  readonly hasExpired?: GroupService['hasExpired']
   /** See `PartitionSettings`. Default: false. */
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */

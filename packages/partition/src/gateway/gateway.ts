@@ -202,9 +202,9 @@ export class Gateway {
       drop: (connection, code, reason) => connection.drop(code, reason),
       touch({ sessionId }) {
         rootService?.()?.touch?.(sessionId)
-        return rootService !== undefined
+        return rootService !== undefined || parts.hasExpired?.(sessionId) === true
       },
-      isInTerm: ({ sessionId }) => rootService!()?.serves?.(sessionId) === true,
+      isInTerm: ({ sessionId }) => rootService?.()?.serves?.(sessionId) === true,
       confirmTouches: (confirmed) =>
         rootService!()!.confirmTouches!((graceMs) => environment.defer(() => confirmed(graceMs))),
     }

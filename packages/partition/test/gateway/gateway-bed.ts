@@ -61,6 +61,7 @@ export class GatewayBed extends VirtualEnvironment {
   readonly placement: FakePlacement = new FakePlacement()
   readonly gateway: Gateway
   storedLimits: Uint8Array | undefined
+  hasExpired = false
   readonly #deferred: (() => void)[] = []
 
   constructor(options: Partial<GatewayOptions> = {}, admin?: GatewayParts['admin']) {
@@ -68,6 +69,7 @@ export class GatewayBed extends VirtualEnvironment {
     this.gateway = new Gateway({
       admin,
       storedLimits: () => this.storedLimits,
+      hasExpired: () => this.hasExpired,
       groups: this.groups,
       placement: this.placement,
       patterns: new UnitPatterns(['/t/*']),

@@ -163,6 +163,20 @@ test('a client whose session is expiring is disconnected', () => {
   assert.ok(client.isClosed)
 })
 
+test('a late ping is answered only until the root group decides to expire the session', () => {
+  for (const hasExpired of [false, true]) {
+    const bed = new GatewayBed()
+    const client = bed.connect()
+    bed.pass(timeoutMs)
+    bed.hasExpired = hasExpired
+    client.send(OpCode.ping)
+    bed.pass(100)
+    bed.lane(0).end('dropped')
+    bed.pass(100)
+    assert.deepEqual([client.take(), client.isClosed], [hasExpired ? [] : ['Ok'], true])
+  }
+})
+
 test('requests to a data group keep the session alive in the root group', () => {
   const bed = new GatewayBed()
   const client = bed.connect()

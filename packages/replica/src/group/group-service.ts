@@ -37,6 +37,8 @@ export interface GroupService {
   barrier(done: () => void): void
   /** In the root group: whether the session has a connection here that is not held. */
   serves?(id: SessionId): boolean
+  /** Whether this server has decided to expire a connected session. Its end may not be committed yet. */
+  hasExpired?(id: SessionId): boolean
   /** Records activity of a session that it serves. */
   touch?(id: SessionId): void
   /** See `Authority.confirmTouches`. Only for a member of an ensemble that serves a session. */

@@ -118,6 +118,10 @@ export class ReplicaGroupService implements GroupService {
     return flow !== undefined && !flow.isClosed && !flow.isHeld
   }
 
+  hasExpired(id: SessionId): boolean {
+    return this.#parts.service.connectionOf(id)?.session?.isExpired === true
+  }
+
   touch(id: SessionId): void {
     const { service, entered } = this.#parts
     entered()
