@@ -22,7 +22,7 @@ export async function forget(
   const { code, message, expiresAtMs, snapshotCount } = reply
   if (code !== 'ok') throw new ScriptError(code as ScriptError['code'], message)
   const notes = [
-    `Forgot the earlier values of ${path} and of all nodes below it, on every server.`,
+    `Forgot the earlier values of ${path} and of all nodes below it, on every server. An undo can no longer restore them.`,
     'Present values stay readable. If one is the secret, replace or delete it, and repeat this command.',
     `The bytes are still on the servers' disks. They leave the history's files by ${new Date(expiresAtMs).toISOString()}.`,
     snapshotCount === 0

@@ -117,5 +117,5 @@ async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Found> {
 
 export function beginning({ beginsAt: { zxid, timeMs } }: Page): string {
   const time = timeMs > 0 ? ` (${new Date(timeMs).toISOString()})` : ''
-  return `The retained history begins after zxid ${hex(zxid)}${time}.`
+  return `The retained history begins after zxid ${hex(zxid)}${time}, as far as you may read it.`
 }

@@ -70,7 +70,7 @@ const sentences: Partial<Record<ZooKeeperErrorCode, (path: string, cause: unknow
     'The session has ended, because the login is no longer accepted. Check the credentials, or ask an administrator.',
   NoAuth: (path) => `Permission denied on ${path}.`,
   CursorExpired: (path, cause) =>
-    `The changes of ${path} after this position ${cause ? 'were made before your grant, so you may not read them' : 'are no longer retained, or the ensemble was restored'}. Start again with --initial and without --from to get the current nodes.`,
+    `The changes of ${path} after this position ${cause === 'beforeGrant' ? 'were made before your grant, so you may not read them' : 'are no longer retained, or the ensemble was restored'}. Start again with --initial and without --from to get the current nodes.`,
   CursorForeign: () =>
     'The position is from another ensemble, or names changes that were undone. Check --server, or start again with --initial and without --from.',
   NotEmpty: (path) => `${path} has children. Delete them first, or pass --recursive.`,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, describe, it } from 'node:test'
-import { creatorAcl, ZooKeeper } from '@quorate/client'
+import { creatorAcl, readAcl, ZooKeeper } from '@quorate/client'
 import { askToForget, changeFields, hex } from '@quorate/client/internal'
 import { forgottenPath } from '@quorate/replica/internal'
 import { adminLogin, adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
@@ -135,6 +135,31 @@ describe('forgetting', () => {
       assert.equal(await forget(parent), 0)
     })
 
+  it('hides a read-only node that its owner has replaced', async () => {
+    await zk.delete(await zk.create('/read-only', 'hunter2', { acl: readAcl }))
+    await zk.create('/read-only', 'new', { acl: creatorAcl })
+    assert.deepEqual([await forget('/read-only'), await forget('/read-only', alice)], [102, 0])
+    assert.deepEqual(await valuesOf(zk, '/read-only'), ['new'])
+  })
+
+  it('hides a node that was replaced within its own transaction', async () => {
+    await zk
+      .transaction()
+      .create('/m', 'hunter2')
+      .delete('/m')
+      .create('/m', 'new')
+      .create('/m/a')
+      .commit()
+    assert.equal(await forget('/m'), 0)
+    assert.deepEqual(await valuesOf(zk, '/m'), ['new'])
+  })
+
+  it('is not imitated by a private ephemeral node that has briefly had the path', async () => {
+    await zk.delete(await zk.create('/brief', 'shared'))
+    await zk.delete(await zk.create('/brief', '', { acl: creatorAcl, ephemeral: true }))
+    assert.match((await call(server, ['/brief'])).text, /shared/)
+  })
+
   it('refuses a mistyped path, a system node and conflicting flags', async () => {
     assert.equal(await forget('/mistyped', adminLogin), 101)
     assert.equal(await forget('/zookeeper/config', adminLogin), 1)
@@ -164,7 +189,7 @@ describe('forgetting', () => {
   })
 })
 
-it('a tenant needs a write grant, and cannot forget the values of its predecessor', async () => {
+it('a tenant needs a write grant, and forgets a predecessor’s values only on a present node that it names', async () => {
   await using server = await startQuorate({ configuration: settings })
   await using zk = new ZooKeeper(server.address)
   await zk.addAuth('digest', adminLogin)
@@ -174,11 +199,14 @@ it('a tenant needs a write grant, and cannot forget the values of its predecesso
   await adminRequest(server, '/v1/access/users', { name: 'alice', password: alice.slice(6) })
   await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
   await leak(zk, '/t')
+  await leak(zk, '/t/old')
+  await zk.delete(await zk.create('/t/gone', 'hunter2'))
   await grant('read')
   await leak(zk, '/t/own')
   assert.equal(await forget('/t/own'), 102)
   await grant('write')
   assert.deepEqual([await forget('/t/own'), await forget('/t')], [0, 102])
+  assert.deepEqual([await forget('/t/old'), await forget('/t/gone')], [0, 102])
   assert.deepEqual(await valuesOf(zk, '/t'), ['new', 'hunter2'])
 })
 

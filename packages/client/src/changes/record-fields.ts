@@ -34,7 +34,7 @@ export function statusError(
       if ((flags & ChangePageFlag.beforeGrant) === 0)
         return new ZooKeeperError('CursorExpired', call)
       const message = `The cursor is from before your grant on ${call.path}, so you may not read the changes that follow it. Start again without a cursor, with an initial listing.`
-      return new ZooKeeperError('CursorExpired', { ...call, message, cause: unreadable(call.path) })
+      return new ZooKeeperError('CursorExpired', { ...call, message, cause: 'beforeGrant' })
     }
     case ChangeStatus.foreign:
       return new ZooKeeperError('CursorForeign', call)

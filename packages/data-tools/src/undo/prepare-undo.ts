@@ -141,7 +141,7 @@ function setLostAside(
   if (lost.length === 0) return lost
   if (!partial)
     throw notCovered(
-      `No server that was asked has the value of ${counted(lost.length, 'node')}, such as ${lost[0]}`,
+      `No server that was asked has the value of ${counted(lost.length, 'node')}, such as ${lost[0]}. It has expired, or was forgotten on purpose: see "quorate history"`,
       'To use a backup, pass --from. To put back the rest, pass --partial',
     )
   const parents = ancestorsOf(

@@ -211,7 +211,8 @@ export class ChunkWriter implements ChangeRecorder {
     this.#addWritten(ChangeType.created, node, op)
     const { znodes } = this.#tree!
     const aclId = znodes.aclId(node)
-    if (aclId >= 0 && this.#replaced.hasOtherAcl(hashOf(op.bytes, op.pathStart, op.pathEnd), aclId))
+    if (aclId < 0 || this.#tree!.ownerKind(node) === 'session') return
+    if (this.#replaced.hasOtherAcl(hashOf(op.bytes, op.pathStart, op.pathEnd), aclId))
       this.#indexAcl(node, znodes.czxid(node), 0)
   }
 

@@ -111,6 +111,10 @@ export class JournalReader {
     return this.#content!.notes
   }
 
+  get isLastChange(): boolean {
+    return this.nextChangeAt >= this.#entryEnd
+  }
+
   get czxid(): Zxid {
     return readLong(this.bytes, this.statAt)
   }

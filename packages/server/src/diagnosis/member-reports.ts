@@ -80,6 +80,8 @@ interface MemberAnswers {
   readonly forgotten: ForgetReport
   readonly 'access-review': {
     readonly reviewedZxid: number
+    /** Missing up to 0.7.0, which ignores the starts of grants. */
+    readonly knowsStarts?: boolean | undefined
     /** An admin server of 0.6.0 requires it. */
     readonly areSessionPasswordsSecret: boolean
     /** Those that a revocation of the subject has disconnected. */
@@ -296,7 +298,12 @@ export class MemberReports {
     const { access } = driver.replica.inspection
     const sessionIds =
       subjectHash === undefined ? [] : sessionsOfSubject(access.revokedSessions, subjectHash)
-    return { reviewedZxid: access.reviewedZxid, areSessionPasswordsSecret, sessionIds }
+    return {
+      reviewedZxid: access.reviewedZxid,
+      knowsStarts: true,
+      areSessionPasswordsSecret,
+      sessionIds,
+    }
   }
 
   #forgotten({ history, purgeIntervalMs, snapRetainCount }: ServerConfig): ForgetReport {

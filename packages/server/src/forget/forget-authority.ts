@@ -3,6 +3,7 @@
  *
  * 1. It needs ADMIN on the top node, and under the latest ACL of each node, present or deleted, that would lose a value.
  * 2. None of those values was replaced before its grant began.
+ * 3. The top node's own values need nothing more. Nor do those of an earlier node there that it could read and nobody administered.
  */
 import type { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
 import { readSubtreePage } from '@quorate/client/internal'
@@ -38,13 +39,15 @@ export async function authorize(
 ): Promise<void> {
   const denied = (reason: string): Refusal =>
     new Refusal('NoAuth', `Permission denied on ${path}: ${reason}. Ask an administrator.`)
-  const owns = (acl: readonly Acl[]): boolean =>
-    config.skipAcl || isAllowed(acl, Perms.admin, identities, config.clientSasl?.anyUserId)
+  const owns = (acl: readonly Acl[], perms: number = Perms.admin): boolean =>
+    config.skipAcl || isAllowed(acl, perms, identities, config.clientSasl?.anyUserId)
   const top = await unless(zk.getAcl(path), 'NoNode')
   if (top && !owns(top.acl)) throw denied('you need the ADMIN permission on the node')
   const checked = new Set<string>()
   const check = async (change: SubtreeRecord & { readonly group: number }): Promise<void> => {
     if (change.type !== ChangeType.changed && change.type !== ChangeType.deleted) return
+    const isTop = top !== undefined && change.path === path
+    if (isTop && change.stat.czxid === top.stat.czxid) return
     const bounds = pastBoundsOf(access.policy, identities, change.path, change.group)
     const isGranted = !isBeforeGrant(bounds, { zxid: change.zxid, timeMs: change.timeMs! })
     const key = `${change.stat.czxid} ${change.path}`
@@ -55,7 +58,9 @@ export async function authorize(
       change.type === ChangeType.changed
         ? await unless(zk.getAcl(change.path), 'NoNode')
         : undefined
-    if (isGranted && owns(now?.stat.czxid === change.stat.czxid ? now.acl : change.acl)) return
+    const acl = now?.stat.czxid === change.stat.czxid ? now.acl : change.acl
+    const isOwnerless = isTop && acl.every(({ perms }) => (perms & Perms.admin) === 0)
+    if (isGranted && owns(acl, isOwnerless ? Perms.read : Perms.admin)) return
     if (access.forgotten !== 'unreadable' && access.forgotten.some((it) => forgets(it, change)))
       return
     throw denied(

@@ -72,7 +72,7 @@ export async function forgetHistory(
       snapshotCount: counts.includes(0) ? 0 : Math.max(...counts),
       ...(late.length > 0 && {
         code: 'FORGET_UNCONFIRMED',
-        message: `The earlier values of ${path} are forgotten, except on ${late.map(([id]) => `server ${id}`).join(' and ')}, which did not confirm it. A server forgets them as it catches up, unless it runs an earlier release. Start or remove it, and repeat the command to be sure.`,
+        message: `The earlier values of ${path} are forgotten, except on ${late.map(([id]) => `server ${id}`).join(' and ')}, which did not confirm it. A server forgets them as it catches up, unless it runs an earlier release. Start or remove it, and repeat the command to be sure. Disks and backups still hold the bytes.`,
       }),
     }
   } catch (error) {

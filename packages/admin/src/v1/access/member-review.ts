@@ -22,7 +22,7 @@ const warningByState = {
 
 /** Never rejects. */
 export async function awaitReview(operations: ServerOperations, subject?: string): Promise<Review> {
-  const { zxid } = operations.diagnosis.replica.inspection.access.policy
+  const { zxid, rules } = operations.diagnosis.replica.inspection.access.policy
   const question = {
     type: 'access-review',
     subjectHash: subject && subjectHashOf(subject),
@@ -32,15 +32,21 @@ export async function awaitReview(operations: ServerOperations, subject?: string
     for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 200)) {
       const answer = await Promise.race([late, askMember(operations, serverId, question)])
       if (typeof answer === 'string') return `Server ${serverId} ${warningByState[answer]}`
-      if (answer.reviewedZxid >= zxid) return answer
+      if (answer.reviewedZxid >= zxid) return { ...answer, serverId }
       await delay(pauseMs)
     }
   }
   const results = await Promise.all(memberIdsOf(operations).map(follow))
   const answers = results.filter((it) => typeof it !== 'string')
   const ids = new Set(answers.flatMap((it) => it.sessionIds))
+  const older = answers
+    .filter(({ knowsStarts }) => rules.starts !== undefined && !knowsStarts)
+    .map(
+      ({ serverId }) =>
+        `Server ${serverId} runs an earlier release, in which a grant opens the whole history. Upgrade it, and change no users or grants through it.`,
+    )
   return {
-    warnings: results.filter((it) => typeof it === 'string'),
+    warnings: [...results.filter((it) => typeof it === 'string'), ...older],
     sessionIds: Array.from(ids, (id) => BigInt(id) as SessionId),
   }
 }

@@ -103,6 +103,7 @@ const schemas = {
   }),
   'access-review': z.object({
     reviewedZxid: z.number(),
+    knowsStarts: z.boolean().optional(),
     sessionIds: z.array(sessionSchema.shape.id),
   }),
   'watch-counts': z.object({

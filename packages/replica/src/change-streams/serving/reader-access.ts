@@ -50,6 +50,8 @@ export class ReaderAccess {
   #forgottenByPath: Map<string, Zxid> | undefined
   /** The states that were replaced only after the grant, and the values that were replaced only after their path was forgotten. */
   #outlasting: Set<string> | undefined
+  /** Where one transaction last deletes each path. */
+  #deletions: { readonly zxid: Zxid; readonly atByPath: Map<string, number> } | undefined
   /** The last two ACLs that allowed reading: as a rule, the journal's and the tree's copy of the same one. */
   #readable: readonly Acl[] | undefined
   #readableBefore: readonly Acl[] | undefined
@@ -204,8 +206,24 @@ export class ReaderAccess {
 
   #hasOutlasted(change: JournalReader, keyOf: typeof valueKey): boolean {
     const key = keyOf(statOf(change))
-    if (this.#outlasting?.has(key + this.pathOf(change)) === true) return true
-    return keyOf(this.#latestAt(change, change.pathEnd) ?? {}) === key
+    const isKnown =
+      this.#outlasting?.has(key + this.pathOf(change)) === true ||
+      keyOf(this.#latestAt(change, change.pathEnd) ?? {}) === key
+    return isKnown && !this.#isTransient(change)
+  }
+
+  /** Whether one transaction creates and deletes the node. A successor from that transaction has the same czxid. */
+  #isTransient(change: JournalReader): boolean {
+    const { zxid } = change
+    if (change.czxid !== zxid || change.isLastChange) return false
+    if (this.#deletions?.zxid !== zxid) {
+      this.#deletions = { zxid, atByPath: new Map() }
+      const other = this.#source.journal.readAfter(zxid - 1)
+      for (other.nextEntry(); other.nextChange();)
+        if (other.type === ChangeType.deleted)
+          this.#deletions.atByPath.set(this.pathOf(other), other.pathStart)
+    }
+    return (this.#deletions.atByPath.get(this.pathOf(change)) ?? 0) > change.pathStart
   }
 
   #forgottenZxidOf(change: JournalReader): Zxid {
