@@ -89,17 +89,14 @@ async function deleteAll({ group, mode }: ModeServers, zk: ZooKeeper): Promise<v
     assert.equal(await zk.exists(`${unit}/0/0`), null, output + errors)
 }
 
-/**
- * Asks for values that only the files have, as their owner and without a login.
- * @returns the same check under enforced grants. It must come last, because a reader whose access ends loses the past.
- */
+/** Asks for values that only the files have, as their owner and without a login. */
 async function assertPrivate(
   servers: ModeServers,
   groupCount: number,
   sinceMs: number,
   args: readonly string[],
   connection: readonly string[],
-): Promise<() => Promise<void>> {
+): Promise<void> {
   const server = servers.group.members[0]!
   const [owner, other] = [servers.connect({}, server.address), servers.connect({}, server.address)]
   await owner.addAuth('digest', 'app:secret')
@@ -132,18 +129,18 @@ async function assertPrivate(
     assert.ok(output.includes(value), output + errors)
     assert.ok(!(await quorate.run(history, { timeoutMs })).output.includes(value))
   }
-  return async () => {
-    for (const path of [jobs, workers])
-      await adminRequest(
-        server,
-        '/v1/access/grants',
-        { subject: 'everyone', path, allow: 'write' },
-        'PUT',
-      )
-    await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
-    await assert.rejects(lengthOf(other, open), { code: 'NoAuth' })
-    assert.match((await quorate.run(args, { environment })).errors, /UNDO_DENIED/)
-  }
+  if (!servers.has('grants')) return
+  for (const path of [jobs, workers])
+    await adminRequest(
+      server,
+      '/v1/access/grants',
+      { subject: 'everyone', path, allow: 'write' },
+      'PUT',
+    )
+  await adminRequest(server, '/v1/access/mode', { mode: 'enforce' }, 'PUT')
+  await assert.rejects(lengthOf(other, open), { code: 'NoAuth' })
+  assert.match((await quorate.run(args, { environment })).errors, /UNDO_DENIED/)
+  await adminRequest(server, '/v1/access/mode', { mode: 'off' }, 'PUT')
 }
 
 /** @returns the duration of `work`, and what it has cost other clients and the servers */
@@ -218,9 +215,7 @@ for (const name of modes)
     assert.ok(undoFromMs > 0 && undoFromMs <= Date.parse(time), `${time} ${status.output}`)
     const target = overwrites ? [large, '--to-time', time] : ['/app', '--deleted']
     const args = ['undo', ...target, '--yes', ...flags]
-    const assertEnforced = isFull
-      ? undefined
-      : await assertPrivate(servers, fillers.length, Date.parse(time), args, flags)
+    if (!isFull) await assertPrivate(servers, fillers.length, Date.parse(time), args, flags)
     await using undo = await quorate.start(args, { environment })
     const costOf = (work: Promise<unknown>) => measured(servers, fillers.at(-1)!, () => work)
     t.diagnostic(`reading took ${await costOf(undo.awaitOutput(/To undo this undo/, timeoutMs))}`)
@@ -238,5 +233,4 @@ for (const name of modes)
       assert.deepEqual(acl, aclOf(path), path)
     })
     await applications.assertNothingLost()
-    if (servers.has('grants')) await assertEnforced?.()
   })
