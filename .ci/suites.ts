@@ -210,6 +210,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/undo', 230, 'heavy', { ...interop('undo/undo'), ...interopPart('undo/undo', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/undo', 'partitions')],
   ['interop/forget', 200, 'heavy', interop('undo/forget')],
+  ['interop/undo-versions', 60, 'heavy', interop('undo/versions')],
   ['interop/undo-access', 60, 'heavy', interop('undo/past-access')],
   ['interop/undo-old', 250, 'heavy', { ...interop('undo/old-values'), ...interopPart('undo/old-values', 'back: (?!full)') }],
   ['interop/undo-full', 210, 'heavy', interopPart('undo/old-values', 'full,zab')],

@@ -48,7 +48,7 @@ export class Machines {
   readonly #initByHost = new Map<string, { holder: ChildProgram; pid: number }>()
   #cgroup: string | undefined
 
-  async start(root: string, started = servers): Promise<void> {
+  async start(root: string, started: readonly string[] = servers): Promise<void> {
     const hierarchy = /(\S+) cgroup2 /.exec(readFileSync('/proc/mounts', 'utf8'))![1]!
     const own = /^0::(.*)/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))![1]!
     this.#cgroup = mkdtempSync(join(hierarchy, own, 'quorate-'))

@@ -50,3 +50,4 @@ export {
   describeRepairs,
 } from './monitoring/data-problems.ts'
 export { isStorageCode } from './four-letter-words/answer.ts'
+export { historyCutOf } from './monitoring/history-cut.ts'

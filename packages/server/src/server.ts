@@ -44,7 +44,6 @@ import { ServerProgress } from './monitoring/server-progress.ts'
 import { ServerInspection } from './monitoring/server-inspection.ts'
 import { ServerMeters } from './monitoring/server-meters.ts'
 import { ServerMetrics } from './monitoring/server-metrics.ts'
-import { historyCutOf } from './monitoring/history-cut.ts'
 import type { ServerOperations } from './monitoring/server-operations.ts'
 import { termObservers } from './monitoring/term-observers.ts'
 import {
@@ -295,7 +294,6 @@ export class Server implements RunningServer {
       ...records,
       admission: partitions?.node.gateway.admission ?? driver.replica.inspection.admission,
       openConnection,
-      historyCut: (waitMs) => historyCutOf(driver.replica.tree.position, partitions, waitMs),
       maintenance: new Maintenance(parts),
       livenessProbed: () => this.#syncPolicy.livenessProbed(),
       members: new MemberReports({

@@ -44,7 +44,8 @@ export class BurstFinder {
     if (session !== hiddenSession && this.#openBySession.has(session))
       this.#writeZxidBySession.set(session, zxid)
     const isProduced = isAlone && this.#isItem(path)
-    if (!isProduced && stat.version <= 1 && this.#timeByWrite.size < this.#writeCountMax)
+    const isFirstValue = stat.version <= 1 || stat.mzxid === stat.czxid
+    if (!isProduced && isFirstValue && this.#timeByWrite.size < this.#writeCountMax)
       this.#timeByWrite.set(`${stat.dataLength} ${path}`, atMs)
     return undefined
   }

@@ -186,7 +186,15 @@ export async function surveyHistory(
   const zxidByGroup = new Map(firsts.map(({ group, zxid }) => [group, zxid - 1]))
   const point = { timeMs: firstOf(run).timeMs! - 1, zxidByGroup }
   const isCutOff = run.bursts.some((it) => byGroup.get(it.first.group)!.cutsOff(it))
-  return { runs, run, point, isPartitioned, isCutOff, warnings: [] }
+  const hidden = `You may not read some changes in ${root}. If the mistake is among them, an administrator must undo it.`
+  return {
+    runs,
+    run,
+    point,
+    isPartitioned,
+    isCutOff,
+    warnings: isDenied && isLatest ? [hidden] : [],
+  }
 }
 
 function checkPoint(

@@ -120,7 +120,7 @@ export class PartitionNode {
       rootService: root.ensemble && (() => this.#endpoint.service),
       hasExpired: (id) => this.#endpoint.service?.hasExpired?.(id) === true,
       storedLimits: () => this.root.inspection.storedLimits,
-      forgotten: () => this.root.inspection.access.forgotten,
+      forgotten: () => this.root.inspection.access.forgotten ?? [],
       requiresAdministrator: settings.requiresAdministrator,
       patterns,
       observer: parts.observer,

@@ -10,6 +10,7 @@ import {
   userScheme,
   withoutDuplicates,
 } from '@quorate/tree/internal'
+import { subjectLengthMax } from '../admission/limits.ts'
 import {
   type AccessMode,
   type AccessRules,
@@ -17,10 +18,11 @@ import {
   type Password,
   type User,
 } from './access-rules.ts'
-import { GrantStarts } from './grant-starts.ts'
+import { GrantStarts, type ReadablePast } from './grant-starts.ts'
 import { GrantTree, Right } from './grant-tree.ts'
 
 export const configPath = '/zookeeper/config'
+const keptPathsMax = 128
 
 export class AccessPolicy {
   readonly rules: AccessRules
@@ -34,7 +36,7 @@ export class AccessPolicy {
   readonly #keeperApi: boolean | undefined
   readonly #revoked: ReadonlySet<string>
   readonly #networksBySubject = new Map<string, IpNetwork>()
-  readonly #readers = new WeakMap<readonly Identity[], { path: string; start: number }>()
+  readonly #readers = new WeakMap<readonly Identity[], Map<string, ReadablePast>>()
   #starts: GrantStarts | undefined
 
   constructor(
@@ -165,11 +167,12 @@ export class AccessPolicy {
     )
   }
 
-  /** See {@link GrantStarts}. A stream asks for each page, so a connection's last answer is kept. */
-  startOf(identities: readonly Identity[], path: string): number {
-    if (this.rules.starts === undefined || isSuper(identities) || path === configPath) return 0
-    const last = this.#readers.get(identities)
-    if (last?.path === path) return last.start
+  /** See {@link GrantStarts}. A stream asks for each page, so a connection's answers are kept. */
+  pastOf(identities: readonly Identity[], path: string): ReadablePast {
+    if (this.rules.starts === undefined || isSuper(identities) || path === configPath)
+      return { start: 0, earlier: [] }
+    const byPath = this.#readers.get(identities) ?? new Map<string, ReadablePast>()
+    if (byPath.has(path)) return byPath.get(path)!
     const starts = (this.#starts ??= new GrantStarts(this.rules))
     const late = [...namesIn(identities, 'digest')].flatMap(
       (it) => this.lateLogin(it, identities, 0) ?? [],
@@ -177,9 +180,10 @@ export class AccessPolicy {
     const subjects = this.subjectsOf([...identities, ...late]).filter(
       (it) => !it.startsWith('role:'),
     )
-    const start = starts.of(subjects, path)
-    this.#readers.set(identities, { path, start })
-    return start
+    const past = starts.of(subjects, path)
+    if (byPath.size < keptPathsMax && path.length <= subjectLengthMax)
+      this.#readers.set(identities, byPath.set(path, past))
+    return past
   }
 
   /** The subjects whose grants apply to these identities. */

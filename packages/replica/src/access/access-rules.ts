@@ -39,7 +39,7 @@ export interface AccessRules {
     readonly version: 1
     /** When enforcement ended. */
     readonly openSince: Zxid
-    /** The latest ones. They show that access was continuous, as in a move to another role. */
+    /** The latest ones. They keep a reader's own past readable, as after a move to another role. */
     readonly ended: readonly Period[]
     readonly cuts: readonly StartsCut[]
   }
@@ -171,7 +171,8 @@ function checkedRules(fields: Record<string, unknown>): AccessRules {
   const openSince = checkedStart(starts['openSince'])
   const cuts = checkedList('cuts', starts, checkedCut, (it) => it)
   const ended = checkedList('ended', starts, checkedPeriod, (it) => it)
-  const isUsed = openSince > 0 || [...rules.users, ...rules.grants].some((it) => 'since' in it)
+  const isUsed =
+    openSince + ended.length > 0 || [...rules.users, ...rules.grants].some((it) => 'since' in it)
   return isUsed ? { ...rules, starts: { version: 1, openSince, ended, cuts } } : rules
 }
 

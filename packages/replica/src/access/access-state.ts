@@ -18,8 +18,8 @@ export class AccessState {
   /** The rules of the tree that was served last. */
   policy: AccessPolicy = noPolicy
   /** The forgotten paths of that tree, and the transaction that stored them. */
-  forgotten: ForgottenList = []
-  forgottenZxid = 0
+  forgotten?: ForgottenList
+  forgottenZxid?: number
   /** False until a tree has been served, so {@link policy} may be wrong. */
   isKnown = false
   /** Whether `sasl` identities are Kerberos principals, which no user replaces. */

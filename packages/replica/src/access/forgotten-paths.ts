@@ -8,7 +8,6 @@ import { type ForgetReply, utf8Length, type Zxid } from '@quorate/protocol'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import { fieldsOf } from '../admission/limits.ts'
 import type { HistoryCut } from './access-rules.ts'
-import type { PastBounds } from './past-bounds.ts'
 
 export const forgottenPath = '/zookeeper/cluster/forgotten'
 
@@ -63,7 +62,7 @@ export function forgottenBoundsOf(
   path: string,
   group = 0,
   fromZxid = 0,
-): NonNullable<PastBounds['forgotten']> {
+): readonly { readonly path: string; readonly zxid: Zxid }[] {
   if (list === undefined || isAtOrBelow(path, '/zookeeper')) return []
   if (list === 'unreadable') return [{ path: '/', zxid: Number.MAX_SAFE_INTEGER }]
   return list

@@ -11,9 +11,19 @@ import {
   type Period,
   type StartsCut,
 } from './access-rules.ts'
+import { isAtOrBelow } from './forgotten-paths.ts'
 
 /** The subject of the periods without enforcement. */
 const anyone = ''
+/** Each hidden change is compared with this many periods at most. */
+const earlierCountMax = 64
+
+export interface ReadablePast {
+  /** Infinity if the reader has no access now. */
+  readonly start: Zxid
+  /** When it could read the path, or a subtree of it, before that. */
+  readonly earlier: readonly Period[]
+}
 
 export class GrantStarts {
   /** Those that have not ended. */
@@ -43,27 +53,32 @@ export class GrantStarts {
     return period?.until === Infinity ? period.since : undefined
   }
 
-  /** Includes the grants of everyone and of a user's roles. Infinity if none of the subjects can read the path. */
-  of(subjects: readonly string[], path: string): Zxid {
-    // No grant is deeper than 32 levels.
-    const tops = path.split('/', 33).map((_, at, names) => names.slice(0, at + 1).join('/') || '/')
-    const grantsOf = (subject: string): Period[] =>
-      tops.flatMap((top) => this.#periodsBySubject.get(subject)?.get(top) ?? [])
-    const periods: Pick<Period, 'since' | 'until'>[] = [anyone, 'everyone', ...subjects].flatMap(
-      grantsOf,
-    )
-    for (const subject of subjects)
-      for (const [target, roles] of this.#periodsBySubject.get(subject) ?? [])
-        for (const { since, until } of target.startsWith('/') ? [] : roles)
-          for (const grant of grantsOf(target))
-            periods.push({
-              since: Math.max(since, grant.since),
-              until: Math.min(until, grant.until),
-            })
+  /** Includes the grants of everyone and of a user's roles. */
+  of(subjects: readonly string[], path: string): ReadablePast {
+    const periodsOf = (subject: string): Period[] =>
+      [...(this.#periodsBySubject.get(subject)?.values() ?? [])].flat()
+    const throughRole = (role: Period): Period[] =>
+      periodsOf(role.target).map((it) => ({
+        ...it,
+        since: Math.max(it.since, role.since),
+        until: Math.min(it.until, role.until),
+      }))
+    const periods = [...new Set([anyone, 'everyone', ...subjects])]
+      .flatMap(periodsOf)
+      .flatMap((it) => (it.target.startsWith('/') ? it : throughRole(it)))
+      .filter(({ target }) => isAtOrBelow(path, target) || isAtOrBelow(target, path))
+      .toSorted((a, b) => b.since - a.since)
     let start = Infinity
-    for (const { since, until } of periods.toSorted((a, b) => b.since - a.since))
-      if (until >= start) start = since
-    return start
+    for (const { target, since, until } of periods)
+      if (until >= start && isAtOrBelow(path, target)) start = since
+    // What was once open to all stays closed to a later tenant.
+    const counts = ({ subject, target, since, until }: Period): boolean =>
+      since < Math.min(start, until) &&
+      ((subject !== anyone && subject !== 'everyone') || this.ownOf(subject, target) !== undefined)
+    return {
+      start,
+      earlier: start === Infinity ? [] : periods.filter(counts).slice(0, earlierCountMax),
+    }
   }
 }
 
@@ -73,9 +88,9 @@ export function withStarts(before: AccessRules, edited: AccessRules, cut: Histor
   let cuts = before.starts?.cuts ?? []
   const startOf = (subject: string, target: string, path = target): Zxid => {
     if (is.ownOf(subject, target) === undefined) return 0
-    const start = was.ownOf(subject, target) ?? was.of([subject], path)
+    const start = was.ownOf(subject, target) ?? was.of([subject], path).start
     if (start !== Infinity) return start
-    if (Object.keys(cut.zxids).length > 1) cuts = withCut(cuts, cut)
+    cuts = withCut(cuts, cut)
     return zxid
   }
   const grants = edited.grants.map((it): Grant => ({ ...it, since: startOf(it.subject, it.path) }))
@@ -91,11 +106,13 @@ export function withStarts(before: AccessRules, edited: AccessRules, cut: Histor
   const ended = [...(before.starts?.ended ?? []), ...lost.map((it) => ({ ...it, until: zxid }))]
     .filter(({ subject }) => !revoked.has(subject))
     .slice(-accessCountsMax.ended)
+  if (ended.at(-1)?.until === zxid) cuts = withCut(cuts, cut)
   return { ...edited, grants, users, starts: { version: 1, openSince, ended, cuts } }
 }
 
 /** Beyond the limit, the cut whose neighbours are closest for their age is merged into the next one. */
 function withCut(known: readonly StartsCut[], cut: HistoryCut): readonly StartsCut[] {
+  if (Object.keys(cut.zxids).length === 1) return known
   if (known.some(({ fromZxid }) => fromZxid === cut.zxids[0])) return known
   const cuts = [...known, { ...cut, fromZxid: cut.zxids[0]! }].toSorted(
     (a, b) => a.fromZxid - b.fromZxid,

@@ -3,10 +3,14 @@ import type { Zxid } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { EntryMoment } from '../change-journal/chunk.ts'
 import type { AccessPolicy } from './access-policy.ts'
+import type { Period } from './access-rules.ts'
+import { isAtOrBelow } from './forgotten-paths.ts'
 
 export interface PastBounds {
   /** The reader had no grant for the changes up to this zxid, or up to this time. */
   readonly grant?: EntryMoment | undefined
+  /** The exceptions to that, in this group's zxids. */
+  readonly earlier?: readonly Period[]
   /** Nobody may read the values in these subtrees that had been replaced or deleted by their zxids. */
   readonly forgotten?: readonly { readonly path: string; readonly zxid: Zxid }[]
 }
@@ -17,11 +21,31 @@ export function pastBoundsOf(
   path: string,
   group = 0,
 ): PastBounds {
-  return { grant: policy && grantBoundOf(policy, policy.startOf(identities, path), group) }
+  if (policy === undefined) return {}
+  const past = policy.pastOf(identities, path)
+  const earlier = past.earlier.flatMap((it) => {
+    const since = grantBoundOf(policy, it.since, group)?.zxid ?? 0
+    const end =
+      group === 0
+        ? it.until
+        : policy.rules.starts!.cuts.find(({ zxids }) => zxids[0] === it.until)?.zxids[group]
+    const until = it.until >= past.start ? Number.MAX_SAFE_INTEGER : end
+    return since < 0 || until === undefined ? [] : { ...it, since, until }
+  })
+  return { grant: grantBoundOf(policy, past.start, group), earlier }
 }
 
-export function isBeforeGrant({ grant }: PastBounds, { zxid, timeMs }: EntryMoment): boolean {
-  return grant !== undefined && (zxid <= grant.zxid || timeMs <= grant.timeMs)
+/** Whether the reader had no grant for a change. Without the change's path, the exceptions are ignored. */
+export function isBeforeGrant(
+  { grant, earlier = [] }: PastBounds,
+  { zxid, timeMs }: EntryMoment,
+  path?: string,
+): boolean {
+  if (grant === undefined || (zxid > grant.zxid && timeMs > grant.timeMs)) return false
+  return (
+    !path ||
+    !earlier.some((it) => it.since < zxid && zxid <= it.until && isAtOrBelow(path, it.target))
+  )
 }
 
 function grantBoundOf({ rules }: AccessPolicy, start: Zxid, group: number): PastBounds['grant'] {

@@ -13,7 +13,7 @@ import {
 } from '../../src/access/access-rules.ts'
 import { withStarts } from '../../src/access/grant-starts.ts'
 import { Right } from '../../src/access/grant-tree.ts'
-import { pastBoundsOf } from '../../src/access/past-bounds.ts'
+import { isBeforeGrant, pastBoundsOf } from '../../src/access/past-bounds.ts'
 import { grant, password, user } from './rules-fixture.ts'
 
 const loginOf = (name: string) => [userIdentity(name, password(name, 'first'))]
@@ -67,7 +67,7 @@ test("a user's start is the beginning of its uninterrupted access, after any edi
           const earlier = expected.get((isRevoked ? 'stranger' : each) + path) ?? 0
           const start = reads ? Math.min(earlier, at + 1) : Infinity
           expected.set(each + path, start)
-          if (reads) assert.equal(policy.startOf(login, path), start, `${each} on ${path}`)
+          if (reads) assert.equal(policy.pastOf(login, path).start, start, `${each} on ${path}`)
         }
     }
   })
@@ -120,3 +120,26 @@ test('ended periods give way when space is short', () => {
   const short = parseAccess(formatAccess(rules, formatAccess(rules).length - 1))
   assert.equal(boundOf(short, 'orders', '/orders/old')?.zxid, 20)
 })
+
+for (const group of [0, 1])
+  test(`an interruption hides only what changed meanwhile, in group ${group}`, () => {
+    let rules: AccessRules = { ...noRules, users: [user('a'), user('b')] }
+    const edit = (at: number, change: Partial<AccessRules>) =>
+      (rules = edited(rules, change, { 0: at, 1: 100 + at }))
+    const seen = (name: string, path: string) => {
+      const bounds = pastBoundsOf(new AccessPolicy(rules, 1), loginOf(name), '/x', group)
+      return [5, 15, 25, 35, 45, 55].filter(
+        (at) => !isBeforeGrant(bounds, { zxid: 100 * group + at, timeMs: at }, path),
+      )
+    }
+    const grants = [grant('user:a', '/x'), grant('user:a', '/x/own')]
+    edit(10, { mode: 'enforce' })
+    edit(20, { grants })
+    edit(30, { grants: grants.slice(1) })
+    edit(40, { grants })
+    assert.deepEqual(seen('a', '/x/other'), [25, 45, 55])
+    assert.deepEqual(seen('a', '/x/own'), [25, 35, 45, 55])
+    assert.deepEqual(seen('b', '/x'), [])
+    edit(50, { mode: 'report' })
+    assert.deepEqual(seen('b', '/x'), [5, 55])
+  })

@@ -309,7 +309,7 @@ export class MemberReports {
   #forgotten({ history, purgeIntervalMs, snapRetainCount }: ServerConfig): ForgetReport {
     const { replica } = this.#parts.driver
     return {
-      zxid: replica.inspection.access.forgottenZxid,
+      zxid: replica.inspection.access.forgottenZxid ?? 0,
       ageMsMax: journalSettingsOf(history).ageMsMax,
       snapshotCount: purgeIntervalMs === 0 ? 0 : snapRetainCount,
       learnerIds: replica.engineStatus()?.learners.map((it) => it.serverId) ?? [],

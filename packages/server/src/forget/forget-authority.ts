@@ -49,7 +49,11 @@ export async function authorize(
     const isTop = top !== undefined && change.path === path
     if (isTop && change.stat.czxid === top.stat.czxid) return
     const bounds = pastBoundsOf(access.policy, identities, change.path, change.group)
-    const isGranted = !isBeforeGrant(bounds, { zxid: change.zxid, timeMs: change.timeMs! })
+    const isGranted = !isBeforeGrant(
+      bounds,
+      { zxid: change.zxid, timeMs: change.timeMs! },
+      change.path,
+    )
     const key = `${change.stat.czxid} ${change.path}`
     if (isGranted && checked.has(key)) return
     if (checked.size === checkedCountMax) checked.clear()
@@ -61,7 +65,7 @@ export async function authorize(
     const acl = now?.stat.czxid === change.stat.czxid ? now.acl : change.acl
     const isOwnerless = isTop && acl.every(({ perms }) => (perms & Perms.admin) === 0)
     if (isGranted && owns(acl, isOwnerless ? Perms.read : Perms.admin)) return
-    if (access.forgotten !== 'unreadable' && access.forgotten.some((it) => forgets(it, change)))
+    if (access.forgotten !== 'unreadable' && access.forgotten?.some((it) => forgets(it, change)))
       return
     throw denied(
       isGranted

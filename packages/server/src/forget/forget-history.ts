@@ -12,6 +12,7 @@ import { agentClient } from '../autopilot/host-agent.ts'
 import type { ForgetReport } from '../diagnosis/member-reports.ts'
 import type { NoAnswer } from '../ensemble/peer-questions.ts'
 import type { LogSink } from '../logging/server-log.ts'
+import { historyCutOf } from '../monitoring/history-cut.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
 import { authorize, Refusal, unless } from './forget-authority.ts'
 
@@ -48,7 +49,7 @@ export async function forgetHistory(
     const reports = await checkMembers(operations)
     // The journal removes whole segments, so a change outlasts its age limit by a little.
     const retainedMs = Math.ceil(1.125 * Math.max(...reports.map((it) => it.ageMsMax)))
-    const entry = { path, ...(await operations.historyCut()) }
+    const entry = { path, ...(await historyCutOf(operations)) }
     await authorize(
       zk,
       { config, access: operations.diagnosis.replica.inspection.access },

@@ -2,14 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Zxid } from '@quorate/protocol'
 import type { HistoryCut } from '@quorate/replica/internal'
-import type { PartitionHost } from '../partitions/partition-host.ts'
+import type { ServerOperations } from './server-operations.ts'
 
+/** Sync with the leader first. @param waitMs how long the groups of a partitioned ensemble have to answer */
 export async function historyCutOf(
-  rootZxid: Zxid,
-  partitions: Pick<PartitionHost, 'node' | 'enter'> | undefined,
+  { diagnosis, partitions }: ServerOperations,
   waitMs = 3_000,
 ): Promise<HistoryCut> {
-  const zxids: Record<number, Zxid> = { 0: rootZxid }
+  const zxids: Record<number, Zxid> = { 0: diagnosis.replica.tree.position }
   if (partitions !== undefined) {
     const { groups, placement } = partitions.node
     const answers = [0, ...placement.groups.map(({ id }) => id)].map(async (id) => {

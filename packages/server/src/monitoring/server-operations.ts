@@ -1,6 +1,6 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
-import type { AdmissionView, HistoryCut } from '@quorate/replica/internal'
+import type { AdmissionView } from '@quorate/replica/internal'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { ScheduledBackups } from '../backup/backup-status.ts'
 import type { LoadHistory } from '../diagnosis/load-history.ts'
@@ -32,8 +32,6 @@ export interface ServerOperations {
   readonly inspection: ServerInspection
   /** Opens a client connection inside this process, with the address and certificate name of `peer`. */
   openConnection(peer: InProcessPeer, listener: InProcessListener): InProcessConnection
-  /** Sync with the leader first. @param waitMs how long the groups of a partitioned ensemble have to answer */
-  historyCut(waitMs?: number): Promise<HistoryCut>
   /** How many requests have waited or were refused. */
   readonly admission: Pick<AdmissionView, 'counters'>
   /** Undefined unless the audit log is on. */

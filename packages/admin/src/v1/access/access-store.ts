@@ -17,6 +17,7 @@ import {
   withoutEndedKeys,
   withStarts,
 } from '@quorate/replica/internal'
+import { historyCutOf } from '@quorate/server/internal'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'
@@ -115,7 +116,7 @@ export class AccessStore {
     if (dryRun) return resultOf(planned)
 
     // A revocation starts no access, so it waits for no group.
-    const cut = await operations.historyCut(revoked === undefined ? undefined : 0)
+    const cut = await historyCutOf(operations, revoked === undefined ? undefined : 0)
     const edit = await this.#store(request, editOf, cut, generated !== undefined)
     const { message, warning } = await this.#createParents(request, edit)
     const ending = options.endSessions === true ? revoked : undefined

@@ -39,8 +39,9 @@ export async function awaitReview(operations: ServerOperations, subject?: string
   const results = await Promise.all(memberIdsOf(operations).map(follow))
   const answers = results.filter((it) => typeof it !== 'string')
   const ids = new Set(answers.flatMap((it) => it.sessionIds))
+  const hasStarts = [...rules.users, ...rules.grants].some((it) => 'since' in it)
   const older = answers
-    .filter(({ knowsStarts }) => rules.starts !== undefined && !knowsStarts)
+    .filter(({ knowsStarts }) => hasStarts && !knowsStarts)
     .map(
       ({ serverId }) =>
         `Server ${serverId} runs an earlier release, in which a grant opens the whole history. Upgrade it, and change no users or grants through it.`,

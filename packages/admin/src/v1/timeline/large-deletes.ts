@@ -59,7 +59,7 @@ export class LargeDeletes {
       acls?.every((acl) => isAllowed(acl, perms, user.identities, clientSasl?.anyUserId)) === true
     const policy = user.isAdministrator ? undefined : inspection.access.policy
     const hadGrant = ({ path, sample }: DeleteRun, group: number): boolean =>
-      !isBeforeGrant(pastBoundsOf(policy, user.identities, path, group), sample!)
+      !isBeforeGrant(pastBoundsOf(policy, user.identities, path, group), sample!, path)
     const runs = [...this.#runsByGroup]
       .flatMap(([group, all]) => all.filter((run) => hadGrant(run, group)))
       .filter(

@@ -11,7 +11,6 @@
 import { assertInvariant, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
-import { isBeforeGrant } from '../../access/past-bounds.ts'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import { sliceNames } from '../../requests/child-indexer.ts'
@@ -134,7 +133,7 @@ export class PageBuilder implements JournalPosition {
     for (let index = 0; change.nextChange(); index++) {
       if (index < this.#index || !this.#follows(change)) continue
       this.#index = index
-      if (isBeforeGrant(this.#access.bounds, change)) return 'before-grant'
+      if (this.#access.lackedGrant(change)) return 'before-grant'
       if (this.#hasBlockedEnough()) return 'stopped'
       const visibility = this.#access.visibilityOf(change)
       if (visibility === Visibility.hidden) continue

@@ -85,13 +85,18 @@ export class ReaderAccess {
       return !isDeletion && this.isForgotten(change, 'after')
         ? Visibility.forgotten
         : Visibility.full
-    if (type === ChangeType.changed || isBeforeGrant(this.bounds, change)) return Visibility.hidden
+    if (type === ChangeType.changed || this.lackedGrant(change)) return Visibility.hidden
     const mayHaveCopy =
       type !== ChangeType.created &&
       this.allows(isDeletion ? change.acl : change.otherAcl, Perms.read)
     const isListed = (): boolean =>
       this.allows(change.otherAcl, Perms.read) && this.#listsNow(change)
     return mayHaveCopy || isListed() ? Visibility.unreadable : Visibility.hidden
+  }
+
+  lackedGrant(change: JournalReader): boolean {
+    const { bounds } = this
+    return isBeforeGrant(bounds, change) && isBeforeGrant(bounds, change, this.pathOf(change))
   }
 
   /** For a reader that keeps no copies. */
@@ -104,12 +109,12 @@ export class ReaderAccess {
 
   /** Whether the reader had the permission when the change was made, and has it now. */
   allowsOn(change: JournalReader, perms: number, acl: readonly Acl[] = change.acl): boolean {
-    return !isBeforeGrant(this.bounds, change) && this.#aclsAllow(change, perms, acl)
+    return !this.lackedGrant(change) && this.#aclsAllow(change, perms, acl)
   }
 
   /** Whether the change precedes the grant, but has left the state that the reader could read once it had the grant. */
   showsStateAtGrant(change: JournalReader): boolean {
-    if (change.type === ChangeType.deleted || !isBeforeGrant(this.bounds, change)) return false
+    if (change.type === ChangeType.deleted || !this.lackedGrant(change)) return false
     return (
       this.#hasOutlasted(change, stateKey) &&
       this.#aclsAllow(change, Perms.read, change.acl) &&
@@ -135,7 +140,7 @@ export class ReaderAccess {
     if (type === ChangeType.changed) before.version = (before.version - 1) | 0
     if (type === ChangeType.acl) before.aversion = (before.aversion - 1) | 0
     const [path, outlasting] = [this.pathOf(change), (this.#outlasting ??= new Set())]
-    if (!isBeforeGrant(this.bounds, change)) outlasting.add(stateKey(before) + path)
+    if (!this.lackedGrant(change)) outlasting.add(stateKey(before) + path)
     if (!this.isForgotten(change, 'before')) outlasting.add(valueKey(before) + path)
   }
 

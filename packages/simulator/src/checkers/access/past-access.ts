@@ -41,7 +41,7 @@ interface Known {
  * A client sees an earlier value or name only if it could have read it then, and can read that path now. The model follows the
  * committed versions of the rules, and ignores the starts that they store. "Now" is any state between the reader's sync and its reply.
  *
- * 1. A value needs the ACLs' consent, and grants that have covered its path without a break since the node had that value.
+ * 1. A value needs the ACLs' consent, and grants that cover its path now and did while the node had that value.
  * 2. A name needs the same of the parent, or of the node's previous state.
  * 3. Nobody sees a value that had been replaced or deleted when a request to forget it began.
  * 4. A retained change is missing, and a cursor or a request is refused, only for those reasons. A stream skips nothing for lack of a grant.
@@ -123,8 +123,8 @@ export class PastAccess implements Checker {
       )
         return `${sees}, which is forgotten`
       const end = isFull && state.type !== 'deleted' ? state.next : change
-      const startZxid = Math.min(...this.#starts(read, path, 'begunZxid'))
-      if ((end?.header.zxid ?? Number.MAX_VALUE) <= startZxid)
+      const fromZxid = (isFull ? state : change).header.zxid
+      if (!this.#hadGrant(read, path, fromZxid, end?.header.zxid ?? Infinity))
         return `${sees}, from before its grant`
       if (!(isFull ? this.#readable(read, state) : this.#named(read, change)).may)
         return `${sees}, against the ACLs`
@@ -134,7 +134,7 @@ export class PastAccess implements Checker {
 
   #loss(read: PastRead): string | undefined {
     const { way, path, items, error, afterZxid } = read
-    const startZxid = Math.max(...this.#starts(read, path, 'zxid'))
+    const startZxid = Math.max(...this.#starts(read, path))
     const edits = this.#edits.slice(this.#knownByClient.get(read.client)!.editCount - 1)
     const isLoggedIn = edits.every(({ rules }) => allows(rules, read.credentials, []))
     if (error === 'NoAuth' && isLoggedIn && startZxid < Infinity)
@@ -173,17 +173,33 @@ export class PastAccess implements Checker {
     return undefined
   }
 
+  /** Whether the reader may have a grant now, and may have had one between the two zxids. */
+  #hadGrant({ client }: PastRead, path: string, fromZxid: Zxid, endZxid: Zxid): boolean {
+    if (client !== guestName) return true
+    // Before the user existed, the guest could read what needed no login, but is not owed that.
+    const opens = ({ rules }: Edit): boolean =>
+      allowsUser(rules, guestName, [{ path }]) || allows(rules, undefined, [{ path }])
+    const now = this.#edits.slice(this.#knownByClient.get(client)!.editCount - 1)
+    // A later grant does not open the time before the first rules, if those shut the guest out.
+    const isLater = now.every(({ rules }) => rules?.mode === 'enforce') && !opens(this.#edits[1]!)
+    const edits = this.#edits.slice(isLater ? 1 : 0)
+    return (
+      now.some(opens) &&
+      edits.some(
+        (it, at) =>
+          it.begunZxid < endZxid && (edits[at + 1]?.zxid ?? Infinity) > fromZxid && opens(it),
+      )
+    )
+  }
+
   /** When the reader's access began, under each version of the rules that its server may have had. Infinite without access. */
-  #starts({ client }: PastRead, path: string, bound: 'begunZxid' | 'zxid'): readonly Zxid[] {
+  #starts({ client }: PastRead, path: string): readonly Zxid[] {
     if (client !== guestName) return [0]
     let start = Infinity
-    const starts = this.#edits.map((edit) => {
-      // Before the user existed, the guest could read what needed no login, but is not owed that.
-      const couldRead =
-        allowsUser(edit.rules, guestName, [{ path }]) ||
-        (bound === 'begunZxid' && allows(edit.rules, undefined, [{ path }]))
-      return (start = couldRead ? Math.min(start, edit[bound]) : Infinity)
-    })
+    const starts = this.#edits.map(
+      ({ rules, zxid }) =>
+        (start = allowsUser(rules, guestName, [{ path }]) ? Math.min(start, zxid) : Infinity),
+    )
     return starts.slice(this.#knownByClient.get(client)!.editCount - 1)
   }
 
