@@ -41,7 +41,10 @@ async function work(path: string, options: ImportArguments, messages: Messages):
       const progress = startProgress('Importing')
       try {
         if (options.existing === 'fail') await checkAbsent(zk, outline, options)
-        const older = new Set(await withOlderLeader(zk, versioned, options))
+        // A new subtree begins in one group, so one probe covers all of its units.
+        const isNew = options.existing === 'fail'
+        const found = await withOlderLeader(zk, isNew ? versioned.slice(0, 1) : versioned, options)
+        const older = new Set(isNew && found.length > 0 ? versioned : found)
         if (older.size > 0)
           messages.warn(
             `The version of ${counted(older.size, 'node')} cannot be imported, because ${olderLeader}. ${versionRisk}`,

@@ -7,9 +7,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
-import { commitMulti } from '@quorate/client/internal'
 import {
-  bytesOf,
   type CounterLimits,
   createAtVersion,
   hasCode,
@@ -17,10 +15,9 @@ import {
   nodeExists,
   parentOf,
   raiseCounter,
-  raising,
+  setAtVersion,
   unless,
 } from '@quorate/data-tools/undo'
-import { OpCode } from '@quorate/protocol'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
 
@@ -165,11 +162,15 @@ export class SubtreeWriter {
         unless(this.#zk.getAcl(path), 'NoAuth'),
       ])
       const isSame = value && data ? Buffer.compare(value, data) === 0 : value === data
-      const set = { type: OpCode.setData, path, data, version: stat?.version ?? 0 }
-      const ops = stat && isAbove(version, stat.version) ? raising(set, version, this.#options) : []
-      const fits =
-        ops.length > 0 && bytesOf(ops, this.#options.chroot) <= this.#options.requestBytesMax
-      const isRaised = fits && (await unless(commitMulti(this.#zk, ops), 'NoAuth', 'BadVersion'))
+      const isRaised =
+        stat &&
+        isAbove(version, stat.version) &&
+        (await setAtVersion(
+          this.#zk,
+          { path, data, version: stat.version },
+          version,
+          this.#options,
+        ))
       if (!isRaised && !isSame) await this.#zk.set(path, data)
       if (acl !== undefined && !isDeepStrictEqual(secured?.acl, acl))
         this.#finalAcls.push({ path, acl })

@@ -38,9 +38,29 @@ export async function restore(
   const stat =
     present === null || acl !== undefined
       ? await recreate(zk, options, entry, stats, warn)
-      : await written(zk.set(path, entry.value!, { version: version! }))
+      : await written(overwrite(zk, { ...options, version }, { entry, stats }, warn))
   if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
   else say(`Restored the value of ${path} from ${hex(entry.zxid)} as version ${stat.version}.`)
+}
+
+/** A node that an application has re-created also gets a version that its predecessors have not used for another value. */
+async function overwrite(
+  zk: Client,
+  { path, chroot, version = 0 }: RestoreArguments,
+  { entry, stats }: Found,
+  warn: Messages['warn'],
+): Promise<Stat> {
+  const undo = await import('@quorate/data-tools/undo')
+  const wanted = undo.versionAfter(entry.stat!, stats.reduce(undo.higherOf))
+  const [data, limits] = [entry.value!, { chroot, requestBytesMax: juteMaxBufferDefault }]
+  if (stats.length > 1 && undo.isAbove(wanted, (version + 1) | 0)) {
+    const stat = await undo.setAtVersion(zk, { path, data, version }, wanted, limits)
+    if (stat !== undefined) return stat
+    warn(
+      `${path} cannot get version ${wanted}. That needs ADMIN, and a leader newer than Quorate 0.7.0. ${undo.versionRisk}`,
+    )
+  }
+  return await zk.set(path, data, { version })
 }
 
 /** The node gets its value in the same write, so that no reader sees it empty. Its ACL is not guessed, since that could expose the value. */

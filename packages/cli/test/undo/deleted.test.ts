@@ -242,6 +242,7 @@ for (const restCount of [3, 20])
     assert.match(output, /of 12 nodes/)
     assert.equal(code, restCount < 10 ? 1 : 0)
     if (code === 1) await follow(output.split('Another')[1])
+    await undo(root, '--deleted', '--yes')
     await assertState(zk, root, state)
   })
 

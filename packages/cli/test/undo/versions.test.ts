@@ -162,3 +162,23 @@ test('history --restore gives the last value its version, and an older value an 
     assert.deepEqual(await read('/h'), expected)
   }
 })
+
+test('history --restore raises a re-created node, or warns that it may not', async () => {
+  for (const [path, perms, version] of [
+    ['/again', Perms.all, 25],
+    ['/unowned', Perms.read | Perms.write, 1],
+  ] as const) {
+    const { mzxid } = await plant(path, 25)
+    await zk.delete(path)
+    await zk.create(path, '', { acl: world(perms) })
+    const { notices } = await runTool(history, [
+      path,
+      '--restore',
+      hex(mzxid),
+      '--server',
+      server.connectString,
+    ])
+    assert.deepEqual(await read(path), ['old', version])
+    assert.equal(notices.join().includes('cannot get version 25'), version === 1)
+  }
+})

@@ -100,11 +100,21 @@ export function rivalsOf(run: Run, runs: readonly Run[]): readonly Run[] {
     .toSorted((a, b) => b.nodeCount - a.nodeCount)
 }
 
+/** Whether the rival has deleted what the run had left. It is either a retry, or the mistake after a deliberate cleanup. */
+function tookRest(rival: Run, run: Run): boolean {
+  const isLater = rival.endMs >= run.endMs && rival.oldestCtime < run.bursts[0]!.last.timeMs!
+  return rival !== run && isLater && rival.isTopDeleted && isAtOrBelow(run.top, rival.top)
+}
+
+/** An undone run counts too, or repeating the command would bring back the cleanup before it. */
+export function isContested(run: Run, runs: readonly Run[]): boolean {
+  if (rivalsOf(run, runs).some((it) => contests(it, run))) return true
+  return run.undoneMs === Infinity && runs.some((it) => it.undoneMs < Infinity && tookRest(it, run))
+}
+
 /** Whether only the operator can choose between the two. */
 export function contests(rival: Run, run: Run): boolean {
-  // The rival has deleted what the run had left. It is either a retry, or the mistake after a deliberate cleanup.
-  const tookRest = rival.endMs >= run.endMs && rival.oldestCtime < run.bursts[0]!.last.timeMs!
-  if (tookRest && rival.isTopDeleted && isAtOrBelow(run.top, rival.top)) return true
+  if (tookRest(rival, run)) return true
   if (rankOf(run) === Rank.bulk)
     return rankOf(rival) === Rank.bulk && rival.nodeCount > 2 * run.nodeCount
   return rival.nodeCount > run.nodeCount && rankOf(rival) !== Rank.single

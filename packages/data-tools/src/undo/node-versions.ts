@@ -4,7 +4,7 @@ import { commitMulti } from '@quorate/client/internal'
 import { type MultiOp, OpCode } from '@quorate/protocol'
 import { versionMark } from '@quorate/tree/internal'
 import { UserRights } from './interim-acl.ts'
-import { type Client, type NodeState } from './node-states.ts'
+import { type Client, type NodeState, unless } from './node-states.ts'
 import { bytesOf, createOf, raising, type RequestLimits } from './undo-batches.ts'
 
 export const olderLeader = 'the leader is Apache ZooKeeper, or Quorate 0.7.0 or earlier'
@@ -38,8 +38,11 @@ export async function withOlderLeader(
     // BadArguments means that the paths span partition units.
     if ((code !== 'BadArguments' && code !== 'NoAuth') || paths.length === 1) return []
   }
-  const first = await withOlderLeader(zk, paths.slice(0, paths.length >> 1), limits)
-  return first.concat(await withOlderLeader(zk, paths.slice(paths.length >> 1), limits))
+  const first = withOlderLeader(zk, paths.slice(0, paths.length >> 1), limits)
+  if (!fits) await first
+  return (
+    await Promise.all([first, withOlderLeader(zk, paths.slice(paths.length >> 1), limits)])
+  ).flat()
 }
 
 /**
@@ -71,4 +74,17 @@ export async function createAtVersion(
   const before = version && (version - 1) | 0
   await commitMulti(zk, raising({ ...create, data: null }, before, limits))
   return await zk.set(path, value, { version: before })
+}
+
+/** Writes a node that is at `set.version`, and raises it. @returns undefined, without a write, if that is not possible or permitted */
+export async function setAtVersion(
+  zk: Client,
+  set: { readonly path: string; readonly data: Uint8Array | null; readonly version: number },
+  version: number,
+  limits: RequestLimits,
+): Promise<Stat | undefined> {
+  const ops = raising({ ...set, type: OpCode.setData }, version, limits)
+  if (bytesOf(ops, limits.chroot) > limits.requestBytesMax) return undefined
+  const results = await unless(commitMulti(zk, ops), 'NoAuth', 'BadVersion')
+  return (results?.at(-1) as { readonly stat: Stat } | undefined)?.stat
 }

@@ -4,7 +4,15 @@ import { Perms, ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
 import { hiddenSession } from '@quorate/protocol'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
-import { contests, halfDeleted, isSweep, listingMsMax, rivalsOf, straddles } from './delete-runs.ts'
+import {
+  contests,
+  halfDeleted,
+  isContested,
+  isSweep,
+  listingMsMax,
+  rivalsOf,
+  straddles,
+} from './delete-runs.ts'
 import { compareWithRun } from './deleted-source.ts'
 import type { Point } from './history-pages.ts'
 import { HistorySource } from './history-source.ts'
@@ -99,8 +107,7 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
   const conflicts = survey ? await outerConflicts(history, survey) : []
   const findings = { ...(await describe(history, survey, warnings)), lost, warnings, conflicts }
   const guess = (options.toTimeMs ?? options.toZxid) === undefined ? survey?.run : undefined
-  const isContested = guess && rivalsOf(guess, survey!.runs).some((it) => contests(it, guess))
-  const ambiguity = isContested ? ambiguous() : undefined
+  const ambiguity = guess && isContested(guess, survey!.runs) ? ambiguous() : undefined
   return {
     ambiguity,
     hasWork: steps.some((it) => it.creates || it.deletes || it.changes.length > 0),

@@ -50,6 +50,8 @@ async function undo(
 ): Promise<Undo> {
   const { path, toZxid, toTime, partial } = query
   const writes = reply.request.method === 'POST'
+  if (!writes && reply.raw.destroyed)
+    throw treeError('BUSY', 'The caller has left while it waited.')
   const { loadBytes } = context.requireOperations().memory!.pressure.budget
   const usedBytes = processMemory.read().residentBytes
   // A preview leaves a margin, so that its undo fits too.
