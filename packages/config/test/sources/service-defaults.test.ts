@@ -51,7 +51,7 @@ it('a plain line inside a condition applies, as it does for systemd', () => {
   const text = 'if false; then\n  JVMFLAGS=-Da=1\nfi'
   for (const { environment, notices } of [inUnit(text, '-Da=1'), inShell(text)]) {
     assert.equal(environment['JVMFLAGS'], '-Da=1')
-    assert.match(notices[0]!.message, /line 2: .* a condition, which systemd ignores/)
+    assert.match(notices[0].message, /line 2: .* a condition, which systemd ignores/)
   }
 })
 
