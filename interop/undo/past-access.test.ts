@@ -89,6 +89,7 @@ for (const name of ['zab,joined', 'raft,rocksdb,tls', 'paxos,partitions'])
     // None of these interrupts the first tenant's access.
     await grant('role:tenant')
     await grant('role:other')
+    for (const route of ['/v1/access', '/v1/access/report']) await adminRequest(members[0]!, route)
     await edit('PATCH', 'users', {
       name: 'first',
       roles: ['other'],

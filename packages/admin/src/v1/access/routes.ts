@@ -172,7 +172,7 @@ function viewOf(rules: AccessRules): contract.Access {
   return {
     mode: rules.mode,
     users: users.toSorted((a, b) => compare(a.name, b.name)),
-    grants: sorted(rules.grants),
+    grants: sorted(rules.grants).map(({ subject, path, allow }) => ({ subject, path, allow })),
     revocations: rules.revocations.toSorted(),
   }
 }
