@@ -24,7 +24,7 @@ export interface ModelNode extends NodeView {
   readonly childCount: number
   /** Whether its ACL keeps the readers of streams from reading it, and whether it does so for the guest. */
   readonly isPrivate: boolean
-  readonly barsGuest: boolean
+  readonly barsGuest?: boolean
 }
 
 /** What one operation did to a node. */

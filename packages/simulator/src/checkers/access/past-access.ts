@@ -204,7 +204,7 @@ export class PastAccess implements Checker {
   }
 
   #readable({ client }: PastRead, state: Change): Verdict {
-    const isClosed = (node: ModelNode): boolean => client === guestName && node.barsGuest
+    const isClosed = (node: ModelNode): boolean => client === guestName && node.barsGuest === true
     return aclVerdict(state, this.#knownByClient.get(client)!.changeCount, isClosed)
   }
 
