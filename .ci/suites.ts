@@ -209,7 +209,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
   ['interop/undo', 230, 'heavy', { ...interop('undo/undo'), ...interopPart('undo/undo', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/undo', 'partitions')],
-  ['interop/forget', 200, 'heavy', interop('undo/forget')],
+  ['interop/forget', 140, 'heavy', interop('undo/forget')],
   ['interop/undo-versions', 60, 'heavy', interop('undo/versions')],
   ['interop/undo-access', 60, 'heavy', interop('undo/past-access')],
   ['interop/undo-old', 250, 'heavy', { ...interop('undo/old-values'), ...interopPart('undo/old-values', 'back: (?!full)') }],
