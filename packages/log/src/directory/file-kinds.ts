@@ -1,0 +1,93 @@
+/** Every kind of file that Quorate stores in a replica's dataDir and dataLogDir. A row may stand for a folder with all that is in it. */
+
+export type Volume = 'data' | 'log'
+
+export interface FileKind {
+  readonly volume: Volume | 'both'
+  /** Relative to dataDir or dataLogDir. `store/current` stands for the current `store/tree.N`. */
+  readonly folder: string
+  /** The groups `zxid`, `last` and `repair` become the fields of a listed file. */
+  readonly name: RegExp
+  /** Whether it describes one history, and would be wrong beside another. */
+  readonly isHistory: boolean
+  /**
+   * `rule`: it is retained until removal.ts gives it up. `writer`: it goes only as a step of the operation that replaces it.
+   * `operator`: no server removes it.
+   */
+  readonly removedBy: 'rule' | 'writer' | 'operator'
+}
+
+type Row = readonly [
+  volume: FileKind['volume'],
+  folder: string,
+  belongsTo: 'history' | 'server',
+  removedBy: FileKind['removedBy'],
+  name: string,
+]
+
+/** The first row that matches counts. Space that several files share through hard links belongs to the earliest row. */
+// prettier-ignore
+const rows = {
+  partitionGuard:   ['both', 'version-2',     'server',  'writer',   'log.1fffffffffffff'],
+  log:              ['log',  'version-2',     'history', 'rule',     'log.ZXID'],
+  /** Also the marker of a checkpoint. */
+  snapshot:         ['data', 'version-2',     'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  database:         ['data', 'store/current', 'history', 'writer',   'db'],
+  checkpoint:       ['data', 'store/current', 'history', 'rule',     'checkpoint.ZXID'],
+  otherStore:       ['data', 'store',         'history', 'writer',   'tree.[0-9]+(.new)?'],
+  staged:           ['data', 'version-2',     'history', 'writer',   '(received|restore).ZXID'],
+  engineState:      ['data', 'version-2',     'history', 'writer',   'currentEpoch|acceptedEpoch|consensusState|restored'],
+  evidence:         ['data', 'version-2',     'history', 'writer',   'durableMark|repair.json|checkStore'],
+  journal:          ['data', 'changes',       'history', 'rule',     '(segment|values).ZXID(.tmp)?'],
+  export:           ['data', 'export',        'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  repairCounter:    ['data', 'version-2',     'server',  'rule',     'damaged.REPAIR'],
+  damagedLog:       ['log',  'version-2',     'server',  'rule',     'damaged.REPAIR.log.*'],
+  damagedSnapshot:  ['data', 'version-2',     'server',  'rule',     'damaged.REPAIR.snapshot.*'],
+  damagedStore:     ['data', 'store',         'server',  'rule',     'damaged.REPAIR'],
+  undoLog:          ['log',  'undo-1',        'history', 'rule',     'log.ZXID(-LAST)?'],
+  undoSnapshot:     ['data', 'undo-1',        'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
+  undoCheckpoint:   ['data', 'undo-1',        'history', 'rule',     'checkpoint.ZXID'],
+  unfinished:       ['data', 'version-2',     'server',  'rule',     'snapshot.*.tmp'],
+  unfinishedExport: ['data', 'export',        'server',  'rule',     'snapshot.*.tmp'],
+  trash:            ['data', 'store',         'server',  'rule',     'trash.*'],
+  layout:           ['data', 'version-2',     'server',  'writer',   '(partitions|conversion).json'],
+  temporary:        ['both', 'version-2',     'server',  'writer',   '*.tmp'],
+  replaced:         ['both', 'version-2',     'server',  'operator', 'replaced-[0-9]+|damaged.REPAIR.*'],
+  groups:           ['both', '',              'history', 'writer',   'groups'],
+  identity:         ['data', '',              'server',  'writer',   'myid|initialize|layout|membership*|identity.json|quorate.(lastlog|shadow)'],
+  secret:           ['data', '',              'server',  'writer',   'admin-password|(session-secret|peer-proof).json'],
+  backupRecord:     ['data', '',              'server',  'writer',   'backups.json'],
+  auditLog:         ['data', '',              'server',  'writer',   'zookeeper_audit.log*'],
+  scratch:          ['both', '',              'server',  'writer',   'quorate.(lock|probe)|accept-loss|recover-log|restore-scratch-*|*.tmp'],
+  retired:          ['both', '',              'server',  'writer',   'retired'],
+  recovery:         ['data', '',              'server',  'operator', 'recover-[0-9]+'],
+} as const
+
+export type KindName = keyof typeof rows
+
+export const fileKinds = Object.fromEntries(
+  Object.entries(rows).map(([kind, row]) => [kind, kindOf(row)]),
+) as Readonly<Record<KindName, FileKind>>
+
+/** A name is a regular expression in which a dot is a dot, `*` is any text, and words in capitals are numbers. */
+function kindOf([volume, folder, belongsTo, removedBy, name]: Row): FileKind {
+  const pattern = name
+    .replaceAll('.', '[.]')
+    .replaceAll('*', '.*')
+    .replaceAll(/ZXID|LAST/g, (word) => `(?<${word.toLowerCase()}>[0-9a-fA-F]{1,16})`)
+    .replace('REPAIR', '(?<repair>[0-9]{1,9})')
+  const isHistory = belongsTo === 'history'
+  return { volume, folder, name: new RegExp(`^(${pattern})$`), isHistory, removedBy }
+}
+
+export function folderOf(kind: KindName, directory: string): string {
+  return `${directory}/${fileKinds[kind].folder}`
+}
+
+/** The highest number without a `.new` marker. @param names those in the folder `store` */
+export function currentStoreOf(names: readonly string[]): number | undefined {
+  const complete = names.filter(
+    (name) => /^tree\.\d+$/.test(name) && !names.includes(`${name}.new`),
+  )
+  return complete.map((name) => Number(name.slice('tree.'.length))).toSorted((a, b) => b - a)[0]
+}
