@@ -51,3 +51,4 @@ export {
 } from './monitoring/data-problems.ts'
 export { isStorageCode } from './four-letter-words/answer.ts'
 export { historyCutOf } from './monitoring/history-cut.ts'
+export { blockBytesOf } from './disk/disk-full.ts'

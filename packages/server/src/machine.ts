@@ -11,6 +11,7 @@ import {
   type ConfigurationDisk,
   NodeConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
+import { blockBytesOf } from './disk/disk-full.ts'
 import { inPoolShare } from './disk/pool-shares.ts'
 import { NodeDisk, type NodeDiskOptions } from './disk/node-disk.ts'
 import type { ServerConfig } from '@quorate/config'
@@ -59,16 +60,35 @@ export const thisMachine: Machine = {
   checkDataPlace,
   openDisk: (options) => new NodeDisk(options),
   configurationDisk: new NodeConfigurationDisk('threaded'),
-  async freeBytes(directory) {
-    const { bavail, blocks, bsize, files, ffree } = await inPoolShare(() => statfs(directory))
-    // Some FUSE file systems report no size at all.
-    if (blocks === 0) return Infinity
-    // A file system that allocates inodes dynamically may report a total of 0.
-    const takesFiles = files === 0 || ffree > 0
-    return takesFiles ? bavail * bsize : 0
+  freeBytes: async (directory) => {
+    const { freeBytes, takesFiles } = await spaceIn(thisMachine, directory)
+    return takesFiles ? freeBytes : 0
   },
   canWrite,
   connect: (_serverId, options) => connect(options),
+}
+
+export interface VolumeSpace {
+  readonly freeBytes: number
+  /** Further blocks that this user may be allowed to take. Root usually is, but not in every container or network file system. */
+  readonly reservedBytes: number
+  /** False if no inode is free. Open files can still grow. */
+  readonly takesFiles: boolean
+}
+
+/** A machine with its own `freeBytes` reports nothing else. */
+export async function spaceIn(machine: Machine, directory: string): Promise<VolumeSpace> {
+  if (machine.freeBytes !== thisMachine.freeBytes)
+    return { freeBytes: await machine.freeBytes(directory), reservedBytes: 0, takesFiles: true }
+  const stats = await inPoolShare(() => statfs(directory))
+  const { bavail, bfree, blocks, files, ffree } = stats
+  return {
+    // Some FUSE file systems report no size at all.
+    freeBytes: blocks === 0 ? Infinity : bavail * blockBytesOf(stats),
+    reservedBytes: process.geteuid?.() === 0 ? (bfree - bavail) * blockBytesOf(stats) : 0,
+    // A file system that allocates inodes dynamically may report a total of 0.
+    takesFiles: files === 0 || ffree > 0,
+  }
 }
 
 const chunkBytes = 1_048_576

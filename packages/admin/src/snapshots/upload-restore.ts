@@ -26,7 +26,7 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
-import { callInBackground, restoredAccessWarnings } from '@quorate/server/internal'
+import { blockBytesOf, callInBackground, restoredAccessWarnings } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -78,7 +78,7 @@ export async function restoreUpload(
 /** Leaves space for the rewritten copy and for the server's log. A disk in memory has no statistics, and gets 1 GiB. */
 async function uploadBytesMax(directory: string): Promise<number> {
   const space = await statfs(directory).catch(() => undefined)
-  return space === undefined ? 2 ** 30 : Math.floor((space.bavail * space.bsize) / 3)
+  return space === undefined ? 2 ** 30 : Math.floor((space.bavail * blockBytesOf(space)) / 3)
 }
 
 async function receive(

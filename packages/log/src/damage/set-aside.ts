@@ -7,12 +7,10 @@ import type { Disk, DiskCall, Done } from '../disk/disk.ts'
 import { inSteps, type Step } from '../disk/steps.ts'
 import type { HistoryDirectories } from '../transfer/received-state.ts'
 
-/** The files of older repairs are removed. A repair that kept no file in a folder does not count there. */
-const keptRepairCount = 2
-
 /** @param names the files in the version-2 folder of dataDir */
 export function repairCountOf(names: readonly string[]): number {
-  return names.reduce((count, name) => Math.max(count, repairOf(name) ?? 0), 0)
+  const numbers = names.map((name) => Number(/^damaged\.(\d{1,9})(\.|$)/.exec(name)?.[1] ?? 0))
+  return numbers.reduce((count, number) => Math.max(count, number), 0)
 }
 
 /** Durably renames the chosen files of both folders. After a crash, a call with the same number completes it. */
@@ -32,21 +30,10 @@ export function setAside(
         next(error)
       },
     )
-  const callsFor = (directory: string, names: readonly string[]): DiskCall[] => {
-    const chosen = names.filter((name) => repair.isChosen(name))
-    const kept = names.filter((name) => /^damaged\.\d+\./.test(name))
-    const numbers = new Set(kept.map((name) => repairOf(name) ?? 0))
-    if (chosen.length > 0) numbers.add(repair.number)
-    const oldest = [...numbers].toSorted((a, b) => b - a)[keptRepairCount - 1] ?? 0
-    const isOld = (name: string): boolean =>
-      (repairOf(name) ?? Infinity) < (kept.includes(name) ? oldest : repair.number)
-    return [
-      ...names.filter(isOld).map((name) => ['remove', `${directory}/${name}`] as const),
-      ...chosen.map(
-        (name) => ['rename', `${directory}/${name}`, `${directory}/${prefix}.${name}`] as const,
-      ),
-    ]
-  }
+  const callsFor = (directory: string, names: readonly string[]): DiskCall[] =>
+    names
+      .filter((name) => repair.isChosen(name))
+      .map((name) => ['rename', `${directory}/${name}`, `${directory}/${prefix}.${name}`])
   const stepsIn = (directory: string): Step[] => [
     (next) =>
       inBackground(disk, ['list', directory], (error, names) => {
@@ -67,9 +54,4 @@ function callAll(disk: Disk, calls: readonly DiskCall[], done: Done): void {
   }
   for (const call of calls) inBackground(disk, call, ended)
   ended()
-}
-
-function repairOf(name: string): number | undefined {
-  const number = /^damaged\.(\d{1,9})(\.|$)/.exec(name)?.[1]
-  return number === undefined ? undefined : Number(number)
 }

@@ -9,7 +9,7 @@
  * Compatibility: Apache ZooKeeper keeps its schedule and `autopurge.snapRetainCount` until the disk is full.
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { snapshotRetainCountMin } from '../recovery/purge.ts'
+import { logsBefore, snapshotRetainCountMin } from '../recovery/purge.ts'
 import { fileKinds, type Volume } from './file-kinds.ts'
 import { bytesOf, indexAt, type Inventory, ofKind, type StoredFile } from './inventory.ts'
 import { isForUndo, type JournalSpan, neededBases, undoSourcesOf } from './undo-files.ts'
@@ -200,8 +200,7 @@ function keeping(count: number, reason: Reason, files: Inventory, situation: Sit
     .find((it) => it.zxid <= zxidMax)
   if (base === undefined) return { reason, files: [] }
   const isOlder = ({ zxid }: StoredFile): boolean => zxid < base.zxid
-  const logs = ofKind(files, 'log')
-  const oldLogs = logs.slice(0, indexAt(logs, Math.min(base.zxid, situation.lentZxid)))
+  const oldLogs = logsBefore(ofKind(files, 'log'), base, situation.lentZxid)
   const oldSnapshots = ofKind(files, 'snapshot').filter(isOlder)
   const useful = isStored ? [] : oldSnapshots.filter(({ path }) => !unloadable.has(path))
   return {

@@ -10,6 +10,7 @@ import {
   listSnapshots,
   type SnapshotFile,
 } from '../disk/data-directories.ts'
+import { indexAt } from '../directory/inventory.ts'
 import type { Disk } from '../disk/disk.ts'
 import { isUnreadable, readFile } from '../disk/read-file.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
@@ -40,7 +41,7 @@ function isReadable(disk: Disk, snapshot: SnapshotFile): boolean {
 }
 
 /** An error is thrown only at the end, so that a `FetchedDisk` fetches all files together. */
-function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): SnapshotFile[] {
+export function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): SnapshotFile[] {
   const kept: SnapshotFile[] = []
   const errors: unknown[] = []
   for (const snapshot of snapshots) {
@@ -56,28 +57,22 @@ function readableOf(disk: Disk, snapshots: readonly SnapshotFile[]): SnapshotFil
 
 /** Lists the files that can be purged, without removing them. */
 export function findPurgeable(options: PurgeOptions): readonly DataFile[] {
-  const { disk, dataDirectory } = options
+  const { disk, dataDirectory, logDirectory } = options
   const snapshots = listSnapshots(disk, dataDirectory)
   const count = Math.max(options.retainCount, snapshotRetainCountMin)
   const oldest = readableOf(disk, snapshots).slice(0, count).at(-1)
-  return oldest === undefined ? [] : filesBefore(options, oldest)
+  if (oldest === undefined) return []
+  const logs = logsBefore(listLogs(disk, logDirectory), oldest, options.keptZxid)
+  return [...snapshots.filter(({ zxid }) => zxid < oldest.zxid), ...logs]
 }
 
-/** The files that recovery from this snapshot or a later one would not read. None if the snapshot no longer exists. */
-export function filesBefore(
-  options: Omit<PurgeOptions, 'retainCount'>,
-  oldest: DataFile,
-): readonly DataFile[] {
-  const { disk, dataDirectory, logDirectory } = options
-  const snapshots = listSnapshots(disk, dataDirectory)
-  if (!snapshots.some(({ name }) => name === oldest.name)) return []
-  const logs = listLogs(disk, logDirectory)
-  const keptZxid = Math.min(oldest.zxid, options.keptZxid ?? Infinity)
-  const firstNeeded = logs.findLast((log) => log.zxid <= keptZxid)?.zxid ?? 0
-  return [
-    ...snapshots.filter((snapshot) => snapshot.zxid < oldest.zxid),
-    ...logs.filter((log) => log.zxid < firstNeeded),
-  ]
+/** The logs that recovery from this snapshot would not read. @param keptZxid the log is also kept from here on */
+export function logsBefore<Log extends DataFile>(
+  logs: readonly Log[],
+  base: DataFile,
+  keptZxid: number = Infinity,
+): Log[] {
+  return logs.slice(0, indexAt(logs, Math.min(base.zxid, keptZxid)))
 }
 
 /** The total size of the files that {@link purge} would remove. */

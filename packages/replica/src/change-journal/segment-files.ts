@@ -15,7 +15,7 @@ import {
   handOver,
   writeFileAtomically,
 } from '@quorate/log'
-import { type FetchedDisk, inBackground, readFile } from '@quorate/log/internal'
+import { type FetchedDisk, folderOf, inBackground, readFile } from '@quorate/log/internal'
 import { assertInvariant, type Platform } from '@quorate/protocol'
 import { isMissing, type SegmentFile, type SegmentWrite, SegmentWriter } from './segment-writer.ts'
 import {
@@ -47,10 +47,6 @@ interface Segment extends SegmentFile {
 
 type SegmentKind = 'own' | 'imported'
 
-export function journalDirectory(dataDirectory: string): string {
-  return `${dataDirectory}/changes`
-}
-
 export class SegmentFiles {
   bytes = 0
   removedCount = 0
@@ -70,7 +66,7 @@ export class SegmentFiles {
 
   constructor(parts: SegmentFilesParts) {
     this.#parts = parts
-    this.#directory = journalDirectory(parts.dataDirectory)
+    this.#directory = folderOf('journal', parts.dataDirectory)
     this.#writer = new SegmentWriter(parts.disk, this.#directory, (error) => this.#failed(error))
   }
 

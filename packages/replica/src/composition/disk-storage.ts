@@ -16,6 +16,7 @@ export type HistorySettings = Pick<
   | 'trustsEmptySnapshot'
   | 'loadSliceBytes'
   | 'store'
+  | 'checkpointSaved'
 > & {
   /** Default: a change journal with the default limits. */
   readonly journal?: Partial<JournalSettings> | undefined

@@ -58,6 +58,8 @@ export interface DiskHistoryOptions extends LoadPacing {
   imageOpening?(): void
   /** A write to the store has ended. The owner should call `DiskHistory.maintainStore` soon. */
   storeFlushed?(): void
+  /** A checkpoint of the store is complete, so older files may have become needless. */
+  checkpointSaved?(): void
   /** Whether damaged files leave the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
   readonly awaitsLostState?: boolean
   /** Whether the files are set aside if a leader has committed transactions removed from them. Default false. */

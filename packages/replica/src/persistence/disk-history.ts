@@ -491,7 +491,10 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
       if (this.#hasFailed) return
       if (result instanceof Error) return refused ? refused(result) : this.#fail(result)
       const { tree, recovery, recent, replayed } = result
-      for (const report of recovery.reports) this.#options.reported?.(report)
+      for (const report of recovery.reports) {
+        if (report.type === 'snapshotFailed') this.upkeep.unloadable.add(report.file)
+        this.#options.reported?.(report)
+      }
       for (const { zxid, bytes } of replayed) observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#replayed = recovery
       this.#recovery = recovery
@@ -555,6 +558,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #fail(error: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
+    // A damaged history writes nothing until it has a leader.
+    if (this.needsSnapshot || this.#installer.hasFailed) this.upkeep.copyFailure = error
     this.#guard.abandon()
     this.changeJournal?.abandon()
     this.#keeper.abandon()

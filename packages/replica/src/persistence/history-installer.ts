@@ -26,6 +26,8 @@ export interface InstallerHost {
 }
 
 export class HistoryInstaller {
+  /** Whether a snapshot could not be stored or loaded. */
+  hasFailed = false
   readonly #options: DiskHistoryOptions
   readonly #host: InstallerHost
   #receivedCount = 0
@@ -52,7 +54,7 @@ export class HistoryInstaller {
   #receiveSnapshot(zxid: Zxid): Reception {
     const host = this.#host
     const attempt = ++this.#receivedCount
-    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => host.failed(error) })
+    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => this.#fail(error) })
     const install: Reception['install'] = (done, progressed) =>
       host.exclusively((finish) =>
         spool.seal(() =>
@@ -82,6 +84,11 @@ export class HistoryInstaller {
     return { spool, install }
   }
 
+  #fail(error: Error): void {
+    this.hasFailed = true
+    this.#host.failed(error)
+  }
+
   /** @param state the received snapshot, in a durable temporary file */
   #install(
     state: { readonly temporary: string; readonly zxid: Zxid },
@@ -94,7 +101,7 @@ export class HistoryInstaller {
     host.leave(() =>
       // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
       host.keeper.loadReceived({ disk, path, zxid }, progressed, (tree) => {
-        if (tree instanceof Error) return host.failed(tree)
+        if (tree instanceof Error) return this.#fail(tree)
         const replaced = host.unlessFailed(() => host.replaced({ tree, zxid }, installed))
         const adopted = host.unlessFailed(() => host.keeper.adoptReceived(replaced))
         host.replacing(zxid, () => adoptReceivedState(disk, host.directories, state, adopted))

@@ -37,6 +37,7 @@ import {
 import type { Zxid } from '@quorate/protocol'
 import type { LogCursor } from '@quorate/replica/internal'
 import { SnapshotCheck } from '@quorate/tree'
+import { blockBytesOf } from '../disk/disk-full.ts'
 import { NodeDisk } from '../disk/node-disk.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform as platform } from '../platform/native-platform.ts'
@@ -266,11 +267,12 @@ export class BackupDirectory {
   #checkSpace(path: string, bytes: number): void {
     const { dev } = fs.statSync(path)
     if (!this.#settings.dataDirectories.some((each) => fs.statSync(each).dev === dev)) return
-    const { bavail, blocks, bsize } = fs.statfsSync(path)
-    const reserveBytes = Math.min((blocks * bsize) / 10, reserveBytesMax)
-    if (bavail * bsize - bytes >= reserveBytes) return
+    const stats = fs.statfsSync(path)
+    const freeBytes = stats.bavail * blockBytesOf(stats)
+    const reserveBytes = Math.min((stats.blocks * blockBytesOf(stats)) / 10, reserveBytesMax)
+    if (freeBytes - bytes >= reserveBytes) return
     throw new Error(
-      `it is on the disk of the server's data, which has only ${Math.floor((bavail * bsize) / 1_048_576)} MiB left`,
+      `it is on the disk of the server's data, which has only ${Math.floor(freeBytes / 1_048_576)} MiB left`,
     )
   }
 }

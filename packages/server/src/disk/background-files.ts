@@ -64,6 +64,14 @@ export function replyOf<T>(start: (done: Reply<T>) => void): Promise<T> {
   )
 }
 
+/** An exception from `done` is uncaught, as in any other I/O callback. */
+export function replyWith<T>(work: Promise<T>, done: Reply<T>): void {
+  work.then(
+    (result) => process.nextTick(done, undefined, result),
+    (error) => process.nextTick(done, error),
+  )
+}
+
 export class BackgroundFiles implements DiskBackground {
   readonly #calls = new CallsInFlight()
 
@@ -85,13 +93,8 @@ export class BackgroundFiles implements DiskBackground {
     )
   }
 
-  /** An exception from `done` is uncaught, as in any other I/O callback. */
   report(work: Promise<unknown>, done: Reply<unknown>): void {
-    const tracked = this.#calls.track(done)
-    work.then(
-      (result) => process.nextTick(tracked, undefined, result),
-      (error) => process.nextTick(tracked, error),
-    )
+    replyWith(work, this.#calls.track(done))
   }
 
   async #resultOf(call: DiskCall): Promise<unknown> {

@@ -22,3 +22,8 @@ export function describeDiskError(error: unknown): string {
 function isQuotaExceeded({ code, errno }: NodeJS.ErrnoException): boolean {
   return code === 'EDQUOT' || errno === -constants.errno.EDQUOT
 }
+
+/** The unit of the counts of `statfs`. `bsize` is the preferred size of a write, but older versions of Node report nothing else. */
+export function blockBytesOf(stats: { readonly bsize: number; readonly frsize?: number }): number {
+  return stats.frsize || stats.bsize
+}

@@ -13,11 +13,11 @@
 import type { ServerConfig } from '@quorate/config'
 import { isSameFileSystem, withSecurePort } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
+import { type Lack, roomUnits } from '@quorate/replica/internal'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
-import { NodeDisk } from '../disk/node-disk.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
-import { type Machine, thisMachine } from '../machine.ts'
+import { type Machine, spaceIn, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
 import { DamageRestarts } from './damage-restarts.ts'
 import type { RunningServer } from './running-server.ts'
@@ -25,9 +25,7 @@ import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
-import { GroupDirectories } from '../storage/group-directories.ts'
-import { purgeStopped, removeJournals } from '../storage/space/stopped-replicas.ts'
-import { KeptFiles } from '../storage/undo/kept-files.ts'
+import { makeRoomFor, type StoppedServer } from '../storage/space/stopped-replicas.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -68,8 +66,8 @@ const checkIntervalMs = 1_000
 const checkIntervalMsMax = 16_000
 /** If the disk is full again this soon after writes resumed, the checks back off. */
 const backOffWindowMs = 30_000
-/** The free space that writes need before they resume, in addition to `preAllocSize`. */
-const freeBytesMin = 4 * 1_048_576
+/** The free space that writes need in each directory before they resume. The log needs some to preallocate, too. */
+const freeBytesMin = (roomUnits / 2) * 1_048_576
 
 const diskFullWithoutService =
   'The disk is full or its quota is exceeded. With RocksDB storage or partitioning, the server serves no clients meanwhile. Free some disk space; it then resumes automatically.'
@@ -87,6 +85,8 @@ export class DiskFullSupervisor implements RunningServer {
   #isRebuilding = false
   #checkIntervalMs = checkIntervalMs
   #resumedAtMs = -Infinity
+  /** Files are removed only for a smaller lack of space than this. */
+  #futileBytes = Infinity
   /** Settles when no server start is in flight. */
   #starting: Promise<unknown> = Promise.resolve()
   /** Settles when no test file is being written, and no old file is being removed. */
@@ -251,14 +251,21 @@ export class DiskFullSupervisor implements RunningServer {
     // RocksDB storage cannot cache changes without writing them, and a data group's replica cannot run without its disk.
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
-    if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
+    let isRepeated = performance.now() - this.#resumedAtMs < backOffWindowMs
+    if (isRepeated) this.#backOff()
     else this.#checkIntervalMs = checkIntervalMs
-    const isTrusted = (this.#server.operations?.inspection.health.dataProblems ?? []).length === 0
-    for (;;) {
+    const problems = this.#server.operations?.inspection.health.dataProblems ?? []
+    const stopped = { config, machine: machineOf(this.#options), log: this.#log, problems }
+    for (; ; isRepeated = true) {
       await this.#server.stop()
-      if (!this.#isStopped) await (this.#probing = this.#freeSpace({ isTrusted }))
+      // Each attempt disconnects the clients, so a little space is tried only once. A damaged member has no clients.
+      const isThrifty = !isRepeated || problems.some(({ state }) => state === 'damaged')
+      const logBytes =
+        freeBytesMin + Math.min(config.preAllocBytes, isThrifty ? freeBytesMin : Infinity)
+      this.#futileBytes = Infinity
+      if (!this.#isStopped) await (this.#probing = this.#makeRoom(stopped, logBytes))
       if (!needsDisk) await this.#startDiskless()
-      await this.#waitForFreeSpace()
+      await this.#waitForRoom(stopped, logBytes)
       await this.#server.stop()
       if (this.#isStopped) return undefined
       try {
@@ -278,31 +285,35 @@ export class DiskFullSupervisor implements RunningServer {
     }
   }
 
-  /** Writes matter more than old snapshots and the history. The history is kept if it is on a disk with free space, or is too small to let them resume. */
-  async #freeSpace({ isTrusted }: { readonly isTrusted: boolean }): Promise<void> {
-    const { config } = this.#options
+  /**
+   * Removes files if that frees enough, but only once: the file system may report it late, or another program may take it.
+   * @returns whether there was room already
+   */
+  async #makeRoom(server: StoppedServer, logBytes: number): Promise<boolean> {
+    // If the space cannot be determined, the server neither resumes nor removes anything.
+    const lacks = await this.#lacks(logBytes).catch(() => undefined)
+    const bytes = lacks?.reduce((sum, lack) => sum + lack.bytes, 0) ?? Infinity
+    if (bytes < this.#futileBytes && !this.#isStopped)
+      this.#futileBytes = (await makeRoomFor(server, lacks!).catch(() => false)) ? 0 : bytes
+    return bytes === 0
+  }
+
+  async #lacks(logBytes: number): Promise<Lack[]> {
+    const { dataDir, dataLogDir } = this.#options.config
+    const volume = isSameFileSystem(dataDir, dataLogDir) ? 'data' : 'log'
+    const lacks: Lack[] = [{ volume, bytes: await this.#lackIn(dataLogDir, logBytes) }]
+    if (dataDir === dataLogDir || (volume === 'data' && lacks[0]!.bytes > 0)) return lacks
+    return [...lacks, { volume: 'data', bytes: await this.#lackIn(dataDir, freeBytesMin) }]
+  }
+
+  /** It tries a write too, because a quota does not show. The server keeps serving meanwhile, unlike during a restart that fails. */
+  async #lackIn(directory: string, bytes: number): Promise<number> {
     const machine = machineOf(this.#options)
-    const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
-    try {
-      const groups = new GroupDirectories(disk, config, machine.directoryTree)
-      const replicas = [config, ...groups.stored().map((id) => ({ ...config, ...groups.of(id) }))]
-      const isDone = async (): Promise<boolean> =>
-        this.#isStopped || (await this.#hasFreeSpace()) !== false
-      for (const replica of disk instanceof NodeDisk ? replicas : [])
-        if (!(await isDone())) await new KeptFiles(replica).clear()
-      if (isTrusted && disk instanceof NodeDisk)
-        await purgeStopped(disk, replicas, { log: this.#log, isDone }).catch(() => {})
-      const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)
-      if (!isShared && (await machine.freeBytes(config.dataDir)) >= freeBytesMin) return
-      const dataDirs = replicas.map(({ dataDir }) => dataDir)
-      if (this.#isStopped || removeJournals(disk, dataDirs, freeBytesMin) === 0) return
-    } catch {
-      // The server waits for space, as it does if there is nothing to remove.
-      return
-    }
-    const message =
-      'Dropped the retained changes, because the disk is full. No data is lost, but a change stream may be unable to resume.'
-    this.#log.write({ level: 'warn', code: 'CHANGES_DROPPED', message })
+    const { freeBytes, takesFiles } = await spaceIn(machine, directory)
+    if (freeBytes < bytes) return bytes - freeBytes
+    // Any file frees an inode.
+    if (!takesFiles) return 1
+    return (await machine.canWrite?.(directory, freeBytesMin)) === false ? bytes : 0
   }
 
   async #startDiskless(): Promise<void> {
@@ -329,7 +340,7 @@ export class DiskFullSupervisor implements RunningServer {
     if (this.#isStopped) await this.#server.stop()
   }
 
-  async #waitForFreeSpace(): Promise<void> {
+  async #waitForRoom(server: StoppedServer, logBytes: number): Promise<void> {
     const { wakeAfter = wakeInRealTime } = this.#options
     while (!this.#isStopped) {
       await new Promise<void>((resolve) => {
@@ -339,42 +350,15 @@ export class DiskFullSupervisor implements RunningServer {
           resolve()
         }
       })
-      if ((await this.#hasFreeSpace()) === true && (await this.#canWrite())) return
+      if (this.#isStopped || (await (this.#probing = this.#makeRoom(server, logBytes)))) return
       // The check itself found too little space, so it will also see when space is freed. No back-off is needed.
       this.#checkIntervalMs = checkIntervalMs
     }
   }
 
-  /** Tries a write before restarting. The server keeps serving during this test, whereas a failed restart would disconnect every client. */
-  async #canWrite(): Promise<boolean> {
-    const { dataDir, dataLogDir } = this.#options.config
-    const machine = machineOf(this.#options)
-    for (const directory of new Set([dataLogDir, dataDir])) {
-      if (this.#isStopped || machine.canWrite === undefined) break
-      const probing = machine.canWrite(directory, freeBytesMin)
-      this.#probing = probing
-      if (!(await probing)) return false
-    }
-    return true
-  }
-
   #backOff(): void {
     if (machineOf(this.#options).isFreeSpaceExact === true) return
     this.#checkIntervalMs = Math.min(2 * this.#checkIntervalMs, checkIntervalMsMax)
-  }
-
-  /** Undefined if it cannot be determined. The server then neither resumes nor purges. */
-  async #hasFreeSpace(): Promise<boolean | undefined> {
-    const { dataDir, dataLogDir, preAllocBytes } = this.#options.config
-    const machine = machineOf(this.#options)
-    try {
-      return (
-        (await machine.freeBytes(dataLogDir)) >= preAllocBytes + freeBytesMin &&
-        (await machine.freeBytes(dataDir)) >= freeBytesMin
-      )
-    } catch {
-      return undefined
-    }
   }
 
   #report(level: 'info' | 'warn' | 'error', code: LogCode, message: string): void {

@@ -17,8 +17,8 @@ import { FileCheck } from './file-check/file-check.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
 import { SpaceKeeper } from './space/space-keeper.ts'
-import { removeJournals } from './space/stopped-replicas.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
+import { keepCheckpoint } from './undo/kept-files.ts'
 
 export interface ReplicaFilesOptions {
   readonly config: ServerConfig
@@ -64,7 +64,9 @@ export class ReplicaFiles {
       chooseSyncMode: parts.chooseSyncMode,
       onSynced: parts.synced,
     })
-    const keep = (path: string): void => space.purger.kept?.takeCheckpoint(path)
+    const keep = (path: string): void => {
+      if (space.keeper?.journalSpan !== undefined) keepCheckpoint(config, path)
+    }
     this.stores =
       parts.isDiskless === true ? undefined : treeStoresOf(config, machine, this.disk, keep)
     this.storage = {
@@ -74,13 +76,13 @@ export class ReplicaFiles {
       }),
       backgroundDisk: this.snapshots.disk,
       store: this.stores?.options,
+      checkpointSaved: () => space.filesSuperseded(),
       journal: {
         ...config.history,
-        allowedBytes: () => space.historyBytesMax,
+        allowedBytes: () => space.keeper?.historyBytesMax ?? Infinity,
         isDiskFull,
       },
     }
-    if (config.history?.bytesMax === 0) removeJournals(this.snapshots.disk, [config.dataDir])
   }
 
   /** @param log receives the replica's reports */
@@ -89,13 +91,7 @@ export class ReplicaFiles {
   ): Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot' | 'space'> {
     const { snapshots, space } = this
     return {
-      log: {
-        write(line) {
-          if (line.code === 'SNAPSHOT_SKIPPED') space.purger.skipped(String(line.fields?.['file']))
-          if (line.code === 'CHECKPOINT_SAVED') space.filesSuperseded()
-          log.write(line)
-        },
-      },
+      log,
       space,
       writeSnapshot: (image, ended) => snapshots.take(image, ended),
       abortSnapshot: () => snapshots.abort(),
@@ -109,8 +105,9 @@ export class ReplicaFiles {
     const { machine, isDiskless = false } = this.#parts
     const hasRealFiles =
       snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
+    if (upkeep === undefined || isDiskless) return
     this.space.start(driver, { hasRealFiles })
-    if (upkeep === undefined || isDiskless || !hasRealFiles) return
+    if (!hasRealFiles) return
     this.#check = new FileCheck({
       ...this.#parts,
       driver,
@@ -124,7 +121,6 @@ export class ReplicaFiles {
   /** Call this after the configuration has been changed in place. */
   reloaded({ history }: ServerConfig, replica: ServerReplica): void {
     if (history !== undefined) replica.changeJournal?.setRetention(history)
-    this.space.purger.reloaded()
     void this.space.review()
   }
 

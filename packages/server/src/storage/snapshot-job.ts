@@ -6,25 +6,26 @@ export class SnapshotJob {
   readonly #writer: SnapshotWriter
   readonly #ended: (error: Error | undefined) => void
   readonly #pacer: SnapshotPacer | undefined
+  readonly #admit: (() => Promise<Error | undefined> | undefined) | undefined
   #isStopped = false
   #isStepping = false
 
   /**
    * @param ended called once, unless the job is stopped first
    * @param pacer without one, the snapshot is written at full speed
-   * @param admission the job waits for it, and ends with its error
+   * @param admit each step waits for its result, and the job ends with its error
    */
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admission?: Promise<Error | undefined>,
+    admit?: () => Promise<Error | undefined> | undefined,
   ) {
     this.#writer = writer
     this.#ended = ended
     this.#pacer = pacer
-    if (admission === undefined) this.#scheduleStep()
-    else void admission.then((error) => this.#admitted(error))
+    this.#admit = admit
+    this.#requestStep()
   }
 
   get path(): string {
@@ -37,6 +38,12 @@ export class SnapshotJob {
     this.#writer.revoke()
     // A write in flight must finish before its file is closed. In that case, `#step` aborts the writer.
     if (!this.#isStepping) this.#writer.abort()
+  }
+
+  #requestStep(): void {
+    const admission = this.#admit?.()
+    if (admission === undefined) this.#scheduleStep()
+    else void admission.then((error) => this.#admitted(error))
   }
 
   #admitted(error: Error | undefined): void {
@@ -60,7 +67,7 @@ export class SnapshotJob {
       this.#isStepping = false
       if (this.#isStopped) this.#writer.abort()
       else if (error !== undefined || isFinished) this.#ended(error)
-      else this.#scheduleStep()
+      else this.#requestStep()
     }, limits)
   }
 }

@@ -13,6 +13,7 @@ import {
   type SnapshotWriterOptions,
   versionDirectory,
 } from '@quorate/log'
+import { folderOf } from '@quorate/log/internal'
 import type { SnapshotImage } from '@quorate/tree'
 import { compress } from 'snappyjs'
 import { describeDiskError } from '../disk/disk-full.ts'
@@ -21,7 +22,6 @@ import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 import { SnapshotPacer } from './snapshot-pacer.ts'
-import { exportDirectory } from './space/file-survey.ts'
 import type { SpaceKeeper } from './space/space-keeper.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
@@ -49,7 +49,6 @@ export class SnapshotKeeper {
     this.#meters = parts.meters
     this.#disk = parts.disk
     this.#space = parts.space
-    this.#removeExports((path) => path.endsWith('.tmp'))
   }
 
   /** The disk that holds the snapshots. */
@@ -69,14 +68,15 @@ export class SnapshotKeeper {
       this.#job = undefined
       this.last = { path: writer.path, error }
       const durationMs = performance.now() - startedAtMs
-      if (error === undefined) this.#removeExports((path) => path !== writer.path)
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
       this.#space.snapshotEnded(error)
       ended()
     }
     const pacer = new SnapshotPacer(image, () => this.#space.isSnapshotUrgent)
-    this.#job = new SnapshotJob(writer, jobEnded, pacer, this.#space.admitSnapshot())
+    this.#job = new SnapshotJob(writer, jobEnded, pacer, () =>
+      this.#space.admitSlice(writer.writtenBytes),
+    )
   }
 
   /** With RocksDB, snapshots are taken only on request. They stay out of version-2, or the next start would load one, not the store. */
@@ -84,23 +84,11 @@ export class SnapshotKeeper {
     const { dataDir } = this.#config
     if (!isStoredMode(this.#config)) return versionDirectory(dataDir)
     try {
-      this.#disk.makeDirectory(exportDirectory(dataDir))
+      this.#disk.makeDirectory(folderOf('export', dataDir))
     } catch {
       // Writing the snapshot fails too, and is reported.
     }
-    return exportDirectory(dataDir)
-  }
-
-  #removeExports(isChosen: (path: string) => boolean): void {
-    if (!isStoredMode(this.#config)) return
-    const directory = exportDirectory(this.#config.dataDir)
-    try {
-      for (const name of this.#disk.list(directory))
-        if (name.startsWith('snapshot.') && isChosen(`${directory}/${name}`))
-          this.#disk.remove(`${directory}/${name}`)
-    } catch (error) {
-      this.#space.purger.reportFailure(error as Error)
-    }
+    return folderOf('export', dataDir)
   }
 
   #reportWritten(writer: SnapshotWriter, durationMs: number): void {

@@ -1,5 +1,5 @@
 /**
- * What the background check needs of a running history: what its files must contain, and safe ways to replace them.
+ * What the background check and the directory's keeper need of a running history: what its files must contain, and safe ways to replace them.
  *
  * 1. While the revision stays the same, the log only grows or is purged, and the engine's files do not change.
  * 2. A change is refused unless the revision is still the one at which the damage was found.
@@ -33,6 +33,10 @@ export interface KeptHistory {
 
 export class FileUpkeep {
   readonly history: KeptHistory
+  /** The paths of snapshots that failed to load. Such a file may look valid, and must not displace an older one. */
+  readonly unloadable: Set<string> = new Set()
+  /** Why the history has failed, if it was taking a leader's data then. */
+  copyFailure: Error | undefined
   readonly #options: DiskHistoryOptions
   readonly #fail: (error: Error) => void
   #startedCount = 0

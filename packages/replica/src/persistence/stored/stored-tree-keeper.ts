@@ -232,6 +232,7 @@ export class StoredTreeKeeper implements TreeKeeper {
     if (zxid === undefined) return
     const message = `Saved a checkpoint of the store at zxid 0x${formatZxid(zxid)}.`
     this.#options.report?.({ level: 'info', code: 'CHECKPOINT_SAVED', message, fields: { zxid } })
+    this.#options.checkpointSaved?.()
   }
 
   #close(): void {

@@ -13,8 +13,8 @@
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/promises'
-import { basename, dirname } from 'node:path'
 import { rethrow } from '@quorate/log'
+import { currentStoreOf, folderOf } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { replyOf } from '../../disk/background-files.ts'
 import { makeDurableDirectory, syncNames } from '../../disk/durable-directory.ts'
@@ -23,13 +23,11 @@ import { withDescriptor } from '../../network/descriptor-reserve.ts'
 import { releaseDatabase } from './database.ts'
 
 export function storeDirectoryOf(dataDir: string): string {
-  return `${dataDir}/store`
+  return folderOf('otherStore', dataDir)
 }
 
 export class StoreFiles {
   readonly #root: string
-  /** The tables and blobs that have been measured in a checkpoint, and so no longer change. */
-  #finalBytesByKey = new Map<string, number>()
 
   constructor(dataDir: string) {
     this.#root = storeDirectoryOf(dataDir)
@@ -66,71 +64,14 @@ export class StoreFiles {
     return [...sizeByInode.values()].reduce((sum, size) => sum + size, 0)
   }
 
-  /** The size of the tables and blobs alone. It needs far fewer file calls than {@link measureBytes} when it is repeated. */
-  async measureTables(): Promise<number> {
-    const names = await findNames(this.#root)
-    const pathByKey = new Map<string, string>()
-    const visit = async (directory: string, store: string): Promise<void> => {
-      const entries = await findNames(directory)
-      for (const name of entries.filter((each) => /\.(sst|blob)$/.test(each)))
-        if (!pathByKey.has(`${store}/${name}`) || isInCheckpoint(directory))
-          pathByKey.set(`${store}/${name}`, `${directory}/${name}`)
-      const databases = entries.filter((each) => /^(db|checkpoint\.\w+)$/.test(each))
-      await Promise.all(databases.map((name) => visit(`${directory}/${name}`, store)))
-    }
-    const stores = names.filter((name) => /^(tree|damaged|trash)\.[\w-]+$/.test(name))
-    // The trash mostly holds links to the files of the current store.
-    const ownerOf = (name: string): string =>
-      name.startsWith('trash.') ? `tree.${currentOf(names)}` : name
-    await Promise.all(stores.map((name) => visit(`${this.#root}/${name}`, ownerOf(name))))
-    const known = this.#finalBytesByKey
-    this.#finalBytesByKey = new Map()
-    let totalBytes = 0
-    for (const [key, path] of pathByKey) {
-      const bytes =
-        known.get(key) ?? (await inPoolShare(() => stat(path)).catch(() => undefined))?.size
-      if (bytes !== undefined && isInCheckpoint(dirname(path)))
-        this.#finalBytesByKey.set(key, bytes)
-      totalBytes += bytes ?? 0
-    }
-    return totalBytes
-  }
-
   /** The number of the current store. */
   current(): number | undefined {
-    return currentOf(namesIn(this.#root))
+    return currentStoreOf(namesIn(this.#root))
   }
 
   /** Like {@link current}, without blocking. It returns 0 if there is no store. */
   async findCurrent(): Promise<number> {
-    return currentOf(await findNames(this.#root)) ?? 0
-  }
-
-  /** The directory with the current store's checkpoints. */
-  async findCurrentPath(): Promise<string> {
-    return this.#path(await this.findCurrent())
-  }
-
-  /** The checkpoints of the current store, newest first, without blocking. */
-  async findCheckpoints(): Promise<Zxid[]> {
-    return checkpointsIn(await findNames(await this.findCurrentPath()))
-  }
-
-  /** Removes the current store's checkpoints before this one. Their markers must be gone. */
-  async removeCheckpointsBefore(zxid: Zxid): Promise<void> {
-    const store = await this.findCurrent()
-    const checkpoints = checkpointsIn(await findNames(this.#path(store)))
-    for (const older of checkpoints.filter((each) => each < zxid && checkpoints.includes(zxid))) {
-      // A rename in the background could make the store's own removal of this checkpoint fail.
-      const trash = this.#moveToTrash(this.checkpointPath(store, older))
-      if (trash !== undefined) await removeQuietly(trash)
-    }
-  }
-
-  /** The paths of the stores that repairs have replaced, without blocking. */
-  async findSetAside(): Promise<string[]> {
-    const repairs = numbersIn(await findNames(this.#root), /^damaged\.(\d+)$/, 10)
-    return repairs.map((repair) => `${this.#root}/damaged.${repair}`)
+    return currentStoreOf(await findNames(this.#root)) ?? 0
   }
 
   databasePath(store: number): string {
@@ -143,7 +84,7 @@ export class StoreFiles {
 
   /** Newest first. */
   checkpoints(store: number): Zxid[] {
-    return checkpointsIn(namesIn(this.#path(store)))
+    return numbersIn(namesIn(this.#path(store)), /^checkpoint\.([0-9a-f]+)$/, 16)
   }
 
   /** Creates the directory of a store that is not yet current. @returns its number */
@@ -175,11 +116,9 @@ export class StoreFiles {
       if (!kept.has(store)) rmSync(`${this.#path(store)}.new`)
   }
 
-  /** Keeps a closed store in place of the one from an earlier repair. A repair that is repeated keeps its first. */
+  /** Keeps a closed store. A repair that is repeated keeps its first. */
   setAside({ store, repair }: { readonly store: number; readonly repair: number }): void {
-    const kept = numbersIn(namesIn(this.#root), /^damaged\.(\d+)$/, 10)
-    if (kept.includes(repair) || !existsSync(this.#path(store))) return
-    for (const older of kept) this.discard(`${this.#root}/damaged.${older}`)
+    if (existsSync(`${this.#root}/damaged.${repair}`) || !existsSync(this.#path(store))) return
     releaseDatabase(this.databasePath(store))
     renameSync(this.#path(store), `${this.#root}/damaged.${repair}`)
   }
@@ -199,11 +138,11 @@ export class StoreFiles {
 
   /** Moves a directory to the trash at once, and deletes its files in the background. */
   discard(path: string): void {
-    const trash = this.#moveToTrash(path)
+    const trash = this.moveToTrash(path)
     if (trash !== undefined) void removeQuietly(trash)
   }
 
-  #moveToTrash(path: string): string | undefined {
+  moveToTrash(path: string): string | undefined {
     if (!existsSync(path)) return undefined
     const trash = this.#newTrashPath()
     renameSync(path, trash)
@@ -297,18 +236,6 @@ export async function findNames(directory: string): Promise<string[]> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
     throw error
   }
-}
-
-function isInCheckpoint(directory: string): boolean {
-  return basename(directory).startsWith('checkpoint.')
-}
-
-function checkpointsIn(names: readonly string[]): Zxid[] {
-  return numbersIn(names, /^checkpoint\.([0-9a-f]+)$/, 16)
-}
-
-function currentOf(names: readonly string[]): number | undefined {
-  return storeNumbers(names).find((number) => !names.includes(`tree.${number}.new`))
 }
 
 function storeNumbers(names: readonly string[]): number[] {

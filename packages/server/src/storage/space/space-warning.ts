@@ -1,9 +1,9 @@
 /** Tells the operator when the server cannot keep enough disk space free by itself. */
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
+import { mayPurgeEarly } from '@quorate/log/internal'
+import type { SpacePlan, VolumePlan } from '@quorate/replica/internal'
 import type { LogSink } from '../../logging/server-log.ts'
-import { mayPurgeEarly } from './retention-steps.ts'
-import { mebibyte, type SpacePlan } from './space-plan.ts'
 
 /** The warning stays this long after its cause, so that it does not flap. */
 const lingerMs = 5_000
@@ -22,15 +22,23 @@ export class SpaceWarning {
     this.#log = log
   }
 
-  /** With `isStuck`, the server may not or cannot remove files. */
-  update(plan: SpacePlan, { isStuck }: { readonly isStuck: boolean }): void {
+  /** With `isStuck`, the server may not or cannot remove files. `withoutInodes` is a volume that takes no new file. */
+  update(
+    plan: SpacePlan,
+    {
+      isStuck,
+      withoutInodes,
+    }: { readonly isStuck: boolean; readonly withoutInodes: VolumePlan | undefined },
+  ): void {
     const [config, nowMs] = [this.#config, performance.now()]
     const isAtRisk = Math.min(plan.data.slackBytes, plan.log.slackBytes) < 0
     this.#atRiskSinceMs = isAtRisk ? Math.min(this.#atRiskSinceMs, nowMs) : Infinity
     const isFailing = isStuck || nowMs - this.#atRiskSinceMs >= patienceMs
-    const low = [plan.data, plan.log].find(
-      ({ isSmall, deficitBytes }) => isSmall || (isFailing && deficitBytes > 0),
-    )
+    const low =
+      withoutInodes ??
+      [plan.data, plan.log].find(
+        ({ isSmall, deficitBytes }) => isSmall || (isFailing && deficitBytes > 0),
+      )
     if (low !== undefined) this.#lowAtMs = nowMs
     const wasLow = this.isLow
     this.isLow = nowMs - this.#lowAtMs < lingerMs
@@ -46,7 +54,10 @@ export class SpaceWarning {
     const remedy = mayPurgeEarly(config)
       ? 'Enlarge it, remove other files, or delete nodes.'
       : 'Enlarge it, or let the server remove old files: set autopurge.purgeInterval and quorate.purgeSizeMb above 0.'
-    const message = `The volume of ${directory} has only ${Math.floor(freeBytes / mebibyte)} MiB free. ${remedy}`
+    const message =
+      low === withoutInodes
+        ? `The volume of ${directory} has no free inodes, so the next snapshot will stop the writes. Remove other files.`
+        : `The volume of ${directory} has only ${Math.floor(freeBytes / 1_048_576)} MiB free. ${remedy}`
     this.#log.write({ level: 'warn', code: 'DISK_LOW', message, fields: { directory, freeBytes } })
   }
 }

@@ -5,8 +5,8 @@
  * 2. The searches that wait, and the threads of all replicas together, are limited.
  */
 import { Worker } from 'node:worker_threads'
+import type { UndoSources } from '@quorate/log/internal'
 import type { FoundValues } from '@quorate/replica/internal'
-import type { SourceFiles } from './kept-files.ts'
 import type { Search, SearchResult } from './value-search.ts'
 
 export interface SearchThreadParts {
@@ -42,7 +42,7 @@ export class SearchThread {
   /** It never rejects. After a failure, the values count as missing. */
   async find(
     search: Omit<Search, 'files'>,
-    listFiles: () => Promise<SourceFiles>,
+    listFiles: () => Promise<UndoSources>,
   ): Promise<FoundValues | 'later'> {
     const [key, results] = [JSON.stringify(search.wanted), this.#resultByKey]
     if (this.#running === undefined || this.#running.replies.length === 0)
@@ -78,7 +78,7 @@ export class SearchThread {
 
   async #run(
     search: Omit<Search, 'files'>,
-    listFiles: () => Promise<SourceFiles>,
+    listFiles: () => Promise<UndoSources>,
   ): Promise<FoundValues | 'later'> {
     const { found, problem } = await listFiles()
       .then((files) => this.#post({ ...search, files }))

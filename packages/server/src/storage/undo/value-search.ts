@@ -16,6 +16,7 @@ import {
 } from '@quorate/log'
 import { frameStartLength } from '@quorate/log/internal'
 import { readInt32, spanEquals, utf8Decode, utf8Encode, type Zxid } from '@quorate/protocol'
+import { isCheckpoint, type ListedFile, type UndoSources } from '@quorate/log/internal'
 import type { FoundValues, WantedValue } from '@quorate/replica/internal'
 import type { KeyValueReader } from '@quorate/tree'
 import {
@@ -32,13 +33,12 @@ import { nativeDecompressor as decompressor } from '../../platform/native-gzip.t
 import { nativePlatform as platform } from '../../platform/native-platform.ts'
 import type { NativeDatabase } from '../rocksdb/binding.ts'
 import { getValue, openDatabase } from '../rocksdb/database.ts'
-import type { SourceFile, SourceFiles } from './kept-files.ts'
 import { type IndexOptions, type Place, ValueIndex } from './value-index.ts'
 
 export interface Search {
   readonly top: string
   readonly wanted: readonly WantedValue[]
-  readonly files: SourceFiles
+  readonly files: UndoSources
   /** The log is committed up to here. */
   readonly lastZxid: Zxid
   /** Whether Stats may show other zxids than the log, as in a group that has received a unit. */
@@ -131,7 +131,7 @@ export class ValueSearch {
     for (let at = bases.length - 1; at >= 0 && value === undefined; at--) {
       const base = bases[at]!
       if (this.#indexBase(base)) value = this.#lookUp(path, wanted)
-      if (value === undefined && base.kind === 'checkpoint')
+      if (value === undefined && isCheckpoint(base))
         value = this.#readCheckpoint(base, (reader) => storedValueOf(reader, path, wanted))
       const untilZxid = Math.min(files.bases[at + 1]?.zxid ?? lastZxid, lastZxid)
       if (value === undefined && this.#indexLogs(base, untilZxid, wanted))
@@ -145,7 +145,7 @@ export class ValueSearch {
     for (const place of this.#index.places(path, wanted.version)) {
       this.#checkRunning()
       if (!matches(place, wanted)) continue
-      const isSource = ({ name }: SourceFile): boolean => name === this.#sources[place.source]
+      const isSource = ({ name }: ListedFile): boolean => name === this.#sources[place.source]
       const source = bases.find(isSource) ?? logs.find(isSource)
       const span = source && this.#attempt(source, () => this.#readSpan(source, place))
       if (span === undefined || !spanEquals(path, span, 4, 4 + readInt32(span, 0))) continue
@@ -154,7 +154,7 @@ export class ValueSearch {
     return undefined
   }
 
-  #readSpan({ name, path }: SourceFile, place: Place): Uint8Array {
+  #readSpan({ name, path }: ListedFile, place: Place): Uint8Array {
     const span = new Uint8Array(place.length)
     if (this.#open?.name !== name) {
       const file = disk.openForRead(path)
@@ -168,7 +168,7 @@ export class ValueSearch {
   }
 
   /** Undefined if the checkpoint cannot be read. */
-  #readCheckpoint<T>(base: SourceFile, read: (reader: KeyValueReader) => T): T | undefined {
+  #readCheckpoint<T>(base: ListedFile, read: (reader: KeyValueReader) => T): T | undefined {
     const databases = this.#databaseByName
     const open = (): NativeDatabase => openDatabase(base.path, checkpointOptions)
     if (!databases.has(base.name)) databases.set(base.name, this.#attempt(base, open))
@@ -180,13 +180,12 @@ export class ValueSearch {
   }
 
   /** @returns whether the index may have grown */
-  #indexBase(base: SourceFile): boolean {
-    const { zxid, kind } = base
+  #indexBase(base: ListedFile): boolean {
+    const { zxid } = base
     if (this.#progressByBase.has(zxid)) return false
-    const offset =
-      kind === 'snapshot'
-        ? this.#attempt(base, () => this.#indexSnapshot(base))
-        : this.#readCheckpoint(base, (reader) => offsetIn(readNode(reader, controlPath)?.data))
+    const offset = !isCheckpoint(base)
+      ? this.#attempt(base, () => this.#indexSnapshot(base))
+      : this.#readCheckpoint(base, (reader) => offsetIn(readNode(reader, controlPath)?.data))
     this.#progressByBase.set(zxid, {
       zxid,
       untilZxid: zxid,
@@ -196,7 +195,7 @@ export class ValueSearch {
   }
 
   /** @returns the group's offset */
-  #indexSnapshot(base: SourceFile): number {
+  #indexSnapshot(base: ListedFile): number {
     const snapshot = { ...base, ...parseSnapshotName(base.name)! }
     const source = this.#sources.push(undefined) - 1
     const position = { nodeOffset: 0 }
@@ -228,7 +227,7 @@ export class ValueSearch {
   }
 
   /** @returns whether the index may have grown */
-  #indexLogs(base: SourceFile, untilZxid: Zxid, wanted: WantedValue): boolean {
+  #indexLogs(base: ListedFile, untilZxid: Zxid, wanted: WantedValue): boolean {
     const progress = this.#progressByBase.get(base.zxid)!
     // A value that arrived with its unit was logged here after its write.
     if (progress.untilZxid >= Math.min(untilZxid, wanted.endZxid - 1 - (progress.zxidOffset ?? 0)))
@@ -241,7 +240,7 @@ export class ValueSearch {
     return true
   }
 
-  #indexLog(log: SourceFile, progress: Progress, untilZxid: Zxid): void {
+  #indexLog(log: ListedFile, progress: Progress, untilZxid: Zxid): void {
     const source = this.#sources.push(log.name) - 1
     const reader = new LogFileReader(disk, log.path, platform)
     try {
@@ -290,7 +289,7 @@ export class ValueSearch {
     this.#top.length === 1 || isWithin(this.#top, bytes, start, end)
 
   /** Other files may have what an unreadable one lacks. */
-  #attempt<T>({ path }: SourceFile, read: () => T): T | undefined {
+  #attempt<T>({ path }: ListedFile, read: () => T): T | undefined {
     try {
       return read()
     } catch (error) {

@@ -4,6 +4,7 @@
  * The capacity is the space that is free or holds the server's files. What remains of it beside the tree and a reserve for one more copy
  * is spare. A quarter of the spare space stays free, the history may take a quarter, and a snapshot is due after an eighth.
  */
+import type { Volume } from '@quorate/log/internal'
 import type { SpaceUsage } from './space-ledger.ts'
 
 export interface Volumes {
@@ -12,6 +13,10 @@ export interface Volumes {
   readonly logFreeBytes: number | undefined
   readonly isStored: boolean
   readonly isPartitioned: boolean
+  /** What the file system may still grant this user when nothing is free. */
+  readonly reservedBytes?: Readonly<Record<Volume, number>>
+  /** The unit of the smallest sizes: a mebibyte, or less in a simulation. */
+  readonly unitBytes: number
 }
 
 export interface VolumePlan {
@@ -30,6 +35,7 @@ export interface SpacePlan {
   /** The same object as `data` if there is one volume. */
   readonly log: VolumePlan
   readonly hasDeficit: boolean
+  readonly unitBytes: number
   /** The growth of all logs that makes a snapshot due. */
   readonly intervalBytes: number
   /** What one replica may log before the space must be measured again. */
@@ -38,13 +44,14 @@ export interface SpacePlan {
   readonly overdraftBytes: number
 }
 
-export const mebibyte = 1_048_576
+/** With less free space, a server does not resume its writes. No retained file is given up to gain less. */
+export const roomUnits = 8
 /** More free space would make no snapshot safer, unless the snapshot itself is larger. */
-const headroomBytesMax = 1_024 * mebibyte
-const spareBytesMin = 64 * mebibyte
+const headroomBytesMax = 1_073_741_824
+const spareBytesMin = 64 * 1_048_576
 
 export function planSpace(volumes: Volumes, total: SpaceUsage): SpacePlan {
-  const { logFreeBytes, isStored } = volumes
+  const { logFreeBytes, isStored, unitBytes } = volumes
   const data = planDataVolume(volumes, total)
   const log =
     logFreeBytes === undefined
@@ -55,10 +62,11 @@ export function planSpace(volumes: Volumes, total: SpaceUsage): SpacePlan {
   return {
     data,
     log,
+    unitBytes,
     hasDeficit: data.deficitBytes > 0 || log.deficitBytes > 0,
     intervalBytes: Math.max(
       Math.min(log.spareBytes, isStored ? data.spareBytes : Infinity) / 8,
-      mebibyte,
+      unitBytes,
     ),
     // The history grows too, and other servers may use the same volume.
     creditBytes: Math.min(slackBytes / 4, slackBytes) / total.replicaCount,
@@ -76,10 +84,9 @@ export function historyShareOf(plan: SpacePlan, own: SpaceUsage, total: SpaceUsa
 }
 
 function planDataVolume(volumes: Volumes, total: SpaceUsage): VolumePlan {
-  const { freeBytes, logFreeBytes, isStored, isPartitioned } = volumes
+  const { freeBytes, isStored, isPartitioned } = volumes
   const { copyBytes, unfinishedBytes } = total
-  const ownBytes = total.dataBytes + (logFreeBytes === undefined ? total.logBytes : 0)
-  const usableBytes = Math.max(freeBytes + ownBytes - total.baseBytes, 0)
+  const usableBytes = Math.max(freeBytes + total.dataBytes - total.baseBytes, 0)
   // A store needs space only for its flushes and compactions. Nothing is given up for a snapshot that can never fit.
   let neededBytes = usableBytes > copyBytes ? copyBytes : 0
   if (isStored) neededBytes = Math.min(copyBytes, usableBytes / 2, headroomBytesMax)

@@ -1,0 +1,36 @@
+/**
+ * Follows a shortage on one volume, so that retained files are not given up in vain.
+ *
+ * 1. Space that the server has freed counts as free, although the file system reports it late or another program has taken it.
+ * 2. That ends when the log grows, and the shortage is over or the report is overdue. An idle server thus gives way only once.
+ */
+
+/** btrfs reports freed space at its next commit, after up to 30 s. */
+const reportDelayMsMax = 35_000
+
+interface Reading {
+  readonly nowMs: number
+  readonly freeBytes: number
+  /** The files of all the server's replicas on this volume. */
+  readonly ownBytes: number
+  /** The growth of their logs since the last reading. */
+  readonly loggedBytes: number
+  readonly isShort: boolean
+}
+
+export class VolumeWatch {
+  /** The growth of the logs during this shortage. */
+  loggedBytes = 0
+  #start: Reading | undefined
+
+  /** @returns the free space to reckon with */
+  read(now: Reading): number {
+    const isOverdue = now.nowMs - (this.#start?.nowMs ?? 0) >= reportDelayMsMax
+    if (now.loggedBytes > 0 && (!now.isShort || isOverdue)) this.#start = undefined
+    this.loggedBytes = now.isShort ? this.loggedBytes + now.loggedBytes : 0
+    if (!now.isShort) return now.freeBytes
+    const start = (this.#start ??= now)
+    const freedBytes = start.ownBytes - now.ownBytes
+    return Math.max(now.freeBytes, Math.min(now.freeBytes, start.freeBytes) + freedBytes)
+  }
+}
