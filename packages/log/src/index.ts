@@ -25,7 +25,14 @@ export {
   type PurgeOptions,
   snapshotRetainCountMin,
 } from './recovery/purge.ts'
-export * from './recovery/recovery.ts'
+export {
+  recover,
+  type Recovery,
+  type RecoveryDone,
+  type RecoveryOptions,
+  type RecoveryReport,
+  type RecoveryTarget,
+} from './recovery/recovery.ts'
 export * from './tools/describe-txn.ts'
 export * from './tools/log-tools.ts'
 export * from './txn-log/truncate-log.ts'

@@ -4,9 +4,15 @@ import type { Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { type Directories, markedZxidsIn } from '@quorate/server/internal'
 import { foldersOf } from '../history/history-files.ts'
-import { logAfter } from '../history/history-survey.ts'
-import { type LoggedTransaction, writeLogFile } from '../history/log-file.ts'
-import { type Base, basesOf, emptyBase, receivedBase, unlessDamaged } from './prefix-bases.ts'
+import { logAfter, type LoggedTransaction, writeLogFile } from '../history/log-file.ts'
+import {
+  type Base,
+  basesOf,
+  emptyBase,
+  isFileDamage,
+  receivedBase,
+  unlessDamaged,
+} from './prefix-bases.ts'
 
 export interface IntactPrefix {
   readonly lastZxid: Zxid
@@ -30,13 +36,10 @@ export function intactPrefixOf(disk: Disk, places: Directories): IntactPrefix {
 
   function* transactionsAfter({ zxid }: Base): Generator<LoggedTransaction> {
     const more = { expectedZxids, places: new PlacesAfterDamage(disk) }
-    const reader = unlessDamaged(() => logAfter(disk, logs.directory, zxid, more))
-    if (reader === undefined) return
     try {
-      while (unlessDamaged(() => reader.next()) === true)
-        yield { zxid: reader.zxid, bytes: reader.bytes.subarray(reader.start, reader.end) }
-    } finally {
-      reader.close()
+      yield* logAfter(disk, logs.directory, zxid, more)
+    } catch (error) {
+      if (!isFileDamage(error)) throw error
     }
   }
 

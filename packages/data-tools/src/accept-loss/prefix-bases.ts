@@ -20,7 +20,7 @@ import type { Directories } from '@quorate/server/internal'
 import { type KeyValueView, readStoredTree, readTreeRecord, Tree } from '@quorate/tree'
 import { backupPorts, readOnlyStores } from '../files/checkpoint-source.ts'
 import { copySnapshot, saveAsSnapshot } from '../history/history-files.ts'
-import { logAfter } from '../history/history-survey.ts'
+import { logAfter } from '../history/log-file.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'
 
 export interface Base {
@@ -75,11 +75,15 @@ export function unlessDamaged<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch (error) {
-    const { code } = error as { readonly code?: unknown }
-    const isRefusal = error instanceof ServerError && code !== 'HARD_STATE_BAD'
-    if (isRefusal || code === 'LOG_UNKNOWN_TYPE' || !mayBeDamage(error)) throw error
-    return undefined
+    if (isFileDamage(error)) return undefined
+    throw error
   }
+}
+
+export function isFileDamage(error: unknown): boolean {
+  const { code } = error as { readonly code?: unknown }
+  const isRefusal = error instanceof ServerError && code !== 'HARD_STATE_BAD'
+  return !isRefusal && code !== 'LOG_UNKNOWN_TYPE' && mayBeDamage(error)
 }
 
 function snapshotBase(disk: Disk, snapshot: SnapshotFile): Base {
@@ -116,16 +120,11 @@ function storeBase(disk: Disk, { dataDir }: Directories): Base | undefined {
 function logStartsEmpty(disk: Disk, { dataLogDir }: Directories): boolean {
   const directory = versionDirectory(dataLogDir)
   if (listLogs(disk, directory)[0]?.zxid === 1) return true
-  const reader = logAfter(disk, directory, 0)
-  try {
-    if (!reader.next()) return false
-    const { bytes, start, end } = reader
-    let isMatch = decode(txn, bytes.subarray(start, end)).digest !== undefined
-    emptyTree(() => (isMatch = false)).apply(bytes, start, end)
-    return isMatch
-  } finally {
-    reader.close()
-  }
+  const [first] = logAfter(disk, directory, 0)
+  if (first === undefined) return false
+  let isMatch = decode(txn, first.bytes).digest !== undefined
+  emptyTree(() => (isMatch = false)).apply(first.bytes, 0, first.bytes.length)
+  return isMatch
 }
 
 function emptyTree(digestMismatched: () => void = () => {}): Tree {

@@ -17,6 +17,7 @@ import {
 } from '@quorate/log'
 import {
   durableMarkName,
+  isLogFolderLost,
   readRepairNote,
   refuseReceivedStore,
   repairCountOf,
@@ -95,10 +96,8 @@ export class ReplicaLoss implements Change {
     const { lastZxid } = survey
     if (this.problem === undefined) {
       // Without a mark, only the missing folder shows that a log was lost.
-      const mayHaveLost =
-        disk.list(replica.dataDir).includes('version-2') &&
-        !disk.list(replica.dataLogDir).includes('version-2')
-      this.kept = { lastZxid, highestZxid: lastZxid, mayHaveLost: mayHaveLost || this.isJoining }
+      const mayHaveLost = isLogFolderLost(disk, replica) || this.isJoining
+      this.kept = { lastZxid, highestZxid: lastZxid, mayHaveLost }
     } else {
       this.kept = {
         ...prefix,

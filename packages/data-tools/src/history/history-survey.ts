@@ -1,25 +1,29 @@
 /** Reads the history of a stopped server as its next start would find it. Nothing is written, so the disk may be mounted read-only. */
+import { basename } from 'node:path'
 import {
   type Disk,
-  isPlausibleSnapshot,
   listLogs,
-  listSnapshots,
   loadAtOnce,
-  markerFormat,
+  type LogTail,
   pendingReceivedState,
   readEpoch,
-  type SnapshotFile,
-  TxnLogReader,
-  type TxnLogReaderOptions,
+  type ReadSnapshotOptions,
+  type RecoveryReport,
   versionDirectory,
 } from '@quorate/log'
-import { readRepairNote, refuseReceivedStore } from '@quorate/log/internal'
-import { epochOf, formatZxid, readLong, type Zxid } from '@quorate/protocol'
-import { type DataEngine, nativePlatform, readDataEngine } from '@quorate/server'
+import { readRepairNote, recoverReadOnly, refuseReceivedStore } from '@quorate/log/internal'
+import { epochOf, readLong, type Zxid } from '@quorate/protocol'
+import {
+  type DataEngine,
+  nativeDecompressor,
+  nativePlatform,
+  readDataEngine,
+} from '@quorate/server'
 import { type Directories, examineStopped, markedZxidsIn } from '@quorate/server/internal'
 import type { TreeLoader } from '@quorate/tree'
-import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
+import { readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { toolDisk } from '../files/tool-disk.ts'
+import { logAfter } from './log-file.ts'
 import { MembershipTrace } from './membership-trace.ts'
 import { ZxidRanges } from './zxid-ranges.ts'
 
@@ -75,7 +79,7 @@ export function surveyHistory(places: Directories): HistorySurvey {
 }
 
 /**
- * Reads the snapshots and logs, which are the same for every engine, and compares them with the durable mark.
+ * Reads the snapshots and logs, which are the same for every engine, with the server's own recovery.
  * @param trace is given the snapshot and the transactions after it
  */
 export function surveyTransactions(
@@ -83,7 +87,56 @@ export function surveyTransactions(
   places: Directories,
   trace: HistoryTrace = new MembershipTrace(),
 ): TransactionSurvey {
-  return new Survey(disk, places, trace).run()
+  const [data, log] = [versionDirectory(places.dataDir), versionDirectory(places.dataLogDir)]
+  const ports = { disk, platform: nativePlatform, decompressor: nativeDecompressor }
+  const notices: string[] = []
+  let held = ZxidRanges.upTo(0)
+  let lastZxid = 0
+  let snapshotZxid: Zxid | undefined
+  let lastTimeMs: number | undefined
+  let problem: string | undefined
+
+  function* read(options: ReadSnapshotOptions): ReturnType<typeof readSnapshotOrCheckpoint> {
+    trace.forget()
+    const sections = yield* readSnapshotOrCheckpoint(options)
+    snapshotZxid = lastZxid = options.snapshot.zxid
+    held = heldUpTo(disk, log, lastZxid)
+    return sections
+  }
+
+  function replay(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
+    lastZxid = zxid
+    lastTimeMs = readLong(bytes, start + timeAt)
+    held.add(zxid)
+    trace.transaction(bytes.subarray(start, end))
+  }
+
+  try {
+    const note = readRepairNote(disk, data)
+    if (note !== undefined) throw new Error(`its repair is unfinished (${note.reason})`)
+    const received = pendingReceivedState(disk, data)
+    if (received === undefined) {
+      const folders = { dataDirectory: places.dataDir, logDirectory: places.dataLogDir }
+      const target = { newLoader: () => trace, replay }
+      const expectedZxids = markedZxidsIn(disk, places)
+      const { reports } = recoverReadOnly({ ...ports, ...folders, target, expectedZxids }, read)
+      notices.push(...reports.map(noticeOf))
+      if (snapshotZxid !== undefined && listLogs(disk, log).length === 0)
+        notices.push(
+          `there is no log in ${log}, so any writes after the snapshot are missing. If this server keeps its log elsewhere (dataLogDir), give that directory too.`,
+        )
+    } else {
+      refuseReceivedStore(disk, received)
+      loadAtOnce(read({ ...ports, snapshot: { ...received, compression: 'none' }, loader: trace }))
+      held = ZxidRanges.upTo(lastZxid)
+      notices.push(
+        `the last snapshot received from its leader (${received.name}) replaces its other files at the next start`,
+      )
+    }
+  } catch (error) {
+    problem = (error as Error).message
+  }
+  return { snapshotZxid, lastZxid, lastTimeMs, held, membershipText: trace.text, notices, problem }
 }
 
 export function epochsOf(
@@ -105,167 +158,28 @@ function acceptedWithoutData(disk: Disk, dataDir: string): number {
   return readEpoch(disk, versionDirectory(dataDir), 'acceptedEpoch') ?? 0
 }
 
-class Survey {
-  readonly #disk: Disk
-  readonly #data: string
-  readonly #log: string
-  readonly #trace: HistoryTrace
-  readonly #expectedZxids: readonly Zxid[]
-  readonly #notices: string[] = []
-  #held = new ZxidRanges()
-  #snapshotZxid: Zxid | undefined
-  #lastZxid: Zxid = 0
-  #lastTimeMs: number | undefined
-
-  constructor(disk: Disk, { dataDir, dataLogDir }: Directories, trace: HistoryTrace) {
-    this.#disk = disk
-    this.#trace = trace
-    this.#expectedZxids = markedZxidsIn(disk, { dataDir, dataLogDir })
-    this.#data = versionDirectory(dataDir)
-    this.#log = versionDirectory(dataLogDir)
-  }
-
-  run(): TransactionSurvey {
-    let problem: string | undefined
-    try {
-      this.#readHistory()
-    } catch (error) {
-      problem = (error as Error).message
+/** The zxids up to a snapshot, as far as the older logs show them. The server would not read those logs, so damage there is ignored. */
+function heldUpTo(disk: Disk, directory: string, base: Zxid): ZxidRanges {
+  const oldest = listLogs(disk, directory)[0]?.zxid ?? Infinity
+  if (oldest > base) return ZxidRanges.upTo(base)
+  const held = oldest > 1 ? ZxidRanges.upTo(oldest - 1) : new ZxidRanges()
+  try {
+    for (const { zxid } of logAfter(disk, directory, oldest - 1)) {
+      if (zxid > base) break
+      held.add(zxid)
     }
-    return {
-      snapshotZxid: this.#snapshotZxid,
-      lastZxid: this.#lastZxid,
-      lastTimeMs: this.#lastTimeMs,
-      held: this.#held,
-      membershipText: this.#trace.text,
-      notices: this.#notices,
-      problem,
-    }
-  }
-
-  #readHistory(): void {
-    const note = readRepairNote(this.#disk, this.#data)
-    if (note !== undefined) throw new Error(`its repair is unfinished (${note.reason})`)
-    const received = pendingReceivedState(this.#disk, this.#data)
-    if (received !== undefined) return this.#takeReceived({ ...received, compression: 'none' })
-    const failed = this.#readSnapshots()
-    const base = this.#snapshotZxid
-    const hasLog = listLogs(this.#disk, this.#log).length > 0
-    if (base === undefined && hasLog)
-      throw new Error(`there are log files in ${this.#log}, but no snapshot in ${this.#data}`)
-    if (base !== undefined && !hasLog)
-      this.#notices.push(
-        `there is no log in ${this.#log}, so any writes after the snapshot are missing. If this server keeps its log elsewhere (dataLogDir), give that directory too.`,
-      )
-    this.#readOlderLog(base ?? 0)
-    this.#readLog(base ?? 0)
-    if (failed !== undefined && this.#lastZxid < failed.zxid)
-      throw new Error(
-        `${failed.path} is damaged, and the log that follows the previous snapshot ends at 0x${formatZxid(this.#lastZxid)}`,
-      )
-    const stored = this.#expectedZxids.at(-1) ?? 0
-    if (this.#lastZxid < stored)
-      throw new Error(
-        `the intact history ends at zxid 0x${formatZxid(this.#lastZxid)}, but the server had stored 0x${formatZxid(stored)}`,
-      )
-  }
-
-  /** Uses a snapshot that was received from the leader but not yet installed. The next start replaces all other files with it. */
-  #takeReceived(file: SnapshotFile): void {
-    refuseReceivedStore(this.#disk, file)
-    this.#loadSnapshot(file)
-    this.#held.add(file.zxid, 0)
-    this.#notices.push(
-      `the last snapshot received from its leader (${file.name}) replaces its other files at the next start`,
-    )
-  }
-
-  /** @returns the newest snapshot that failed to load */
-  #readSnapshots(): SnapshotFile | undefined {
-    let failed: SnapshotFile | undefined
-    for (const snapshot of listSnapshots(this.#disk, this.#data)) {
-      try {
-        if (!isPlausibleSnapshot(this.#disk, snapshot)) throw new Error('it is incomplete')
-        this.#loadSnapshot(snapshot)
-        return failed
-      } catch (error) {
-        failed ??= snapshot
-        this.#notices.push(`${snapshot.name} cannot be loaded: ${(error as Error).message}`)
-      }
-    }
-    if (failed === undefined) return undefined
-    const isMarker = markerFormat(this.#disk, failed) !== undefined
-    const reason = isMarker ? ` (${this.#notices[0]})` : ''
-    throw new Error(`no snapshot in ${this.#data} can be loaded${reason}`)
-  }
-
-  #loadSnapshot(snapshot: SnapshotFile): void {
-    this.#trace.forget()
-    const ports = { ...backupPorts, disk: this.#disk }
-    loadAtOnce(readSnapshotOrCheckpoint({ ...ports, snapshot, loader: this.#trace }))
-    this.#snapshotZxid = snapshot.zxid
-    this.#lastZxid = snapshot.zxid
-  }
-
-  /** Collects the logged zxids from before the snapshot. The server would not read those logs, so damage there is ignored. */
-  #readOlderLog(base: Zxid): void {
-    const oldest = listLogs(this.#disk, this.#log)[0]?.zxid
-    const known = new ZxidRanges()
-    if (oldest !== undefined && oldest <= base) {
-      if (oldest > 1) known.add(oldest - 1, 0)
-      const reader = logAfter(this.#disk, this.#log, oldest - 1)
-      try {
-        while (reader.next() && reader.zxid <= base) known.add(reader.zxid)
-        known.add(base)
-        this.#held = known
-        return
-      } catch {
-        // The snapshot covers the damaged part.
-      } finally {
-        reader.close()
-      }
-    }
-    this.#held.add(base, 0)
-  }
-
-  #readLog(base: Zxid): void {
-    const reader = logAfter(this.#disk, this.#log, base, { expectedZxids: this.#expectedZxids })
-    try {
-      while (reader.next()) {
-        this.#lastZxid = reader.zxid
-        this.#lastTimeMs = readLong(reader.bytes, reader.start + timeAt)
-        this.#held.add(reader.zxid)
-        this.#trace.transaction(reader.bytes.subarray(reader.start, reader.end))
-      }
-      const tail = reader.tails.at(-1)
-      if (tail?.corruptAfter === reader.zxid || tail?.corruptAfter === -1)
-        throw new Error(
-          `the last record of ${tail.file} is corrupt, and may have been acknowledged`,
-        )
-      if (tail?.kind === 'torn')
-        this.#notices.push(
-          `${tail.discardedBytes} bytes at the end of ${tail.file} are an incomplete write, which the next start truncates`,
-        )
-    } finally {
-      reader.close()
-    }
+    held.add(base)
+    return held
+  } catch {
+    return ZxidRanges.upTo(base)
   }
 }
 
-export function logAfter(
-  disk: Disk,
-  directory: string,
-  after: Zxid,
-  more: Pick<TxnLogReaderOptions, 'expectedZxids' | 'places'> = {},
-): TxnLogReader {
-  return new TxnLogReader({
-    ...more,
-    disk,
-    directory,
-    after,
-    platform: nativePlatform,
-    mayOverlap: true,
-  })
+function noticeOf(report: RecoveryReport): string {
+  const { type, file, reason, discardedBytes } = report as RecoveryReport & Partial<LogTail>
+  return type === 'tailCut'
+    ? `${discardedBytes} bytes at the end of ${file} are an incomplete write, which the next start truncates`
+    : `${basename(file)} cannot be loaded: ${reason}`
 }
 
 /** A missing epoch file defaults to the value that a starting server would write. */

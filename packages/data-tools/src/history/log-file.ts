@@ -1,5 +1,13 @@
-/** Writes a new log file on a blocking disk. */
-import { type Disk, type Done, rethrow, TxnLog } from '@quorate/log'
+/** Reads the log, and writes a new log file, on a blocking disk. */
+import {
+  type Disk,
+  type Done,
+  type LogTail,
+  rethrow,
+  TxnLog,
+  TxnLogReader,
+  type TxnLogReaderOptions,
+} from '@quorate/log'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 
@@ -9,6 +17,24 @@ export interface LoggedTransaction {
 }
 
 const bufferedBytesMax = 4 * 1_048_576
+
+/** Each transaction is valid until the next one is read. @returns how the files end */
+export function* logAfter(
+  disk: Disk,
+  directory: string,
+  after: Zxid,
+  more: Pick<TxnLogReaderOptions, 'expectedZxids' | 'places'> = {},
+): Generator<LoggedTransaction, readonly LogTail[]> {
+  const options = { ...more, disk, directory, after, platform: nativePlatform, mayOverlap: true }
+  const reader = new TxnLogReader(options)
+  try {
+    while (reader.next())
+      yield { zxid: reader.zxid, bytes: reader.bytes.subarray(reader.start, reader.end) }
+    return reader.tails
+  } finally {
+    reader.close()
+  }
+}
 
 /** The file is durable when this returns. Without transactions there is no file. */
 export function writeLogFile(

@@ -13,6 +13,12 @@ interface ZxidRange {
 export class ZxidRanges {
   readonly #ranges: ZxidRange[] = []
 
+  static upTo(last: Zxid): ZxidRanges {
+    const all = new ZxidRanges()
+    all.add(last, 0)
+    return all
+  }
+
   /** Adds the zxids from `first` to `last`, inclusive. Zxids must be added in ascending order. */
   add(last: Zxid, first: Zxid = last): void {
     const before = this.#ranges.at(-1)

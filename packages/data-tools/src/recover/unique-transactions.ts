@@ -1,5 +1,6 @@
 /** The transactions in one survivor's log that come after the last zxid common to all survivors. */
 import { isSuccessor, listLogs, LogFileReader, versionDirectory } from '@quorate/log'
+import { firstLogAfter } from '@quorate/log/internal'
 import { decode, OpCode, opName, txn as txnCodec, type TxnBody, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { toolDisk } from '../files/tool-disk.ts'
@@ -49,10 +50,9 @@ export function transactionsAfter(
 /** Each record is valid until the next one is read. Damage in an old file that the server no longer reads ends only that file. */
 function* recordsAfter(directory: string, common: Zxid, last: Zxid): Iterable<LogFileReader> {
   const files = listLogs(toolDisk, directory)
-  const first = files.findLastIndex(({ zxid }) => zxid <= common + 1)
   // The files of Apache ZooKeeper can repeat each other's records.
   let zxid = common
-  for (const { path } of files.slice(Math.max(first, 0))) {
+  for (const { path } of files.slice(firstLogAfter(files, common))) {
     const reader = new LogFileReader(toolDisk, path, nativePlatform)
     try {
       while (reader.next() && reader.zxid <= last) {

@@ -1,8 +1,9 @@
 /** Lists the transactions that a scheduled backup has archived. */
-import { LogError, TxnLogReader } from '@quorate/log'
+import { LogError } from '@quorate/log'
 import { archivedLogDirectory, type StoredBackup } from '@quorate/log/internal'
 import { JuteReader, txnHeader, type Zxid } from '@quorate/protocol'
-import { backupPorts } from '../files/checkpoint-source.ts'
+import { toolDisk } from '../files/tool-disk.ts'
+import { logAfter } from '../history/log-file.ts'
 
 export interface ArchivedTxn {
   readonly zxid: Zxid
@@ -18,17 +19,13 @@ export function* archivedTxns(
   { path, manifest }: StoredBackup,
   group: number,
 ): Generator<ArchivedTxn> {
-  const directory = archivedLogDirectory(path, group)
-  const log = new TxnLogReader({ ...backupPorts, directory, after: manifest.starts[group] ?? 0 })
-  const reader = new JuteReader(log.bytes, 0, 0)
+  const [start = 0, end = 0] = [manifest.starts[group], manifest.ends[group]]
   try {
-    while (log.zxid < manifest.ends[group]! && log.next()) {
-      const { zxid, time } = txnHeader.decode(reader.reset(log.bytes, log.start, log.end))
-      yield { zxid, timeMs: time }
+    for (const { zxid, bytes } of logAfter(toolDisk, archivedLogDirectory(path, group), start)) {
+      if (zxid > end) return
+      yield { zxid, timeMs: txnHeader.decode(new JuteReader(bytes, 0, bytes.length)).time }
     }
   } catch (error) {
     if (!(error instanceof LogError)) throw error
-  } finally {
-    log.close()
   }
 }

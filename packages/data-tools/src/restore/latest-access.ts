@@ -17,7 +17,7 @@ import type { Directories, LatestAccess } from '@quorate/server/internal'
 import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
 import { toolDisk } from '../files/tool-disk.ts'
-import { logAfter } from '../history/history-survey.ts'
+import { logAfter } from '../history/log-file.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'
 import type { RestoreRequest } from './restoration.ts'
 
@@ -92,16 +92,10 @@ class AccessTrace extends MembershipTrace {
   }
 
   #replayAfter(directory: string, after: Zxid): void {
-    const log = logAfter(toolDisk, directory, after)
-    try {
-      while (log.next()) {
-        const { buffer, byteOffset } = log.bytes
-        const bytes = Buffer.from(buffer, byteOffset + log.start, log.end - log.start)
-        if (bytes.includes(accessPath)) this.#apply(decode(txn, new Uint8Array(bytes)).body)
-        this.zxid = log.zxid
-      }
-    } finally {
-      log.close()
+    for (const { zxid, bytes } of logAfter(toolDisk, directory, after)) {
+      if (Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(accessPath))
+        this.#apply(decode(txn, new Uint8Array(bytes)).body)
+      this.zxid = zxid
     }
   }
 

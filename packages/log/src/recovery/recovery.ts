@@ -30,6 +30,7 @@ import { asError, LogError } from '../log-error.ts'
 import { markerFormat, storedDataFormat } from './checkpoint-marker.ts'
 import { finishReceivedState } from '../transfer/received-state.ts'
 import {
+  loadAtOnce,
   loadInSlices,
   type LoadPacing,
   loadSliceBytesDefault,
@@ -110,8 +111,21 @@ export function recover(options: RecoveryOptions, done: RecoveryDone): void {
   new RecoveryRun(options).run(done)
 }
 
+/**
+ * Reads what {@link recover} would load, by the same rules, and changes no file. It ignores a received state that is not installed yet.
+ * @param read loads a snapshot, or the checkpoint that a marker stands for
+ * @throws as {@link recover} fails
+ */
+export function recoverReadOnly(options: RecoveryOptions, read: SnapshotRead): Recovery {
+  return loadAtOnce(new RecoveryRun({ ...options, acceptsMarkers: true }, read).loadState())
+}
+
+type SnapshotRead = typeof readSnapshotInSlices
+
 class RecoveryRun {
   readonly #options: RecoveryOptions
+  /** Without it, the caller opens the checkpoint of a marker after the recovery. */
+  readonly #read: SnapshotRead | undefined
   readonly #data: string
   readonly #log: string
   readonly #reports: RecoveryReport[] = []
@@ -125,7 +139,8 @@ class RecoveryRun {
   #replayedBytes = 0
   #recovery: Recovery | undefined
 
-  constructor(options: RecoveryOptions) {
+  constructor(options: RecoveryOptions, read?: SnapshotRead) {
+    this.#read = read
     this.#options = options
     this.#data = versionDirectory(options.dataDirectory)
     this.#log = versionDirectory(options.logDirectory)
@@ -163,10 +178,10 @@ class RecoveryRun {
 
   #recover(done: Done): void {
     this.#removeLeftovers()
-    loadInSlices(this.#loadState(), this.#options, done)
+    loadInSlices(this.loadState(), this.#options, done)
   }
 
-  *#loadState(): SlicedLoad<void> {
+  *loadState(): SlicedLoad<Recovery> {
     const loaded = yield* this.#loadNewest()
     // Only Quorate writes markers and outcomes, and it has settled the files of Apache ZooKeeper before that.
     const mayOverlap = loaded?.sections !== undefined && loaded.sections.hasOutcomes !== true
@@ -186,16 +201,16 @@ class RecoveryRun {
       reports: this.#reports,
       ...(this.#epochEnds.length > 0 && { epochEnds: this.#epochEnds }),
     }
-    this.#tails = reader.tails
+    this.#tails = this.#options.settlesLog === false ? [] : reader.tails
+    const last = this.#tails.at(-1)
+    if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
+    return this.#recovery
   }
 
   #settleTails(done: Done): void {
-    const tails = this.#options.settlesLog === false ? [] : this.#tails
-    const last = tails.at(-1)
-    if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
     // Fsync every file read: a killed Apache ZooKeeper server may have fsynced neither its last log file nor the one before.
     inSteps(
-      tails.map((tail) => (next) => settleTail(this.#options.disk, this.#log, tail, next)),
+      this.#tails.map((tail) => (next) => settleTail(this.#options.disk, this.#log, tail, next)),
       done,
     )
   }
@@ -234,9 +249,10 @@ class RecoveryRun {
   > {
     const snapshots = listSnapshots(this.#options.disk, this.#data)
     for (const snapshot of snapshots.slice(0, snapshotsTriedMax)) {
-      if (this.#isMarker(snapshot)) return { snapshot }
+      const isMarker = this.#isMarker(snapshot)
+      if (isMarker && this.#read === undefined) return { snapshot }
       const sections = yield* this.#load(snapshot)
-      if (sections !== undefined) return { snapshot, sections }
+      if (sections !== undefined) return isMarker ? { snapshot } : { snapshot, sections }
     }
     const [failed] = this.#failed
     if (failed !== undefined) {
@@ -279,7 +295,7 @@ class RecoveryRun {
     const { disk, target, platform, decompressor, loadSliceBytes } = this.#options
     try {
       const format = markerFormat(disk, snapshot)
-      if (format !== undefined)
+      if (format !== undefined && format !== storedDataFormat)
         throw new LogError('SNAPSHOT_DAMAGED', `no marker has data format ${format}`, {
           file: snapshot.path,
         })
@@ -289,7 +305,7 @@ class RecoveryRun {
         })
       }
       const loader = target.newLoader()
-      return yield* readSnapshotInSlices({
+      return yield* (this.#read ?? readSnapshotInSlices)({
         loadSliceBytes,
         disk,
         snapshot,

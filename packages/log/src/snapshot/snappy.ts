@@ -7,7 +7,6 @@
  * of earlier output, with an offset of 11 bits, 2 bytes or 4 bytes.
  */
 import { readInt32 } from '@quorate/protocol'
-import type { ByteSource } from '../disk/chunk-reader.ts'
 import { LogError } from '../log-error.ts'
 
 export const snappyMagic: readonly number[] = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]
@@ -19,69 +18,47 @@ export function isSnappyMagic(bytes: Uint8Array): boolean {
   return snappyMagic.every((byte, i) => bytes[i] === byte)
 }
 
-/** The uncompressed bytes of a snappy-java stream. */
-export class SnappySource implements ByteSource {
-  readonly #source: ByteSource
+/** Decodes the parts of a stream in turn: the header, and then each block's length and bytes. The caller reads them. */
+export class SnappyFraming {
+  /** The length of the next part. */
+  wantedBytes: number = headerLength
   readonly #file: string
-  #block: Uint8Array = new Uint8Array(0)
-  #position = 0
-  #compressedOffset = 0
+  readonly #blockBytesMax: number
+  #part: 'header' | 'length' | 'block' = 'header'
+  #offset = 0
 
-  constructor(source: ByteSource, file: string) {
-    this.#source = source
+  constructor(file: string, bytesMax: number = blockBytesMax) {
     this.#file = file
-    const header = new Uint8Array(headerLength)
-    if (this.#take(header) !== headerLength || !isSnappyMagic(header)) {
-      throw this.#damaged('the file does not start with the header of a snappy stream')
-    }
+    this.#blockBytesMax = bytesMax
   }
 
-  read(target: Uint8Array, start: number, end: number): number {
-    while (this.#position === this.#block.length) if (!this.#nextBlock()) return 0
-    const count = Math.min(end - start, this.#block.length - this.#position)
-    target.set(this.#block.subarray(this.#position, this.#position + count), start)
-    this.#position += count
-    return count
+  /**
+   * @param bytes shorter than {@link wantedBytes} only if the file ends
+   * @returns the uncompressed bytes, which only a block has, or undefined at the end of the stream
+   * @throws LogError SNAPSHOT_COMPRESSION
+   */
+  take(bytes: Uint8Array): Uint8Array | undefined {
+    const part = this.#part
+    this.#offset += bytes.length
+    if (part === 'length' && bytes.length === 0) return undefined
+    if (bytes.length < this.wantedBytes) this.#refuse(`the file ends inside a ${part}`)
+    if (part === 'header' && !isSnappyMagic(bytes))
+      this.#refuse('the file does not start with the header of a snappy stream')
+    this.#part = part === 'length' ? 'block' : 'length'
+    this.wantedBytes = part === 'length' ? readInt32(bytes, 0) : 4
+    if (this.wantedBytes <= 0 || this.wantedBytes > this.#blockBytesMax)
+      this.#refuse(`invalid block length ${this.wantedBytes}; expected 1 to ${this.#blockBytesMax}`)
+    if (part !== 'block') return new Uint8Array(0)
+    return decompressBlock(bytes) ?? this.#refuse('a block is not valid snappy data')
   }
 
-  #nextBlock(): boolean {
-    const prefix = new Uint8Array(4)
-    const count = this.#take(prefix)
-    if (count === 0) return false
-    const length = readInt32(prefix, 0)
-    if (count < 4 || length <= 0 || length > blockBytesMax) {
-      throw this.#damaged(`invalid block length ${length}; expected 1 to ${blockBytesMax}`)
-    }
-    const compressed = new Uint8Array(length)
-    if (this.#take(compressed) !== length) throw this.#damaged('the file ends inside a block')
-    const block = decompressBlock(compressed)
-    if (block === undefined) throw this.#damaged('a block is not valid snappy data')
-    this.#block = block
-    this.#position = 0
-    return true
-  }
-
-  #take(target: Uint8Array): number {
-    let filled = 0
-    while (filled < target.length) {
-      const count = this.#source.read(target, filled, target.length)
-      if (count === 0) break
-      filled += count
-    }
-    this.#compressedOffset += filled
-    return filled
-  }
-
-  #damaged(message: string): LogError {
-    return new LogError('SNAPSHOT_COMPRESSION', message, {
-      file: this.#file,
-      offset: this.#compressedOffset,
-    })
+  #refuse(message: string): never {
+    throw new LogError('SNAPSHOT_COMPRESSION', message, { file: this.#file, offset: this.#offset })
   }
 }
 
 /** The bytes of a raw block, or undefined when it is damaged. */
-export function decompressBlock(block: Uint8Array): Uint8Array | undefined {
+function decompressBlock(block: Uint8Array): Uint8Array | undefined {
   const length = readVarint(block)
   if (length === undefined || length.value > blockBytesMax) return undefined
   const output = new Uint8Array(length.value)

@@ -5,7 +5,7 @@ import type { SnapshotFile } from '../disk/data-directories.ts'
 import type { Disk, DiskFile } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
 import type { LoadProgress } from '../recovery/sliced-load.ts'
-import { SnappySource } from './snappy.ts'
+import { SnappyFraming } from './snappy.ts'
 
 export class SnapshotSource implements ByteSource {
   /** The size of the file on disk. */
@@ -21,7 +21,8 @@ export class SnapshotSource implements ByteSource {
     },
   }
   #position = 0
-  #snappy: SnappySource | undefined
+  #snappy: SnappyFraming | undefined
+  #block = bytesSource(new Uint8Array(0))
   #gunzip: GunzipStream | undefined
 
   constructor(disk: Disk, snapshot: SnapshotFile, decompressor: Decompressor | undefined) {
@@ -44,10 +45,7 @@ export class SnapshotSource implements ByteSource {
   read(target: Uint8Array, start: number, end: number): number {
     const { compression, path } = this.#snapshot
     if (compression === 'none') return this.#stored.read(target, start, end)
-    if (compression === 'snappy') {
-      this.#snappy ??= new SnappySource(this.#stored, path)
-      return this.#snappy.read(target, start, end)
-    }
+    if (compression === 'snappy') return this.#readSnappy(target, start, end)
     try {
       this.#gunzip ??= this.#openGunzip()
       return this.#gunzip.read(target, start, end)
@@ -60,6 +58,18 @@ export class SnapshotSource implements ByteSource {
   close(): void {
     this.#gunzip?.close()
     this.#file.close()
+  }
+
+  #readSnappy(target: Uint8Array, start: number, end: number): number {
+    const framing = (this.#snappy ??= new SnappyFraming(this.#snapshot.path))
+    for (;;) {
+      const count = this.#block.read(target, start, end)
+      if (count > 0 || start === end) return count
+      const part = new Uint8Array(framing.wantedBytes)
+      const block = framing.take(part.subarray(0, this.#stored.read(part, 0, part.length)))
+      if (block === undefined) return 0
+      this.#block = bytesSource(block)
+    }
   }
 
   #openGunzip(): GunzipStream {

@@ -8,7 +8,8 @@
  *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
-import { counterOf, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { firstLogAfter, isLogGap } from '../directory/log-continuity.ts'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
@@ -65,8 +66,7 @@ export class TxnLogReader {
     this.#expectedZxids = options.expectedZxids ?? []
     this.#platform = options.platform ?? purePlatform
     this.#files = listLogs(options.disk, options.directory)
-    const first = this.#files.findLastIndex((file) => file.zxid <= options.after + 1)
-    this.#fileIndex = Math.max(first, 0)
+    const first = (this.#fileIndex = firstLogAfter(this.#files, options.after))
     const mayRepeat = options.mayOverlap === true && this.#files[first]?.zxid === options.after + 1
     if (mayRepeat && findEarlierCopy(this.#overlapParts) !== undefined) this.#fileIndex--
   }
@@ -178,14 +178,11 @@ export class TxnLogReader {
   }
 
   #skipRepeated(file: LogFileReader): void {
-    if (!this.#overlap!.repeatsEarlierFile(file)) this.#refuse(file, this.zxid)
+    if (!this.#overlap!.repeatsEarlierFile(file)) this.#refuse(file)
   }
 
   #take(file: LogFileReader): true {
-    const before = this.zxid
-    if (this.#isFirst && !isSuccessor(before, file.zxid)) this.#refuse(file, before)
-    if (file.zxid !== before + 1 && this.#skipsExpected(before, file.zxid))
-      this.#refuse(file, before)
+    if (isLogGap(this.zxid, file.zxid, this.#isFirst, this.#expectedZxids)) this.#refuse(file)
     this.#isFirst = false
     this.zxid = file.zxid
     this.bytes = file.bytes
@@ -194,11 +191,8 @@ export class TxnLogReader {
     return true
   }
 
-  #skipsExpected(before: Zxid, next: Zxid): boolean {
-    return this.#expectedZxids.some((zxid) => before < zxid && zxid < next && counterOf(zxid) !== 0)
-  }
-
-  #refuse(file: LogFileReader, before: Zxid): never {
+  #refuse(file: LogFileReader): never {
+    const before = this.zxid
     if (file.zxid <= before) {
       throw new LogError('LOG_ORDER', `zxid ${hex(file.zxid)} follows ${hex(before)}`, this.place)
     }

@@ -1,15 +1,8 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { hardStateFileName } from '@quorate/consensus'
-import {
-  type Disk,
-  handOver,
-  listLogs,
-  listSnapshots,
-  type Step,
-  versionDirectory,
-} from '@quorate/log'
-import { readDurableMark, repairNoteName } from '@quorate/log/internal'
+import { type Disk, handOver, listSnapshots, type Step, versionDirectory } from '@quorate/log'
+import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
@@ -69,7 +62,7 @@ function checkFiles(disk: Disk, config: EngineClaim): void {
   if (found.engine !== (config.ensemble?.consensus ?? 'zab')) throw otherEngine(config, found)
   const { hardState } = found
   if (hardState?.standing !== 'member') return
-  if (ifReadable(() => hasLostLogDirectory(disk, config)) === true) throw logDirectoryLost(config)
+  if (ifReadable(() => isLogFolderLost(disk, config)) === true) throw logDirectoryLost(config)
   const expected = config.ensemble?.clusterId
   if (expected === undefined || hardState.clusterId === expected) return
   throw new ServerError(
@@ -121,14 +114,6 @@ export async function claimEngine(disk: Disk, config: EngineClaim): Promise<void
       reject(new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause }))
     }),
   )
-}
-
-/** Every server creates both `version-2` directories before it votes, and a restore keeps them. */
-function hasLostLogDirectory(disk: Disk, { dataDir, dataLogDir }: Directories): boolean {
-  const isCreated = (directory: string): boolean => disk.list(directory).includes('version-2')
-  if (!isCreated(dataDir) || isCreated(dataLogDir)) return false
-  // Recovery refuses logs that are in the wrong directory, and its message is more precise.
-  return listLogs(disk, versionDirectory(dataDir)).length === 0
 }
 
 function logDirectoryLost({ dataLogDir }: Directories): ServerError {

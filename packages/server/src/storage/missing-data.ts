@@ -24,7 +24,7 @@ import {
   type SnapshotFile,
   versionDirectory,
 } from '@quorate/log'
-import { readDurableMark, repairNoteName } from '@quorate/log/internal'
+import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -174,9 +174,7 @@ function signOfMissingLog(found: Findings): string | undefined {
     return `this server last wrote ${written}, but ${directory} has neither that file nor a newer one`
   }
   if (newestLogZxid !== undefined) return undefined
-  // Every server creates both directories before its first snapshot.
-  if (!namesIn(disk, dataLogDir).includes('version-2'))
-    return `dataDir has a snapshot, but ${directory} does not exist`
+  if (isLogFolderLost(disk, found)) return `dataDir has a snapshot, but ${directory} does not exist`
   // The marker confirms that there was no log, as on a follower that has only received a snapshot.
   if (marker !== undefined || newestSnapshot!.zxid === 0) return undefined
   return `dataDir has a snapshot, but ${directory} has no log file`

@@ -2,8 +2,7 @@
 import { rmSync } from 'node:fs'
 import { listLogs, LogError, settleTail, versionDirectory } from '@quorate/log'
 import { toolDisk } from '../../files/tool-disk.ts'
-import { logAfter } from '../../history/history-survey.ts'
-import { type LoggedTransaction, step, writeLogFile } from '../../history/log-file.ts'
+import { logAfter, type LoggedTransaction, step, writeLogFile } from '../../history/log-file.ts'
 import type { Survivor } from '../survivor.ts'
 
 /** Whether the replica's history is the beginning of the best one, and the best replica's log has the rest. */
@@ -39,25 +38,19 @@ export function extendLog(
 function settle({ dataLogDir, history }: Survivor): void {
   const logDirectory = versionDirectory(dataLogDir)
   toolDisk.makeDirectory(logDirectory)
-  const reader = logAfter(toolDisk, logDirectory, history.lastZxid)
-  try {
-    if (reader.next()) throw new Error(`${logDirectory} has changed since the plan was made`)
-  } finally {
-    reader.close()
-  }
-  for (const tail of reader.tails) step((done) => settleTail(toolDisk, logDirectory, tail, done))
+  const end = logAfter(toolDisk, logDirectory, history.lastZxid).next()
+  if (end.done !== true) throw new Error(`${logDirectory} has changed since the plan was made`)
+  for (const tail of end.value) step((done) => settleTail(toolDisk, logDirectory, tail, done))
 }
 
 /** Yields nothing unless the best replica's log has the replica's last transaction. Each one is valid until the next is read. */
 function* missingTransactions(replica: Survivor, best: Survivor): Iterable<LoggedTransaction> {
   const [from, to] = [replica.history.lastZxid, best.history.lastZxid]
   if (from === 0 || from >= to) return
-  const reader = logAfter(toolDisk, versionDirectory(best.dataLogDir), from - 1)
-  try {
-    if (!reader.next() || reader.zxid !== from) return
-    while (reader.zxid < to && reader.next())
-      yield { zxid: reader.zxid, bytes: reader.bytes.subarray(reader.start, reader.end) }
-  } finally {
-    reader.close()
+  let hasLast = false
+  for (const logged of logAfter(toolDisk, versionDirectory(best.dataLogDir), from - 1)) {
+    if (hasLast) yield logged
+    hasLast ||= logged.zxid === from
+    if (!hasLast || logged.zxid >= to) return
   }
 }

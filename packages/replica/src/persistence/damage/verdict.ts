@@ -4,8 +4,13 @@
  *
  * Compatibility: Quorate does not serve or vote with a history that is shorter than the one it had stored. Apache ZooKeeper does.
  */
-import { listLogs, LogError, mayBeDamage, versionDirectory } from '@quorate/log'
-import { type DurableMark, expectedZxidsOf, readRepairNote } from '@quorate/log/internal'
+import { LogError, mayBeDamage, versionDirectory } from '@quorate/log'
+import {
+  type DurableMark,
+  expectedZxidsOf,
+  isLogFolderLost,
+  readRepairNote,
+} from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { EngineFiles } from '../engine-files.ts'
@@ -51,13 +56,10 @@ export function examine(
   files: EngineFiles,
 ): Zxid[] {
   files.read(mark)
-  const directory = versionDirectory(dataDirectory)
-  const note = readRepairNote(disk, directory)
+  const note = readRepairNote(disk, versionDirectory(dataDirectory))
   if (note !== undefined) throw new LogError('DATA_DAMAGED', note.reason)
-  const hasFolder = (parent: string): boolean => disk.list(parent).includes('version-2')
-  const isFolderLost = mark !== undefined && hasFolder(dataDirectory) && !hasFolder(logDirectory)
-  // Recovery refuses logs that are in the wrong directory, and its message is more precise.
-  if (isFolderLost && listLogs(disk, directory).length === 0)
+  const places = { dataDir: dataDirectory, dataLogDir: logDirectory }
+  if (mark !== undefined && isLogFolderLost(disk, places))
     throw new LogError(
       'DATA_DAMAGED',
       'the folder of the transaction log is missing. Check dataLogDir, and that its volume is mounted',

@@ -4,8 +4,8 @@ export interface Finding {
   readonly reason: string
 }
 
-/** The errors of devices, of file systems with checksums, and of zlib. */
-const damageCodes = /^(EIO|EBADMSG|EUCLEAN|Z_DATA_ERROR|Z_BUF_ERROR)$/
+/** The errors of devices, of file systems with checksums, and of decompression. */
+const damageCodes = /^(EIO|EBADMSG|EUCLEAN|Z_DATA_ERROR|Z_BUF_ERROR|SNAPSHOT_COMPRESSION)$/
 
 /** @throws the error itself if it says nothing about the file's contents */
 export function reasonOf(error: unknown): string {

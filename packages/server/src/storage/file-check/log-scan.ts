@@ -2,15 +2,17 @@
  * Verifies the log files that a recovery would read, up to a durable transaction. Unlike a recovery, it need not tell a torn write from
  * damage: the last load has truncated torn records, and the scan ends before the writes in flight.
  */
-import { type DataFile, isSuccessor } from '@quorate/log'
+import type { DataFile } from '@quorate/log'
 import {
   endMarker,
+  firstLogAfter,
   frameStartLength,
+  isLogGap,
   isLogHeader,
   logHeaderLength,
   txnZxid,
 } from '@quorate/log/internal'
-import { counterOf, formatZxid, txnHeaderLength, type Zxid } from '@quorate/protocol'
+import { formatZxid, txnHeaderLength, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '../../platform/native-platform.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { piecesOf, PieceWindow } from './file-pieces.ts'
@@ -29,11 +31,11 @@ export interface LogRange {
 const recordHeadLength = frameStartLength + txnHeaderLength
 
 export async function scanLog(range: LogRange, pacer: CheckPacer): Promise<Finding | undefined> {
-  const first = range.logs.findLastIndex(({ zxid }) => zxid <= range.after + 1)
+  const first = firstLogAfter(range.logs, range.after)
   const scan = new LogScan(range, pacer)
-  const finding = await scan.from(Math.max(first, 0))
+  const finding = await scan.from(first)
   // Where Apache ZooKeeper has logged records twice, a file with an earlier name can hold newer ones.
-  if (finding === undefined || !scan.hasRepeats || first <= 0) return finding
+  if (finding === undefined || !scan.hasRepeats || first === 0) return finding
   return (await new LogScan(range, pacer).from(0)) && finding
 }
 
@@ -101,14 +103,10 @@ class LogScan {
   }
 
   #take(zxid: Zxid, isFirstOfFile: boolean): void {
-    const reached = this.#reached
     this.hasRepeats ||= zxid <= this.#previous
     this.#previous = zxid
-    if (zxid > reached + 1)
-      this.#hasGap =
-        (isFirstOfFile && !isSuccessor(reached, zxid)) ||
-        this.#range.expectedZxids.some((one) => reached < one && one < zxid && counterOf(one) !== 0)
-    if (!this.#hasGap) this.#reached = Math.max(reached, zxid)
+    this.#hasGap = isLogGap(this.#reached, zxid, isFirstOfFile, this.#range.expectedZxids)
+    if (!this.#hasGap) this.#reached = Math.max(this.#reached, zxid)
   }
 }
 

@@ -2,13 +2,12 @@
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import type { SnapshotFile } from '@quorate/log'
-import { decompressBlock, isSeal, isSnappyMagic, sealLength } from '@quorate/log/internal'
+import { isSeal, sealLength, SnappyFraming } from '@quorate/log/internal'
 import { nativePlatform } from '../../platform/native-platform.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import { type Pieces, piecesOf, PieceWindow } from './file-pieces.ts'
 import { type Finding, reasonOf } from './finding.ts'
 
-const snappyHeaderLength = 16
 /** Far above the 32 KiB that writers put into one block. */
 const snappyBlockBytesMax = 4 * 1_048_576
 /** The speed of decompression on a slow machine. */
@@ -34,7 +33,7 @@ export async function scanSnapshot(
   }
   try {
     if (compression === 'gz') await pipeline(copiesOf(pieces), createGunzip(), sum)
-    else await sum(compression === 'snappy' ? snappyBlocksOf(pieces) : pieces)
+    else await sum(compression === 'snappy' ? snappyBlocksOf(file, pieces) : pieces)
     if (tail.length === sealLength && isSeal(tail, 0, checksum)) return undefined
     return { file, reason: 'the checksum does not match the contents' }
   } catch (error) {
@@ -48,22 +47,15 @@ async function* copiesOf(pieces: Pieces): Pieces {
   for await (const piece of pieces) yield piece.slice()
 }
 
-async function* snappyBlocksOf(pieces: Pieces): Pieces {
+async function* snappyBlocksOf(file: string, pieces: Pieces): Pieces {
   const window = new PieceWindow(pieces)
-  if (!(await window.fill(snappyHeaderLength)) || !isSnappyMagic(window.bytes)) throw badSnappy()
-  window.position = snappyHeaderLength
-  while (await window.fill(4)) {
-    const span = 4 + window.bytes.readUInt32BE(window.position)
-    if (span > snappyBlockBytesMax || !(await window.fill(span))) throw badSnappy()
-    const { bytes, position } = window
-    const block = decompressBlock(bytes.subarray(position + 4, position + span))
-    if (block === undefined) throw badSnappy()
-    window.position += span
-    yield block
+  const framing = new SnappyFraming(file, snappyBlockBytesMax)
+  for (;;) {
+    await window.fill(framing.wantedBytes)
+    const part = window.bytes.subarray(window.position, window.position + framing.wantedBytes)
+    window.position += part.length
+    const block = framing.take(part)
+    if (block === undefined) return
+    if (block.length > 0) yield block
   }
-  if (window.available > 0) throw badSnappy()
-}
-
-function badSnappy(): Error {
-  return Object.assign(new Error('invalid snappy data'), { code: 'EBADMSG' })
 }

@@ -245,8 +245,8 @@ hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, propos
         planted: '[]',
       },
       {
-        file: 'log/src/txn-log/txn-log-reader.ts',
-        original: 'if (this.#isFirst && !isSuccessor(before, file.zxid))',
+        file: 'log/src/directory/log-continuity.ts',
+        original: 'if (isFirstOfFile && !isSuccessor(before, next))',
         planted: 'if (false)',
       },
       {
