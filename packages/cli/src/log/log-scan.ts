@@ -1,5 +1,5 @@
 /** Reads one log file and passes its transactions to a visitor. Checksums are always verified. */
-import { toolDisk } from '@quorate/data-tools/files'
+import { hasGrown, toolDisk } from '@quorate/data-tools/files'
 import { LogError, LogFileReader, type LogHeader, type LogTail } from '@quorate/log'
 import { JuteError, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
@@ -63,23 +63,13 @@ export function scanLog(file: string, visitor: LogVisitor): LogScan {
   }
 }
 
-function tailProblem({ kind, file, offset, reason, discardedBytes }: LogTail) {
-  if (kind === 'clean' || kind === 'padding' || hasRecordAt(file, offset)) return undefined
+function tailProblem(tail: LogTail) {
+  const { kind, file, offset, reason, discardedBytes } = tail
+  if (kind === 'clean' || kind === 'padding' || hasGrown(tail)) return undefined
   const place = `${file} at byte ${offset}: ${reason}`
   const message =
     kind === 'torn'
       ? `${place}. The last ${discardedBytes} bytes may be an incomplete write, which a server truncates at startup.`
       : `${place}. Run "quorate log --recover" to copy the transactions before the damage.`
   return { kind, offset, message }
-}
-
-/** Reads the file again, because a running server may have completed the record since the first read. */
-function hasRecordAt(file: string, offset: number): boolean {
-  const reader = new LogFileReader(toolDisk, file, nativePlatform)
-  try {
-    while (reader.next()) if (reader.offset >= offset) return reader.offset === offset
-    return false
-  } finally {
-    reader.close()
-  }
 }

@@ -59,12 +59,16 @@ export function openMarkedCheckpoint(disk: Disk, marker: SnapshotFile): KeyValue
   return directory.openCheckpoint(marker.zxid)
 }
 
+/** A pinned disk keeps its checkpoints open. */
+type CheckpointDisk = Disk & { readonly checkpointByPath?: ReadonlyMap<string, KeyValueView> }
+
 /** Like `readSnapshotInSlices`, but a marker stands for its checkpoint. The progress of a checkpoint is estimated from its nodes. */
 export function* readSnapshotOrCheckpoint(
-  options: ReadSnapshotOptions,
+  options: ReadSnapshotOptions & { readonly disk: CheckpointDisk },
 ): SlicedLoad<SnapshotSections> {
   const { disk, snapshot, loader } = options
-  const view = openMarkedCheckpoint(disk, snapshot)
+  const pinned = disk.checkpointByPath?.get(resolve(snapshot.path))
+  const view = pinned ?? openMarkedCheckpoint(disk, snapshot)
   if (view === undefined) return yield* readSnapshotInSlices(options)
   try {
     const { zxid, exactZxid, digest, contentBytes } = readTreeRecord(view)
@@ -78,7 +82,7 @@ export function* readSnapshotOrCheckpoint(
       return { digest: undefined, lastZxid: exactZxid === Infinity ? zxid : exactZxid }
     return { digest: zxid === 0 ? undefined : { zxid, halves: digest }, lastZxid: zxid }
   } finally {
-    view.close()
+    if (view !== pinned) view.close()
   }
 }
 

@@ -6,7 +6,11 @@ import type { Progress } from '../reporting.ts'
 /** Set during {@link withDiskProgress}. */
 let countBytes: ((count: number) => void) | undefined
 
-class ToolDisk extends NodeDisk {
+export class ToolDisk extends NodeDisk {
+  constructor() {
+    super({ chooseSyncMode: () => 'blocking' })
+  }
+
   override openForRead(path: string): DiskFile {
     return counting(super.openForRead(path))
   }
@@ -34,7 +38,7 @@ function counting(file: DiskFile): DiskFile {
   }
 }
 
-export const toolDisk: NodeDisk = new ToolDisk({ chooseSyncMode: () => 'blocking' })
+export const toolDisk: NodeDisk = new ToolDisk()
 
 /** Shows how much {@link toolDisk} has read and written. The work must print nothing, and may block the event loop. */
 export async function withDiskProgress<T>(
@@ -53,4 +57,12 @@ export async function withDiskProgress<T>(
 
 export function showLoad(progress: Progress, { doneBytes, totalBytes }: LoadProgress): void {
   progress.update({ done: doneBytes, total: totalBytes, unit: 'bytes' })
+}
+
+export function ifReadable<Result>(read: () => Result): Result | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
+  }
 }

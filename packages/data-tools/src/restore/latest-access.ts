@@ -16,7 +16,7 @@ import { accessPath, accessPolicyOf } from '@quorate/replica/internal'
 import type { Directories, LatestAccess } from '@quorate/server/internal'
 import { backupPorts, readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
-import { toolDisk } from '../files/tool-disk.ts'
+import { ifReadable, toolDisk } from '../files/tool-disk.ts'
 import { logAfter } from '../history/log-file.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'
 import type { RestoreRequest } from './restoration.ts'
@@ -104,13 +104,5 @@ class AccessTrace extends MembershipTrace {
     if (!('path' in body) || body.path !== accessPath) return
     if ('data' in body) this.value = body.data
     else if (body.type === OpCode.delete) this.value = null
-  }
-}
-
-function ifReadable<Result>(read: () => Result): Result | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
   }
 }

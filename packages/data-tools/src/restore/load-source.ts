@@ -5,6 +5,7 @@ import {
   BackupError,
   type BackupSource,
   BackupState,
+  type Disk,
   replayLogsInSteps,
   runSettling,
   type ScratchTree,
@@ -17,11 +18,12 @@ import {
   type GroupZxids,
   type StoredBackup,
 } from '@quorate/log/internal'
-import { PointInTime, type ReplayedGroup } from '@quorate/partition/internal'
+import { findGroupFolders, PointInTime, type ReplayedGroup } from '@quorate/partition/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { markedZxidsIn } from '@quorate/server/internal'
 import { backupPorts } from '../files/checkpoint-source.ts'
 import { dataDirectoryOf } from '../files/data-directory.ts'
+import { PinnedDisk } from '../files/pinned-disk.ts'
 import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
 import { counted, formatTime, type Messages, type Progress, type Reporter } from '../reporting.ts'
 import { checkWhole } from './source-damage.ts'
@@ -49,6 +51,7 @@ type SourceRequest = Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTime
 
 /** A snapshot file or a data directory, and the logs to replay on it. */
 interface Input extends SourceRequest {
+  readonly disk: Disk
   /** For archived logs: how far each group's log must reach. */
   readonly completeZxids?: GroupZxids
   /** Whether a manifest says that the snapshot has a cut section. */
@@ -63,21 +66,41 @@ export interface Loading extends Reporter {
 /** @throws BackupError, or the error of the scratch store */
 export async function loadSource(options: SourceRequest, loading: Loading): Promise<Source> {
   const { backup, logs } = options
-  if (!existsSync(`${backup}/.`)) return await load(options, loading)
+  if (!existsSync(`${backup}/.`)) return await loadPinned(options, loading)
   const { backups, problems } = findBackups(backupPorts.disk, resolve(backup))
   for (const problem of problems) loading.warn(problem)
   if (backups.length > 0) return await loadScheduled(backups, options, loading)
-  if (logs.length === 1 && existsSync(versionDirectory(logs[0]!)))
-    checkWhole({ dataDir: backup, dataLogDir: logs[0]! }, options)
-  if (logs.length > 0) return await load(options, loading)
+  if (logs.length > 0) return await loadPinned(options, loading)
   if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
     throw new BackupError(
       'BACKUP_DAMAGED',
       `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory. If each member has its own backup directory, the backups may be on another one.`,
     )
   const { dataLogDir } = dataDirectoryOf(backup, 'read')
-  checkWhole({ dataDir: backup, dataLogDir }, options)
-  return await load({ ...options, logs: [dataLogDir] }, loading)
+  return await loadPinned({ ...options, logs: [dataLogDir] }, loading)
+}
+
+/** The files may be those of a running server. */
+async function loadPinned(options: SourceRequest, loading: Loading): Promise<Source> {
+  const { backup: dataDir, logs } = options
+  const disk = new PinnedDisk()
+  try {
+    // The root group comes first, because its log says how far the others must reach.
+    const directories =
+      logs.length === 0 ? [] : [...snapshotDirectoriesOf(dataDir), ...logs.map((it) => resolve(it))]
+    for (const folders of findGroupFolders(disk, directories).values())
+      for (const folder of folders) disk.pin(folder)
+    if (logs.length === 1 && [dataDir, logs[0]!].every((it) => existsSync(versionDirectory(it))))
+      checkWhole(disk, { dataDir, dataLogDir: logs[0]! }, options)
+    return await load({ ...options, disk }, loading)
+  } catch (error) {
+    if (error instanceof BackupError && disk.hasChanged)
+      error.message +=
+        ' A running server has changed these files meanwhile. Try again, or use "quorate backup".'
+    throw error
+  } finally {
+    disk.close()
+  }
 }
 
 async function loadScheduled(
@@ -97,6 +120,7 @@ async function loadScheduled(
   const { toZxid, toTimeMs } = options
   if (toTimeMs !== undefined) checkClocks(chosen, backups, toTimeMs, loading)
   const input = {
+    disk: backupPorts.disk,
     backup: join(path, snapshotName(zxid)),
     logs: isPartitioned || ends[0]! > zxid ? [path] : [],
     toZxid,
@@ -133,11 +157,16 @@ function incomplete(snapshot: string, problem: string): BackupError {
 async function load(options: Input, loading: Loading): Promise<Source> {
   const { backup, logs } = options
   const isDirectory = existsSync(`${backup}/.`)
-  const point = logs.length === 0 ? undefined : pointInTime(options, isDirectory)
+  const point = logs.length === 0 ? undefined : pointInTime(options)
   const path = isDirectory ? point!.newestSnapshot() : backup
   const { scratch, startProgress } = loading
   const progress = startProgress('Verifying the snapshot')
-  const state = await loadBackup(path, scratch, point?.read, progress)
+  const state = await loadBackup(
+    path,
+    scratch,
+    { disk: options.disk, read: (point ?? backupPorts).read },
+    progress,
+  )
   const { lastZxid, znodes } = state.tree
   const name = isDirectory ? `Snapshot ${path}` : 'Backup'
   loading.say(`${name}: zxid 0x${formatZxid(lastZxid)}, ${counted(znodes.count, 'node')}.`)
@@ -156,34 +185,30 @@ async function load(options: Input, loading: Loading): Promise<Source> {
 export function loadBackup(
   path: string,
   scratch: ScratchTree | undefined,
-  read: BackupSource['read'] = backupPorts.read,
+  ports: Pick<BackupSource, 'disk' | 'read'> = backupPorts,
   progress?: Progress,
 ): Promise<BackupState> {
-  const steps = BackupState.load({ ...backupPorts, path, read }, scratch)
+  const steps = BackupState.load({ ...backupPorts, ...ports, path }, scratch)
   const loaded = runSettling(steps, scratch, (now) => progress && showLoad(progress, now))
   return loaded.finally(() => progress?.end())
 }
 
-function pointInTime(options: Input, isDirectory: boolean): PointInTime {
-  const { backup, logs, toZxid, toTimeMs, completeZxids } = options
-  const folder = dirname(resolve(backup))
-  // The snapshots of the data groups are beside that of the root group.
-  const snapshots = isDirectory ? [backup] : basename(folder) === 'version-2' ? [folder] : []
-  const directories = [...logs, ...snapshots].map((directory) => resolve(directory))
-  return new PointInTime({
-    ...backupPorts,
-    directories,
-    toZxid,
-    toTimeMs,
-    completeZxids,
-    formatTime,
-  })
+/** The snapshots of the data groups are beside that of the root group. */
+function snapshotDirectoriesOf(backup: string): readonly string[] {
+  if (existsSync(`${backup}/.`)) return [resolve(backup)]
+  return [dirname(resolve(backup))].filter((folder) => basename(folder) === 'version-2')
+}
+
+function pointInTime(options: Input): PointInTime {
+  const logs = options.logs.map((directory) => resolve(directory))
+  const directories = [...logs, ...snapshotDirectoriesOf(options.backup)]
+  return new PointInTime({ ...backupPorts, ...options, directories, formatTime })
 }
 
 /** @returns the highest zxid in the backup and the logs */
 async function replayOneLog(
   state: BackupState,
-  { logs: [logs = '', other], toZxid, toTimeMs, completeZxids }: Input,
+  { disk, logs: [logs = '', other], toZxid, toTimeMs, completeZxids }: Input,
   { say, scratch, startProgress }: Loading,
 ): Promise<Zxid> {
   if (other !== undefined)
@@ -192,10 +217,10 @@ async function replayOneLog(
       'The backup records no groups of a partitioned ensemble, so it takes the logs of only one server. Pass --logs once.',
     )
   const directory = existsSync(versionDirectory(logs)) ? versionDirectory(logs) : logs
-  const expectedZxids = markedZxidsIn(backupPorts.disk, { dataDir: logs, dataLogDir: logs })
+  const expectedZxids = markedZxidsIn(disk, { dataDir: logs, dataLogDir: logs })
   const storedZxid = toTimeMs === undefined ? expectedZxids.at(-1) : undefined
   const limits = { toZxid, toTimeMs, expectedZxids, completeZxid: completeZxids?.[0] ?? storedZxid }
-  const steps = replayLogsInSteps(state, { ...backupPorts, directory, ...limits })
+  const steps = replayLogsInSteps(state, { ...backupPorts, disk, directory, ...limits })
   const { count, lastTimeMs, highestZxid } = await withDiskProgress(
     startProgress(replayLabel),
     () => runSettling(steps, scratch),

@@ -3,26 +3,28 @@ import { BackupError, versionDirectory } from '@quorate/log'
 import { durableMarkName, repairNoteName } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
 import { type Directories, GroupDirectories } from '@quorate/server/internal'
-import { toolDisk } from '../files/tool-disk.ts'
+import type { PinnedDisk } from '../files/pinned-disk.ts'
 import { placesOfGroup } from '../history/history-files.ts'
 import { surveyTransactions } from '../history/history-survey.ts'
 import type { RestoreRequest } from './restoration.ts'
 
 /** @throws BackupError BACKUP_LOG_GAP unless every group is intact up to the requested point */
 export function checkWhole(
+  disk: PinnedDisk,
   server: Directories,
   { toZxid = Infinity, toTimeMs = Infinity }: Pick<RestoreRequest, 'toZxid' | 'toTimeMs'>,
 ): void {
-  for (const group of [0, ...new GroupDirectories(toolDisk, server).stored()]) {
+  for (const group of [0, ...new GroupDirectories(disk, server).stored()]) {
     const places = placesOfGroup(server, group)
-    const names = toolDisk.list(versionDirectory(places.dataDir))
+    const names = disk.list(versionDirectory(places.dataDir))
     if (!names.includes(durableMarkName) && !names.includes(repairNoteName)) continue
-    const { problem, lastZxid, lastTimeMs = 0 } = surveyTransactions(toolDisk, places)
+    const { problem, lastZxid, lastTimeMs = 0 } = surveyTransactions(disk, places)
     if (problem === undefined || toZxid <= lastZxid || toTimeMs <= lastTimeMs) continue
-    const part = lastZxid > 0 ? `, restore a point up to zxid 0x${formatZxid(lastZxid)},` : ','
+    const part = lastZxid > 0 ? `, or restore a point up to zxid 0x${formatZxid(lastZxid)}` : ''
+    const loss = disk.hasChanged ? '' : ', or run "quorate accept-loss" on it first'
     throw new BackupError(
       'BACKUP_LOG_GAP',
-      `${places.dataDir} is incomplete: ${problem.replace(/\.$/, '')}. Use another server's data${part} or run "quorate accept-loss" on it first.`,
+      `${places.dataDir} is incomplete: ${problem.replace(/\.$/, '')}. Use another server's data${part}${loss}.`,
     )
   }
 }

@@ -6,7 +6,7 @@ import { type GroupId, groupServerLine, UnitPatterns } from '@quorate/partition'
 import { GroupOutline } from '@quorate/partition/internal'
 import { type Member, type Membership, nativePlatform, parseMembership } from '@quorate/server'
 import { GroupDirectories, membershipFileName } from '@quorate/server/internal'
-import { toolDisk } from '../../files/tool-disk.ts'
+import { ifReadable, toolDisk } from '../../files/tool-disk.ts'
 import { surveyTransactions } from '../../history/history-survey.ts'
 import { readMembership } from '../../servers/stored-config.ts'
 import { RecoverError } from '../recover-error.ts'
@@ -52,7 +52,7 @@ export function replicasOf(
   const stored = translating(server.name, () => directories.stored())
   return stored.filter(isWanted).map((group) => {
     const name = { ...server.name, text: `group ${group} of ${server.name.text}` }
-    if (layoutIdOf(directories, group) !== layoutId)
+    if (layoutId === undefined || ifReadable(() => directories.layoutIdOf(group)) !== layoutId)
       throw new RecoverError(
         'RECOVER_CONTRADICTION',
         `The root group does not know the partitioning to which ${name.text} belongs. If that server was left out of a restore, omit it. If the root group's data is the older one, restore a backup.`,
@@ -66,15 +66,6 @@ export function replicasOf(
 /** The line of a replica that its group has removed, or not added yet. */
 export function outsiderLine({ serverId }: Survivor): Member {
   return { ...soleVoter(serverId).memberById.get(serverId)!, isVoter: false }
-}
-
-/** Null if the file is damaged. */
-function layoutIdOf(directories: GroupDirectories, group: GroupId): number | null {
-  try {
-    return directories.layoutIdOf(group)
-  } catch {
-    return null
-  }
 }
 
 function surveyReplica(located: Survivor): Survivor {
