@@ -91,6 +91,15 @@ describe('the survey of a history', () => {
     assert.match(survey(directory).problem ?? '', /log\.3/)
   })
 
+  it('refuses, as a server does, a log that skips the zxid of a damaged snapshot', async () => {
+    const directory = await dataDirectory('skipped')
+    await append(directory, [setData(1, 'setData', 'x'), setData(makeZxid(1, 1), 'setData', 'x')])
+    writeFileSync(join(directory, 'version-2', 'snapshot.1'), 'damaged')
+    assert.equal(survey(directory).problem, undefined)
+    writeFileSync(join(directory, 'version-2', 'snapshot.2'), 'damaged')
+    assert.match(survey(directory).problem ?? '', /snapshot\.2.*the log lacks the transactions/)
+  })
+
   it('refuses an epoch that is current and was not accepted', async () => {
     const directory = await dataDirectory('epochs')
     writeFileSync(join(directory, 'version-2', 'currentEpoch'), '5')
