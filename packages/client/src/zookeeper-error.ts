@@ -215,3 +215,14 @@ export function messageOf(error: Error): string {
 export function hasCode(error: unknown, code: ZooKeeperErrorCode): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.code === code
 }
+
+/** Resolves with undefined if the call fails with one of these codes. */
+export function unless<T>(
+  call: Promise<T>,
+  ...codes: ZooKeeperErrorCode[]
+): Promise<T | undefined> {
+  return call.catch((error: unknown) => {
+    if (codes.some((code) => hasCode(error, code))) return undefined
+    throw error
+  })
+}

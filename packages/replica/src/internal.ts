@@ -1,6 +1,6 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export { peerDriverOf } from './compat/ensemble-member.ts'
-export { disclosureOf, parentOf } from './requests/outcome-access.ts'
+export { disclosureOf } from './requests/outcome-access.ts'
 export { answerOf } from './requests/outcome-handler.ts'
 export { planStep, type StepRefusal, stepRefusalBody } from './requests/subtree-plan.ts'
 export { computedPasswords } from './sessions/session-passwords.ts'

@@ -1,10 +1,10 @@
 /** Reads and changes a znode in which administrators keep a setting of the ensemble. Every change is a compare-and-set. */
 import { isDeepStrictEqual } from 'node:util'
 import { readAcl } from '@quorate/client'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import type { Acl } from '@quorate/protocol'
 import { AccessError, LimitsError } from '@quorate/replica/internal'
 import { HttpError } from '../http-error.ts'
-import { hasCode } from './tree/tree-error.ts'
 import type { UserClient } from './users/user-client.ts'
 
 export interface StoredSetting<Value> {
@@ -75,11 +75,7 @@ export async function changeSetting<Value>(
 }
 
 async function ensure(zk: UserClient, path: string, text: string, acl = readAcl): Promise<void> {
-  try {
-    await zk.create(path, text, { ...asText, acl })
-  } catch (error) {
-    if (!hasCode(error, 'NodeExists')) throw error
-  }
+  await unless(zk.create(path, text, { ...asText, acl }), 'NodeExists')
 }
 
 function translated(cause: unknown): unknown {

@@ -1,8 +1,7 @@
 /** Spreads a load over worker threads, for machines where one event loop cannot keep the server busy. */
 import { Worker } from 'node:worker_threads'
+import { entryUrl } from '@quorate/protocol/internal'
 import { type LoadOptions, type LoadResult, runLoad } from './load.ts'
-
-const workerFiles = ['./load-worker.ts', './load-worker.js'] as const
 
 export async function runLoadOnThreads(
   options: LoadOptions,
@@ -30,8 +29,8 @@ function shareOf(options: LoadOptions, thread: number, threadCount: number): Loa
 
 function runOnThread(options: LoadOptions, ended: AbortSignal): Promise<LoadResult> {
   const { promise, resolve, reject } = Promise.withResolvers<LoadResult>()
-  const file = workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1]
-  const worker = new Worker(new URL(file, import.meta.url), { workerData: options })
+  const file = new URL(entryUrl(import.meta, './load-worker.ts'))
+  const worker = new Worker(file, { workerData: options })
   ended.addEventListener('abort', () => worker.postMessage('end'), { once: true })
   worker.once('message', resolve)
   worker.once('error', reject)

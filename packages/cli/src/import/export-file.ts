@@ -1,8 +1,8 @@
 /** Reads an export file twice: once to validate all of it, and once for its nodes. It may be gzipped, and UTF-8 or, with a byte order mark, UTF-16. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { type Progress, reasonOf } from '@quorate/data-tools/reporting'
+import { parentOf } from '@quorate/protocol/internal'
 import { nativeDecompressor } from '@quorate/server'
-import { parentOf } from '@quorate/data-tools/undo'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import {
   checkedPath,

@@ -1,14 +1,9 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
+import { hasCode } from '@quorate/client/internal-core'
 import { counted, reasonOf } from '@quorate/data-tools/reporting'
-import {
-  hasCode,
-  nodeExists,
-  olderLeader,
-  parentOf,
-  versionRisk,
-  withOlderLeader,
-} from '@quorate/data-tools/undo'
+import { nodeExists, olderLeader, versionRisk, withOlderLeader } from '@quorate/data-tools/undo'
+import { parentOf } from '@quorate/protocol/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { type Client, isSystemPath, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'

@@ -5,8 +5,8 @@
  * 1. The file has no counter for the parent, and the number is padded with zeros. A large one also needs a sibling near it.
  * 2. The number is just above the counter, so that passing it costs little, and a new node could soon collide with it.
  */
+import { parentOf } from '@quorate/protocol/internal'
 import { sequenceMax } from '@quorate/tree/internal'
-import { parentOf } from '@quorate/data-tools/undo'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Outline } from './export-file.ts'
 

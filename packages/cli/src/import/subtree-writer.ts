@@ -7,17 +7,16 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import {
   type CounterLimits,
   createAtVersion,
-  hasCode,
   isAbove,
   nodeExists,
-  parentOf,
   raiseCounter,
   setAtVersion,
-  unless,
 } from '@quorate/data-tools/undo'
+import { parentOf } from '@quorate/protocol/internal'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
 

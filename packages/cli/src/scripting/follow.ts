@@ -1,6 +1,7 @@
 /** Follows a watch for as long as a command runs, across lost connections and expired sessions. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type WatchedChange, ZooKeeperError } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 
@@ -24,9 +25,7 @@ export async function* follow(
 
 /** A server accepts a watch or a stream from a client that cannot read the node, and then reports nothing. @throws ZooKeeperError NoAuth */
 export async function requireReadable(zk: Client, path: string): Promise<void> {
-  await zk.get(path).catch((error: ZooKeeperError) => {
-    if (error.code !== 'NoNode') throw error
-  })
+  await unless(zk.get(path), 'NoNode')
 }
 
 export function warnOfDisconnects(zk: Client, { warn }: Messages): Disposable {

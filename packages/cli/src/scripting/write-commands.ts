@@ -7,6 +7,7 @@ import {
   type ZooKeeperError,
 } from '@quorate/client'
 import { statFields } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import { printableJson } from '@quorate/log'
 import { ttlMax } from '@quorate/protocol'
 import type { Command } from '../arguments/command.ts'
@@ -192,11 +193,8 @@ async function setOrCreate(
   value: Uint8Array,
   acl: readonly Acl[] | undefined,
 ): Promise<Stat> {
-  try {
-    return await zk.set(path, value)
-  } catch (error) {
-    if ((error as ZooKeeperError).code !== 'NoNode') throw error
-  }
+  const stat = await unless(zk.set(path, value), 'NoNode')
+  if (stat !== undefined) return stat
   try {
     return (await zk.createWithStat(path, value, { createParents: !forbidsChildren(acl) })).stat
   } catch (cause) {
@@ -220,11 +218,5 @@ function isPublic(acl: readonly Acl[]): boolean {
 
 /** Empty if the node is missing or unreadable. */
 async function aclAt(zk: Client, path: string): Promise<readonly Acl[]> {
-  try {
-    return (await zk.getAcl(path)).acl
-  } catch (error) {
-    const { code } = error as ZooKeeperError
-    if (code === 'NoNode' || code === 'NoAuth') return []
-    throw error
-  }
+  return (await unless(zk.getAcl(path), 'NoNode', 'NoAuth'))?.acl ?? []
 }

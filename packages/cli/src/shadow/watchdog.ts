@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-
-const processFiles = ['./watchdog-process.ts', './watchdog-process.js'] as const
+import { entryUrl } from '@quorate/protocol/internal'
 
 /**
  * @param resumed called when this process runs again after it was frozen for `silenceMsMax`
@@ -13,7 +12,7 @@ export async function startWatchdog(
   silenceMsMax: number,
   resumed: () => void,
 ): Promise<() => void> {
-  const file = new URL(processFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
+  const file = new URL(entryUrl(import.meta, './watchdog-process.ts'))
   const args = ['--disable-sigusr1', fileURLToPath(file), `${process.pid}`, `${silenceMsMax}`]
   // Signals to this process group miss a detached child. Standard error would become blocking if the child had it as descriptor 2.
   const child = spawn(process.execPath, args, {

@@ -3,6 +3,7 @@ import { type SnapshotSections, zxidInName } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { type DigestHalves, SnapshotCheck } from '@quorate/tree'
+import { formatDigest } from '@quorate/tree/internal'
 import { readSnapshotFile } from './snapshot-file.ts'
 
 export interface SnapshotVerification {
@@ -33,8 +34,8 @@ export function verifySnapshot(file: string): SnapshotVerification {
     nodeCount: tree.nodeCount,
     sessionCount: tree.sessionCount,
     digest: judgeDigest(tree.digest, digest, zxidInName(file)),
-    expected: digest && { zxid: digest.zxid, digest: digestText(digest.halves) },
-    found: digestText(tree.digest),
+    expected: digest && { zxid: digest.zxid, digest: formatDigest(digest.halves) },
+    found: formatDigest(tree.digest),
   }
 }
 
@@ -77,8 +78,4 @@ export function verificationToJson(
     }),
     foundDigest: `0x${found}`,
   }
-}
-
-function digestText({ high, low }: DigestHalves): string {
-  return ((BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)).toString(16)
 }

@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { childPath, type Stat } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import { loadSource } from '@quorate/data-tools'
 import { backupPorts } from '@quorate/data-tools/files'
 import { formatTime } from '@quorate/data-tools/reporting'
@@ -22,7 +23,6 @@ import {
   type Scope,
   sequenceOf,
   UndoError,
-  unless,
 } from '@quorate/data-tools/undo'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'

@@ -1,7 +1,8 @@
 /** What the tests of `quorate undo` share. */
 import assert from 'node:assert/strict'
 import type { ZooKeeper } from '@quorate/client'
-import { inParallel, type UndoReport, unless } from '@quorate/data-tools/undo'
+import { unless } from '@quorate/client/internal-core'
+import { inParallel, type UndoReport } from '@quorate/data-tools/undo'
 import { until } from '../../../../harness/wait.ts'
 
 export interface UndoResult extends UndoReport {

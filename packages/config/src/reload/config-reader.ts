@@ -1,5 +1,6 @@
 /** Resolves the configuration of a running server on a thread, because that reads files and the data directory, whose disk may stall. */
 import { Worker } from 'node:worker_threads'
+import { entryUrl } from '@quorate/protocol/internal'
 import { ConfigError } from '../problems/config-problem.ts'
 import type { ConfigSources, ConfigState } from '../server-config.ts'
 
@@ -15,8 +16,6 @@ export interface SecretContents {
 }
 
 export type ReaderAnswer = (ConfigState & SecretContents) | Pick<ConfigError, 'code' | 'message'>
-
-const workerFiles = ['./config-worker.ts', './config-worker.js'] as const
 
 export class ConfigReader {
   readonly #sources: ReaderSources
@@ -36,7 +35,7 @@ export class ConfigReader {
       `The configuration could not be read within ${this.#timeoutMs / 1_000} s. Check the disks of zoo.cfg and the data directories.`,
     )
     if (this.#isStuck) throw stalled
-    const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
+    const file = new URL(entryUrl(import.meta, './config-worker.ts'))
     const worker = new Worker(file, { workerData: [this.#sources, secretPaths] })
     const answer = await new Promise<ReaderAnswer>((resolve, reject) => {
       const timer = setTimeout(() => {

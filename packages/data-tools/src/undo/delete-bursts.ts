@@ -3,9 +3,10 @@
  * Each delete of a client is in exactly one burst.
  */
 import { ChangeType, hiddenSession } from '@quorate/protocol'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
 import { pauseMsMax, type Run, widen } from './delete-runs.ts'
 import type { Change } from './history-pages.ts'
-import { isAtOrBelow, isMarker, itemOf, parentOf } from './node-states.ts'
+import { isMarker, itemOf } from './node-states.ts'
 
 interface Burst {
   readonly run: Run

@@ -3,8 +3,9 @@
  * The rules are guesses, so a run that they pass over is reported unless it is clearly an application's routine.
  */
 import { ChangeType, hiddenSession } from '@quorate/protocol'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
 import type { Change } from './history-pages.ts'
-import { isAtOrBelow, isMarker, parentOf } from './node-states.ts'
+import { isMarker } from './node-states.ts'
 
 export interface Run {
   /** The first and last delete of each burst, its longest pause, and when it went on after the requested point. Newest first. */

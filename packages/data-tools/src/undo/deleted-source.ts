@@ -7,6 +7,7 @@
  * 4. Later changes are read after the live nodes, so a node that is missing because of a later delete is known as such.
  */
 import { ChangeFlag, ChangeType, type Stat } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { counted } from '../reporting.ts'
 import { isInRun, type Run } from './delete-runs.ts'
 import { type Change, oldestFirst, type Point } from './history-pages.ts'
@@ -21,7 +22,6 @@ import {
   isMarker,
   isUnwritten,
   itemOf,
-  parentOf,
   type PastNodes,
   readLive,
   sequenceOf,

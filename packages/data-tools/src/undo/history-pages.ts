@@ -1,5 +1,6 @@
 /** Reads a subtree's history backwards, from each partition group that has a part of it. */
 import { readSubtreePage } from '@quorate/client/internal'
+import { hasCode } from '@quorate/client/internal-core'
 import {
   ChangeStatus,
   type SubtreeHistoryRequest,
@@ -8,7 +9,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { formatTime } from '../reporting.ts'
-import { type Client, hasCode, type Scope } from './node-states.ts'
+import type { Client, Scope } from './node-states.ts'
 import { denied, notCovered, type UndoError } from './undo-error.ts'
 import type { UndoRequest } from './undo-request.ts'
 

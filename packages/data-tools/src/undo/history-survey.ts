@@ -1,6 +1,8 @@
 /** A first reading of the history, which keeps no values. It turns the requested time into zxids, and finds the runs of deletes. */
 import { hex } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import { hiddenSession, type SubtreePage, type Zxid } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { BurstFinder } from './delete-bursts.ts'
 import { halfDeleted, isSweep, joinBursts, likeliest, retryMsMax, type Run } from './delete-runs.ts'
 import {
@@ -10,7 +12,7 @@ import {
   type HistoryPages,
   type Point,
 } from './history-pages.ts'
-import { type Client, parentOf, unless } from './node-states.ts'
+import type { Client } from './node-states.ts'
 import { denied, notCovered } from './undo-error.ts'
 import type { Deletion } from './undo-report.ts'
 import type { UndoRequest } from './undo-request.ts'

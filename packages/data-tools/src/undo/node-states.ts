@@ -1,6 +1,8 @@
 /** The two states that an undo compares, and the reading of the present one. */
-import { type Acl, childPath, type Stat, type ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { type Acl, childPath, type Stat, type ZooKeeper } from '@quorate/client'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import { type GetNodeTypeResponse, nodeTypeNames } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { sequenceMarker } from '@quorate/tree/internal'
 import { denied, UndoError } from './undo-error.ts'
 
@@ -63,10 +65,6 @@ export function checkCount(
   throw new UndoError('UNDO_TOO_LARGE', `This undo compares at most ${most}. ${remedy}.`)
 }
 
-export function isAtOrBelow(path: string, top: string): boolean {
-  return path === top || top === '/' || path.startsWith(`${top}/`)
-}
-
 export function isMarker(path: string): boolean {
   return path.startsWith(markerPrefix, path.lastIndexOf('/'))
 }
@@ -115,14 +113,6 @@ export function sequenceOf({ cversion, numChildren }: Stat): number {
   return (cversion + numChildren) >>> 1
 }
 
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/'
-}
-
-export function hasCode(error: unknown, code: ZooKeeperError['code']): boolean {
-  return error instanceof ZooKeeperError && error.code === code
-}
-
 /** A node that the client may not read also counts as existing. */
 export async function nodeExists(zk: Client, path: string): Promise<boolean> {
   return (await unless(zk.exists(path), 'NoAuth')) !== null
@@ -138,17 +128,6 @@ export async function inParallel<T>(
 ): Promise<void> {
   for (let at = 0; at < items.length; at += inFlightMax)
     await Promise.all(items.slice(at, at + inFlightMax).map(work))
-}
-
-/** Undefined for an error with one of these codes. */
-export function unless<T>(
-  call: Promise<T>,
-  ...codes: Parameters<typeof hasCode>[1][]
-): Promise<T | undefined> {
-  return call.catch((error: unknown) => {
-    if (codes.some((code) => hasCode(error, code))) return undefined
-    throw error
-  })
 }
 
 /** The Stat is read first, so a write that depends on it fails if the rest is newer. */

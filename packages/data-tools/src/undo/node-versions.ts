@@ -1,10 +1,11 @@
 /** Gives a node its version back, in the multi that writes its value (ADR 77). */
 import { Perms, type Stat, ZooKeeperError } from '@quorate/client'
 import { commitMulti } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import { type MultiOp, OpCode } from '@quorate/protocol'
 import { versionMark } from '@quorate/tree/internal'
 import { UserRights } from './interim-acl.ts'
-import { type Client, type NodeState, unless } from './node-states.ts'
+import type { Client, NodeState } from './node-states.ts'
 import { bytesOf, createOf, raising, type RequestLimits } from './undo-batches.ts'
 
 export const olderLeader = 'the leader is Apache ZooKeeper, or Quorate 0.7.0 or earlier'

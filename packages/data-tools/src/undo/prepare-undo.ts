@@ -2,7 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Perms, ZooKeeperError } from '@quorate/client'
 import { hex } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import { hiddenSession } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { counted, formatTime, reasonOf } from '../reporting.ts'
 import {
   contests,
@@ -23,10 +25,8 @@ import {
   type Client,
   inParallel,
   nodeExists,
-  parentOf,
   readLive,
   type Scope,
-  unless,
 } from './node-states.ts'
 import { olderLeader, versionRisk, withOlderLeader } from './node-versions.ts'
 import type { CounterLimits } from './sequence-counters.ts'

@@ -1,12 +1,12 @@
 /** Compares the past with the present, and decides what to write. It does no I/O, and refuses before anything is written. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, Perms } from '@quorate/client'
+import { parentOf } from '@quorate/protocol/internal'
 import { maskDigests } from '@quorate/tree'
 import {
   isAbove,
   isUnwritten,
   sequenceOf,
-  parentOf,
   type LiveNode,
   type LiveNodes,
   type NodeState,

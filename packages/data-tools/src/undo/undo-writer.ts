@@ -7,16 +7,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, ZooKeeperError } from '@quorate/client'
 import { commitMulti } from '@quorate/client/internal'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import { assertInvariant, type MultiOp } from '@quorate/protocol'
 import {
   type Client,
-  hasCode,
   inParallel,
   isAbove,
   itemOf,
   type NodeState,
   readNode,
-  unless,
 } from './node-states.ts'
 import { createAtVersion, olderLeader, withOlderLeader } from './node-versions.ts'
 import { type CounterLimits, raiseCounter } from './sequence-counters.ts'

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ChangeType } from '@quorate/protocol'
+import { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
 import * as fc from 'fast-check'
 import { BurstFinder } from '../../src/undo/delete-bursts.ts'
 import { isInRun, joinBursts, likeliest, rivalsOf } from '../../src/undo/delete-runs.ts'
 import type { Change } from '../../src/undo/history-pages.ts'
-import { isAtOrBelow, parentOf } from '../../src/undo/node-states.ts'
 
 const [operator, secondOperator, producer, consumer, worker] = [1n, 2n, 3n, 4n, 5n]
 const numbers = Array.from({ length: 60 }, (_, i) => i)

@@ -16,6 +16,7 @@ import {
 } from '@quorate/protocol'
 import type { DigestHalves, TreeLoader } from '@quorate/tree'
 import { chunkBytesDefault, ChunkReader } from '../disk/chunk-reader.ts'
+import { readFile } from '../disk/read-file.ts'
 import type { Decompressor } from './compression.ts'
 import { isCutSection, readCutSection } from './cut-section.ts'
 import type { SnapshotFile } from '../disk/data-directories.ts'
@@ -70,8 +71,7 @@ const checkBytes = 16
 
 /** Whether the file looks like a complete snapshot, judging by its first or last bytes as Apache ZooKeeper does. */
 export function isPlausibleSnapshot(disk: Disk, snapshot: SnapshotFile): boolean {
-  const file = disk.openForRead(snapshot.path)
-  try {
+  return readFile(disk, snapshot.path, (file) => {
     const size = file.size()
     if (size < 10) return false
     const bytes = new Uint8Array(checkBytes)
@@ -81,9 +81,7 @@ export function isPlausibleSnapshot(disk: Disk, snapshot: SnapshotFile): boolean
     file.read(bytes, 0, 8, 0)
     if (snapshot.compression === 'gz') return bytes[0] === 0x1f && bytes[1] === 0x8b
     return isSnappyMagic(bytes)
-  } finally {
-    file.close()
-  }
+  })
 }
 
 /**

@@ -4,7 +4,14 @@
  * Exact duplicates of earlier records, and no-op error records that reuse a zxid, are skipped (see repeated-records.ts), so the returned
  * zxids always increase.
  */
-import { type Platform, purePlatform, readInt32, type Zxid, txnType } from '@quorate/protocol'
+import {
+  formatZxid,
+  type Platform,
+  purePlatform,
+  readInt32,
+  txnType,
+  type Zxid,
+} from '@quorate/protocol'
 import { chunkBytesDefault, ChunkReader, fileSource } from '../disk/chunk-reader.ts'
 import type { Disk, DiskFile } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
@@ -137,7 +144,7 @@ export class LogFileReader {
   /** @throws LogError LOG_ORDER if the record is not a duplicate of an earlier one */
   #skipRepeatedRecords(before: Zxid): void {
     if (!isUnreadableWrite(this) && !this.#maySkip(this))
-      this.#refuse('LOG_ORDER', `zxid ${hex(this.zxid)} follows ${hex(before)}`)
+      this.#refuse('LOG_ORDER', `zxid 0x${formatZxid(this.zxid)} follows 0x${formatZxid(before)}`)
     this.zxid = before
   }
 
@@ -197,7 +204,7 @@ export class LogFileReader {
     if (!isKnownTxnType(type)) {
       this.#refuse(
         'LOG_UNKNOWN_TYPE',
-        `transaction ${hex(this.zxid)} has type ${type}, which this version does not support`,
+        `transaction 0x${formatZxid(this.zxid)} has type ${type}, which this version does not support`,
       )
     }
   }
@@ -233,8 +240,4 @@ export function repeatedRecordsIn(
     files,
     (path) => new LogFileReader(disk, path, platform, undefined, () => true),
   )
-}
-
-function hex(zxid: Zxid): string {
-  return `0x${zxid.toString(16)}`
 }

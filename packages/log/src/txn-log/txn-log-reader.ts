@@ -8,7 +8,7 @@
  *    earlier file is accepted if the next file starts with the next zxid, or leaves no gap and a crash explains the tear.
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
-import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { formatZxid, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { firstLogAfter, isLogGap } from '../directory/log-continuity.ts'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
@@ -159,7 +159,7 @@ export class TxnLogReader {
     if (tail.kind === 'torn' && next !== undefined && !isContiguous(last, tail, next.zxid)) {
       throw new LogError(
         'LOG_CUT',
-        `${tail.reason}, and the next file starts at ${hex(next.zxid)}, so records may be missing; only the last log file may end in an incomplete record`,
+        `${tail.reason}, and the next file starts at 0x${formatZxid(next.zxid)}, so records may be missing; only the last log file may end in an incomplete record`,
         tail,
       )
     }
@@ -194,11 +194,15 @@ export class TxnLogReader {
   #refuse(file: LogFileReader): never {
     const before = this.zxid
     if (file.zxid <= before) {
-      throw new LogError('LOG_ORDER', `zxid ${hex(file.zxid)} follows ${hex(before)}`, this.place)
+      throw new LogError(
+        'LOG_ORDER',
+        `zxid 0x${formatZxid(file.zxid)} follows 0x${formatZxid(before)}`,
+        this.place,
+      )
     }
     throw new LogError(
       'LOG_HOLE',
-      `the log jumps from zxid ${hex(before)} to ${hex(file.zxid)}; the transactions in between are missing`,
+      `the log jumps from zxid 0x${formatZxid(before)} to 0x${formatZxid(file.zxid)}; the transactions in between are missing`,
       this.place,
     )
   }
@@ -207,8 +211,4 @@ export class TxnLogReader {
 /** Whether nothing is missing between the last intact record and the next file. */
 function isContiguous(last: Zxid, { isUnexplained }: LogTail, next: Zxid): boolean {
   return next === last + 1 || (isUnexplained !== true && (next <= last || isSuccessor(last, next)))
-}
-
-function hex(zxid: Zxid): string {
-  return `0x${zxid.toString(16)}`
 }

@@ -10,10 +10,11 @@
  *    `arrived` first, because the unit's other watches may still be on their way.
  */
 import { type JuteReader, Perms, WatcherType } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import type { ClientConnection, GroupService, ReplicaOptions } from '@quorate/replica'
 import { isAllowed } from '@quorate/tree'
+import { isWithin } from '@quorate/tree/internal'
 import type { Adoption } from '../channel/messages.ts'
-import { isAtOrBelow } from '../model/owners.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { Handover, WatchChange } from '../ports/groups.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
@@ -21,7 +22,7 @@ import type { EventJournal, JournaledEvent, Stay } from './event-journal.ts'
 import type { LaneTable } from './lane-table.ts'
 import { recursiveWatchPaths } from './read-gate.ts'
 import type { ServedLane } from './served-lane.ts'
-import { isWithin, type ServedUnits } from './served-units.ts'
+import type { ServedUnits } from './served-units.ts'
 import { areWatchesUnchanged, CheckBudget } from './unchanged-watches.ts'
 import { addWatch, replay, type Watch, watcherTypeByKind } from './watch-replay.ts'
 

@@ -1,6 +1,7 @@
 /** Which paths a replica may show, according to its applied control table. */
-import { type Platform, slash, spanEquals } from '@quorate/protocol'
+import type { Platform } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
+import { isWithin } from '@quorate/tree/internal'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
@@ -82,11 +83,4 @@ export class ServedUnits {
 export function servesUnit(tree: Tree, unit: string | undefined, isRoot: boolean): boolean {
   const copy = unit === undefined ? undefined : copyOf(tree, unit)
   return copy === undefined ? isRoot : isServed(copy.state)
-}
-
-/** Whether the path `bytes[start, end)` is `top` or lies below it. `top` is not `/`. */
-export function isWithin(top: Uint8Array, bytes: Uint8Array, start: number, end: number): boolean {
-  const topEnd = start + top.length
-  if (topEnd > end || (topEnd < end && bytes[topEnd] !== slash)) return false
-  return spanEquals(top, bytes, start, topEnd)
 }

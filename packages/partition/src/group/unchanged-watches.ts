@@ -2,8 +2,8 @@
  * Proves from Stats that watches have missed nothing, when no journal has their events. The zxids in a unit's Stats rise across moves,
  * so they can be compared with a position of any group that the unit was in.
  */
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { absent, type Tree } from '@quorate/tree'
-import { isAtOrBelow } from '../model/owners.ts'
 import type { StatZxid } from '../model/records.ts'
 import type { HandedWatch, Handover } from '../ports/groups.ts'
 import { findNode } from '../rules/unit-pins.ts'

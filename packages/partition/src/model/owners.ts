@@ -1,4 +1,5 @@
 /** Reads the placement map. */
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { type GroupId, rootGroup } from './records.ts'
 import type { Placement } from '../ports/placement.ts'
 
@@ -26,11 +27,6 @@ export function isInUse(placement: Placement, id: GroupId): boolean {
   for (const { group, move } of placement.units.values())
     if (group === id || move?.from === id || move?.to === id) return true
   return false
-}
-
-export function isAtOrBelow(path: string, ancestor: string): boolean {
-  if (ancestor === '/' || path === ancestor) return true
-  return path.startsWith(ancestor) && path[ancestor.length] === '/'
 }
 
 /** Whether two subtrees have a node in common. */

@@ -17,9 +17,9 @@ import {
   txnType,
   type Zxid,
 } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { Tree, type TreeLoader } from '@quorate/tree'
 import type { SessionKey } from '../model/commands.ts'
-import { isAtOrBelow } from '../model/owners.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { attachmentKey } from '../rules/control-keys.ts'
 

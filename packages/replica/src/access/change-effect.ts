@@ -3,8 +3,8 @@
  * of requests and connections, so a prediction and its outcome cannot drift apart.
  */
 import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import type { Identity } from '@quorate/tree'
-import { parentOf } from '../requests/outcome-access.ts'
 import { type AccessPolicy, Principal } from './access-policy.ts'
 import { type AccessRules, formatAccess, type Grant, noRules, parseAccess } from './access-rules.ts'
 import { Right } from './grant-tree.ts'

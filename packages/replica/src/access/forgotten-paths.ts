@@ -5,6 +5,7 @@
  * 2. A list that cannot be read hides all earlier values.
  */
 import { type ForgetReply, utf8Length, type Zxid } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import type { AdmittedConnection } from '../admission/client-description.ts'
 import { fieldsOf } from '../admission/limits.ts'
 import type { HistoryCut } from './access-rules.ts'
@@ -77,8 +78,4 @@ export function forgets(
   change: { readonly path: string; readonly group: number; readonly zxid: Zxid },
 ): boolean {
   return isAtOrBelow(change.path, path) && change.zxid <= (zxids[change.group] ?? -1)
-}
-
-export function isAtOrBelow(path: string, top: string): boolean {
-  return top === '/' || path === top || (path[top.length] === '/' && path.startsWith(top))
 }

@@ -3,6 +3,7 @@
  * "always". While grants are not enforced, everyone can read everything.
  */
 import type { Zxid } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import {
   accessCountsMax,
   type AccessRules,
@@ -11,7 +12,6 @@ import {
   type Period,
   type StartsCut,
 } from './access-rules.ts'
-import { isAtOrBelow } from './forgotten-paths.ts'
 
 /** The subject of the periods without enforcement. */
 const anyone = ''

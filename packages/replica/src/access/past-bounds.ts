@@ -1,10 +1,10 @@
 /** What limits one reader's view of the past of a path in one group, besides ACLs. A gateway sends it to the group as JSON. */
 import type { Zxid } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import type { Identity } from '@quorate/tree'
 import type { EntryMoment } from '../change-journal/chunk.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import type { Period } from './access-rules.ts'
-import { isAtOrBelow } from './forgotten-paths.ts'
 
 export interface PastBounds {
   /** The reader had no grant for the changes up to this zxid, or up to this time. */

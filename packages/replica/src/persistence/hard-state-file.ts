@@ -11,6 +11,7 @@ import {
   parseHardState,
 } from '@quorate/consensus'
 import { type Disk, type Done, writeFileAtomically } from '@quorate/log'
+import { readHead } from '@quorate/log/internal'
 import { assertInvariant } from '@quorate/protocol'
 
 /** Longer than any valid file. */
@@ -36,14 +37,8 @@ export class HardStateFile {
   /** @throws EngineError HARD_STATE_BAD */
   read(): void {
     if (!this.#disk.list(this.#directory).includes(hardStateFileName)) return
-    const file = this.#disk.openForRead(this.#path)
-    const bytes = new Uint8Array(fileBytesMax)
-    try {
-      const length = file.read(bytes, 0, fileBytesMax, 0)
-      this.#state = parseHardState(String.fromCharCode(...bytes.subarray(0, length)))
-    } finally {
-      file.close()
-    }
+    const bytes = readHead(this.#disk, this.#path, fileBytesMax)
+    this.#state = parseHardState(String.fromCharCode(...bytes))
   }
 
   write(state: HardState, done: Done): void {

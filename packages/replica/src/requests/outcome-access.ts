@@ -20,6 +20,7 @@ import {
   withoutSequenceNumber,
   type Zxid,
 } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { absent, type Tree } from '@quorate/tree'
 
 /** Bounds the work of one query, whose lookups may block on the store. Beyond it, results that need a lookup stay hidden. */
@@ -101,8 +102,4 @@ export function disclosureOf(body: Uint8Array): readonly string[] | 'configurati
   if (pathEnd > 0 && (pathEnd === body.length || pathEnd + statLength === body.length))
     return [utf8Decode(body, 4, pathEnd)]
   return body.length <= statLength ? [] : 'configuration'
-}
-
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/'
 }

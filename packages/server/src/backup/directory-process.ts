@@ -6,6 +6,7 @@
  * 2. No child is started while a killed one is still stuck in the kernel.
  */
 import { type ChildProcess, fork } from 'node:child_process'
+import { entryUrl } from '@quorate/protocol/internal'
 import type { BackupDirectory, DirectorySettings } from './backup-directory.ts'
 
 export interface DirectoryCall {
@@ -25,7 +26,6 @@ export class DirectoryError extends Error {
   override readonly name = 'DirectoryError'
 }
 
-const workerFiles = ['./backup-worker.ts', './backup-worker.js'] as const
 const sourceFlags = ['--conditions=source', '--experimental-strip-types']
 /** The child shares the server's memory budget. It has no clients, so it can stop to collect its garbage. */
 const memoryFlags = ['--max-semi-space-size=1', '--single-threaded', '--expose-gc']
@@ -75,7 +75,7 @@ export class DirectoryProcess {
 
   #start(): ChildProcess {
     const isSource = import.meta.url.endsWith('.ts')
-    const file = new URL(workerFiles[isSource ? 0 : 1], import.meta.url)
+    const file = new URL(entryUrl(import.meta, './backup-worker.ts'))
     const child = fork(file, [JSON.stringify(this.#settings)], {
       // The server's own options, such as a debugger port or a heap size, are not meant for this process.
       execArgv: [...memoryFlags, ...(isSource ? sourceFlags : [])],

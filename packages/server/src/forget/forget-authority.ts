@@ -5,8 +5,9 @@
  * 2. None of those values was replaced before its grant began.
  * 3. The top node's own values need nothing more. Nor do those of an earlier node there that it could read and nobody administered.
  */
-import type { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import type { ZooKeeper } from '@quorate/client/core'
 import { readSubtreePage } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import type { ServerConfig } from '@quorate/config'
 import { type Acl, ChangeStatus, ChangeType, Perms, type SubtreeRecord } from '@quorate/protocol'
 import {
@@ -96,10 +97,4 @@ export async function authorize(
   }
   if (!isFound)
     throw new Refusal('NoNode', `${path} does not exist, and this server retains no changes of it.`)
-}
-
-export function unless<T>(call: Promise<T>, code: ZooKeeperError['code']): Promise<T | undefined> {
-  return call.catch((error: ZooKeeperError) =>
-    error.code === code ? undefined : Promise.reject(error),
-  )
 }

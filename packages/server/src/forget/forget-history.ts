@@ -2,10 +2,12 @@
 import { addAbortListener } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { readAcl, type ZooKeeper } from '@quorate/client/core'
+import { unless } from '@quorate/client/internal-core'
 import { clusterPath } from '@quorate/cluster'
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
 import { type ForgetReply, formatSessionId, pathProblem, type Zxid } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import * as replica from '@quorate/replica/internal'
 import { isSuper } from '@quorate/tree'
 import { agentClient } from '../autopilot/host-agent.ts'
@@ -14,7 +16,7 @@ import type { NoAnswer } from '../ensemble/peer-questions.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { historyCutOf } from '../monitoring/history-cut.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
-import { authorize, Refusal, unless } from './forget-authority.ts'
+import { authorize, Refusal } from './forget-authority.ts'
 
 export interface ForgetParts {
   readonly operations: ServerOperations
@@ -34,7 +36,7 @@ export async function forgetHistory(
   client: replica.ForgetClient,
   path: string,
 ): Promise<Partial<ForgetReply>> {
-  if (pathProblem(path) !== undefined || replica.isAtOrBelow(path, '/zookeeper'))
+  if (pathProblem(path) !== undefined || isAtOrBelow(path, '/zookeeper'))
     return { code: 'BadArguments', message: 'The path must be valid, and outside /zookeeper.' }
   const { operations, config, log, signal } = parts
   signal.throwIfAborted()

@@ -3,6 +3,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { LiveConfig } from '@quorate/config/internal'
 import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
+import { entryScript } from '@quorate/protocol/internal'
 import { startSharingPool } from '../disk/pool-shares.ts'
 import { onProgress } from '../event-loop/progress.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -12,7 +13,6 @@ import { bridge } from './pipe/bridge.ts'
 import type { ThreadLink } from './pipe/thread-link.ts'
 import { ThreadPipe } from './pipe/thread-pipe.ts'
 
-const workerFiles = ['./group-worker.ts', './group-worker.js'] as const
 /** The group is notified of an event-loop iteration of the main thread that lasts this long. */
 const busyMs = 80
 
@@ -80,11 +80,9 @@ export class GroupThread extends HostedGroup implements LocalReplica {
   }
 
   #spawn(setup: GroupSetup, port: MessagePort): Worker {
-    const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
-    // A thread inherits the options of its process, and `--input-type` forbids a file as the entry point.
     const worker = startSharingPool(
       () =>
-        new Worker(`import(${JSON.stringify(file.href)})`, {
+        new Worker(entryScript(import.meta, './group-worker.ts'), {
           eval: true,
           workerData: { port, setup },
           transferList: [port],

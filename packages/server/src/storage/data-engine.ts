@@ -25,6 +25,7 @@ import {
   versionDirectory,
   writeFileAtomically,
 } from '@quorate/log'
+import { readFile } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { Directories } from './log-marker.ts'
@@ -136,13 +137,10 @@ export function readSmallFile(
   bytesMax: number = smallFileBytesMax,
 ): string | undefined {
   if (!disk.list(directory).includes(name)) return undefined
-  const file = disk.openForRead(`${directory}/${name}`)
-  try {
+  return readFile(disk, `${directory}/${name}`, (file) => {
     const bytes = Buffer.alloc(Math.min(file.size(), bytesMax))
     return bytes.toString('utf8', 0, file.read(bytes, 0, bytes.length, 0))
-  } finally {
-    file.close()
-  }
+  })
 }
 
 function readHardState(disk: Disk, directory: string): HardState | undefined {

@@ -5,9 +5,9 @@
  * Addresses, certificates and the principals of a Kerberos service often name one host each. Those that contend in one place count as
  * one application, unless each also writes a subtree of its own.
  */
-import { type Grant, lastingPathOf, parentOf } from '@quorate/replica/internal'
+import { isAtOrBelow, parentOf, prefixesOf } from '@quorate/protocol/internal'
+import { type Grant, lastingPathOf } from '@quorate/replica/internal'
 import type { GrantKey } from '../contract/access.ts'
-import { isWithin, prefixesOf } from './paths.ts'
 
 export interface Contender extends GrantKey {
   /** It only watches the node, and may create it once it is gone. */
@@ -41,7 +41,7 @@ export function applicationSubtrees(
     // Whoever only reads the contested nodes observes this application.
     const isForeign = ({ subject, path, allow }: Grant): boolean =>
       !subjects.has(subject) &&
-      (allow === 'write' || !(isWithin(path, parent) || isWithin(parent, path)))
+      (allow === 'write' || !(isAtOrBelow(path, parent) || isAtOrBelow(parent, path)))
     let boundary: string | undefined
     const isOwn = (prefix: string): boolean => {
       const uses = usesWithin.get(prefix) ?? []

@@ -5,6 +5,7 @@
  * 2. Paths are merged only within a subtree that no other application uses or is granted, and never into the root.
  * 3. A proposal for the root replaces no other, so an administrator can leave it out.
  */
+import { ancestorsOf, isAtOrBelow, prefixesOf } from '@quorate/protocol/internal'
 import {
   type AccessRules,
   type Grant,
@@ -15,7 +16,6 @@ import {
 } from '@quorate/replica/internal'
 import type { GrantKey, GrantProposal } from '../contract/access.ts'
 import { applicationSubtrees, type Contender } from './application-subtrees.ts'
-import { ancestorsOf, isWithin, prefixesOf } from './paths.ts'
 
 export interface Need extends Contender, Pick<Refusal, 'need'> {
   readonly holds?: HeldKind | undefined
@@ -107,13 +107,15 @@ function neededGrants(subject: string, needs: readonly Need[]): Grant[] {
 const common = (some: readonly Grant[]): Grant[] =>
   some.slice(0, 1).map((first) => ({
     ...first,
-    path: prefixesOf(first.path).findLast((top) => some.every(({ path }) => isWithin(path, top)))!,
+    path: prefixesOf(first.path).findLast((top) =>
+      some.every(({ path }) => isAtOrBelow(path, top)),
+    )!,
   }))
 
 /** One grant for the writes, and one for the reads unless the first covers them. */
 function merged(grants: readonly Grant[]): Grant[] {
   const writes = common(grants.filter(({ allow }) => allow === 'write'))
-  const reads = grants.filter(({ path }) => !writes.some((it) => isWithin(path, it.path)))
+  const reads = grants.filter(({ path }) => !writes.some((it) => isAtOrBelow(path, it.path)))
   return [...writes, ...common(reads)]
 }
 
@@ -130,7 +132,7 @@ function uncovered(grants: readonly Grant[]): Grant[] {
 function warningOf({ path, allow }: Grant, other: string | undefined): string | undefined {
   if (path === '/')
     return "The client has used / itself, but this covers every application's nodes."
-  if (allow === 'write' && isWithin(path, system.path))
+  if (allow === 'write' && isAtOrBelow(path, system.path))
     return 'This lets the client change quotas or the ensemble.'
   return other && `This also covers the nodes of ${other}.`
 }

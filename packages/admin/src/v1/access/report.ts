@@ -1,13 +1,8 @@
 /** What enforcing the present grants would refuse: the recorded requests, and the watches and ephemeral nodes that sessions hold now. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
-import {
-  type AccessRules,
-  lastingPathOf,
-  parentOf,
-  patchOf,
-  type Refusal,
-} from '@quorate/replica/internal'
+import { parentOf } from '@quorate/protocol/internal'
+import { type AccessRules, lastingPathOf, patchOf, type Refusal } from '@quorate/replica/internal'
 import type { ServerOperations } from '@quorate/server'
 import type { AccessReport, GrantKey } from '../contract/access.ts'
 import type { UserClient } from '../users/user-client.ts'

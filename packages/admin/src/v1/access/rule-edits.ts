@@ -1,4 +1,5 @@
 /** The changes that an administrator can make to the rules. Each may run several times, and its result is validated when it is stored. */
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import {
   accessCountsMax,
   type AccessRules,
@@ -9,7 +10,6 @@ import {
 import { HttpError } from '../../http-error.ts'
 import type { GrantKey } from '../contract/access.ts'
 import { spellingWarning } from '../traffic/subject-check.ts'
-import { isWithin } from './paths.ts'
 import { sharedParentsOf } from './shared-parents.ts'
 
 export interface Edit extends Partial<AccessRules> {
@@ -193,7 +193,7 @@ export function addGrant(rules: AccessRules, grant: Grant): Edit {
       revokedWarning(rules, subject),
       isUnusedRole && `No user has the role ${subject.slice(5)}.`,
       allow === 'write' &&
-        isWithin(path, '/zookeeper') &&
+        isAtOrBelow(path, '/zookeeper') &&
         'Write access in /zookeeper can allow reconfig (/zookeeper/config) and changes to quotas (/zookeeper/quota). Give it only to operators.',
       path.includes('*') &&
         `${path} is matched literally. A grant covers its subtree without wildcards.`,

@@ -1,29 +1,24 @@
 /** An application may create the parents of its subtree, and a private ACL on a shared one would lock the others out. */
 import { openAcl } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
+import { ancestorsOf, isAtOrBelow } from '@quorate/protocol/internal'
 import type { Grant } from '@quorate/replica/internal'
-import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
-import { ancestorsOf, isWithin } from './paths.ts'
 
 /** The nodes above both this write grant and one of another subject, from the top down. An application creates its own subtree itself. */
 export function sharedParentsOf(
   { subject, path, allow }: Grant,
   grants: readonly Grant[],
 ): string[] {
-  if (allow !== 'write' || isWithin(path, '/zookeeper')) return []
+  if (allow !== 'write' || isAtOrBelow(path, '/zookeeper')) return []
   const others = grants.filter((it) => it.allow === 'write' && it.subject !== subject)
   return ancestorsOf(path)
     .filter((parent) => others.some((it) => it.path.startsWith(`${parent}/`)))
-    .filter((parent) => !others.some((it) => it.path !== '/' && isWithin(parent, it.path)))
+    .filter((parent) => !others.some((it) => it.path !== '/' && isAtOrBelow(parent, it.path)))
 }
 
 /** Leaves an existing node as it is. @returns whether it was missing */
 export async function createParent(zk: UserClient, path: string): Promise<boolean> {
-  try {
-    await zk.create(path, new Uint8Array(), { acl: openAcl })
-    return true
-  } catch (error) {
-    if (hasCode(error, 'NodeExists')) return false
-    throw error
-  }
+  const created = await unless(zk.create(path, new Uint8Array(), { acl: openAcl }), 'NodeExists')
+  return created !== undefined
 }

@@ -1,4 +1,5 @@
 /** `/v1/partitions`. Every request runs in the ZooKeeper session of its user, so the ACL of `/` applies. */
+import { hasCode } from '@quorate/client/internal-core'
 import type { AdminCall, AdminReply } from '@quorate/partition'
 import type { FastifyRequest } from 'fastify'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
@@ -13,7 +14,7 @@ import {
   partitionUnitsQuerySchema,
 } from '../contract/partitions.ts'
 import { logRequest } from '../maintenance/routes.ts'
-import { hasCode, treeError } from '../tree/tree-error.ts'
+import { treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 
 const off: Partitions = {

@@ -1,9 +1,9 @@
 /** Completes the view of a session on a partitioned server, whose root group has only a part of its ephemeral nodes and watches. */
 import { childPath } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import { formatSessionId, pathProblem, type SessionId } from '@quorate/protocol'
 import type { ServerOperations } from '@quorate/server'
 import type { Session, SessionWatch } from '../contract/sessions.ts'
-import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { bounded } from './session-paths.ts'
 
@@ -105,10 +105,7 @@ export function browsablePrefixes(zk: UserClient): (path: string) => Promise<str
 }
 
 async function accessTo(zk: UserClient, path: string): Promise<'readable' | 'denied' | 'absent'> {
-  try {
-    return (await zk.exists(path)) === null ? 'absent' : 'readable'
-  } catch (error) {
-    if (hasCode(error, 'NoAuth')) return 'denied'
-    throw error
-  }
+  const stat = await unless(zk.exists(path), 'NoAuth')
+  if (stat === undefined) return 'denied'
+  return stat === null ? 'absent' : 'readable'
 }

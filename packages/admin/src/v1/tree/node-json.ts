@@ -1,5 +1,6 @@
 /** Converts values, Stats and ACLs to and from their JSON form. */
 import { isUtf8 } from 'node:buffer'
+import { unless } from '@quorate/client/internal-core'
 import { type Acl, formatZxid, Perms, type Stat } from '@quorate/protocol'
 import {
   type AclEntry,
@@ -9,7 +10,6 @@ import {
   permissionSchema,
 } from '../contract/nodes.ts'
 import type { UserClient } from '../users/user-client.ts'
-import { hasCode } from './tree-error.ts'
 
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -53,21 +53,12 @@ export function aclOf(entries: readonly AclEntry[]): Acl[] {
 }
 
 export async function readState(zk: UserClient, path: string): Promise<NodeState> {
-  try {
-    const stat = await zk.exists(path)
-    return stat === null ? { state: 'missing', stat } : { state: 'readable', stat: statJson(stat) }
-  } catch (error) {
-    if (hasCode(error, 'NoAuth')) return { state: 'denied', stat: null }
-    throw error
-  }
+  const stat = await unless(zk.exists(path), 'NoAuth')
+  if (stat === undefined) return { state: 'denied', stat: null }
+  return stat === null ? { state: 'missing', stat } : { state: 'readable', stat: statJson(stat) }
 }
 
 /** Resolves with undefined if the node has gone, or if the user may not read it. */
 export async function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read
-  } catch (error) {
-    if (hasCode(error, 'NoNode', 'NoAuth')) return undefined
-    throw error
-  }
+  return await unless(read, 'NoNode', 'NoAuth')
 }

@@ -1,5 +1,6 @@
 /** Changes that depend on the version of a node. */
 import { openAcl, type Stat } from '@quorate/client'
+import { hasCode } from '@quorate/client/internal-core'
 import type { z } from 'zod'
 import {
   type createNodeBodySchema,
@@ -8,7 +9,7 @@ import {
 } from '../contract/nodes.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { aclOf, readState, valueBytes } from './node-json.ts'
-import { hasCode, treeError } from './tree-error.ts'
+import { treeError } from './tree-error.ts'
 
 export interface Expectation {
   readonly path: string

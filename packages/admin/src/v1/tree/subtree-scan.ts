@@ -1,9 +1,9 @@
 /** A bounded, breadth-first scan of a subtree in the user's session. It does not enter a node that the user may not read. */
 import { childPath, type Stat, ZooKeeperError } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import type { Scan } from '../contract/search.ts'
 import type { UserClient } from '../users/user-client.ts'
 import { ifReadable } from './node-json.ts'
-import { hasCode } from './tree-error.ts'
 
 export interface Visitor {
   /** Whether the scan has found as much as was asked for. */
@@ -133,14 +133,9 @@ export async function readableNodes(
 ): Promise<ScannedNode[]> {
   const nodes = await Promise.all(
     paths.map(async (path) => {
-      try {
-        const stat = await zk.exists(path)
-        return stat === null ? [] : [{ path, stat }]
-      } catch (error) {
-        if (!hasCode(error, 'NoAuth')) throw error
-        scan.deniedCount++
-        return []
-      }
+      const stat = await unless(zk.exists(path), 'NoAuth')
+      if (stat === undefined) scan.deniedCount++
+      return stat ? [{ path, stat }] : []
     }),
   )
   return nodes.flat()

@@ -12,10 +12,6 @@ export function treeError(
   return new HttpError(treeErrorStatuses[code], code, message, { details, ...retry })
 }
 
-export function hasCode(error: unknown, ...codes: ZooKeeperErrorCode[]): error is ZooKeeperError {
-  return error instanceof ZooKeeperError && codes.includes(error.code)
-}
-
 /** The code, and a message where the client's own refers to its options. `%` stands for the path. */
 type Translation = readonly [TreeErrorCode, string?]
 

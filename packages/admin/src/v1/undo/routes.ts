@@ -9,6 +9,7 @@ import { finished } from 'node:stream'
 import { MessagePort, Worker } from 'node:worker_threads'
 import { ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
 import { shellWord } from '@quorate/log/internal'
+import { entryScript } from '@quorate/protocol/internal'
 import { processMemory } from '@quorate/server/internal'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { type Credentials, requireGrants, requireUser } from '../../access/access.ts'
@@ -22,7 +23,6 @@ import type { UndoAnswer, UndoJob } from './undo-worker.ts'
 
 /** The peak memory of the thread itself, of each node, and of each byte of a value, in the thread and the tree together. */
 const [threadBytes, nodeBytes, valueFactor] = [40 * 1_048_576, 2_560, 3]
-const workerFile = import.meta.url.endsWith('.ts') ? './undo-worker.ts' : './undo-worker.js'
 
 export function registerUndo(app: AdminApp, context: AdminContext, users: Users): void {
   const queue = new UndoQueue()
@@ -91,8 +91,7 @@ async function inThread(
   job: UndoJob,
 ): Promise<UndoAnswer> {
   const user = requireUser(reply.request)
-  // A thread inherits the options of its process, and `--input-type` forbids a file as the entry point.
-  const script = `import(${JSON.stringify(new URL(workerFile, import.meta.url).href)})`
+  const script = entryScript(import.meta, './undo-worker.ts')
   const resourceLimits = { maxYoungGenerationSizeMb: 8 }
   const worker = new Worker(script, { eval: true, workerData: job, resourceLimits })
   if (!job.writes) finished(reply.raw, { signal: displaced }, () => worker.postMessage('left'))

@@ -1,6 +1,7 @@
 /** Prints the changes that a persistent watch reports, on a server without change streams. */
-import type { ChangeType, ValueWithStat, ZooKeeperError } from '@quorate/client'
+import type { ChangeType, ValueWithStat } from '@quorate/client'
 import { dataFields } from '@quorate/client/internal'
+import { unless } from '@quorate/client/internal-core'
 import { printableJson } from '@quorate/log'
 import type { Client } from '../../connection/tool-session.ts'
 import { visitSubtree } from '../../shell/commands/reading.ts'
@@ -52,19 +53,17 @@ export async function printWatch(watching: Watching): Promise<void> {
 async function currentPaths(zk: Client, { path, isRecursive }: WatchArguments): Promise<string[]> {
   if (!isRecursive) return [path]
   const paths: string[] = []
-  await visitSubtree(zk, path, false, (found) => void paths.push(found)).catch(
-    (error: ZooKeeperError) => {
-      if (error.code !== 'NoNode') throw error
-    },
-  )
+  const visit = visitSubtree(zk, path, false, (found) => void paths.push(found))
+  await unless(visit, 'NoNode')
   return paths
 }
 
 function read(zk: Client, path: string): Promise<Reading | undefined> {
-  return answered(() => zk.getWithStat(path)).catch((error: ZooKeeperError) => {
-    if (error.code !== 'NoNode' && error.code !== 'NoAuth') throw error
-    return undefined
-  })
+  return unless(
+    answered(() => zk.getWithStat(path)),
+    'NoNode',
+    'NoAuth',
+  )
 }
 
 function jsonLine(type: LineType, path: string, node?: Reading): string {

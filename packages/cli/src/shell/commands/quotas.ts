@@ -1,5 +1,6 @@
 /** Commands about quotas: setquota, listquota, delquota. The server watches the nodes that these write. */
 import { ZooKeeperError } from '@quorate/client'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import type { Client, Command, ShellOutput } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { dataBytes, dataText } from '../data-text.ts'
@@ -52,7 +53,7 @@ const listQuota: Command = {
       output.line(`Output quota for ${path} ${limits.toString()}`)
       output.line(`Output stat for ${path} ${stats.toString()}`)
     } catch (error) {
-      if (!isNoNode(error)) throw error
+      if (!hasCode(error, 'NoNode')) throw error
       throw new CommandError(`quota for ${path} does not exist.`)
     }
   },
@@ -120,12 +121,7 @@ async function refuseNestedQuota(client: Client, path: string): Promise<void> {
 }
 
 async function subtreeIfThere(client: Client, path: string): Promise<readonly string[]> {
-  try {
-    return await client.subtree(path)
-  } catch (error) {
-    if (isNoNode(error)) return []
-    throw error
-  }
+  return (await unless(client.subtree(path), 'NoNode')) ?? []
 }
 
 async function createQuotaNodes(client: Client, path: string, limits: QuotaText): Promise<void> {
@@ -173,8 +169,4 @@ function warnOfUse(output: ShellOutput, limits: QuotaText, use: QuotaText): void
       )
     }
   }
-}
-
-function isNoNode(error: unknown): boolean {
-  return error instanceof ZooKeeperError && error.code === 'NoNode'
 }

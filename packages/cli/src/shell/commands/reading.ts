@@ -1,5 +1,6 @@
 /** Commands that read nodes: get, ls, stat, getAllChildrenNumber, getEphemerals. */
 import { childPath, type ChildrenPage, type Stat, ZooKeeperError } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import type { Client, Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { hexDump } from '../data-text.ts'
@@ -123,12 +124,7 @@ async function childrenIfThere(
   path: string,
   watch: boolean,
 ): Promise<readonly string[]> {
-  try {
-    return (await sortedChildren(client, path, watch)).children
-  } catch (error) {
-    if (error instanceof ZooKeeperError && error.code === 'NoNode') return []
-    throw error
-  }
+  return (await unless(sortedChildren(client, path, watch), 'NoNode'))?.children ?? []
 }
 
 /** The path, and whether to watch it. A watch is requested by `-w` or by the deprecated second argument. */

@@ -4,10 +4,10 @@
  * 1. A listener is called after every change in its group that may concern its subject, and whenever the group is available again.
  * 2. The feed's position advances only after those calls. So a stream can skip the changes up to it that it has not been called for.
  */
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { type ChangeLimits, WaitLimits } from '@quorate/replica/internal'
 import type { GroupPosition } from '../../model/change-queries.ts'
 import type { Outcome } from '../../model/commands.ts'
-import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { GroupAccess } from '../../ports/group-access.ts'
 import type { Subject } from './subject.ts'

@@ -20,9 +20,9 @@ import {
   record,
   utf8Encode,
 } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { readHistoryCursor } from '@quorate/replica/internal'
 import type { GroupPosition } from '../../model/change-queries.ts'
-import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type { Subject } from './subject.ts'
 

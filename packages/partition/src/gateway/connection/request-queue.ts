@@ -19,6 +19,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import { Queue } from '@quorate/replica'
 import {
   type FrameSplitter,
@@ -26,7 +27,6 @@ import {
   shortFrame,
   type Verdict,
 } from '@quorate/replica/internal'
-import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { Handover } from '../../ports/groups.ts'
 import { copyOf } from '../routing/frames.ts'

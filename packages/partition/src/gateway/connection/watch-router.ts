@@ -16,7 +16,8 @@ import {
   WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
-import { isAtOrBelow, isGroupKnown, ownerOf } from '../../model/owners.ts'
+import { isAtOrBelow } from '@quorate/protocol/internal'
+import { isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { HandedWatch, Handover } from '../../ports/groups.ts'
 import { askOwner, tryAsk } from '../fan-out/group-requests.ts'

@@ -3,7 +3,8 @@
  * a created path always needs its proof, because the nodes above it are in several groups, whose zxids cannot be compared.
  */
 import { bytesEqual, createdPathsProof, Perms, withoutSequenceNumber } from '@quorate/protocol'
-import { disclosureOf, parentOf } from '@quorate/replica/internal'
+import { parentOf } from '@quorate/protocol/internal'
+import { disclosureOf } from '@quorate/replica/internal'
 import { isSuper } from '@quorate/tree'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'

@@ -7,8 +7,9 @@ import {
   pathRecord,
   type Zxid,
 } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import type { CallName, Calls } from '../../model/commands.ts'
-import { isAtOrBelow, isGroupKnown, ownerOf } from '../../model/owners.ts'
+import { isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'

@@ -6,6 +6,7 @@
  *    A recovery may have taken any unit away.
  */
 import { type Acl, Perms, type Zxid } from '@quorate/protocol'
+import { isAtOrBelow } from '@quorate/protocol/internal'
 import type { ReplicaOptions } from '@quorate/replica'
 import type { ChangeJournal, DepartedNode, GroupView, PastBounds } from '@quorate/replica/internal'
 import { absent, isAllowed } from '@quorate/tree'
@@ -19,7 +20,6 @@ import {
   type Placed,
   type ReaderArgs,
 } from '../../model/change-queries.ts'
-import { isAtOrBelow } from '../../model/owners.ts'
 import type { StatZxid } from '../../model/records.ts'
 import { findNode } from '../../rules/unit-pins.ts'
 import type { ServedUnits } from '../served-units.ts'

@@ -6,6 +6,7 @@
 import type { Clock } from '@quorate/consensus'
 import { formatSessionId, type SessionId, sessionIdOf } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
+import { isWithin } from '@quorate/tree/internal'
 import { refused } from '../../channel/call-codec.ts'
 import type { Attempt, CopyQueries as Queries, Outcome } from '../../model/commands.ts'
 import { copyOf, incomingCopies } from '../../rules/control-keys.ts'
@@ -14,7 +15,7 @@ import { UnitDigest } from '../../transfer/unit-digest.ts'
 import { UnitExporter } from '../../transfer/unit-exporter.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
 import type { ChangedUnits } from '../changes/changed-units.ts'
-import { isWithin, type ServedUnits } from '../served-units.ts'
+import type { ServedUnits } from '../served-units.ts'
 import { type QueryTable, succeeded } from './query-table.ts'
 
 const exportIdleMsMax = 60_000

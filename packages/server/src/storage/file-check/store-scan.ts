@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { mayBeDamage } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
+import { entryScript } from '@quorate/protocol/internal'
 import { StoreFiles } from '../rocksdb/store-files.ts'
 import type { CheckPacer } from './check-pacer.ts'
 import type { Finding } from './finding.ts'
@@ -29,7 +30,6 @@ export interface StoreFindings {
   readonly checkpoint?: Finding | undefined
 }
 
-const workerFiles = ['./scan-worker.ts', './scan-worker.js'] as const
 const firstKey = Uint8Array.of(0)
 
 export class StoreScan {
@@ -81,8 +81,7 @@ export class StoreScan {
 
   async #run(places: readonly ScanPlace[]): Promise<ScanAnswer> {
     this.#signal.throwIfAborted()
-    const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
-    const script = `import(${JSON.stringify(file.href)})`
+    const script = entryScript(import.meta, './scan-worker.ts')
     const worker = new Worker(script, { eval: true, workerData: places })
     let answer: ScanAnswer | undefined
     worker.once('message', (message: ScanAnswer) => (answer = message))

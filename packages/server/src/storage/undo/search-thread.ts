@@ -6,6 +6,7 @@
  */
 import { Worker } from 'node:worker_threads'
 import type { UndoSources } from '@quorate/log/internal'
+import { entryScript } from '@quorate/protocol/internal'
 import type { FoundValues } from '@quorate/replica/internal'
 import type { Search, SearchResult } from './value-search.ts'
 
@@ -23,7 +24,6 @@ interface Running {
   readonly exited: Promise<unknown>
 }
 
-const workerFiles = ['./search-worker.ts', './search-worker.js'] as const
 const waitMs = 1_000
 const idleMs = 5_000
 const searchCountMax = 8
@@ -97,14 +97,13 @@ export class SearchThread {
   #start(): Running | undefined {
     const { threadCount, threadCountMax } = this.#parts
     if (Atomics.load(threadCount, 0) >= threadCountMax()) return undefined
-    const file = new URL(workerFiles[import.meta.url.endsWith('.ts') ? 0 : 1], import.meta.url)
     const stopFlag = new Int32Array(new SharedArrayBuffer(4))
     const options = {
       eval: true,
       workerData: stopFlag,
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     }
-    const worker = new Worker(`import(${JSON.stringify(file.href)})`, options)
+    const worker = new Worker(entryScript(import.meta, './search-worker.ts'), options)
     const replies: Running['replies'] = []
     let problem: string | undefined
     Atomics.add(threadCount, 0, 1n)

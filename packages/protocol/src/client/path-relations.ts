@@ -9,6 +9,10 @@ export function prefixesOf(path: string): string[] {
   return [...ancestorsOf(path), path]
 }
 
-export function isWithin(path: string, top: string): boolean {
-  return top === '/' || path === top || path.startsWith(`${top}/`)
+export function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/'
+}
+
+export function isAtOrBelow(path: string, top: string): boolean {
+  return top === '/' || path === top || (path[top.length] === '/' && path.startsWith(top))
 }

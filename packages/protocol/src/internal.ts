@@ -1,0 +1,3 @@
+/** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export * from './client/path-relations.ts'
+export * from './platform/entry-point.ts'
