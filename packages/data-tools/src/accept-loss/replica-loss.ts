@@ -5,33 +5,36 @@
  *    server from trusting its files, and makes a repeated command continue from that folder.
  * 2. Every replaced file is kept as `damaged.<number>.<name>`. Each run uses a new number, so it overwrites none.
  */
-import { basename } from 'node:path'
 import {
   type Disk,
-  listLogs,
   listSnapshots,
   pendingReceivedState,
-  removeFiles,
   rethrow,
   versionDirectory,
 } from '@quorate/log'
 import {
+  damagedName,
   durableMarkName,
+  historyEntries,
+  isForUndo,
   isLogFolderLost,
+  type ListedFile,
+  moveAside,
   readRepairNote,
+  refuseMixedDirectories,
   refuseReceivedStore,
   repairCountOf,
   repairNoteName,
   writeRepairNote,
 } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
-import { readDataEngine, storeDirectoryOf } from '@quorate/server'
+import { readDataEngine } from '@quorate/server'
 import type { Directories } from '@quorate/server/internal'
 import type { Change } from '../commit/commit.ts'
 import { ReplicaFiles } from '../commit/replica-files.ts'
 import {
+  clearHistory,
   copyFile,
-  foldersOf,
   type HistoryFiles,
   installHistory,
   settleHistory,
@@ -111,8 +114,7 @@ export class ReplicaLoss implements Change {
   stage(): void {
     if (this.problem === undefined) return
     if (this.#prefix !== undefined) {
-      this.#clearStaging()
-      this.#disk.makeDirectory(versionDirectory(this.#staging.dataDir))
+      clearHistory(this.#disk, this.#staging)
       this.#prefix.save(versionDirectory(this.#staging.dataDir))
       settleHistory(this.#disk, this.#staging)
     }
@@ -132,8 +134,9 @@ export class ReplicaLoss implements Change {
   install(): void {
     const [disk, files] = [this.#disk, this.#files]
     for (const [name, text] of this.engineFiles) {
-      const paths = this.#pathsOf(files.directory, name)
-      if (files.has(name)) unlessDamaged(() => copyFile(disk, paths))
+      const from = `${files.directory}/${name}`
+      const to = `${files.directory}/${damagedName(this.number, name)}`
+      if (files.has(name)) unlessDamaged(() => copyFile(disk, { from, to }))
       files.syncNames()
       files.write(name, text)
     }
@@ -148,32 +151,15 @@ export class ReplicaLoss implements Change {
     for (const name of [durableMarkName, repairNoteName]) this.#files.remove(name)
   }
 
+  /** The repair note stays until the release. An export or `undo-1` stays unless it has transactions that are given up. */
   #setHistoryAside(): void {
-    const [disk, { dataDir }] = [this.#disk, this.replica]
-    const move = (directory: string, names: readonly string[]): void => {
-      for (const { from, to } of names.map((name) => this.#pathsOf(directory, name)))
-        disk.rename(from, to)
-      disk.syncNames(directory, rethrow)
+    const stays = (file: ListedFile): boolean => {
+      if (file.kind !== 'export' && !isForUndo(file)) return file.kind === 'evidence'
+      return (file.lastZxid === Infinity ? file.zxid : file.lastZxid) <= this.kept.lastZxid
     }
-    this.#files.write(`damaged.${this.number}`, '')
-    const received = pendingReceivedState(disk, this.#files.directory)
-    if (received !== undefined) move(this.#files.directory, [received.name])
-    for (const { directory, files } of foldersOf(disk, this.replica))
-      move(
-        directory,
-        files.map(({ name }) => name),
-      )
-    const store = storeDirectoryOf(dataDir)
-    move(dataDir, disk.list(store).length > 0 ? [basename(store)] : [])
-  }
-
-  #pathsOf(directory: string, name: string): { readonly from: string; readonly to: string } {
-    return { from: `${directory}/${name}`, to: `${directory}/damaged.${this.number}.${name}` }
-  }
-
-  #clearStaging(): void {
-    for (const { directory, files } of foldersOf(this.#disk, this.#staging))
-      if (files.length > 0) removeFiles(this.#disk, directory, files, rethrow)
+    this.#files.write(damagedName(this.number), '')
+    for (const entries of historyEntries(this.#disk, this.replica, stays))
+      moveAside(this.#disk, entries, entries.from, (name) => damagedName(this.number, name))
   }
 }
 
@@ -182,12 +168,6 @@ function checkUsable(disk: Disk, files: ReplicaFiles): void {
   unlessDamaged(() => readDataEngine(disk, files.places))
   const received = pendingReceivedState(disk, files.directory)
   if (received !== undefined && !files.has(repairNoteName)) refuseReceivedStore(disk, received)
-  const [snapshots, logs] = foldersOf(disk, files.places)
-  const isIn = ({ files: own }: typeof logs, name: string): boolean =>
-    own.some((file) => file.name === name)
-  const misplaced =
-    listLogs(disk, snapshots.directory).find(({ name }) => !isIn(logs, name)) ??
-    listSnapshots(disk, logs.directory).find(({ name }) => !isIn(snapshots, name))
-  if (misplaced !== undefined)
-    throw new Error(`${misplaced.path} is in the wrong directory. Check dataDir and dataLogDir`)
+  const { dataDir: dataDirectory, dataLogDir: logDirectory } = files.places
+  refuseMixedDirectories({ disk, dataDirectory, logDirectory })
 }

@@ -2,9 +2,9 @@
  * Changes the files of one replica of a stopped server: its only one, or one group of a partitioned server. Each change is durable when
  * it returns, and can be repeated after a crash. The disk must be a blocking one.
  */
-import { basename, dirname } from 'node:path'
+import { dirname } from 'node:path'
 import { type Disk, rethrow, versionDirectory, writeFileAtomically } from '@quorate/log'
-import { durableMarkName, repairNoteName } from '@quorate/log/internal'
+import { type Entries, historyEntries, moveAside } from '@quorate/log/internal'
 import {
   type ConsensusName,
   formatHardState,
@@ -14,11 +14,9 @@ import {
   logMarkerText,
   memberHardState,
   readSmallFile,
-  storeDirectoryOf,
   writeEngineMarker,
 } from '@quorate/server'
 import type { Directories } from '@quorate/server/internal'
-import { foldersOf } from '../history/history-files.ts'
 
 /** The folder in `version-2` that keeps the files which a commit into this epoch has replaced. */
 export function replacedFolderName(epoch: number): string {
@@ -59,33 +57,13 @@ export class ReplicaFiles {
     this.#disk.syncNames(this.directory, rethrow)
   }
 
-  /** Moves the snapshots, the logs, the files that describe them and the store into a subdirectory of their `version-2`, which is on the same file system. */
   moveHistoryAside(epoch: number): void {
-    for (const { directory, files } of foldersOf(this.#disk, this.places)) {
-      const names = files.map(({ name }) => name)
-      this.moveAside(epoch, directory, names, directory)
-    }
-    const evidence = [durableMarkName, repairNoteName].filter((name) => this.has(name))
-    this.moveAside(epoch, this.directory, evidence)
-    // The store is last, because a server ignores one that no snapshot file marks.
-    const store = storeDirectoryOf(this.places.dataDir)
-    const hasStore = this.#disk.list(store).some((name) => name.startsWith('tree.'))
-    this.moveAside(epoch, this.places.dataDir, hasStore ? [basename(store)] : [])
+    for (const entries of historyEntries(this.#disk, this.places)) this.moveAside(epoch, entries)
   }
 
-  /** @param keeper the `version-2` that keeps the files */
-  moveAside(
-    epoch: number,
-    from: string,
-    names: readonly string[],
-    keeper: string = this.directory,
-  ): void {
-    const aside = `${keeper}/${replacedFolderName(epoch)}`
-    if (names.length > 0) this.#disk.makeDirectory(aside)
-    for (const name of names) this.#disk.rename(`${from}/${name}`, `${aside}/${name}`)
-    // An interrupted run may have moved the files without making that durable.
-    if (this.#disk.list(aside).length > 0) this.#disk.syncNames(aside, rethrow)
-    this.#disk.syncNames(from, rethrow)
+  /** Each volume keeps its own files, in a subdirectory of its `version-2`. */
+  moveAside(epoch: number, entries: Entries): void {
+    moveAside(this.#disk, entries, `${versionDirectory(entries.root)}/${replacedFolderName(epoch)}`)
   }
 
   /** Without this, the first start with another history would warn that the old log is missing. */

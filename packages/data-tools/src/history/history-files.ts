@@ -14,6 +14,7 @@ import {
   versionDirectory,
   writeSnapshot,
 } from '@quorate/log'
+import { indexAt } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import type { Directories } from '@quorate/server/internal'
@@ -80,11 +81,10 @@ export function verifiedHistory(
   const base = survey.snapshotZxid ?? 0
   const snapshots = listSnapshots(disk, versionDirectory(places.dataDir))
   const [, logs] = foldersOf(disk, places)
-  const firstNeeded = logs.files.findLastIndex(({ zxid }) => zxid <= base)
   return {
     lastZxid,
     snapshots: snapshots.filter(({ zxid }) => zxid === base),
-    logs: logs.files.slice(Math.max(0, firstNeeded)),
+    logs: logs.files.slice(indexAt(logs.files, base)),
   }
 }
 
@@ -100,15 +100,19 @@ export function copyHistory(disk: Disk, source: HistoryFiles, target: Directorie
 
 /** Like {@link copyHistory}, without the verification. */
 export function installHistory(disk: Disk, source: HistoryFiles, target: Directories): void {
+  clearHistory(disk, target)
   const [snapshots, logs] = foldersOf(disk, target)
-  for (const { directory, files } of [snapshots, logs]) {
-    disk.makeDirectory(directory)
-    removeFiles(disk, directory, files, rethrow)
-  }
   for (const snapshot of source.snapshots) copySnapshot(disk, snapshot, snapshots.directory)
   for (const { name, path } of source.logs)
     copyFile(disk, { from: path, to: `${logs.directory}/${name}` })
   for (const { directory } of [snapshots, logs]) disk.syncNames(directory, rethrow)
+}
+
+export function clearHistory(disk: Disk, places: Directories): void {
+  for (const { directory, files } of foldersOf(disk, places)) {
+    disk.makeDirectory(directory)
+    removeFiles(disk, directory, files, rethrow)
+  }
 }
 
 export function copySnapshot(disk: Disk, snapshot: SnapshotFile, directory: string): void {

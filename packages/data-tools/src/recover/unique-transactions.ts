@@ -1,6 +1,6 @@
 /** The transactions in one survivor's log that come after the last zxid common to all survivors. */
 import { isSuccessor, listLogs, LogFileReader, versionDirectory } from '@quorate/log'
-import { firstLogAfter } from '@quorate/log/internal'
+import { indexAt } from '@quorate/log/internal'
 import { decode, OpCode, opName, txn as txnCodec, type TxnBody, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { toolDisk } from '../files/tool-disk.ts'
@@ -52,7 +52,7 @@ function* recordsAfter(directory: string, common: Zxid, last: Zxid): Iterable<Lo
   const files = listLogs(toolDisk, directory)
   // The files of Apache ZooKeeper can repeat each other's records.
   let zxid = common
-  for (const { path } of files.slice(firstLogAfter(files, common))) {
+  for (const { path } of files.slice(indexAt(files, common + 1))) {
     const reader = new LogFileReader(toolDisk, path, nativePlatform)
     try {
       while (reader.next() && reader.zxid <= last) {

@@ -5,11 +5,8 @@ import {
   type BackupState,
   type Disk,
   groupsDirectory,
-  listLogs,
-  listSnapshots,
   partitionGuardName,
   partitionMarkerName,
-  pendingReceivedState,
   readSnapshot,
   rethrow,
   snapshotCopyAt,
@@ -18,7 +15,7 @@ import {
   versionDirectory,
   writeSnapshot,
 } from '@quorate/log'
-import { backupRecordName, readDurableMark } from '@quorate/log/internal'
+import { backupRecordName, listFiles, ofKind, readDurableMark } from '@quorate/log/internal'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import {
   conversionFileName,
@@ -133,8 +130,6 @@ export class RestoredServer {
     const [files, epoch] = [this.#files, epochOf(zxid)]
     const { directory } = files
     if (this.isStaged(zxid)) {
-      for (let file; (file = pendingReceivedState(this.#disk, directory)) !== undefined;)
-        files.moveAside(epoch, directory, [file.name])
       files.moveHistoryAside(epoch)
       this.#movePartitionsAside(epoch)
       this.#disk.rename(`${directory}/${stagedName(zxid)}`, `${directory}/${snapshotName(zxid)}`)
@@ -158,29 +153,25 @@ export class RestoredServer {
     const { dataDir } = this.target
     for (const name of identityFileNames)
       if (this.#disk.list(dataDir).includes(name))
-        this.#files.moveAside(epochOf(zxid), dataDir, [name])
+        this.#files.moveAside(epochOf(zxid), { root: dataDir, from: dataDir, names: [name] })
     this.#files.write(restoredFileName, restoredFileText(zxid))
   }
 
   /** The restored state is unpartitioned. A server with `quorate.partitions` partitions it again, into new groups. */
   #movePartitionsAside(epoch: number): void {
-    for (const parent of new Set([this.target.dataDir, this.target.dataLogDir])) {
-      const [directory, groups] = [versionDirectory(parent), groupsDirectory(parent)]
+    for (const root of new Set([this.target.dataDir, this.target.dataLogDir])) {
+      const [from, groups] = [versionDirectory(root), groupsDirectory(root)]
       const hasGroups = this.#disk.list(groups).length > 0
-      this.#files.moveAside(epoch, parent, hasGroups ? [basename(groups)] : [], directory)
-      const names = this.#disk.list(directory)
-      const markers = [partitionMarkerName, partitionGuardName].filter((it) => names.includes(it))
-      this.#files.moveAside(epoch, directory, markers, directory)
+      this.#files.moveAside(epoch, { root, from: root, names: hasGroups ? [basename(groups)] : [] })
+      const found = this.#disk.list(from)
+      const names = [partitionMarkerName, partitionGuardName].filter((it) => found.includes(it))
+      this.#files.moveAside(epoch, { root, from, names })
     }
   }
 
   #zxidsInNames(): readonly Zxid[] {
-    const received = pendingReceivedState(this.#disk, this.#files.directory)
-    return [
-      ...listSnapshots(this.#disk, this.#files.directory),
-      ...listLogs(this.#disk, versionDirectory(this.target.dataLogDir)),
-      ...(received === undefined ? [] : [received]),
-    ].map(({ zxid }) => zxid)
+    const files = listFiles(this.#disk, this.target)
+    return ofKind(files, 'snapshot', 'log', 'received').map(({ zxid }) => zxid)
   }
 }
 

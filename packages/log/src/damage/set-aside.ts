@@ -13,6 +13,11 @@ export function repairCountOf(names: readonly string[]): number {
   return numbers.reduce((count, number) => Math.max(count, number), 0)
 }
 
+/** Without a name, that of the file which counts the repair. */
+export function damagedName(repair: number, name?: string): string {
+  return name === undefined ? `damaged.${repair}` : `damaged.${repair}.${name}`
+}
+
 /** Durably renames the chosen files of both folders. After a crash, a call with the same number completes it. */
 export function setAside(
   disk: Disk,
@@ -20,11 +25,11 @@ export function setAside(
   repair: { readonly number: number; readonly isChosen: (name: string) => boolean },
   done: Done,
 ): void {
-  const prefix = `damaged.${repair.number}`
+  const counter = damagedName(repair.number)
   const count: Step = (next) =>
     inBackground(
       disk,
-      ['openForWrite', `${dataDirectory}/${prefix}`, { truncate: true }],
+      ['openForWrite', `${dataDirectory}/${counter}`, { truncate: true }],
       (error, file) => {
         file?.close()
         next(error)
@@ -33,7 +38,11 @@ export function setAside(
   const callsFor = (directory: string, names: readonly string[]): DiskCall[] =>
     names
       .filter((name) => repair.isChosen(name))
-      .map((name) => ['rename', `${directory}/${name}`, `${directory}/${prefix}.${name}`])
+      .map((name) => [
+        'rename',
+        `${directory}/${name}`,
+        `${directory}/${damagedName(repair.number, name)}`,
+      ])
   const stepsIn = (directory: string): Step[] => [
     (next) =>
       inBackground(disk, ['list', directory], (error, names) => {

@@ -8,7 +8,7 @@ export interface FileKind {
   readonly folder: string
   /** The groups `zxid`, `last` and `repair` become the fields of a listed file. */
   readonly name: RegExp
-  /** Whether it describes one history, and would be wrong beside another. */
+  /** Whether it would be wrong beside another history. The journal compares digests by itself, and the tools rewrite the engine's state. */
   readonly isHistory: boolean
   /**
    * `rule`: it is retained until removal.ts gives it up. `writer`: it goes only as a step of the operation that replaces it.
@@ -35,10 +35,11 @@ const rows = {
   database:         ['data', 'store/current', 'history', 'writer',   'db'],
   checkpoint:       ['data', 'store/current', 'history', 'rule',     'checkpoint.ZXID'],
   otherStore:       ['data', 'store',         'history', 'writer',   'tree.[0-9]+(.new)?'],
-  staged:           ['data', 'version-2',     'history', 'writer',   '(received|restore).ZXID'],
-  engineState:      ['data', 'version-2',     'history', 'writer',   'currentEpoch|acceptedEpoch|consensusState|restored'],
+  received:         ['data', 'version-2',     'history', 'writer',   'received.ZXID'],
+  staged:           ['data', 'version-2',     'server',  'writer',   'restore.ZXID'],
+  engineState:      ['data', 'version-2',     'server',  'writer',   'currentEpoch|acceptedEpoch|consensusState|restored'],
   evidence:         ['data', 'version-2',     'history', 'writer',   'durableMark|repair.json|checkStore'],
-  journal:          ['data', 'changes',       'history', 'rule',     '(segment|values).ZXID(.tmp)?'],
+  journal:          ['data', 'changes',       'server',  'rule',     '(segment|values).ZXID(.tmp)?'],
   export:           ['data', 'export',        'history', 'rule',     'snapshot.ZXID(.gz|.snappy)?'],
   repairCounter:    ['data', 'version-2',     'server',  'rule',     'damaged.REPAIR'],
   damagedLog:       ['log',  'version-2',     'server',  'rule',     'damaged.REPAIR.log.*'],
@@ -53,10 +54,11 @@ const rows = {
   layout:           ['data', 'version-2',     'server',  'writer',   '(partitions|conversion).json'],
   temporary:        ['both', 'version-2',     'server',  'writer',   '*.tmp'],
   replaced:         ['both', 'version-2',     'server',  'operator', 'replaced-[0-9]+|damaged.REPAIR.*'],
-  groups:           ['both', '',              'history', 'writer',   'groups'],
+  replacedFolder:   ['both', '',              'server',  'operator', 'damaged.REPAIR.(store|undo-1|export)'],
+  groups:           ['both', '',              'server',  'writer',   'groups'],
   identity:         ['data', '',              'server',  'writer',   'myid|initialize|layout|membership*|identity.json|quorate.(lastlog|shadow)'],
   secret:           ['data', '',              'server',  'writer',   'admin-password|(session-secret|peer-proof).json'],
-  backupRecord:     ['data', '',              'server',  'writer',   'backups.json'],
+  backupRecord:     ['data', 'version-2',     'server',  'writer',   'backups.json'],
   auditLog:         ['data', '',              'server',  'writer',   'zookeeper_audit.log*'],
   scratch:          ['both', '',              'server',  'writer',   'quorate.(lock|probe)|accept-loss|recover-log|restore-scratch-*|*.tmp'],
   retired:          ['both', '',              'server',  'writer',   'retired'],

@@ -1,14 +1,9 @@
 /** Whether a log is complete. Recovery, the background check and the data tools all use these rules. */
 import { counterOf, type Zxid } from '@quorate/protocol'
-import { type DataFile, listLogs, versionDirectory } from '../disk/data-directories.ts'
+import { listLogs, versionDirectory } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { isSuccessor } from '../txn-log/log-format.ts'
-
-/** The index of the file in which the records after a zxid begin. @param logs oldest first */
-export function firstLogAfter(logs: readonly DataFile[], after: Zxid): number {
-  const index = logs.findLastIndex(({ zxid }) => zxid <= after + 1)
-  return Math.max(index, 0)
-}
+import type { ReplicaPlaces } from './inventory.ts'
 
 /**
  * Whether transactions are missing between two records. A file must continue the history with the next counter or a later epoch.
@@ -26,10 +21,7 @@ export function isLogGap(
 }
 
 /** Every server creates both `version-2` folders before its first snapshot or vote, and the data tools keep them. */
-export function isLogFolderLost(
-  disk: Disk,
-  { dataDir, dataLogDir }: { readonly dataDir: string; readonly dataLogDir: string },
-): boolean {
+export function isLogFolderLost(disk: Disk, { dataDir, dataLogDir }: ReplicaPlaces): boolean {
   const hasFolder = (parent: string): boolean => disk.list(parent).includes('version-2')
   if (!hasFolder(dataDir) || hasFolder(dataLogDir)) return false
   // Recovery refuses logs that are in the wrong directory, and its message is more precise.

@@ -171,7 +171,7 @@ class RecoveryRun {
   }
 
   #finishReceivedState(done: Done): void {
-    if (this.#data !== this.#log) this.#refuseMixedDirectories()
+    refuseMixedDirectories(this.#options)
     const directories = { dataDirectory: this.#data, logDirectory: this.#log }
     finishReceivedState(this.#options.disk, directories, done)
   }
@@ -215,26 +215,6 @@ class RecoveryRun {
     )
   }
 
-  /** ZOOKEEPER-2967: a file in the wrong one of two directories means that the configuration changed but the files were not moved. */
-  #refuseMixedDirectories(): void {
-    const [log] = listLogs(this.#options.disk, this.#data)
-    if (log !== undefined) {
-      throw new LogError(
-        'LOG_IN_SNAPSHOT_DIRECTORY',
-        `dataLogDir is ${this.#options.logDirectory}, but this log file is in dataDir; move the log files to ${this.#log}`,
-        { file: log.path },
-      )
-    }
-    const [snapshot] = listSnapshots(this.#options.disk, this.#log)
-    if (snapshot !== undefined) {
-      throw new LogError(
-        'SNAPSHOT_IN_LOG_DIRECTORY',
-        `dataDir is ${this.#options.dataDirectory}, but this snapshot is in dataLogDir; move the snapshots to ${this.#data}`,
-        { file: snapshot.path },
-      )
-    }
-  }
-
   /** Removes the temporary files of snapshots that a crash interrupted. */
   #removeLeftovers(): void {
     for (const name of this.#options.disk.list(this.#data)) {
@@ -258,7 +238,7 @@ class RecoveryRun {
     if (failed !== undefined) {
       throw new LogError(
         'SNAPSHOT_NONE_USABLE',
-        `none of the ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason})`,
+        `no snapshot in ${this.#data} can be loaded (${this.#reports[0]!.reason})`,
         { file: failed.path, cause: this.#environmentError },
       )
     }
@@ -390,6 +370,30 @@ class RecoveryRun {
       'SNAPSHOT_NONE_USABLE',
       `the snapshot at zxid 0x${lost.zxid.toString(16)} cannot be loaded (${reason}), and the log lacks the transactions between 0x${before.toString(16)} and that zxid`,
       { file: lost.path, cause: this.#environmentError },
+    )
+  }
+}
+
+/** ZOOKEEPER-2967: a file in the wrong one of two directories means that the configuration changed but the files were not moved. */
+export function refuseMixedDirectories(
+  options: Pick<RecoveryOptions, 'disk' | 'dataDirectory' | 'logDirectory'>,
+): void {
+  const { disk, dataDirectory, logDirectory } = options
+  if (dataDirectory === logDirectory) return
+  const [log] = listLogs(disk, versionDirectory(dataDirectory))
+  if (log !== undefined) {
+    throw new LogError(
+      'LOG_IN_SNAPSHOT_DIRECTORY',
+      `dataLogDir is ${logDirectory}, but this log file is in dataDir; move the log files to ${versionDirectory(logDirectory)}`,
+      { file: log.path },
+    )
+  }
+  const [snapshot] = listSnapshots(disk, versionDirectory(logDirectory))
+  if (snapshot !== undefined) {
+    throw new LogError(
+      'SNAPSHOT_IN_LOG_DIRECTORY',
+      `dataDir is ${dataDirectory}, but this snapshot is in dataLogDir; move the snapshots to ${versionDirectory(dataDirectory)}`,
+      { file: snapshot.path },
     )
   }
 }

@@ -9,7 +9,8 @@
  * 4. A record that Apache ZooKeeper has logged several times is returned once, in whichever files its copies are.
  */
 import { formatZxid, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
-import { firstLogAfter, isLogGap } from '../directory/log-continuity.ts'
+import { indexAt } from '../directory/inventory.ts'
+import { isLogGap } from '../directory/log-continuity.ts'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { LogError } from '../log-error.ts'
@@ -66,7 +67,7 @@ export class TxnLogReader {
     this.#expectedZxids = options.expectedZxids ?? []
     this.#platform = options.platform ?? purePlatform
     this.#files = listLogs(options.disk, options.directory)
-    const first = (this.#fileIndex = firstLogAfter(this.#files, options.after))
+    const first = (this.#fileIndex = indexAt(this.#files, options.after + 1))
     const mayRepeat = options.mayOverlap === true && this.#files[first]?.zxid === options.after + 1
     if (mayRepeat && findEarlierCopy(this.#overlapParts) !== undefined) this.#fileIndex--
   }

@@ -7,9 +7,9 @@
  *     session-secret.json   see `security/session-keys.ts`
  *     peer-proof.json       see `proof-file.ts`
  *     admin-password        see `security/administrator.ts`
- *     retired/        `version-2`, `store` and `groups` of the last member that this directory belonged to; also in `dataLogDir`
+ *     retired/        `version-2`, `groups` and the rest of the history of the last member that this directory belonged to; also in `dataLogDir`
  */
-import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   type EnrolmentPorts,
@@ -29,25 +29,23 @@ import {
 } from '@quorate/config/internal'
 import type { Membership } from '@quorate/consensus'
 import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
-import { makeDurableDirectory, syncNames } from '../disk/durable-directory.ts'
+import { historyEntries, moveAside } from '@quorate/log/internal'
+import { makeDurableDirectory } from '../disk/durable-directory.ts'
 import { NodeDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { blockingConfigurationDisk as disk } from '../membership-store/configuration-disk.ts'
 import { type Directories, logMarkerPath } from '../storage/log-marker.ts'
 import { adoptRestoredData, restoredZxidOf } from '../storage/restored-data.ts'
-import { storeDirectoryOf, StoreFiles } from '../storage/rocksdb/store-files.ts'
 
 export class JoinDirectory implements IdentityStore {
   readonly #directories: readonly string[]
-  readonly #dataDir: string
-  readonly #dataLogDir: string
+  readonly #places: Directories
   readonly #identityFile: string
   readonly #membershipFile: string
 
   constructor({ dataDir, dataLogDir }: Directories) {
     this.#directories = [...new Set([dataDir, dataLogDir])]
-    this.#dataDir = dataDir
-    this.#dataLogDir = dataLogDir
+    this.#places = { dataDir, dataLogDir }
     this.#identityFile = join(dataDir, identityFileName)
     this.#membershipFile = join(dataDir, membershipFileName)
   }
@@ -66,9 +64,9 @@ export class JoinDirectory implements IdentityStore {
     clusterId,
   }: EnsembleConfig): EnrolmentPorts['restoredData'] {
     if ((this.readIdentity()?.state ?? 'joining') !== 'joining') return undefined
-    const dataDir = this.#dataDir
-    const files = new NodeDisk({ chooseSyncMode: () => 'blocking' })
-    const zxid = restoredZxidOf(files, { dataDir, dataLogDir: this.#dataLogDir })
+    const { dataDir } = this.#places
+    const files = blockingDisk()
+    const zxid = restoredZxidOf(files, this.#places)
     if (zxid === undefined) return undefined
     return { adopt: () => adoptRestoredData(files, dataDir, { zxid, engine, clusterId }) }
   }
@@ -107,13 +105,13 @@ export class JoinDirectory implements IdentityStore {
   writeMembership(serverId: number, membership: Membership): void {
     disk.remove(nextFilePath(this.#membershipFile), rethrow)
     disk.replace(this.#membershipFile, Buffer.from(formatNextFile(membership)), rethrow)
-    disk.replace(join(this.#dataDir, 'myid'), Buffer.from(`${serverId}\n`), rethrow)
+    disk.replace(join(this.#places.dataDir, 'myid'), Buffer.from(`${serverId}\n`), rethrow)
   }
 
   lacksData(): boolean {
     if (this.#directories.some(hasDatabase)) return false
     // An interrupted restore has moved the old files away. That is not data loss, and is reported when the data is opened.
-    const files = versionDirectory(this.#dataDir)
+    const files = versionDirectory(this.#places.dataDir)
     return !existsSync(files) || !readdirSync(files).some((name) => name.startsWith('restore.'))
   }
 
@@ -121,23 +119,25 @@ export class JoinDirectory implements IdentityStore {
     for (const directory of this.#directories) {
       const files = versionDirectory(directory)
       if (!existsSync(files) || readdirSync(files).length === 0) continue
-      moveToRetired(directory, versionDirectory)
+      moveToRetired(directory, 'version-2')
       // Recreate `version-2`: with datadir.autocreate=false, the next start requires it.
       makeDurableDirectory(files)
     }
     for (const directory of this.#directories)
-      if (existsSync(groupsDirectory(directory))) moveToRetired(directory, groupsDirectory)
-    if (new StoreFiles(this.#dataDir).exists()) moveToRetired(this.#dataDir, storeDirectoryOf)
-    for (const path of [logMarkerPath(this.#dataDir), join(this.#dataDir, 'myid')])
+      if (existsSync(groupsDirectory(directory))) moveToRetired(directory, 'groups')
+    for (const { root, names } of historyEntries(blockingDisk(), this.#places))
+      for (const name of names) moveToRetired(root, name)
+    for (const path of [logMarkerPath(this.#places.dataDir), join(this.#places.dataDir, 'myid')])
       disk.remove(path, rethrow)
   }
 }
 
 /** Durably moves a subdirectory into `retired/`, where it replaces that of an earlier member. */
-function moveToRetired(directory: string, subdirectoryOf: (parent: string) => string): void {
-  const retired = join(directory, 'retired')
-  rmSync(subdirectoryOf(retired), { recursive: true, force: true })
-  makeDurableDirectory(retired)
-  renameSync(subdirectoryOf(directory), subdirectoryOf(retired))
-  for (const each of [retired, directory]) syncNames(each, 'blocking', rethrow)
+function moveToRetired(from: string, name: string): void {
+  rmSync(join(from, 'retired', name), { recursive: true, force: true })
+  moveAside(blockingDisk(), { from, names: [name] }, join(from, 'retired'))
+}
+
+function blockingDisk(): NodeDisk {
+  return new NodeDisk({ chooseSyncMode: () => 'blocking' })
 }

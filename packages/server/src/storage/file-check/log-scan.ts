@@ -5,8 +5,8 @@
 import type { DataFile } from '@quorate/log'
 import {
   endMarker,
-  firstLogAfter,
   frameStartLength,
+  indexAt,
   isLogGap,
   isLogHeader,
   logHeaderLength,
@@ -31,7 +31,7 @@ export interface LogRange {
 const recordHeadLength = frameStartLength + txnHeaderLength
 
 export async function scanLog(range: LogRange, pacer: CheckPacer): Promise<Finding | undefined> {
-  const first = firstLogAfter(range.logs, range.after)
+  const first = indexAt(range.logs, range.after + 1)
   const scan = new LogScan(range, pacer)
   const finding = await scan.from(first)
   // Where Apache ZooKeeper has logged records twice, a file with an earlier name can hold newer ones.
