@@ -4,10 +4,14 @@ import fs from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
-import { canWrite, thisMachine } from '../src/machine.ts'
+import { canWrite, spaceIn, thisMachine } from '../src/machine.ts'
 import { exposeMocks } from './server-fixture.ts'
 
-type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number> & { blocks?: number }
+type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number> & {
+  blocks?: number
+  frsize?: number
+  bfree?: number
+}
 
 async function freeBytesOf(t: TestContext, stats: Stats): Promise<number> {
   // A mock of a mock would outlive the test.
@@ -21,6 +25,22 @@ it('a disk without free inodes has no free space', async (t) => {
   const stats = { bavail: 1_000, bsize: 4_096, files: 100 }
   assert.equal(await freeBytesOf(t, { ...stats, ffree: 1 }), 4_096_000)
   assert.equal(await freeBytesOf(t, { ...stats, ffree: 0 }), 0)
+})
+
+it('blocks have the size of a fragment, not that of a preferred write', async (t) => {
+  const stats = { bavail: 1_000, bsize: 1_048_576, frsize: 4_096, files: 0, ffree: 0 }
+  assert.equal(await freeBytesOf(t, stats), 4_096_000)
+})
+
+it('only root may hope for the reserved blocks', async (t) => {
+  for (const [user, reservedBytes] of [
+    [0, 5_120],
+    [1_000, 0],
+  ]) {
+    await freeBytesOf(t, { bavail: 0, bfree: 10, bsize: 512, files: 0, ffree: 0 })
+    t.mock.method(process as Required<typeof process>, 'geteuid', () => user)
+    assert.equal((await spaceIn(thisMachine, '/data')).reservedBytes, reservedBytes)
+  }
 })
 
 it('a disk that reports no inode count has free space', async (t) => {

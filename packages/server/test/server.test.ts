@@ -19,6 +19,7 @@ import { OpCode, Xid } from '@quorate/protocol'
 import { type Machine, thisMachine } from '../src/machine.ts'
 import { blockFor, startStandalone, temporaryDirectory, untilClosed } from './server-fixture.ts'
 import { RawSession } from '../../../harness/raw-session.ts'
+import { until } from '../../../harness/wait.ts'
 import { fourLetterWord } from '../../../harness/four-letter-words.ts'
 
 const root = temporaryDirectory()
@@ -246,7 +247,7 @@ describe('Server', () => {
     await second.server.stop()
     const third = await start(t, 'changes', 'quorate.history.maxSizeMb=0\n')
     assert.equal(figures(third).has('quorate_history_disk_bytes'), false)
-    assert.deepEqual(readdirSync(join(root, 'changes/changes')), [])
+    await until(() => readdirSync(join(root, 'changes/changes')).length === 0)
   })
 
   for (const [name, settings, purges] of [

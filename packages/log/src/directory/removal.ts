@@ -151,14 +151,17 @@ function offers(files: Inventory, situation: Situation): Offer[] {
   if (data === 'changing') return []
   const [count, retainCount] = [loadable(files, situation).length, retainCountOf(retention)]
   const isStopped = activity === 'stopped'
+  // A log with values of the journal can go once its snapshots have gone.
+  const unlent = { ...situation, lentZxid: Infinity }
   const all: Offer[] = []
   const offer = (reason: Reason, total: Inventory, next = total): void =>
     void all.push({ reason, total, files: next })
   const offerOldest = (reason: Reason, countMin: number, nextCount = count - 1): void => {
-    const { files: total } = keeping(countMin, reason, files, situation)
+    const { files: total } = keeping(countMin, reason, files, unlent)
     const next = keeping(Math.max(nextCount, countMin), reason, files, situation)
     // Two snapshots with one zxid go together.
-    if (next.files.length === 0 && total.length > 0) offerOldest(reason, countMin, nextCount - 1)
+    if (next.files.length === 0 && nextCount > countMin && total.length > 0)
+      offerOldest(reason, countMin, nextCount - 1)
     else all.push({ ...next, total })
   }
   // The restart of a stopped server would purge anyway, and a dispute has put off the scheduled purges.
@@ -172,14 +175,8 @@ function offers(files: Inventory, situation: Situation): Offer[] {
     for (const file of leftovers(files, situation)) offer('leftover', [file])
     // Only a running replica knows that its newest snapshot loads. A store and its checkpoint count as two.
     const isOneEnough = !situation.hasOpenFinding && (!isStopped || isStored)
-    const countMin = isOneEnough || data === 'repairing' ? 1 : 2
-    offerOldest('fallback', countMin)
-    const lentBeside = (snapshotCount: number): Inventory =>
-      ofKind(
-        keeping(snapshotCount, 'lent', files, { ...situation, lentZxid: Infinity }).files,
-        'log',
-      )
-    offer('lent', lentBeside(countMin), lentBeside(count))
+    if (isOneEnough || data === 'repairing') offerOldest('fallback', 1)
+    offer('lent', ofKind(keeping(count, 'lent', files, unlent).files, 'log'))
   }
   // A running journal shrinks to its share by itself.
   if (isStopped) offer('journal', ofKind(files, 'journal'))

@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { noUsage, SpaceLedger } from '../../../src/storage/space/space-ledger.ts'
-import { historyShareOf, planSpace } from '../../../src/storage/space/space-plan.ts'
+import { noUsage, SpaceLedger } from '../../src/directory/space-ledger.ts'
+import { historyShareOf, planSpace } from '../../src/directory/space-plan.ts'
 
 const gib = 2 ** 30
-const oneVolume = { logFreeBytes: undefined, isStored: false, isPartitioned: false }
+const oneVolume = {
+  logFreeBytes: undefined,
+  isStored: false,
+  isPartitioned: false,
+  unitBytes: 2 ** 20,
+}
 const tree = { ...noUsage, replicaCount: 1, baseBytes: gib, copyBytes: gib, dataBytes: 3 * gib }
 
 test('a large volume may be nearly full of retained files', () => {
   const planWith = (freeBytes: number) =>
-    planSpace({ ...oneVolume, freeBytes }, { ...tree, logBytes: 900 * gib })
+    planSpace({ ...oneVolume, freeBytes }, { ...tree, dataBytes: 903 * gib })
   assert.equal(planWith(2.1 * gib).hasDeficit, false)
   assert.equal(planWith(1.9 * gib).hasDeficit, true)
 })

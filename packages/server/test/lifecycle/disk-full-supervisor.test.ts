@@ -60,10 +60,11 @@ it('a server that cannot restart after space is freed logs the reason', async ()
   assert.deepEqual(last, { level: 'fatal', code: 'CLIENT_PORT_UNAVAILABLE', message: 'taken' })
 })
 
-it('a full disk costs the retained changes, if they are large enough to make a difference', async () => {
-  for (const [bytes, isKept] of [
-    [1_000, true],
-    [4 << 20, false],
+it('a full disk costs the retained changes, if that is necessary and lets writes resume', async () => {
+  for (const [bytes, freeBytes, isKept] of [
+    [1_000, 0, true],
+    [8 << 20, 0, false],
+    [8 << 20, 8 << 20, true],
   ] as const) {
     const disk = new MemoryDisk()
     const path = '/no/such/data/changes/segment.1'
@@ -75,7 +76,11 @@ it('a full disk costs the retained changes, if they are large enough to make a d
     const server = await start({
       log,
       config: { ...config, dataDir: '/no/such/data', dataLogDir: '/no/such/data' },
-      machine: { ...machine, openDisk: () => disk },
+      machine: {
+        ...machine,
+        openDisk: () => disk,
+        freeBytes: async () => (starts < 2 ? freeBytes : Infinity),
+      },
       begin: async () => fakeServer(++starts === 1 ? full : undefined),
     })
     await log.until('DISK_HAS_ROOM')
@@ -159,7 +164,7 @@ it('a server over its quota stays read-only until a write succeeds, although the
   })
   await Promise.race([log.until('DISK_HAS_ROOM'), server.failure])
   await server.stop()
-  assert.deepEqual(events, ['start', 'read-only', 'probe', 'probe', 'probe', 'start'])
+  assert.deepEqual(events, ['start', 'probe', 'read-only', 'probe', 'probe', 'start'])
 })
 
 it('a server whose writes fail again at once waits longer each time', async () => {

@@ -256,6 +256,7 @@ test(
       await rounds.run()
       await log.until('DATA_REPAIRED', { from })
       await verify(ensemble.port(id), 10)
+      if (repair > 1) await log.until('PURGED', { from })
       assert.deepEqual(globSync('damaged.*', { cwd }), [`damaged.${repair}`])
     }
   },

@@ -6,9 +6,9 @@ import { test, type TestContext } from 'node:test'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { until } from '../../../../../harness/wait.ts'
-import { NodeDisk } from '../../../src/disk/node-disk.ts'
 import { thisMachine } from '../../../src/machine.ts'
-import { purgeStopped } from '../../../src/storage/space/stopped-replicas.ts'
+import { makeRoomFor } from '../../../src/storage/space/stopped-replicas.ts'
+import { LineLog } from '../../line-log.ts'
 import { standaloneConfig, startStandalone, temporaryDirectory } from '../../server-fixture.ts'
 
 const limits = { timeout: 120_000 }
@@ -18,6 +18,8 @@ const value = randomBytes(mebibyte * 0.1875).toString('base64')
 class Volume {
   readonly directory = temporaryDirectory()
   sizeMb: number
+  /** What the file system reports, whatever the server removes. */
+  reportedMb: number | undefined
 
   constructor(sizeMb = Infinity) {
     this.sizeMb = sizeMb
@@ -48,7 +50,7 @@ class Volume {
 async function start(t: TestContext, lines: string, data: Volume) {
   const freeBytes = async () => {
     const { sizeMb, usedMb } = data
-    return Math.max(sizeMb - usedMb, 0) * mebibyte
+    return (data.reportedMb ?? Math.max(sizeMb - usedMb, 0)) * mebibyte
   }
   const machine = { ...thisMachine, freeBytes }
   const started = await startStandalone(t, lines, { dataDir: data.directory, machine })
@@ -79,6 +81,12 @@ async function withSnapshots(t: TestContext, lines = '') {
   return { ...started, volume, paths, restart }
 }
 
+async function takeAllFromStopped({ directory }: Volume, lines = ''): Promise<void> {
+  const config = standaloneConfig(directory, lines)
+  const server = { config, machine: thisMachine, log: new LineLog(), problems: [] }
+  await makeRoomFor(server, [{ volume: 'data', bytes: Infinity, isEstimate: true }])
+}
+
 for (const lines of [
   '',
   'quorate.storage=rocksdb',
@@ -105,11 +113,50 @@ test('retention gives way to another program, and the server says so', limits, a
   await log.until('DISK_LOW')
   assert.deepEqual(volume.snapshots, paths.slice(1))
   assert.match((await fourLetterWord(port, 'srvr')) ?? '', /^Disk: low$/m)
-  volume.leave(0)
-  await until(() => volume.snapshots.length === 1, { what: 'a single snapshot' })
+  // Only a server that writes gives way a second time.
+  const client = await RawSession.open(port)
+  t.after(() => client.abandon())
+  for (let count = 0; count < 8; count++) await client.setData('/n0', value)
+  await until(
+    async () => {
+      volume.leave(0)
+      await client.setData('/n0', value)
+      return volume.snapshots.length === 1
+    },
+    { what: 'a single snapshot' },
+  )
   volume.sizeMb = 10_000
   await log.until('DISK_RECOVERED')
   await restart()
+})
+
+test('no more goes if freed space is reported late, or taken at once', limits, async (t) => {
+  const { volume, log, paths } = await withSnapshots(t)
+  volume.reportedMb = 1
+  await log.until('DISK_LOW')
+  assert.deepEqual(volume.snapshots, paths.slice(1))
+})
+
+test('small snapshots stay, because they cannot end a shortage', limits, async (t) => {
+  const volume = new Volume(10_000)
+  const { client, log, snapshot } = await start(t, 'autopurge.snapRetainCount=9', volume)
+  await client.create('/tree', value + value)
+  for (let count = 0; count < 8; count++) {
+    await client.setData('/', '')
+    await snapshot()
+  }
+  volume.leave(0)
+  await log.until('DISK_LOW')
+  assert.equal(volume.snapshots.length, 9)
+})
+
+test('a snapshot is tried although it seems too large', limits, async (t) => {
+  const volume = new Volume(10_000)
+  const { client, log, snapshot } = await start(t, '', volume)
+  for (let node = 0; node < 32; node++) await client.create(`/n${node}`, value)
+  volume.reportedMb = 5
+  await log.until('DISK_LOW')
+  assert.equal((await snapshot()).type, 'written')
 })
 
 test('an intact snapshot is never given up for damaged ones', limits, async (t) => {
@@ -150,19 +197,20 @@ for (const line of ['autopurge.purgeInterval=0', 'quorate.purgeSizeMb=0'])
     assert.match((await log.until('DISK_LOW')).message, /autopurge\.purgeInterval/)
     assert.match(JSON.stringify(await snapshot()), /"failed".*no space left/)
     await server.stop()
-    const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
-    await purgeStopped(disk, [standaloneConfig(volume.directory, line)], {
-      log,
-      isDone: async () => false,
-    })
     assert.deepEqual(files(), before)
+    await takeAllFromStopped(volume, line)
+    // Unless purging is off, the next start would remove the fourth snapshot anyway.
+    const isPurged = (path: string) => line.includes('Size') && path.endsWith('snapshot.0')
+    assert.deepEqual(
+      files(),
+      before.filter((path) => !isPurged(path)),
+    )
   })
 
 test('a server that a full disk has stopped keeps two snapshots', limits, async (t) => {
-  const { volume, log, paths, server, restart } = await withSnapshots(t)
+  const { volume, paths, server, restart } = await withSnapshots(t)
   await server.stop()
-  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
-  await purgeStopped(disk, [standaloneConfig(volume.directory)], { log, isDone: async () => false })
+  await takeAllFromStopped(volume)
   assert.deepEqual(volume.snapshots, paths.slice(1))
   await restart()
 })

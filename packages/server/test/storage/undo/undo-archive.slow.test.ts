@@ -1,7 +1,7 @@
 /** Earlier values that only a server's files have. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import {
   Capability,
@@ -123,6 +123,9 @@ test('the kept files give way first, and their values are then missing', limits,
   const { wanted, dataDir } = await afterMistake(t)
   const { log, files, volume, read } = await start(t, '', dataDir)
   await log.until('PURGED')
+  // Smaller files could not end the shortage.
+  const logs = files('undo-1/log.*').toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1))
+  appendFileSync(logs.at(-1)!, Buffer.alloc(64 * 1_048_576))
   volume.freeBytes = 0
   assert.match((await log.until('RETENTION_SHORTENED')).message, /undo/)
   await until(() => files('undo-1/*').length === 0, { what: 'no kept files' })

@@ -12,12 +12,17 @@ import {
   type TxnBody,
   utf8Decode,
 } from '@quorate/protocol'
+import { listFiles, undoSourcesOf } from '@quorate/log/internal'
 import type { WantedValue } from '@quorate/replica/internal'
 import * as fc from 'fast-check'
-import { KeptFiles } from '../../../src/storage/undo/kept-files.ts'
+import { NodeDisk } from '../../../src/disk/node-disk.ts'
+import { keepCommitted } from '../../../src/storage/undo/kept-files.ts'
 import { ValueSearch } from '../../../src/storage/undo/value-search.ts'
 import { standaloneConfig, temporaryDirectory } from '../../server-fixture.ts'
 
+const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+const sourcesIn = (directory: string) =>
+  undoSourcesOf(listFiles(disk, standaloneConfig(directory)), { isStored: false })
 const noSession = 0n as SessionId
 const set = (path: string, value: string, version: number): TxnBody => ({
   type: OpCode.setData,
@@ -69,7 +74,7 @@ async function search(logs: Record<string, Buffer>, wanted: readonly WantedValue
   mkdirSync(`${directory}/undo-1`)
   for (const [name, bytes] of Object.entries({ ...logs, 'snapshot.0': '' }))
     writeFileSync(`${directory}/undo-1/${name}`, bytes)
-  const files = await new KeptFiles(standaloneConfig(directory)).list()
+  const files = sourcesIn(directory)
   const request = {
     top: '/app',
     wanted,
@@ -107,9 +112,8 @@ test('before an installation, the committed files are linked and their end is ma
   mkdirSync(`${directory}/version-2`)
   for (const name of ['snapshot.0', 'log.1', 'log.5', 'snapshot.8', 'log.9'])
     writeFileSync(`${directory}/version-2/${name}`, '')
-  const files = new KeptFiles(standaloneConfig(directory))
-  await files.link(6)
-  await files.link(6)
+  await keepCommitted(standaloneConfig(directory), sourcesIn(directory), 6)
+  await keepCommitted(standaloneConfig(directory), sourcesIn(directory), 6)
   assert.deepEqual(readdirSync(`${directory}/undo-1`), [
     'log.1',
     'log.5-6',

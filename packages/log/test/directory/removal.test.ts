@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  listFiles,
+  nextRemoval,
+  ofKind,
+  type Shortage,
+  type Situation,
+} from '@quorate/log/internal'
+import { listLogs, listSnapshots, MemoryDisk } from '@quorate/log'
+import * as fc from 'fast-check'
+
+const retention = { snapRetainCount: 3, purgeIntervalMs: 1, purgeSizeBytes: 1_000 }
+const journal = { beginZxid: 0, hasGap: false, expiredMs: -1 }
+const calm: Situation = {
+  data: 'sound',
+  activity: 'idle',
+  retention,
+  isStored: false,
+  isPurgeDue: false,
+  hasOpenFinding: false,
+  unloadable: new Set(),
+  lentZxid: Infinity,
+  journal,
+  undoExcess: undefined,
+  ownZxidMax: Infinity,
+  postponed: [],
+  nowMs: 60_000,
+  shortages: [],
+}
+const short = (shortage: Partial<Shortage> = {}): Partial<Situation> => ({
+  shortages: [{ volume: 'data', bytesMin: 1, urgency: 'critical', ...shortage }],
+})
+const history = 'snapshot.2 snapshot.3 snapshot.4 snapshot.5 log.2 log.3 log.4 log.5'
+const usual = `${history} undo-1/snapshot.0 undo-1/log.1 changes/segment.1 damaged.1.snapshot.1 snapshot.6.tmp notes.txt`
+
+/** Follows the rule to its end, with files of one byte. */
+function removed(names: string, situation: Partial<Situation>): string {
+  const paths = names
+    .split(' ')
+    .map((name) => `/d/${name.includes('/') ? '' : 'version-2/'}${name}`)
+  const list = (folder: string) =>
+    paths
+      .filter((path) => path.startsWith(`${folder}/`))
+      .map((path) => path.slice(folder.length + 1).split('/')[0]!)
+  let files = listFiles({ list }, { dataDir: '/d', dataLogDir: '/d' }).map((file) => ({
+    ...file,
+    bytes: 1,
+    writtenAtMs: 0,
+  }))
+  const steps: string[] = []
+  for (;;) {
+    const removal = nextRemoval(files, { ...calm, ...situation })
+    if (removal === undefined) return steps.join(', ')
+    steps.push(removal.files.map(({ name }) => name).join(' '))
+    files = files.filter((file) => !removal.files.includes(file))
+  }
+}
+
+const [expired, undo] = ['snapshot.2 log.2', 'log.1 snapshot.0']
+const allButTwo = `${expired}, ${undo}, snapshot.3 log.3, damaged.1.snapshot.1`
+const off = { retention: { ...retention, purgeIntervalMs: 0 } }
+const repairs = 'damaged.1.log.1 damaged.2.log.1 damaged.3.log.1 damaged.4 damaged.5'
+const stored = `${history} store/tree.1/checkpoint.3 store/tree.1/checkpoint.4 store/tree.2/checkpoint.5 store/tree.2.new`
+
+// prettier-ignore
+const rows: [what: string, situation: Partial<Situation>, expected: string, files?: string][] = [
+  ['nothing goes without a cause', {}, ''],
+  ['a purge keeps the configured snapshots', { isPurgeDue: true }, expired],
+  ['a large purge comes early', { retention: { ...retention, purgeSizeBytes: 2 } }, expired],
+  ['a snapshot that does not load does not count', { isPurgeDue: true, unloadable: new Set(['/d/version-2/snapshot.5']) }, ''],
+  ['a purge keeps the logs that hold values of the journal', { isPurgeDue: true, lentZxid: 2 }, 'snapshot.2'],
+  ['a shortage takes the least valuable first', short({ urgency: 'own' }), allButTwo],
+  ['a critical shortage takes the last fallback', short(), `${allButTwo}, snapshot.4 log.4`],
+  ['the last fallback stays while damage is unrepaired', { ...short(), hasOpenFinding: true }, allButTwo],
+  ['a small replica leaves the retained files to the larger ones', short({ urgency: 'shared' }), `${expired}, ${undo}`],
+  ['nothing goes for a shortage that it cannot end', short({ bytesMin: 6 }), ''],
+  ['a shortage that it can just end counts', short({ bytesMin: 5 }), expired],
+  ['a full log volume costs no file that frees only the other', short({ volume: 'log' }), '', 'snapshot.1 snapshot.2 log.1 damaged.1.snapshot.1'],
+  ['logs with values of the journal go last', { ...short({ volume: 'log' }), lentZxid: 2 }, 'snapshot.2, snapshot.3, snapshot.4, log.2 log.3 log.4', history],
+  ['without purging, only derived files go', { ...short(), ...off, isPurgeDue: true }, undo],
+  ['without early purging, only derived files go', { ...short(), retention: { ...retention, purgeSizeBytes: 0 } }, undo],
+  ['a damaged member without a leader keeps everything', { ...short(), data: 'damaged', isPurgeDue: true, ownZxidMax: 0 }, ''],
+  ['a damaged member whose write has failed loses derived files', { ...short(), data: 'damaged', activity: 'stopped' }, `snapshot.6.tmp, ${undo}, segment.1`],
+  ['a member makes room for its repair', { ...short(), data: 'repairing', activity: 'stopped' }, `snapshot.6.tmp, ${allButTwo}, snapshot.4 log.4, segment.1`],
+  ['a stopped server keeps two snapshots', { ...short(), activity: 'stopped' }, `snapshot.6.tmp, ${allButTwo}, segment.1`],
+  ['a dispute puts off the purge', { data: 'disputed', isPurgeDue: true }, ''],
+  ['a dispute keeps the retained files in a shortage', { ...short(), data: 'disputed' }, `${expired}, ${undo}`],
+  ['nothing goes from a history that is changing', { ...short(), data: 'changing', isPurgeDue: true }, ''],
+  ['a removal that fails does not hold up the others', { ...short({ urgency: 'shared' }), postponed: ['expired'] }, undo],
+  ['files for an undo that are ahead of the tree go', { ownZxidMax: 0 }, undo],
+  ['files for an undo that are level with the tree stay', { ownZxidMax: 1 }, ''],
+  ['files for an undo go when the journal has moved on', { journal: { ...journal, beginZxid: 2 } }, undo],
+  ['they stay while a peer may extend the journal', { journal: { ...journal, beginZxid: 2, hasGap: true } }, ''],
+  ['a history that is turned off takes its files along', { journal: 'off' }, `${undo} segment.1`],
+  ['the files of two repairs are kept, however many repairs keep nothing', {}, 'damaged.4, damaged.1.log.1', repairs],
+  ['without purging, the files of all repairs are kept', off, 'damaged.4', repairs],
+  ['a store keeps the log of its newest marked checkpoint', { ...short(), isStored: true }, `${expired}, snapshot.3 log.3 checkpoint.3`, stored],
+  ['an export that may not be open yet stays', { ...short(), nowMs: 1 }, '', 'export/snapshot.1'],
+  ['an older export goes', short(), 'snapshot.1', 'export/snapshot.1'],
+]
+for (const [what, situation, expected, files = usual] of rows)
+  test(what, () => assert.equal(removed(files, situation), expected))
+
+test('the inventory finds the logs and snapshots that recovery finds', () => {
+  const piece = fc.constantFrom(
+    '.',
+    '1',
+    'A',
+    'fffffffffffff',
+    '.gz',
+    '.snappy',
+    '.tmp',
+    '-',
+    'x',
+    '\n',
+  )
+  const name = fc.tuple(
+    fc.constantFrom('log.', 'snapshot.', 'log'),
+    fc.array(piece, { maxLength: 3 }),
+  )
+  const property = fc.property(name, (pieces) => {
+    const disk = new MemoryDisk()
+    disk.install(`/d/version-2/${pieces.flat().join('')}`, new Uint8Array(1))
+    const files = ofKind(listFiles(disk, { dataDir: '/d', dataLogDir: '/d' }), 'log', 'snapshot')
+    const expected = [...listLogs(disk, '/d/version-2'), ...listSnapshots(disk, '/d/version-2')]
+    assert.deepEqual(
+      files.map(({ zxid }) => zxid),
+      expected.map(({ zxid }) => zxid),
+    )
+  })
+  fc.assert(property, { seed: 1, numRuns: 1_000 })
+})
