@@ -118,6 +118,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['cases/regressions', 150, 'heavy', cases('regressions', 25_100)],
     ['cases/service', 50, 'light', cases('service', 25_300)],
     ['cases/history', 25, 'light', cases('history', 25_500)],
+    ['cases/files', 120, 'light', cases('files', 25_700)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
@@ -167,6 +168,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
 // prettier-ignore
 const rotatingInterop = (): readonly Row[] => [
   ['interop/accept-loss', 40, 'light', interop('damage/accept-loss')],
+  ['interop/directory', 130, 'heavy', interop('damage/directory')],
   ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
