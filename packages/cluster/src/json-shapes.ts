@@ -1,4 +1,5 @@
 /** Checks that parsed JSON has the expected form. Unknown fields are allowed. */
+import { ifReadable } from '@quorate/protocol/internal'
 import { isLabel } from './registry/id-allocation.ts'
 
 export type Check = (value: unknown) => boolean
@@ -37,9 +38,5 @@ export function variants(shapes: Readonly<Record<string, Readonly<Record<string,
 
 /** Undefined if the text is not JSON. */
 export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return ifReadable((): unknown => JSON.parse(text))
 }

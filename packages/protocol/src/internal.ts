@@ -1,3 +1,5 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export * from './client/path-relations.ts'
 export * from './platform/entry-point.ts'
+export * from './platform/binary-search.ts'
+export * from './platform/if-readable.ts'

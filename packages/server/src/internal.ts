@@ -52,3 +52,4 @@ export {
 export { isStorageCode } from './four-letter-words/answer.ts'
 export { historyCutOf } from './monitoring/history-cut.ts'
 export { blockBytesOf } from './disk/disk-full.ts'
+export { replyOf } from './disk/background-files.ts'

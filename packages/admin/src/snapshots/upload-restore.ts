@@ -11,7 +11,6 @@ import {
   BackupState,
   type Disk,
   restoreEpochMargin,
-  rethrow,
   runSettling,
   type ScratchTree,
   snapshotName,
@@ -26,7 +25,12 @@ import {
   ScratchStore,
   SnapshotJob,
 } from '@quorate/server'
-import { blockBytesOf, callInBackground, restoredAccessWarnings } from '@quorate/server/internal'
+import {
+  blockBytesOf,
+  callInBackground,
+  replyOf,
+  restoredAccessWarnings,
+} from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -101,11 +105,7 @@ async function receive(
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       const at = position
       check((position += chunk.length))
-      rethrow(
-        await new Promise<Error | undefined>((resolve) =>
-          file.write(chunk, 0, chunk.length, at, resolve),
-        ),
-      )
+      await replyOf((done) => file.write(chunk, 0, chunk.length, at, done))
     }
   } finally {
     file.close()
@@ -147,7 +147,7 @@ async function stage(
     platform,
     fileName: stagedName,
   })
-  rethrow(await new Promise<Error | undefined>((resolve) => void new SnapshotJob(writer, resolve)))
+  await replyOf((done) => void new SnapshotJob(writer, done))
   const { rules, zxid } = context.requireOperations().diagnosis.replica.inspection.access.policy
   const latest = zxid === 0 ? undefined : { rules, zxid, origin: 'the replaced state' }
   return { zxid: state.tree.lastZxid, warnings: restoredAccessWarnings(state.tree, latest) }

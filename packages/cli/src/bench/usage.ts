@@ -1,5 +1,6 @@
 /** What a run costs: CPU of the servers, of this process and of everything else, and the servers' memory and disk writes. */
 import { readFileSync } from 'node:fs'
+import { ifReadable } from '@quorate/protocol/internal'
 
 /** Cumulative counters since the machine or process started. The difference of two samples is a {@link Usage}. */
 export interface UsageSample {
@@ -86,11 +87,7 @@ function procNumber(file: string, name: string): number | undefined {
 }
 
 function proc(file: string): string | undefined {
-  try {
-    return readFileSync(`/proc/${file}`, 'utf8')
-  } catch {
-    return undefined
-  }
+  return ifReadable(() => readFileSync(`/proc/${file}`, 'utf8'))
 }
 
 /** The sum over all processes. Undefined if there are none, or if a figure is unavailable. */

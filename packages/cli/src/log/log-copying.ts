@@ -10,6 +10,7 @@ import { toolDisk } from '@quorate/data-tools/files'
 import { chopLog, type LogCopy, recoverLog, rethrow } from '@quorate/log'
 import { formatZxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
+import { replyOf } from '@quorate/server/internal'
 import type { LogArguments } from './log-arguments.ts'
 
 /** @throws Error when the destination exists or the copy fails; no partial copy is left */
@@ -22,9 +23,7 @@ export async function copyLog(
     throw new Error(`${to} already exists. Choose another name for the copy with --output.`)
   }
   try {
-    const copy = await new Promise<LogCopy>((resolve, reject) => {
-      const done = (error: Error | undefined, made?: LogCopy): void =>
-        made === undefined ? reject(error ?? new Error('No copy was written.')) : resolve(made)
+    const copy = await replyOf<LogCopy>((done) => {
       if (action === 'chop') chopLog(toolDisk, { path, to, zxid }, done, nativePlatform)
       else recoverLog(toolDisk, { path, to }, done, nativePlatform)
     })

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { devNull, homedir } from 'node:os'
 import { join } from 'node:path'
+import { ifReadable } from '@quorate/protocol/internal'
 import { mayContainSecret } from './secrets.ts'
 
 export const historySize = 1000
@@ -9,22 +10,13 @@ export const historySize = 1000
 export function historyPath(environment: NodeJS.ProcessEnv): string {
   const named = environment['QUORATE_HISTORY']
   if (named !== undefined) return named
-  try {
-    return join(homedir(), '.quorate_history')
-  } catch {
-    // A container's user may have no passwd entry, and so no home directory.
-    return devNull
-  }
+  // A container's user may have no passwd entry, and so no home directory.
+  return ifReadable(() => join(homedir(), '.quorate_history')) ?? devNull
 }
 
 export function readHistory(path: string): string[] {
-  try {
-    return readFileSync(path, 'utf8')
-      .split('\n')
-      .filter((line) => line !== '')
-  } catch {
-    return []
-  }
+  const text = ifReadable(() => readFileSync(path, 'utf8')) ?? ''
+  return text.split('\n').filter((line) => line !== '')
 }
 
 /** Lines with credentials are not kept. */

@@ -1,6 +1,7 @@
 /** Resolves and compares file system paths. */
 import { statSync } from 'node:fs'
 import { isAbsolute, resolve, sep } from 'node:path'
+import { ifReadable } from '@quorate/protocol/internal'
 
 /** The path that `path` names now, in a form that a later change of the working directory does not affect. */
 export function absolutePath(path: string, workingDirectory?: string): string {
@@ -23,9 +24,5 @@ export function isSameDirectory(one: string, other: string): boolean {
 
 /** False if either directory cannot be examined. */
 export function isSameFileSystem(one: string, other: string): boolean {
-  try {
-    return one === other || statSync(one).dev === statSync(other).dev
-  } catch {
-    return false
-  }
+  return ifReadable(() => one === other || statSync(one).dev === statSync(other).dev) ?? false
 }

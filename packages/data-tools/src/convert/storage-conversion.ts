@@ -24,7 +24,12 @@ import {
   type StorageMode,
   treeStoresOf,
 } from '@quorate/server'
-import { checkRecoveryFinished, examineStopped, GroupDirectories } from '@quorate/server/internal'
+import {
+  checkRecoveryFinished,
+  examineStopped,
+  GroupDirectories,
+  replyOf,
+} from '@quorate/server/internal'
 import { editConfigFile, withSetting } from '../commit/config-edit.ts'
 import { showLoad, toolDisk } from '../files/tool-disk.ts'
 import type { Progress, Reporter } from '../reporting.ts'
@@ -140,11 +145,10 @@ async function migrate(
       writesDigest: config.digestEnabled,
       writesLastZxid: config.snapshotsHaveLastZxid,
     }
-    const error = await new Promise<Error | undefined>((done) => {
+    await replyOf((done) => {
       if (storage === 'memory') migrateToMemory({ ...options, snapshotOptions }, done)
       else recoverStored(options, done)
     })
-    if (error !== undefined) throw error
   } finally {
     progress.end()
     await stores?.files.close()

@@ -6,7 +6,6 @@ import {
   groupsDirectory,
   listLogs,
   listSnapshots,
-  partitionGuardName,
   versionDirectory,
 } from '@quorate/log'
 import { dataDirectoryOf, DirectoryError, namesDirectory } from './data-directory.ts'
@@ -44,8 +43,6 @@ function filesIn(name: string, kind: FileKind): readonly string[] {
 
 function list(folder: string, kind: FileKind): readonly string[] {
   const files =
-    kind === 'logs'
-      ? listLogs(toolDisk, folder).filter(({ name }) => name !== partitionGuardName)
-      : listSnapshots(toolDisk, folder).toReversed()
+    kind === 'logs' ? listLogs(toolDisk, folder) : listSnapshots(toolDisk, folder).toReversed()
   return files.slice(kind === 'newest snapshot' ? -1 : 0).map(({ path }) => path)
 }

@@ -9,10 +9,11 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { type DiskFile, listLogs, listSnapshots, LogFileReader, type LogTail } from '@quorate/log'
 import { durableMarkName } from '@quorate/log/internal'
+import { ifReadable } from '@quorate/protocol/internal'
 import { nativePlatform } from '@quorate/server'
 import type { KeyValueView } from '@quorate/tree'
 import { openMarkedCheckpoint } from './checkpoint-source.ts'
-import { ifReadable, ToolDisk, toolDisk } from './tool-disk.ts'
+import { ToolDisk, toolDisk } from './tool-disk.ts'
 
 /** For each folder's logs, and for its snapshots. Older files are opened when they are read. */
 const openCountMax = 32

@@ -58,11 +58,3 @@ export async function withDiskProgress<T>(
 export function showLoad(progress: Progress, { doneBytes, totalBytes }: LoadProgress): void {
   progress.update({ done: doneBytes, total: totalBytes, unit: 'bytes' })
 }
-
-export function ifReadable<Result>(read: () => Result): Result | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
-}

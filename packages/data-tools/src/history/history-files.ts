@@ -14,7 +14,7 @@ import {
   versionDirectory,
   writeSnapshot,
 } from '@quorate/log'
-import { indexAt } from '@quorate/log/internal'
+import { indexAt, readFile } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import type { Directories } from '@quorate/server/internal'
@@ -135,7 +135,7 @@ export function copyFile(
   disk: Disk,
   { from, to }: { readonly from: string; readonly to: string },
 ): void {
-  withFile(disk.openForRead(from), (source) =>
+  readFile(disk, from, (source) =>
     withFile(disk.openForWrite(to, { truncate: true }), (target) => {
       const size = source.size()
       const chunk = new Uint8Array(Math.min(size, chunkBytes))

@@ -70,7 +70,7 @@ function claim(
 }
 
 /** Other errors may be transient, and a partial listing could make needed files look needless. */
-function namesIn(disk: Pick<Disk, 'list'>, folder: string): readonly string[] {
+export function namesIn(disk: Pick<Disk, 'list'>, folder: string): readonly string[] {
   try {
     return disk.list(folder)
   } catch (error) {

@@ -5,6 +5,7 @@
  *     <dataDir>/version-2/snapshot.<hex zxid>[.gz|.snappy]
  */
 import { formatZxid, type Zxid } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { Disk, Done } from './disk.ts'
 import { readFile } from './read-file.ts'
 
@@ -77,11 +78,7 @@ export function listSnapshots(disk: Disk, directory: string): readonly SnapshotF
 
 /** The size in bytes, or 0 if the file cannot be read: another process may be removing it, or it may belong to another user. */
 export function fileSize(disk: Disk, path: string): number {
-  try {
-    return readFile(disk, path, (file) => file.size())
-  } catch {
-    return 0
-  }
+  return ifReadable(() => readFile(disk, path, (file) => file.size())) ?? 0
 }
 
 /** The total size of all snapshots and of all logs, including padding. An unreadable directory counts as 0. */
@@ -90,11 +87,11 @@ export function directorySizes(
   directories: { readonly data: string; readonly log: string },
 ): { readonly dataBytes: number; readonly logBytes: number } {
   const sum = (list: typeof listLogs, directory: string): number => {
-    try {
-      return list(disk, directory).reduce((total, { path }) => total + fileSize(disk, path), 0)
-    } catch {
-      return 0
-    }
+    return (
+      ifReadable(() =>
+        list(disk, directory).reduce((total, { path }) => total + fileSize(disk, path), 0),
+      ) ?? 0
+    )
   }
   return {
     dataBytes: sum(listSnapshots, directories.data),

@@ -1,5 +1,6 @@
 /** Finds the folder with each group's logs and snapshots, in the directories of one or more servers or in copies of them. */
 import { type Disk, groupsDirectory, listLogs, versionDirectory } from '@quorate/log'
+import { namesIn } from '@quorate/log/internal'
 import { type GroupId, rootGroup } from '../model/records.ts'
 
 /** Such as `servers/zk1/data`. */
@@ -14,7 +15,8 @@ export function findGroupFolders(
   const add = (group: GroupId, folder: string): void =>
     void foldersByGroup.set(group, (foldersByGroup.get(group) ?? new Set()).add(folder))
   const visit = (directory: string, depth: number): void => {
-    const names = depth === 0 ? disk.list(directory).toSorted() : namesIn(disk, directory)
+    // An entry may be a file, or a directory such as `lost+found` that this user may not read.
+    const names = (depth === 0 ? disk.list(directory) : namesIn(disk, directory)).toSorted()
     // The folder `replaced-EPOCH` has the root group's logs beside `groups`.
     const hasLogs = names.length > 0 && listLogs(disk, directory).length > 0
     if (!hasLogs && !names.includes('version-2') && !names.includes('groups')) {
@@ -28,15 +30,4 @@ export function findGroupFolders(
   }
   for (const directory of directories) visit(directory.replace(/\/version-2$/, ''), 0)
   return foldersByGroup
-}
-
-/** Empty for a file, and for a directory such as `lost+found` that this user may not read. */
-function namesIn(disk: Disk, path: string): readonly string[] {
-  try {
-    return disk.list(path).toSorted()
-  } catch (error) {
-    const { code } = error as { readonly code?: unknown }
-    if (code === 'ENOTDIR' || code === 'EACCES') return []
-    throw error
-  }
 }

@@ -6,6 +6,7 @@
  * 3. A chunk that cannot be read, or that leaves memory without being on disk, is removed, which leaves a gap.
  */
 import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
+import { firstIndex } from '@quorate/protocol/internal'
 import {
   type Chunk,
   type ChunkContent,
@@ -274,12 +275,6 @@ export class ChunkList {
 
   /** The number of chunks that begin before the zxid. */
   #countBefore(zxid: Zxid): number {
-    let [low, high] = [0, this.#chunks.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#chunks[middle]!.from.zxid < zxid) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndex(this.#chunks.length, (at) => this.#chunks[at]!.from.zxid >= zxid)
   }
 }

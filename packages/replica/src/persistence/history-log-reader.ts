@@ -17,6 +17,7 @@ import {
   type LogPlaces,
   TxnLogReader,
 } from '@quorate/log'
+import { indexAt } from '@quorate/log/internal'
 import { counterOf, type Platform, type Zxid } from '@quorate/protocol'
 
 export interface HistoryLogOptions {
@@ -121,11 +122,7 @@ export function historySizes(
   const { disk, dataDirectory, logDirectory } = options
   const [newest] = listSnapshots(disk, dataDirectory)
   const logs = listLogs(disk, logDirectory)
-  const holder = Math.max(
-    0,
-    logs.findLastIndex((log) => log.zxid <= after + 1),
-  )
-  const behind = logs.slice(holder + 1)
+  const behind = logs.slice(indexAt(logs, after + 1) + 1)
   return {
     snapshotBytes: newest === undefined ? 0 : fileSize(disk, newest.path),
     logBytes: behind.reduce((sum, log) => sum + fileSize(disk, log.path), 0),

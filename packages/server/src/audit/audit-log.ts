@@ -2,6 +2,7 @@
 import { userInfo } from 'node:os'
 import type { AuditConfig } from '@quorate/config/internal'
 import { printableText } from '@quorate/log'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { AuditEvent } from '@quorate/replica'
 import type { LogSink } from '../logging/server-log.ts'
 import { AuditFile } from './audit-file.ts'
@@ -117,10 +118,6 @@ function userText({ scheme, name }: { readonly scheme: string; readonly name: st
 }
 
 function systemUser(): string {
-  try {
-    return userInfo().username
-  } catch {
-    // A container may run under an ID that has no name.
-    return String(process.getuid?.())
-  }
+  // A container may run under an ID that has no name.
+  return ifReadable(() => userInfo().username) ?? String(process.getuid?.())
 }

@@ -38,7 +38,7 @@ import type { Zxid } from '@quorate/protocol'
 import type { LogCursor } from '@quorate/replica/internal'
 import { SnapshotCheck } from '@quorate/tree'
 import { blockBytesOf } from '../disk/disk-full.ts'
-import { NodeDisk } from '../disk/node-disk.ts'
+import { blockingDisk } from '../disk/node-disk.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform as platform } from '../platform/native-platform.ts'
 import { compactTime } from './compact-time.ts'
@@ -71,7 +71,7 @@ const abandonedAfterMs = 86_400_000
 
 export class BackupDirectory {
   readonly #settings: DirectorySettings
-  readonly #disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  readonly #disk = blockingDisk()
 
   constructor(settings: DirectorySettings) {
     this.#settings = settings

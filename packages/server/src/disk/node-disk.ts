@@ -104,6 +104,11 @@ export class NodeDisk implements Disk {
   }
 }
 
+/** For work that serves no clients meanwhile. */
+export function blockingDisk(): NodeDisk {
+  return new NodeDisk({ chooseSyncMode: () => 'blocking' })
+}
+
 class NodeDiskFile implements DiskFile {
   readonly #descriptor: number
   readonly #options: NodeDiskOptions

@@ -31,7 +31,7 @@ import type { Membership } from '@quorate/consensus'
 import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
 import { historyEntries, moveAside } from '@quorate/log/internal'
 import { makeDurableDirectory } from '../disk/durable-directory.ts'
-import { NodeDisk } from '../disk/node-disk.ts'
+import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { blockingConfigurationDisk as disk } from '../membership-store/configuration-disk.ts'
 import { type Directories, logMarkerPath } from '../storage/log-marker.ts'
@@ -136,8 +136,4 @@ export class JoinDirectory implements IdentityStore {
 function moveToRetired(from: string, name: string): void {
   rmSync(join(from, 'retired', name), { recursive: true, force: true })
   moveAside(blockingDisk(), { from, names: [name] }, join(from, 'retired'))
-}
-
-function blockingDisk(): NodeDisk {
-  return new NodeDisk({ chooseSyncMode: () => 'blocking' })
 }

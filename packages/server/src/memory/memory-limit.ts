@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { freemem, totalmem } from 'node:os'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { ifReadable } from '@quorate/protocol/internal'
 import { CgroupLimit, type FileReads } from './cgroup-limit.ts'
 
 const limitKey = 'quorate.memoryLimitBytes'
@@ -62,11 +63,7 @@ function readAtOnce<T>(reads: FileReads<T>): T {
 }
 
 function textOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
+  return ifReadable(() => readFileSync(path, 'utf8')) ?? ''
 }
 
 function emptyIfUnavailable(error: NodeJS.ErrnoException): string {

@@ -1,6 +1,7 @@
 /** Describes the process's environment for `envi` and `mntr`. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import * as os from 'node:os'
+import { ifReadable } from '@quorate/protocol/internal'
 
 /** Java's names for Node's architectures. */
 const javaArchitectures: Readonly<Record<string, string>> = {
@@ -32,11 +33,7 @@ export function environmentLines(version: string): readonly (readonly [string, s
 
 /** Returns `?` on failure, as Java does. A container's user may have no name, a directory may be gone, or descriptors may run out. */
 function orUnknown(read: () => string): string {
-  try {
-    return read()
-  } catch {
-    return '?'
-  }
+  return ifReadable(() => read()) ?? '?'
 }
 
 function megabytes(bytes: number): string {

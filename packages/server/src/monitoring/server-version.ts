@@ -1,5 +1,6 @@
 /** The version that clients and tools see. */
 import { statSync } from 'node:fs'
+import { ifReadable } from '@quorate/protocol/internal'
 import { buildCommit } from './build-commit.ts'
 
 /** The version of the packages; a test keeps it equal to package.json. */
@@ -23,9 +24,5 @@ export function serverVersion(): string {
 
 /** In a bundle, and under some test runners, a module has no file name. The process's start time is used instead. */
 function ownDate(): Date {
-  try {
-    return statSync(import.meta.filename).mtime
-  } catch {
-    return new Date()
-  }
+  return ifReadable(() => statSync(import.meta.filename).mtime) ?? new Date()
 }

@@ -13,6 +13,7 @@ import {
   UnitPatterns,
 } from '@quorate/partition'
 import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { ServerReplicaParts } from '@quorate/replica'
 import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
 import { HostedFigures } from '../monitoring/group-figures.ts'
@@ -153,11 +154,7 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
   /** The directories of the data groups that are stored here. Empty if they cannot be listed. */
   get groupDirectories(): readonly Directories[] {
     const { directories } = this.#threads
-    try {
-      return directories.stored().map((group) => directories.of(group))
-    } catch {
-      return []
-    }
+    return ifReadable(() => directories.stored().map((group) => directories.of(group))) ?? []
   }
 
   /** Concurrent callers share one listing. */

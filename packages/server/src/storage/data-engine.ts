@@ -27,6 +27,7 @@ import {
 } from '@quorate/log'
 import { readFile } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { Directories } from './log-marker.ts'
 
@@ -170,10 +171,6 @@ function unfinished(dataDir: string, record: string | undefined): ServerError {
 }
 
 function commandIn(record: string | undefined): string | undefined {
-  try {
-    const { command } = JSON.parse(record ?? '') as { readonly command?: unknown }
-    return typeof command === 'string' ? command : undefined
-  } catch {
-    return undefined
-  }
+  const found = ifReadable(() => JSON.parse(record ?? '') as { readonly command?: unknown })
+  return typeof found?.command === 'string' ? found.command : undefined
 }

@@ -1,9 +1,10 @@
 /** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import { hardStateFileName } from '@quorate/consensus'
-import { type Disk, handOver, listSnapshots, type Step, versionDirectory } from '@quorate/log'
+import { type Disk, listSnapshots, type Step, versionDirectory } from '@quorate/log'
 import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
+import { whenDone } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
   type DataEngine,
@@ -107,13 +108,10 @@ export async function claimEngine(disk: Disk, config: EngineClaim): Promise<void
       writeEngineMarker(disk, dataDir, consensus, done)
     }
   }
-  await new Promise<void>((resolve, reject) =>
-    handOver(mark, (cause) => {
-      if (cause === undefined) return resolve()
-      const message = `Cannot write ${directory}/currentEpoch: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
-      reject(new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause }))
-    }),
-  )
+  await whenDone(mark).catch((cause: unknown) => {
+    const message = `Cannot write ${directory}/currentEpoch: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
+    throw new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause })
+  })
 }
 
 function logDirectoryLost({ dataLogDir }: Directories): ServerError {

@@ -19,6 +19,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { createRequire } from 'node:module'
+import { ifReadable } from '@quorate/protocol/internal'
 
 export interface FileLock {
   /** False if the file system or the platform has no file locks: only the file's content protects it then. */
@@ -70,12 +71,8 @@ export function isFileLocked(path: string): boolean {
 
 /** The content of a lock file; empty if it is missing or unreadable. */
 export function readLockFile(path: string): string {
-  try {
-    // A file that SQLite has locked is empty. Opening and closing it would release this process's lock on it.
-    return statSync(path).size === 0 ? '' : readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
+  // A file that SQLite has locked is empty. Opening and closing it would release this process's lock on it.
+  return ifReadable(() => (statSync(path).size === 0 ? '' : readFileSync(path, 'utf8'))) ?? ''
 }
 
 /** Removes the file if it is still the locked one, then unlocks it. */

@@ -2,7 +2,6 @@
  * The directories of a server's data groups: `groups/<id>` in dataDir and in dataLogDir. While a group is being deleted, the file
  * `groups/<id>.deleting` exists in dataDir, so that a start after a crash finishes the deletion and does not load what is left.
  */
-import { readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import {
   formatNextFile,
@@ -19,7 +18,7 @@ import {
   inSteps,
   writeFileAtomically,
 } from '@quorate/log'
-import { whenDone } from '../disk/node-disk.ts'
+import { blockingDisk, whenDone } from '../disk/node-disk.ts'
 import { readSmallFile } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'
 
@@ -32,14 +31,7 @@ export interface DirectoryTree {
 }
 
 export const realDirectoryTree: DirectoryTree = {
-  list(directory) {
-    try {
-      return readdirSync(directory)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-      throw error
-    }
-  },
+  list: (directory) => blockingDisk().list(directory),
   remove: (directory) => rm(directory, { recursive: true, force: true }),
 }
 

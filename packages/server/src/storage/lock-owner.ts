@@ -10,6 +10,7 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
+import { ifReadable } from '@quorate/protocol/internal'
 
 const kernelLockMarker = 'v2'
 /** A thread that hosts a server can end before its process. Linux gives it an id like that of a process. */
@@ -41,11 +42,7 @@ export function isHeldByRecord(record: string): boolean {
 
 /** Falls back to the process id where there is no /proc. */
 function idOfThread(): number {
-  try {
-    return Number(basename(readlinkSync('/proc/thread-self')))
-  } catch {
-    return process.pid
-  }
+  return ifReadable(() => Number(basename(readlinkSync('/proc/thread-self')))) ?? process.pid
 }
 
 /** The 22nd field of /proc/<pid>/stat, in clock ticks since the machine started; undefined where there is no /proc. */
@@ -62,22 +59,14 @@ function isZombie(processId: number): boolean {
 
 /** The fields of /proc/<pid>/stat from the third one on. */
 function statOf(processId: number): readonly string[] | undefined {
-  try {
-    const stat = readFileSync(`/proc/${processId}/stat`, 'utf8')
-    // The second field is the program's name in parentheses and may hold anything, so count from its end.
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  } catch {
-    return undefined
-  }
+  const stat = ifReadable(() => readFileSync(`/proc/${processId}/stat`, 'utf8'))
+  // The second field is the program's name in parentheses and may hold anything, so count from its end.
+  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
 
 /** Changes with each boot; undefined where there is no /proc. */
 function bootId(): string | undefined {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-  } catch {
-    return undefined
-  }
+  return ifReadable(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())
 }
 
 /** For systems without /proc: signal 0 is not delivered, but fails when there is no such process. */

@@ -26,7 +26,8 @@ import {
 } from '@quorate/log'
 import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
-import { NodeDisk } from '../disk/node-disk.ts'
+import { ifReadable } from '@quorate/protocol/internal'
+import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import { readEngineMarker, rejoinAdvice } from './data-engine.ts'
@@ -48,7 +49,7 @@ export function missingDataWarnings({
   dataDir,
   dataLogDir,
 }: Directories): readonly LogLine<LogCode>[] {
-  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  const disk = blockingDisk()
   try {
     const found = findingsIn(disk, { dataDir, dataLogDir })
     const { newestSnapshot, newestLogZxid } = found
@@ -77,7 +78,7 @@ export function checkDataPlace(config: ServerConfig): void {
 }
 
 function misplacementOf(config: ServerConfig): string | undefined {
-  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  const disk = blockingDisk()
   const [dataDir, dataLogDir] = [resolve(config.dataDir), resolve(config.dataLogDir)]
   const own = versionDirectory(dataDir)
   try {
@@ -103,12 +104,8 @@ function misplacementOf(config: ServerConfig): string | undefined {
 function isExplained(directory: string, { ensemble }: ServerConfig): boolean {
   if (/^(?:retired|replaced-\d+)$/.test(basename(directory)) || directory === tmpdir()) return true
   if (existsSync(`${directory}/backup.json`)) return true
-  try {
-    const id = Number(readFileSync(`${directory}/myid`, 'utf8'))
-    return id !== ensemble?.serverId && ensemble?.membershipFiles.found.memberById.has(id) === true
-  } catch {
-    return false
-  }
+  const id = Number(ifReadable(() => readFileSync(`${directory}/myid`, 'utf8')))
+  return id !== ensemble?.serverId && ensemble?.membershipFiles.found.memberById.has(id) === true
 }
 
 function isForbidden(directory: string): boolean {
@@ -245,10 +242,6 @@ function isDataFile(name: string): boolean {
 }
 
 function namesIn(disk: Disk, directory: string): readonly string[] {
-  try {
-    return disk.list(directory)
-  } catch {
-    // It is a file, or belongs to another user.
-    return []
-  }
+  // It is a file, or belongs to another user.
+  return ifReadable(() => disk.list(directory)) ?? []
 }

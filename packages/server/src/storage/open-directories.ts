@@ -2,6 +2,7 @@
 import type { ServerConfig } from '@quorate/config'
 import { absolutePath } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -42,10 +43,6 @@ export function withAbsolutePaths(config: ServerConfig): ServerConfig {
 }
 
 function workingDirectory(): { readonly workingDirectory?: string } {
-  try {
-    return { workingDirectory: process.cwd() }
-  } catch {
-    // The directory was removed. A configuration with absolute paths does not need it.
-    return {}
-  }
+  // The directory was removed. A configuration with absolute paths does not need it.
+  return ifReadable(() => ({ workingDirectory: process.cwd() })) ?? {}
 }

@@ -12,6 +12,7 @@ import {
   versionDirectory,
   writePartitionMarker,
 } from '@quorate/log'
+import { ifReadable } from '@quorate/protocol/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { whenDone } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
@@ -84,12 +85,9 @@ export async function markPartitioned(disk: Disk, config: ServerConfig): Promise
 
 /** @throws ServerError RECOVERY_UNFINISHED */
 export function checkRecoveryFinished(disk: Disk, dataDir: string): void {
-  try {
-    if (!disk.list(groupsDirectory(dataDir)).includes(recoveryGuardName)) return
-  } catch {
-    // An unreadable directory is reported later, when the data groups start.
-    return
-  }
+  // An unreadable directory is reported later, when the data groups start.
+  const names = ifReadable(() => disk.list(groupsDirectory(dataDir))) ?? []
+  if (!names.includes(recoveryGuardName)) return
   throw new ServerError(
     'RECOVERY_UNFINISHED',
     ExitCode.dataDirectory,
@@ -108,12 +106,8 @@ function markerOf(disk: Disk, dataDir: string): PartitionMarker | undefined {
 }
 
 function hasStoredGroups(directories: GroupDirectories): boolean {
-  try {
-    return directories.stored().length > 0
-  } catch {
-    // An unreadable directory is reported later, when the data groups start.
-    return false
-  }
+  // An unreadable directory is reported later, when the data groups start.
+  return ifReadable(() => directories.stored().length > 0) ?? false
 }
 
 function describe(serverId: number): string {

@@ -2,6 +2,7 @@
 import type { ServerConfig } from '@quorate/config'
 import { type Disk, isStoredDirectory, versionDirectory } from '@quorate/log'
 import { readRepairNote } from '@quorate/log/internal'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { StoreOptions } from '@quorate/replica'
 import type { StoreDirectory } from '@quorate/tree'
 import { descriptorSharesOf } from '../network/descriptor-shares.ts'
@@ -89,10 +90,6 @@ export function checkStorage(disk: Disk, config: ServerConfig): void {
 }
 
 function hasMarkers(disk: Disk, dataDir: string): boolean {
-  try {
-    return isStoredDirectory(disk, dataDir)
-  } catch {
-    // Recovery reports a directory that cannot be read.
-    return false
-  }
+  // Recovery reports a directory that cannot be read.
+  return ifReadable(() => isStoredDirectory(disk, dataDir)) ?? false
 }

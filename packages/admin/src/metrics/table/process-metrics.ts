@@ -1,5 +1,6 @@
 /** Metrics of the Node.js process. */
 import { getHeapStatistics } from 'node:v8'
+import { ifReadable } from '@quorate/protocol/internal'
 import { counter, gauge, type MetricGroup, secondsOf } from '../metric.ts'
 
 export const processMetrics: MetricGroup = {
@@ -45,10 +46,6 @@ export const processMetrics: MetricGroup = {
 }
 
 function residentBytes(): number | undefined {
-  try {
-    return process.memoryUsage.rss()
-  } catch {
-    // On Linux this reads a file, which fails when the process has run out of descriptors.
-    return undefined
-  }
+  // On Linux this reads a file, which fails when the process has run out of descriptors.
+  return ifReadable(() => process.memoryUsage.rss())
 }

@@ -1,5 +1,6 @@
 /** One page of a node's children: each with its Stat, or only their names. */
 import { childPath } from '@quorate/client'
+import { firstIndex } from '@quorate/protocol/internal'
 import {
   type ChildNames,
   childNamesPerPageMax,
@@ -52,16 +53,4 @@ async function readHead(
   if (count > childNamesPerPageMax) return undefined
   const { children: names, next, stat } = await zk.childrenPage(path, { limit: count })
   return names.length === count || next === undefined ? { stat, names, isStale: false } : undefined
-}
-
-/** A binary search. `holds` must be true for every index after one for which it is true. */
-function firstIndex(length: number, holds: (index: number) => boolean): number {
-  let low = 0
-  let high = length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (holds(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
 }

@@ -1,6 +1,7 @@
 /** The running processes of this machine, from /proc on Linux and from ps(1) elsewhere. */
 import { spawnSync } from 'node:child_process'
 import { closeSync, constants, openSync, readdirSync, readFileSync } from 'node:fs'
+import { ifReadable } from '@quorate/protocol/internal'
 
 export interface ProcessEntry {
   readonly pid: number
@@ -69,9 +70,5 @@ function tableFromPs(): ProcessEntry[] {
 
 /** Empty if the process has exited or belongs to another user. */
 function readProc(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'utf8')
-  } catch {
-    return ''
-  }
+  return ifReadable(() => readFileSync(`/proc/${pid}/${file}`, 'utf8')) ?? ''
 }

@@ -7,6 +7,7 @@
  *    or an installation, the next start therefore just repeats it.
  */
 import type { Zxid } from '@quorate/protocol'
+import { indexAt } from '../../directory/inventory.ts'
 import {
   listLogs,
   listSnapshots,
@@ -86,8 +87,7 @@ export function adoptStore(
   // Only the older snapshots show where the older logs have gaps, so both are removed together.
   const removeOlderLogs: Step = (next) => {
     const logs = listLogs(disk, log)
-    const first = logs.findLastIndex((file) => file.zxid <= Math.min(zxid, keptZxid))
-    removeFiles(disk, log, logs.slice(0, Math.max(first, 0)), next)
+    removeFiles(disk, log, logs.slice(0, indexAt(logs, Math.min(zxid, keptZxid))), next)
   }
   const removeOtherSnapshots: Step = (next) => {
     const others = listSnapshots(disk, data).filter((file) => file.zxid !== zxid)

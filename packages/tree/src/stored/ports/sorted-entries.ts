@@ -1,4 +1,5 @@
 /** An immutable sorted map. A changed copy shares the pages that did not change, so views and checkpoints cost nothing. */
+import { firstIndex } from '@quorate/protocol/internal'
 import { compareKeys } from './key-order.ts'
 import type { KeyRange, KeyValue, KeyValueReader, WriteBatch } from './key-value-store.ts'
 
@@ -71,11 +72,5 @@ function placeIn(page: readonly KeyValue[], key: Uint8Array): number {
 }
 
 function firstWhere<T>(items: readonly T[], isReached: (item: T) => boolean): number {
-  let low = 0
-  for (let high = items.length; low < high;) {
-    const middle = (low + high) >>> 1
-    if (isReached(items[middle]!)) high = middle
-    else low = middle + 1
-  }
-  return low
+  return firstIndex(items.length, (at) => isReached(items[at]!))
 }
