@@ -25,7 +25,7 @@ import type { ServerReplica } from '../composition/server-replica.ts'
 import { DataDirectory, type DirectoryPort } from './data-directory.ts'
 import { called, runTask, type Task } from './disk-task.ts'
 import { lackForCopy, makeRoom } from './make-room.ts'
-import { noUsage, type SpaceLedger, type SpaceUsage, UsageMeter } from './space-ledger.ts'
+import { type SpaceLedger, type SpaceUsage, UsageMeter } from './space-ledger.ts'
 import { historyShareOf, planSpace, roomUnits, type SpacePlan, type Volumes } from './space-plan.ts'
 import { VolumeWatch } from './volume-watch.ts'
 
@@ -155,7 +155,7 @@ export class DirectoryKeeper {
     const [parts, directory] = [this.#parts, this.#directory]
     const { replica } = parts
     const { copyFailure } = replica.upkeep!
-    parts.ledger.publish(noUsage)
+    parts.ledger.withdraw()
     if (copyFailure === undefined || !parts.isDiskFull(copyFailure)) return
     const { logFreeBytes = Infinity, unitBytes } = yield* called(parts.measureVolumes)
     const roomBytes = roomUnits * unitBytes

@@ -29,7 +29,7 @@ export interface Lack {
 
 /** @param known the replica's state when it stopped, if it had started */
 export function stoppedDataOf(
-  { disk, config: { dataDir } }: DirectoryPort,
+  { disk, config: { dataDir } }: Pick<DirectoryPort, 'disk' | 'config'>,
   known: Situation['data'] = 'sound',
 ): Situation['data'] {
   const hasNote = readRepairNote(disk, folderOf('evidence', dataDir)) !== undefined

@@ -58,6 +58,10 @@ export class SpaceLedger {
     return this.sums.subarray(names.length)
   }
 
+  withdraw(): void {
+    this.publish(noUsage)
+  }
+
   /** Replaces this replica's entry. @returns the total of all replicas */
   publish(own: SpaceUsage): SpaceUsage {
     const total = { ...noUsage }

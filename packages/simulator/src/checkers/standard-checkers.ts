@@ -16,6 +16,7 @@ import { ConfigVersions } from './recipes/config-versions.ts'
 import { DurableMessages } from './consensus/durable-messages.ts'
 import { EpochsOnDisk } from './consensus/epochs-on-disk.ts'
 import { FailureTolerance } from './consensus/failure-tolerance.ts'
+import { FileRemovals } from './file-removals.ts'
 import { FencingTokens } from './recipes/fencing-tokens.ts'
 import { EphemeralOwners } from './sessions/ephemeral-owners.ts'
 import { HardStates } from './consensus/hard-states.ts'
@@ -85,6 +86,7 @@ export function standardCheckers(options: {
     new TotalOrder(history, consensus),
     ...durabilityCheckers(history, consensus),
     new StoredTransactions(history),
+    new FileRemovals(),
     new ApacheLearners(),
     ...(options.autopilot === true
       ? [new MemberIds(history), new VoterChanges(voterChangeBounds)]

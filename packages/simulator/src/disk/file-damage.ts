@@ -1,6 +1,8 @@
-/** Damages the files of a server that is down, as a failing disk or a careless operator would. */
+/** Damages the files of a server, as a failing disk or a careless operator would. */
 import { type DataFile, listLogs, listSnapshots } from '@quorate/log'
+import { repairNoteName } from '@quorate/log/internal'
 import { counterOf } from '@quorate/protocol'
+import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { SimulatedDisk } from './simulated-disk.ts'
 
@@ -65,8 +67,25 @@ export function damageFiles(
   const blockStart = at - (at % blockBytes)
   if (kind === 'disk.bit-flip') bytes[at]! ^= 1 << random.below(8)
   if (kind === 'disk.zeroed-block') bytes.fill(0, blockStart, blockStart + blockBytes)
-  replace(disk, path, kind === 'disk.lost-tail' ? bytes.subarray(0, at) : bytes)
+  disk.corrupt(path, kind === 'disk.lost-tail' ? bytes.subarray(0, at) : bytes)
   return `${path} at byte ${at} of ${length}`
+}
+
+/** Flips a bit in a snapshot that has just been written. No data is lost, because all older ones are intact. */
+export function corruptNewestSnapshot(
+  { disk, host }: { readonly disk: SimulatedDisk; readonly host: Host },
+  random: Prng,
+): void {
+  const paths = listSnapshots(disk, stateDirectory).map(({ path }) => path)
+  if (paths.length < 2 || paths.some((path) => disk.damageOf(path) !== undefined)) return
+  const bytes = disk.contents(paths[0]!)!
+  bytes[random.chance(0.3) ? bytes.length - 1 : bytes.length >> 1]! ^= 1
+  disk.corrupt(paths[0]!, bytes)
+  host.note('has written a corrupt %', paths[0])
+}
+
+export function isRepairing(disk: SimulatedDisk): boolean {
+  return disk.has(`${stateDirectory}/${repairNoteName}`)
 }
 
 function replace(disk: SimulatedDisk, path: string, bytes: Uint8Array): void {

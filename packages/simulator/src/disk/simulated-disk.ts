@@ -9,9 +9,10 @@ import {
   type DiskFile,
   type Done,
   MemoryDisk,
+  type Reply,
   type WriteOptions,
 } from '@quorate/log'
-import { callBlocking, CallsInFlight } from '@quorate/log/internal'
+import { callBlocking, CallsInFlight, readFile } from '@quorate/log/internal'
 import type { Part } from '../event-log.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -40,6 +41,9 @@ export const calmDisk: Readonly<DiskConditions> = {
   capacityBytes: Infinity,
 }
 
+/** Files move between these. A rename is atomic, so an fsync of either folder makes it durable. */
+const linkedFolders = ['/data/version-2', '/data/undo-1']
+
 /** An action that runs in place of an operation's completion, or just before it. */
 interface Interruption {
   /** The number of operations until the action runs. */
@@ -51,8 +55,6 @@ interface Interruption {
 }
 
 export class SimulatedDisk implements Disk {
-  /** Set by the running process, for purges. */
-  neededLogZxid: () => number | undefined = () => undefined
   readonly conditions: DiskConditions
   /** Called when a directory's entries have become durable. */
   onDirectorySynced: ((directory: string) => void) | undefined
@@ -76,6 +78,9 @@ export class SimulatedDisk implements Disk {
   readonly #world: World
   readonly #random: Prng
   #memory: MemoryDisk
+  /** The disks of all replicas on this volume. */
+  #volume: SimulatedDisk[] = [this]
+  readonly #corruptByPath = new Map<string, Uint8Array>()
   #lastCompletionUs = 0
   readonly #interruptions = new Map<string, Interruption>()
 
@@ -107,6 +112,32 @@ export class SimulatedDisk implements Disk {
   /** Cancels {@link interruptAfter}. */
   interruptNothing(name: string): void {
     this.#interruptions.delete(name)
+  }
+
+  shareVolumeOf(other: SimulatedDisk): void {
+    this.#volume = other.#volume
+    this.#volume.push(this)
+  }
+
+  get othersBytes(): number {
+    return this.#volume.reduce((sum, disk) => sum + (disk === this ? 0 : disk.usedBytes()), 0)
+  }
+
+  get freeBytes(): number {
+    return this.#capacityBytes() === Infinity
+      ? Infinity
+      : Math.max(this.#capacityBytes() - this.usedBytes(), 0)
+  }
+
+  set freeBytes(bytes: number) {
+    this.conditions.capacityBytes = this.usedBytes() + this.othersBytes + bytes
+  }
+
+  /** Counts a background call as in flight until the returned function has run. */
+  track<T>(done: Reply<T>): Reply<T> {
+    const calls = this.#calls
+    const tracked = calls.track(done)
+    return (...reply) => (calls === this.#calls ? tracked : done)(...reply)
   }
 
   /** The number of writes and fsyncs in flight. */
@@ -151,7 +182,29 @@ export class SimulatedDisk implements Disk {
   /** Removes a file durably and at once. */
   uninstall(path: string): void {
     this.#memory.remove(path)
-    this.#memory.syncDirectory(path.slice(0, path.lastIndexOf('/')))
+    this.#syncDirectory(path.slice(0, path.lastIndexOf('/')))
+  }
+
+  /** Replaces a file with damaged contents. */
+  corrupt(path: string, bytes: Uint8Array): void {
+    this.uninstall(path)
+    this.install(path, bytes)
+    this.#corruptByPath.set(path, bytes)
+  }
+
+  /** Damage is evident in a snapshot that has lost its closing string, "/". */
+  damageOf(path: string): 'hidden' | 'evident' | undefined {
+    const bytes = this.#corruptByPath.get(path)
+    if (bytes === undefined || !isEqual(bytes, this.contents(path) ?? bytes)) return undefined
+    return bytes.subarray(-5).join() === '0,0,0,1,47' ? 'hidden' : 'evident'
+  }
+
+  has(path: string): boolean {
+    return this.#memory.has(path)
+  }
+
+  sizeOf(path: string): number {
+    return this.has(path) ? readFile(this, path, (file) => file.size()) : 0
   }
 
   usedBytes(): number {
@@ -229,10 +282,24 @@ export class SimulatedDisk implements Disk {
 
   syncNames(directory: string, done: Done): void {
     this.#afterSync(directory, () => {
-      this.#memory.syncDirectory(directory)
-      this.onDirectorySynced?.(directory)
+      this.syncNamesNow(directory)
       done()
     })
+  }
+
+  syncNamesNow(directory: string): void {
+    this.#syncDirectory(directory)
+    this.onDirectorySynced?.(directory)
+  }
+
+  #syncDirectory(directory: string): void {
+    for (const each of linkedFolders.includes(directory) ? linkedFolders : [directory])
+      this.#memory.syncDirectory(each)
+  }
+
+  #capacityBytes(): number {
+    const { capacityBytes } = this.conditions
+    return capacityBytes === Infinity ? Infinity : capacityBytes - this.othersBytes
   }
 
   #afterSync(path: string, synced: () => void): void {
@@ -278,6 +345,7 @@ export class SimulatedDisk implements Disk {
 
   #newMemory(): MemoryDisk {
     const { conditions } = this
+    const capacityBytes = (): number => this.#capacityBytes()
     return new MemoryDisk({
       isQueued: true,
       random: () => this.#random.next(),
@@ -285,7 +353,7 @@ export class SimulatedDisk implements Disk {
       failsSync: () => this.#fails(conditions.syncErrorChance, 'disk.sync-error'),
       // A getter, because a disk-full fault changes the capacity during the run.
       get capacityBytes() {
-        return conditions.capacityBytes
+        return capacityBytes()
       },
     })
   }
@@ -306,6 +374,13 @@ export class SimulatedDisk implements Disk {
   #contents(): ReadonlyMap<string, Uint8Array> {
     return new Map(this.#memory.paths.map((path) => [path, this.#memory.contents(path)]))
   }
+}
+
+/** The code of the error's root cause. For a failed log, that is the disk's error code. */
+export function codeOf(error: Error): string {
+  const { cause } = error
+  if (cause instanceof Error) return codeOf(cause)
+  return 'code' in error && typeof error.code === 'string' ? error.code : error.name
 }
 
 function isEqual(a: Uint8Array, b: Uint8Array): boolean {

@@ -3,6 +3,7 @@ import { calmDisk } from '../disk/simulated-disk.ts'
 import { type DamageKind, damageKinds, logsEndingEpochs } from '../disk/file-damage.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault } from './fault.ts'
+import { fullVolume } from './full-volume.ts'
 
 /** Often hits the leader's disk, which should make the leader hand over. */
 const slowSync: Fault = {
@@ -36,19 +37,6 @@ function ioErrors(name: string, chance: 'syncErrorChance' | 'writeErrorChance'):
   }
 }
 
-const full: Fault = {
-  name: 'disk.full',
-  weight: 3,
-  durationMostMs: 4_000,
-  begin({ servers }, random) {
-    const { disk } = random.pick(servers)
-    disk.conditions.capacityBytes = disk.usedBytes() + random.below(4_096)
-    return () => {
-      disk.conditions.capacityBytes = calmDisk.capacityBytes
-    }
-  },
-}
-
 /** Loses or corrupts the data of one server, and sometimes takes another down with it, so that its vote is wanted. */
 function dataLoss(name: 'disk.lost' | DamageKind): Fault {
   return {
@@ -80,7 +68,7 @@ export const diskFaults: readonly Fault[] = [
   slowSync,
   ioErrors('disk.sync-error', 'syncErrorChance'),
   ioErrors('disk.write-error', 'writeErrorChance'),
-  full,
+  fullVolume,
   dataLoss('disk.lost'),
   ...damageKinds.map((kind) => dataLoss(kind)),
 ]

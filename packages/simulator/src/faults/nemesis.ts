@@ -91,7 +91,11 @@ export class Nemesis {
     this.#next?.cancel()
     for (const end of this.#running.values()) end()
     const { ensemble, servers } = this.#targets
-    for (const server of ensemble?.servers ?? servers) server.disarm()
+    for (const server of ensemble?.servers ?? servers) {
+server.disarm()
+server.isCalm = true
+server.directory.trouble = undefined
+}
   }
 
   #begin(fault: Fault): void {

@@ -18,6 +18,7 @@ import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Commit } from '../partitions/model/combined-history.ts'
 import type { ConnectionObservation } from './connection-observation.ts'
+import type { DirectoryObservation } from './directory-observation.ts'
 import type { JoinObservation } from './join-observation.ts'
 import type { ZabPacketSent } from './peer-observation.ts'
 import type { MemberObservation } from './member-observation.ts'
@@ -568,5 +569,6 @@ export type Observation =
   | ConnectionObservation
   | MemberObservation
   | JoinObservation
+  | DirectoryObservation
   | StoreChanged
   | StreamObservation

@@ -1,18 +1,20 @@
 /** A machine whose process is a member of an ensemble. */
 import type { ProofGate } from '@quorate/cluster/internal'
 import type { ConsensusName, Membership, Role } from '@quorate/consensus'
+import { listLogs } from '@quorate/log'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
-import { type DurableMark, readDurableMark, repairNoteName } from '@quorate/log/internal'
+import { type DurableMark, readDurableMark } from '@quorate/log/internal'
 import { type EnsembleMemberOptions, type MemberDriver, ServerReplica } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import { damageFiles, type DamageKind, stateDirectory } from '../disk/file-damage.ts'
+import { damageFiles, type DamageKind, isRepairing, stateDirectory } from '../disk/file-damage.ts'
+import { codeOf } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'
-import { codeOf, Machine, type MachineParts } from './machine.ts'
+import { Machine, type MachineParts } from './machine.ts'
 import { drawTuning, tuned } from './server-tuning.ts'
 import { sessionReporter } from './session-reporter.ts'
 import {
@@ -22,9 +24,6 @@ import {
   SimulatedMemberDriver,
 } from './simulated-member-driver.ts'
 import { type MembershipParser, SimulatedMemberships } from './simulated-memberships.ts'
-
-/** The free disk space that a server needs to resume writing. */
-const freeBytesMin = 65_536
 
 /** What the operator of an ensemble knows and decides. */
 export interface EnsembleOperator {
@@ -63,6 +62,8 @@ export class EnsembleServer extends Machine implements MemberListener {
   #isEpochDoubtful = false
   /** Whether the disk was full when the process ended. The server then serves without its disk until there is free space. */
   #isDiskless = false
+  /** The logs on a volume that is missing at the next start. */
+  #unmounted: (readonly [path: string, bytes: Uint8Array])[] = []
   #crashInSyncAfter = 0
   #crashedInSync: (() => void) | undefined
   #cutInSyncAfter = 0
@@ -81,7 +82,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     )
     this.disk.onDirectorySynced = (directory) => {
       this.#reportEpochOnDisk()
-      this.#hardState.directorySynced(directory, this.#isRepairing)
+      this.#hardState.directorySynced(directory, isRepairing(this.disk))
     }
   }
 
@@ -93,6 +94,10 @@ export class EnsembleServer extends Machine implements MemberListener {
   /** Whether the server is leading, even if it has no followers yet. */
   get isLeading(): boolean {
     return this.#driver?.member.state === 'leading'
+  }
+
+  get servesFromDisk(): boolean {
+    return this.#role !== undefined && !this.#isDiskless && this.#dataLostAtUs === undefined
   }
 
   get epoch(): number {
@@ -215,6 +220,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   #clearDisk(): void {
     this.disk.wipe()
     this.storage.wipe()
+    this.#unmounted = []
     this.#epochOnDisk = undefined
     this.#isDamaged = this.#isEpochDoubtful = false
     this.#durableZxid = 0
@@ -245,8 +251,10 @@ export class EnsembleServer extends Machine implements MemberListener {
       mark?.durable === this.#durableZxid &&
       mark.epoch === epoch &&
       mark.currentEpoch === (this.#epochIn('currentEpoch') ?? 0)
+    const logs = listLogs(disk, stateDirectory).map(({ path }) => [path, disk.contents(path)!] as const)
     const what = damageFiles(disk, { kind, isMarkCurrent }, this.random)
     if (what === undefined) return
+    if (!logs.some(([path]) => disk.has(path))) this.#unmounted = logs
     this.world.faults.hit(kind)
     this.host.note('suffers % in %', kind, what)
     this.#damaged()
@@ -305,7 +313,7 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   override failed(error: Error): void {
     // A damaged server cannot run without its disk, and waits for free space.
-    if (this.#isDamaged && this.#isDiskless && this.phase === 'recovering') return this.end(false)
+    if (this.#isDamaged && this.#isDiskless && this.phase === 'recovering') return this.endForSpace()
     // Only a tree in memory can be served without the disk.
     const isFull = codeOf(error) === 'ENOSPC' && !this.#isDiskless && !this.storage.usesStore
     super.failed(error)
@@ -329,7 +337,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#role = role
     this.#epoch = epoch
     // A diskless server has not written to its disk, so the disk still counts as lost or damaged.
-    if (!this.#isDiskless && !this.#isRepairing) this.#dataLostAtUs = undefined
+    if (!this.#isDiskless && !isRepairing(this.disk)) this.#dataLostAtUs = undefined
   }
 
   termEnded(): void {
@@ -409,6 +417,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       network,
       host: this.memberHost(),
       disk,
+      directory: this.directory,
       memberships,
       knownTxns,
       tickTimeMs,
@@ -426,10 +435,23 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.#reportEpochOnDisk()
       this.serve(driver)
       listening(driver)
+      this.#remountSoon()
     })
     if (!this.#isDiskless) return
     world.observe({ type: 'historyUnwritable', server: host.name })
     this.#waitForFreeSpace()
+  }
+
+  /** The operator restarts the server with its log volume, unless a leader has begun to repair it. */
+  #remountSoon(): void {
+    const logs = this.#unmounted.splice(0)
+    if (logs.length === 0) return
+    this.host.after(this.random.between(1, 60) * usPerMs, 'timer', 'is inspected', () => {
+      if (this.directory.replica?.damage === undefined || isRepairing(this.disk)) return
+      this.host.note('gets its log volume back')
+      this.end(false)
+      for (const [path, bytes] of logs) this.disk.install(path, bytes)
+    })
   }
 
   /** Restarts the process on its disk once there is free space, as the real server does. */
@@ -439,10 +461,8 @@ export class EnsembleServer extends Machine implements MemberListener {
       'timer',
       'checks for free disk space',
       () => {
-        const { conditions } = this.disk
-        if (conditions.capacityBytes - this.disk.usedBytes() < freeBytesMin)
-          this.#waitForFreeSpace()
-        else this.end(false)
+        if (this.isServing && this.directory.makeRoom()) this.endForSpace()
+        else this.#waitForFreeSpace()
       },
     )
   }
@@ -462,13 +482,9 @@ export class EnsembleServer extends Machine implements MemberListener {
       ...options,
       consensus,
       replica: { ...options.replica, observer },
-      history: { ...options.history, store },
+      history: { ...options.history, ...this.directory.configure(options.replica.snapCount), store },
       zab: { ...options.zab, isDiskless: this.#isDiskless },
     }
-  }
-
-  get #isRepairing(): boolean {
-    return this.disk.contents(`${stateDirectory}/${repairNoteName}`) !== undefined
   }
 
   #epochIn(name: string): number | undefined {

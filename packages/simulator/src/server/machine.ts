@@ -2,7 +2,8 @@
  * A server machine: a disk, a process, and a supervisor that restarts the process. Subclasses decide whether the process is a standalone
  * server or a member of an ensemble.
  */
-import { SimulatedDisk } from '../disk/simulated-disk.ts'
+import { SimulatedDirectory } from '../directory/simulated-directory.ts'
+import { codeOf, SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { FaultKind } from '../faults/fault-counts.ts'
 import { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
@@ -31,6 +32,11 @@ export abstract class Machine {
   readonly host: Host
   readonly disk: SimulatedDisk
   readonly storage: MachineStorage
+  readonly directory: SimulatedDirectory
+  /** Whether the faults have ended. */
+  isCalm = false
+  /** Whether the process is being restarted because of a full disk. */
+  #isFull = false
   protected readonly world: World
   protected readonly network: Network
   protected readonly random: Prng
@@ -46,7 +52,12 @@ export abstract class Machine {
     this.host = parts.parent?.host ?? new Host(name, parts.world.scheduler)
     this.disk = new SimulatedDisk(this.host, parts.world, parts.parent?.disk.conditions)
     this.storage = new MachineStorage(parts.world, this.host, this.disk)
-    if (parts.parent !== undefined) return
+    const { world, host, disk, storage } = this
+    this.directory = new SimulatedDirectory({ world, host, disk, storage }, parts.parent?.directory)
+    if (parts.parent !== undefined) {
+      disk.shareVolumeOf(parts.parent.disk)
+      return
+    }
     this.network.addHost(this.host)
     if ((parts.world.storage ?? 'memory') !== 'memory')
       this.host.onUncaught = (error) => this.#uncaught(error)
@@ -131,7 +142,20 @@ export abstract class Machine {
       losesPower,
       losesDisk,
     })
+    this.directory.ended(this.#isFull)
     this.startLater()
+  }
+
+  /** Ends the process as the supervisor of a full disk does, which makes room and soon starts it again. */
+  endForSpace(): void {
+    this.#isFull = true
+    this.end(false)
+    this.#isFull = false
+    this.makeRoom()
+  }
+
+  protected makeRoom(): void {
+    this.directory.makeRoom()
   }
 
   snapshotStarted(): void {
@@ -158,7 +182,8 @@ export abstract class Machine {
       code,
       message: error.message,
     })
-    this.end(false)
+    if (code === 'ENOSPC') this.endForSpace()
+    else this.end(false)
   }
 
   /** Drops the connections, timers and disk operations of the process. */
@@ -196,7 +221,7 @@ export abstract class Machine {
     const isLong = random.chance(longDownChance)
     const isVeryLong = random.chance(veryLongDownChance)
     const downLongMsMax = isVeryLong ? veryLongDownMsMax : longDownMsMax
-    const downMsMax = isLong || isVeryLong ? downLongMsMax : downUsualMsMax
+    const downMsMax = (isLong || isVeryLong) && !this.#isFull ? downLongMsMax : downUsualMsMax
     this.world.scheduler.after(
       random.between(20, downMsMax) * usPerMs,
       this.host.name,
@@ -209,11 +234,4 @@ export abstract class Machine {
 function isFailedRead(error: unknown): error is Error {
   if (error instanceof InjectedReadError) return true
   return error instanceof Error && isFailedRead(error.cause)
-}
-
-/** The code of the error's root cause. For a failed log, that is the disk's error code. */
-export function codeOf(error: Error): string {
-  const { cause } = error
-  if (cause instanceof Error) return codeOf(cause)
-  return 'code' in error && typeof error.code === 'string' ? error.code : error.name
 }

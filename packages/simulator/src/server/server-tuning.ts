@@ -6,6 +6,7 @@ import type { EngineOptions } from '@quorate/consensus'
 import { LogPlaces } from '@quorate/log'
 import type { EnsembleMemberOptions, ReplicaOptions } from '@quorate/replica'
 import { thresholdDefaults, type Thresholds } from '@quorate/replica/internal'
+import type { RetentionSettings } from '../directory/file-view.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'
@@ -51,6 +52,21 @@ export function drawTuning(world: World, host: Host): ServerTuning {
   }
   host.note('is tuned with %', JSON.stringify(tuning))
   return tuning
+}
+
+export const promptPurges: RetentionSettings = {
+  snapRetainCount: 3,
+  purgeIntervalMs: 3_600_000,
+  purgeSizeBytes: 1,
+}
+
+/** Purging stays on where snapshots are so frequent that their files would slow the run down. */
+export function drawRetention(random: Prng, snapCount: number): RetentionSettings {
+  return {
+    snapRetainCount: random.pick([1, 3, 3, 5, 8]),
+    purgeIntervalMs: snapCount >= 40 && random.chance(0.2) ? 0 : random.pick([1_000, 3_000]),
+    purgeSizeBytes: random.pick([0, 1, 1, 200_000]),
+  }
 }
 
 export function tuned(options: EnsembleMemberOptions, tuning: ServerTuning): EnsembleMemberOptions {

@@ -16,6 +16,7 @@ import {
 } from '@quorate/replica'
 import type { ChangeJournal } from '@quorate/replica/internal'
 import type { SnapshotImage, Tree } from '@quorate/tree'
+import { SimulatedDirectory } from '../directory/simulated-directory.ts'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
@@ -59,6 +60,8 @@ export interface SimulatedDriverParts {
   readonly network: Network
   readonly host: Host
   readonly disk: SimulatedDisk
+  /** By default, the driver has its own, which purges promptly. */
+  readonly directory?: SimulatedDirectory
   readonly knownTxns: KnownTxns
   readonly tickTimeMs: number
   readonly settings: SnapshotSettings & { readonly streams: StreamSettings }
@@ -74,6 +77,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   readonly historyObserver: HistoryObserver = this
   protected readonly retention: RetentionReporter
   readonly #parts: SimulatedDriverParts
+  readonly #directory: SimulatedDirectory
   readonly #snapshots: SimulatedSnapshots
   readonly #endTurn = (): void => {
     this.#isEndingTurn = true
@@ -93,10 +97,11 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     this.#nextTurnUs = world.variesServers === true ? random.pick([0, 2_000, 5_000, 10_000]) : 0
     this.#parts = parts
     this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
-    parts.disk.neededLogZxid = () => this.journal?.neededLogZxid
+    this.#directory = parts.directory ?? new SimulatedDirectory(parts)
     this.#snapshots = new SimulatedSnapshots({
       ...parts,
       directory: versionDirectory(dataDirectory),
+      saved: () => this.#directory.saved(),
     })
   }
 
@@ -129,7 +134,11 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   /** Starts a replica that was created with this driver. */
   run(replica: DrivenReplica, recovered: () => void): void {
     this.#replica = replica
-    replica.start(recovered)
+    replica.start(() => {
+      if (replica instanceof ServerReplica && replica.upkeep !== undefined)
+        this.#directory.start(replica, this.#parts.host)
+      recovered()
+    })
   }
 
   /** Opens the client port and starts the ticks. */
@@ -221,6 +230,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     this.#replica.ticked()
     this.retention.review(this.#servedJournal)
     this.retention.countReads(this.journal)
+    this.#directory.poll()
   }
 
   #scheduleTick(): void {

@@ -1,5 +1,5 @@
-/** Writes a simulated server's snapshots in slices, so that other events and faults come in between, and purges old files. */
-import { purge, SnapshotWriter } from '@quorate/log'
+/** Writes a simulated server's snapshots in slices, so that other events and faults come in between. */
+import { SnapshotWriter } from '@quorate/log'
 import { purePlatform } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
@@ -23,6 +23,7 @@ export interface SnapshotParts {
   readonly directory: string
   readonly settings: SnapshotSettings
   readonly listener: SnapshotListener
+  saved?(): void
 }
 
 export const standaloneSnapshotSettings: SnapshotSettings = {
@@ -75,22 +76,10 @@ export class SimulatedSnapshots {
         this.#lastSnapshotBytes = writer.writtenBytes
         if (error === undefined) host.note('wrote %', writer.path)
         else host.note('failed to write a snapshot: %', error.message)
-        if (error === undefined) purgeOldFiles(this.#parts)
+        if (error === undefined) this.#parts.saved?.()
         listener.snapshotEnded()
         ended()
       })
     })
   }
-}
-
-export function purgeOldFiles(parts: Pick<SnapshotParts, 'host' | 'disk' | 'directory'>): void {
-  const { disk, directory, host } = parts
-  const removed = purge({
-    disk,
-    dataDirectory: directory,
-    logDirectory: directory,
-    retainCount: 3,
-    keptZxid: disk.neededLogZxid(),
-  })
-  for (const { name } of removed) host.note('purges %', name)
 }

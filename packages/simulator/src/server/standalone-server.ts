@@ -69,12 +69,13 @@ export class StandaloneServer extends Machine implements ProcessListener {
       keeperApi: world.hasKeeperApi,
       random: () => this.random.next(),
     }
-    const storage = this.#storage()
+    const storage = { ...this.#storage(), ...this.directory.configure(options.snapCount) }
     const driver = new SimulatedDriver({
       world,
       network,
       host,
       disk,
+      directory: this.directory,
       knownTxns: this.#knownTxns,
       tickTimeMs: options.tickTimeMs,
       settings: { ...standaloneSnapshotSettings, streams },

@@ -1,5 +1,5 @@
 /** The storage mode of one machine: its store, and the settings that its operator chooses at each start. */
-import { isStoredDirectory, versionDirectory } from '@quorate/log'
+import { isStoredDirectory } from '@quorate/log'
 import type { DiskStorage } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
@@ -7,7 +7,6 @@ import { type TreeView, viewTree } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import { dataDirectory } from '../server/simulated-driver.ts'
-import { purgeOldFiles } from '../server/simulated-snapshots.ts'
 import type { World } from '../world.ts'
 import { SimulatedStore } from './simulated-store.ts'
 import { drawStoreSettings, type StoreSettings } from './storage-choice.ts'
@@ -37,6 +36,10 @@ export class MachineStorage {
 
   get store(): SimulatedStore {
     return this.#store
+  }
+
+  get isStored(): boolean {
+    return this.#isStored
   }
 
   /** Whether the latest process was given the store, to use it or to migrate from it. */
@@ -77,8 +80,6 @@ export class MachineStorage {
       disk,
       random: this.#random,
       settings: () => this.#settings,
-      checkpointStarted: () =>
-        purgeOldFiles({ host, disk, directory: versionDirectory(dataDirectory) }),
     })
   }
 }

@@ -26,7 +26,6 @@ export interface StoreParts {
   readonly disk: SimulatedDisk
   readonly random: Prng
   readonly settings: () => StoreSettings
-  readonly checkpointStarted: () => void
 }
 
 /** A write of the store fails if the disk has less free space than this. */
@@ -180,25 +179,21 @@ export class SimulatedStore implements StoreDirectory {
   #fault(operation: StoreOperation): Error | undefined {
     if (this.#isInspected) return undefined
     const { disk, random } = this.#parts
-    const { writeErrorChance, capacityBytes } = disk.conditions
+    const { writeErrorChance } = disk.conditions
     if (reads.has(operation) && this.readErrorChance > 0 && random.chance(this.readErrorChance)) {
       this.#hasFailedRead = true
       return new InjectedReadError(this.#failure('read error', 'EIO').message)
     }
     if (writes.has(operation) && writeErrorChance > 0 && random.chance(writeErrorChance))
       return this.#failure('write error', 'EIO')
-    const isLimited = writes.has(operation) && capacityBytes !== Infinity
-    if (isLimited && disk.usedBytes() + writeBytes > capacityBytes)
+    if (writes.has(operation) && disk.freeBytes < writeBytes)
       return this.#failure('full disk', 'ENOSPC')
     this.#takesEffect(operation)
     return undefined
   }
 
   #takesEffect(operation: StoreOperation): void {
-    if (operation === 'checkpoint') {
-      this.#report('checkpointed')
-      this.#parts.checkpointStarted()
-    }
+    if (operation === 'checkpoint') this.#report('checkpointed')
     if (operation === 'checkpoint' || operation === 'restoreCheckpoint') this.#count(operation)
     if (operation !== 'replace' && operation !== 'remove') return
     this.#count(operation)

@@ -15,6 +15,7 @@ import { partitionFaults } from './faults/partitions.ts'
 import { readFaults } from './faults/reads.ts'
 import { recipeFaults } from './faults/recipes.ts'
 import { recoveryFaults } from './faults/recovery.ts'
+import { removalFaults } from './faults/removals.ts'
 import { sessionFaults } from './faults/sessions.ts'
 import { storageFaults } from './faults/storage.ts'
 import { streamFaults } from './faults/streams.ts'
@@ -45,6 +46,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...memberFaults,
   ...autopilotFaults,
   ...storageFaults,
+  ...removalFaults,
   ...streamFaults,
   ...partitionFaults,
 ]

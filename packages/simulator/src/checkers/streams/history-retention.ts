@@ -2,6 +2,7 @@ import type { Observation, Retained } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
+import { shortensJournal } from '../file-removals.ts'
 
 interface Server {
   /** Its retained history begins after this zxid. */
@@ -25,7 +26,7 @@ const copyUsMax = 5_000 * usPerMs
  * With a retention that exceeds the run, history is lost only if every member may have lost it. `change-streams` checks that a cursor
  * expires only before the beginning of a server's history.
  *
- * 1. A server loses history only through a power failure, a fault of its disk, or a snapshot from another member.
+ * 1. A server loses history only through a power failure, a faulty or full disk, or a snapshot from another member.
  * 2. After the faults, it copies what it lacks from a server that has never lost anything, if both have always been members.
  */
 export class HistoryRetention implements Checker {
@@ -33,6 +34,7 @@ export class HistoryRetention implements Checker {
   readonly reads: Checker['reads'] = [
     'retained',
     'historyUnwritable',
+    'fileRemoved',
     'serverEnded',
     'synchronised',
     'loaded',
@@ -58,6 +60,9 @@ export class HistoryRetention implements Checker {
         return this.#gapProblem(observation.server, server, atUs)
       case 'historyUnwritable':
         server.isDamaged = server.hasDiskFailed = true
+        break
+      case 'fileRemoved':
+        server.isDamaged ||= observation.freeBytes < Infinity && shortensJournal(observation)
         break
       case 'serverEnded':
         server.isDamaged ||= observation.losesPower || observation.losesDisk

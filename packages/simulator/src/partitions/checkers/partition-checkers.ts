@@ -12,6 +12,7 @@ import type { Checker } from '../../checkers/checker.ts'
 import { CheckerSet } from '../../checkers/checker-set.ts'
 import { ClientPromises } from '../../checkers/client-promises.ts'
 import { FailureTolerance } from '../../checkers/consensus/failure-tolerance.ts'
+import { FileRemovals } from '../../checkers/file-removals.ts'
 import { LeaderEpochs } from '../../checkers/consensus/leader-epochs.ts'
 import { Memberships } from '../../checkers/consensus/memberships.ts'
 import { RecoveredState } from '../../checkers/consensus/recovered-state.ts'
@@ -72,6 +73,7 @@ export class PartitionCheckers {
     runner.checkers.add([
       new UnitOwnership(history),
       new RisingTokens(),
+      new FileRemovals(),
       new SessionFencing(history),
       new ReplyOrder(),
       new CrossGroupOrder(history, views),
@@ -142,6 +144,7 @@ export class PartitionCheckers {
       new TotalOrder(history, consensus),
       ...durabilityCheckers(history, consensus),
       new StoredTransactions(history),
+      new FileRemovals(),
       new Memberships(history, consensus),
       storedCopies(this.history, group),
       new RecoveredState(new CommittedTree(history), false),

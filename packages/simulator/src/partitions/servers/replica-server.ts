@@ -141,6 +141,10 @@ export class DataGroupServer extends ReplicaServer {
     this.disk.endProcess()
   }
 
+  protected override makeRoom(): void {
+    this.#parent.endForSpace()
+  }
+
   protected override boot(): void {
     this.startMember(this.#start.firstMembership?.text ?? '', () => {})
   }

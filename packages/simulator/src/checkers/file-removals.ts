@@ -1,0 +1,139 @@
+import {
+  basesOf,
+  historyFrom,
+  logsAfter,
+  only,
+  purgesEarly,
+  sizeOf,
+  undoAgeMsMax,
+  unitBytes,
+} from '../directory/file-view.ts'
+import type { FileRemoved } from '../history/directory-observation.ts'
+import type { Observation } from '../history/observation.ts'
+import { usPerMs } from '../world.ts'
+import type { Checker } from './checker.ts'
+
+const absenceMsMax = 8_000
+const undoKinds = ['undo-1/snapshot', 'undo-1/log']
+const archiveKinds = new Set(['snapshot', 'log', 'checkpoint', 'damaged.snapshot', 'damaged.log'])
+
+/**
+ * Judges each removal of a stored file by the promises of the manual, without the product's rule.
+ *
+ * 1. It leaves a recoverable history.
+ * 2. A damaged member without a leader removes nothing, except derived files after a write has failed.
+ * 3. What the operator asked to keep goes only if that is allowed, space is short, and enough can be freed.
+ * 4. A member beside a healthy quorum returns, if its volume holds what it must keep and one more copy.
+ */
+export class FileRemovals implements Checker {
+  readonly name = 'file-removals'
+  readonly reads: Checker['reads'] = ['fileRemoved', 'memberAbsent']
+
+  observe(it: Observation, atUs: number): string | undefined {
+    if (it.type === 'memberAbsent' && it.durationMs > absenceMsMax)
+      return `${it.server} has not returned for ${it.durationMs} ms, although it has a leader and could free enough space`
+    if (it.type !== 'fileRemoved') return undefined
+    const isArchived = archiveKinds.has(it.file.kind)
+    const problem =
+      stateProblem(it) ??
+      (isArchived ? (recoveryProblem(it) ?? retentionProblem(it)) : derivedProblem(it)) ??
+      undoProblem(it, atUs)
+    return problem && `${it.server} removes ${it.file.path} ${problem}`
+  }
+}
+
+/** Whether the removal may take values from the change journal. */
+export function shortensJournal({ file, files, lentZxid, isStopped }: FileRemoved): boolean {
+  if (file.kind !== 'log') return file.kind === 'journal'
+  return isStopped || logsAfter(only(files, 'log'), lentZxid).includes(file)
+}
+
+function stateProblem(it: FileRemoved): string | undefined {
+  const isArchived = archiveKinds.has(it.file.kind)
+  if (it.isDamaged && !it.isCopying && (isArchived || !it.isStopped))
+    return 'while it is damaged and has no data from a leader'
+  return it.isChanging && isArchived ? 'while its history is changing' : undefined
+}
+
+function recoveryProblem({ file, files, isStored }: FileRemoved): string | undefined {
+  const [bases, logs] = [basesOf(files, isStored), only(files, 'log')]
+  if (file.kind === 'log' && file !== logs[0]) return 'and leaves a gap in the log'
+  const base = bases.at(file.kind === 'log' ? 0 : -1)
+  if (base === undefined || !historyFrom(files, base.zxid).includes(file)) return undefined
+  return `although a recovery from ${base.path} needs it`
+}
+
+function retentionProblem(it: FileRemoved): string | undefined {
+  const { file, files, retention, isStopped } = it
+  const isDisputed = it.isDisputed && !it.isDamaged
+  if (retention.purgeIntervalMs === 0) return 'although purging is off'
+  if (!isRetained(it)) {
+    if (isDisputed) return isShort(it) ? undefined : 'during a dispute, without a shortage'
+    const isDue = it.isPurgeDue || isStopped || purgesEarly(retention) || file.repair > 0
+    return isDue ? undefined : 'before a purge is due'
+  }
+  if (!purgesEarly(retention)) return 'although it is retained and early purging is off'
+  if (isDisputed) return 'although it is retained and its data is disputed'
+  if (sizeOf(only(files, ...undoKinds)) > 0 && isShort(it)) return 'before the files for an undo'
+  const isFallback = file === only(files, 'snapshot').at(-2) && file.damage() === undefined
+  if (isFallback && !it.isCopying) {
+    if (isStopped ? !it.isStored : it.hasOpenFinding) return 'and relies on one doubtful snapshot'
+    if (!isShort(it, 3 / 16)) return 'and keeps one snapshot, although the next would fit'
+  }
+  return needProblem(it)
+}
+
+function isRetained(it: FileRemoved): boolean {
+  const { file, files, retention } = it
+  if (file.kind === 'log') return !it.isStopped && shortensJournal(it)
+  const others = only(files, file.kind)
+  if (file.repair > 0)
+    return new Set(others.map(({ repair }) => repair).filter((n) => n > file.repair)).size < 2
+  const newer = others.filter((one) => one.zxid > file.zxid && one.damage() !== 'evident')
+  return file.damage() === undefined && newer.length < Math.max(retention.snapRetainCount, 3)
+}
+
+function derivedProblem(it: FileRemoved): string | undefined {
+  const { file, files } = it
+  if (undoKinds.includes(file.kind)) return undefined
+  if (file.kind === 'damaged')
+    return files.some(({ repair }) => repair > file.repair) ? undefined : 'and forgets a repair'
+  if (!it.isStopped) return 'although it is in use'
+  return file.kind === 'journal' ? needProblem(it) : undefined
+}
+
+function needProblem(it: FileRemoved): string | undefined {
+  if (!isShort(it)) return `without need: it is retained, and ${it.freeBytes} bytes are free`
+  // The server may not know yet that its newest snapshot is corrupt.
+  const kept = only(it.files, 'snapshot').at(it.isStopped && !it.isStored ? -2 : -1)
+  const freeBytesMax = it.spaceBytes - sizeOf(historyFrom(it.files, kept?.zxid ?? Infinity))
+  if (it.wantedBytes === 0 || freeBytesMax >= it.wantedBytes) return undefined
+  return `in vain: at most ${freeBytesMax} of ${it.wantedBytes} bytes can be free`
+}
+
+/** A running server wants room for one more copy, or two with partitions, and this share of the remaining space. */
+function isShort(it: FileRemoved, share = 1 / 4): boolean {
+  const { freeBytes, usedBytes, copyBytes } = it
+  if (it.isStopped) return it.isCopying || freeBytes < it.wantedBytes
+  const spareBytes = Math.max(freeBytes + usedBytes - (it.isStored ? 0 : 2 * copyBytes), 0)
+  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + share * spareBytes + unitBytes
+}
+
+/** With ample space, an undo keeps a snapshot from before the changes that it can reach, and the logs after it. */
+function undoProblem(it: FileRemoved, atUs: number): string | undefined {
+  const { file, files, journalZxid } = it
+  if (it.isMoved || it.isCopying || it.isStored || it.freeBytes < Infinity) return undefined
+  if (journalZxid === undefined) {
+    const isOwn = only(files, ...undoKinds).every(({ zxid }) => zxid <= it.recoveredZxid)
+    return isOwn && file.kind === 'undo-1/snapshot' ? 'although it is of its own history' : undefined
+  }
+  const expiredUs = atUs - undoAgeMsMax * usPerMs
+  const bases = only(files, 'snapshot', 'undo-1/snapshot').filter(
+    ({ zxid, seenAtUs }) => zxid <= journalZxid || seenAtUs < expiredUs,
+  )
+  const base = bases.at(-1)
+  if (base === undefined || base.damage() !== undefined) return undefined
+  const needed = logsAfter(only(files, 'log', 'undo-1/log'), base.zxid)
+  if (bases.length === 1) needed.push(base)
+  return needed.includes(file) ? 'although an undo needs it' : undefined
+}

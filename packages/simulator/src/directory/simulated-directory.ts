@@ -1,0 +1,241 @@
+/** Runs the production keeper of a replica's files as a real server does, and shows the checkers each removal. */
+import type { LogCode } from '@quorate/consensus'
+import type { ServerDriver, ServerReplica } from '@quorate/replica'
+import {
+  DataDirectory,
+  DirectoryKeeper,
+  makeRoom,
+  type Measurement,
+  runTask,
+  SpaceLedger,
+  stoppedDataOf,
+} from '@quorate/replica/internal'
+import { corruptNewestSnapshot, isRepairing } from '../disk/file-damage.ts'
+import { codeOf, type SimulatedDisk } from '../disk/simulated-disk.ts'
+import type { Survey } from '../history/directory-observation.ts'
+import type { Host } from '../host.ts'
+import type { Prng } from '../prng.ts'
+import { drawRetention, promptPurges } from '../server/server-tuning.ts'
+import type { MachineStorage } from '../store/machine-storage.ts'
+import type { World } from '../world.ts'
+import {
+  type FileView,
+  resumeBytes,
+  type RetentionSettings,
+  undoAgeMsMax,
+  unitBytes,
+} from './file-view.ts'
+import { SimulatedPort } from './simulated-port.ts'
+
+export interface DirectoryParts {
+  readonly world: World
+  readonly host: Host
+  readonly disk: SimulatedDisk
+  readonly storage?: MachineStorage
+}
+
+/** No simulated tree diverges, and no background check runs, so the first two are only told to the keeper. */
+export type Trouble = 'dispute' | 'finding' | 'corruption'
+
+/** The pauses between rounds. Some servers take dozens of snapshots per second, and a round for each would slow a run down. */
+const pausesMs = { short: 100, afterSnapshot: 500, idle: 2_000 }
+const unknown = {
+  copyBytes: 0,
+  isPurgeDue: false,
+  lentZxid: Infinity,
+  journalZxid: undefined,
+}
+
+export class SimulatedDirectory {
+  retention: RetentionSettings = promptPurges
+  trouble: Trouble | undefined
+  port: SimulatedPort
+  /** The latest one that has loaded its data from the disk. */
+  replica: ServerReplica | undefined
+  readonly #parts: DirectoryParts
+  readonly #random: Prng
+  readonly #ledger: SpaceLedger
+  /** Those of all replicas on the volume. */
+  readonly #all: SimulatedDirectory[]
+  #keeper: DirectoryKeeper | undefined
+  #survey!: Survey
+  #facts = { recoveredZxid: 0, isCopying: false, wantedBytes: 0, spaceBytes: 0 }
+  /** Infinity during a round. */
+  #reviewedAtMs = -Infinity
+  #hasSaved = false
+
+  constructor(parts: DirectoryParts, root?: SimulatedDirectory) {
+    this.#parts = parts
+    this.#random = parts.world.random.fork(`directory of ${parts.host.name}`)
+    this.#ledger = new SpaceLedger(root && root.#ledger.sums)
+    this.#all = root === undefined ? [] : root.#all
+    this.#all.push(this)
+    this.port = this.#newPort()
+  }
+
+  /** Call this before each start. The operator may change the retention, but does not end a shortage that way. */
+  configure(snapCount: number): { checkpointSaved(): void } {
+    const { world, disk } = this.#parts
+    if (world.variesServers === true && disk.freeBytes === Infinity)
+      this.retention = drawRetention(this.#random, snapCount)
+    return { checkpointSaved: () => this.saved() }
+  }
+
+  /** @param host that of the replica's thread */
+  start(replica: ServerReplica, host: Host): void {
+    const port = (this.port = this.#newPort(host))
+    const isPartitioned = this.#all.length > 1
+    const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned, unitBytes }
+    this.#facts = {
+      recoveredZxid: replica.lastZxid,
+      isCopying: false,
+      wantedBytes: resumeBytes / 2,
+      spaceBytes: 0,
+    }
+    const facts = this.#facts
+    this.replica = replica
+    this.#reviewedAtMs = -Infinity
+    const keeper = (this.#keeper = new DirectoryKeeper({
+      port,
+      replica: withDispute(replica, () => this.trouble === 'dispute'),
+      ledger: this.#ledger,
+      compressesSnapshots: false,
+      historyAgeMsMax: () => undoAgeMsMax,
+      hasOpenFinding: () => this.trouble === 'finding',
+      isDiskFull: (error) => codeOf(error) === 'ENOSPC',
+      measureVolumes: (done) =>
+        done(undefined, { ...volumes, freeBytes: this.#parts.disk.freeBytes }),
+      measured: (measurement) => this.#measured(measurement),
+    }))
+    if (replica.changeJournal !== undefined)
+      replica.changeJournal.archive = {
+        fromMs: 0,
+        find: (_top, wanted, done) => done(wanted.map(() => undefined)),
+        replacing(committedZxid, done) {
+          if (committedZxid !== undefined) return done()
+          facts.isCopying = true
+          keeper.distrusted(() => {
+            facts.isCopying = false
+            if (!port.isStopped) done()
+          })
+        },
+      }
+    this.poll()
+  }
+
+  /** A snapshot or a checkpoint has been written. */
+  saved(): void {
+    if (this.trouble === 'corruption' && this.#reviewedAtMs < Infinity && !this.port.isStored)
+      corruptNewestSnapshot(this.#parts, this.#random)
+    this.#hasSaved = true
+    this.poll()
+  }
+
+  poll(): void {
+    const [keeper, { host, disk }] = [this.#keeper, this.#parts]
+    if (keeper === undefined) return
+    const usual = this.#hasSaved ? 'afterSnapshot' : 'idle'
+    const pauseMs = pausesMs[keeper.isDue || disk.freeBytes < Infinity ? 'short' : usual]
+    if (host.monotonicMs < this.#reviewedAtMs + pauseMs) return
+    this.#reviewedAtMs = Infinity
+    this.#hasSaved = false
+    keeper.review(() => (this.#reviewedAtMs = host.monotonicMs))
+  }
+
+  /** The replica has ended. @param isFull whether a write has failed for lack of space */
+  ended(isFull: boolean): void {
+    const keeper = this.#keeper
+    this.#keeper = undefined
+    if (isFull && keeper !== undefined) {
+      this.#facts.wantedBytes = 0
+      keeper.stop(() => {})
+      this.port.stop()
+    }
+    this.#ledger.withdraw()
+  }
+
+  /** Frees space for all replicas, none of which may be writing. @returns whether they can resume */
+  makeRoom(): boolean {
+    const bytes = resumeBytes - this.#parts.disk.freeBytes
+    if (bytes <= 0) return true
+    const replicas = this.#all.map((each) => {
+      const port = (each.port = each.#newPort())
+      const doubt = each.trouble === 'dispute' ? 'disputed' : undefined
+      const known = each.replica?.damage === undefined ? doubt : 'damaged'
+      const data = stoppedDataOf({ config: port.config, disk: each.#parts.disk }, known)
+      each.#facts = { recoveredZxid: 0, isCopying: false, wantedBytes: resumeBytes, spaceBytes: 0 }
+      port.stop()
+      return { directory: new DataDirectory(port), data }
+    })
+    runTask(makeRoom(replicas, [{ volume: 'data', bytes }]), (error) => {
+      if (error !== undefined) throw error
+    })
+    return this.#parts.disk.freeBytes >= resumeBytes
+  }
+
+  #newPort(host = this.#parts.host): SimulatedPort {
+    const { world, disk } = this.#parts
+    const report: ServerDriver<LogCode>['report'] = ({ code, message }) => {
+      host.note('%: %', code, message)
+      world.reported(code)
+    }
+    return new SimulatedPort({
+      ...this.#parts,
+      host,
+      report,
+      random: this.#random,
+      retention: this.retention,
+      removing: (file, isMoved) => this.#removing(file, isMoved),
+      measured: () => {
+        const { freeBytes, othersBytes } = disk
+        const usedBytes = disk.usedBytes() + othersBytes
+        const hasOpenFinding = this.trouble === 'finding'
+        this.#survey = { ...unknown, freeBytes, usedBytes, othersBytes, hasOpenFinding }
+        if (freeBytes < Infinity)
+          this.#facts.spaceBytes = Math.max(this.#facts.spaceBytes, freeBytes + usedBytes)
+      },
+    })
+  }
+
+  #measured({ situation: { isPurgeDue }, total: { copyBytes, loggedBytes } }: Measurement): void {
+    const journal = this.replica!.changeJournal
+    const lentZxid = journal?.neededLogZxid ?? Infinity
+    const journalZxid = journal && (journal.gap === undefined ? journal.begin.zxid : 0)
+    this.#survey = { ...this.#survey, copyBytes, isPurgeDue, lentZxid, journalZxid }
+    // Any space is a gain for a server that is writing.
+    if (loggedBytes > 0) this.#facts.wantedBytes = 0
+  }
+
+  #removing(file: FileView, isMoved: boolean): void {
+    const [{ world, host, disk }, { port, replica }] = [this.#parts, this]
+    const { files, isStored, isStopped } = port
+    const isLastRound = isStopped && this.#facts.wantedBytes === 0
+    host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
+    world.observe({
+      type: 'fileRemoved',
+      server: host.name,
+      file,
+      isMoved,
+      files,
+      isStored,
+      isStopped,
+      retention: this.retention,
+      isDamaged: replica?.damage !== undefined || (isStopped && isRepairing(disk)),
+      isDisputed: this.trouble === 'dispute',
+      isChanging: !isStopped && replica!.upkeep!.revision === undefined,
+      ...this.#survey,
+      ...this.#facts,
+      ...(isLastRound && { isCopying: replica!.upkeep!.copyFailure !== undefined }),
+    })
+  }
+}
+
+function withDispute(replica: ServerReplica, isDisputed: () => boolean): ServerReplica {
+  return new Proxy(replica, {
+    get(_, name: keyof ServerReplica) {
+      if (name === 'inspection' && isDisputed()) return { disputeState: 'disputed' }
+      const member = replica[name]
+      return typeof member === 'function' ? member.bind(replica) : member
+    },
+  })
+}

@@ -1,0 +1,98 @@
+/** Another program fills a server's volume. */
+import { treeBytesOf } from '@quorate/replica/internal'
+import {
+  basesOf,
+  historyFrom,
+  only,
+  purgesEarly,
+  resumeBytes,
+  sizeOf,
+} from '../directory/file-view.ts'
+import { damageKinds } from '../disk/file-damage.ts'
+import type { Prng } from '../prng.ts'
+import type { Machine } from '../server/machine.ts'
+import { usPerMs } from '../world.ts'
+import type { Fault, FaultTargets } from './fault.ts'
+
+/** The share of runs in which neighbours come and go all the time. */
+const crowdedChance = 0.4
+const stepMs = 100
+const troubles = ['dispute', 'finding', 'corruption', 'corruption'] as const
+
+export const fullVolume: Fault = {
+  name: 'disk.full',
+  weight: 3,
+  durationMostMs: 4_000,
+  begin({ servers }, random) {
+    const [{ disk }, freeBytes] = [random.pick(servers), random.below(4_096)]
+    if (disk.freeBytes < Infinity) return undefined
+    disk.freeBytes = freeBytes
+    return () => {
+      disk.freeBytes = Infinity
+    }
+  },
+  accompany(targets) {
+    const { world, servers, ensemble } = targets
+    if (!world.random.fork('crowded volumes').chance(crowdedChance)) return
+    const random = world.random.fork(`neighbour ${world.scheduler.nowUs}`)
+    for (const { directory } of servers)
+      directory.trouble = random.chance(0.6) ? random.pick(troubles) : undefined
+    const server = random.pick(servers)
+    // Most neighbours spare the leader, so that the ensemble gets to serve.
+    const chance = server === (ensemble?.leader ?? server) ? 0.1 : 0.7
+    if (server.disk.freeBytes === Infinity && random.chance(chance)) moveIn(server, targets, random)
+  },
+}
+
+/**
+ * A `brief` neighbour takes space once. A `greedy` one also takes what the server frees. A `lasting` one leaves just what a member needs,
+ * and stays until that member serves from its disk, even after the faults.
+ */
+function moveIn(server: Machine, { world, ensemble }: FaultTargets, random: Prng): void {
+  const { disk, host } = server
+  const member = ensemble?.servers.find((it) => it === server)
+  const habit = random.pick(['brief', 'greedy', 'lasting'])
+  const leftBytes = random.below(random.pick([0.1, 1, 2]) * resumeBytes)
+  const endUs = host.nowUs + random.between(300, 2_500) * usPerMs
+  let durationMs = 0
+  const step = (): void => {
+    const { leader, members } = ensemble ?? {}
+    const { isCalm } = server
+    const isAbsent = habit === 'lasting' && member?.servesFromDisk === false && !member.isOff
+    const stays = isAbsent && (members?.includes(member) ?? !isCalm)
+    if (!stays && (isCalm || host.nowUs > endUs)) {
+      host.note('has its volume to itself')
+      disk.freeBytes = Infinity
+      return
+    }
+    if (isCalm)
+      world.observe({ type: 'memberAbsent', server: host.name, durationMs: (durationMs += stepMs) })
+    else if (habit !== 'brief') disk.freeBytes = Math.min(disk.freeBytes, leftBytes)
+    if (habit === 'lasting') {
+      const neededBytes = copyBytesOf(leader ?? server) + resumeBytes
+      disk.freeBytes = Math.max(disk.freeBytes, neededBytes - surplusBytesOf(server))
+    }
+    world.scheduler.after(stepMs * usPerMs, 'neighbour', 'writes', step)
+  }
+  host.note('gets a % neighbour, which leaves % bytes', habit, leftBytes)
+  disk.freeBytes = leftBytes
+  if (member !== undefined && random.chance(0.5) && ensemble!.mayLoseDisk(member))
+    member.damage(random.pick(damageKinds))
+  step()
+}
+
+function copyBytesOf({ directory: { replica, port } }: Machine): number {
+  const savedBytes = only(port.files, 'snapshot').at(-1)?.bytes() ?? 0
+  return Math.max(savedBytes, replica === undefined ? 0 : treeBytesOf(replica))
+}
+
+/** What a stopped server can give up. It keeps two snapshots, or one while a leader repairs it. */
+function surplusBytesOf({ directory: { port, retention, replica } }: Machine): number {
+  const { files } = port
+  const base = basesOf(files, port.isStored).at(replica?.damage === undefined ? -2 : -1)
+  // The log that was being written at that snapshot stays too.
+  const kept = historyFrom(files, (base?.zxid ?? 0) - 1)
+  const old = only(files, 'snapshot', 'log', 'damaged.snapshot', 'damaged.log')
+  const derived = only(files, 'undo-1/snapshot', 'undo-1/log', 'journal', 'snapshot.tmp')
+  return sizeOf(derived) + (purgesEarly(retention) ? sizeOf(old) - sizeOf(kept) : 0)
+}

@@ -1,0 +1,52 @@
+/** What the checkers see of a replica's files and their volume. */
+import type { Zxid } from '@quorate/protocol'
+import type { FileView, RetentionSettings } from '../directory/file-view.ts'
+
+/** The facts when the server last took its inventory, and so decided. */
+export interface Survey {
+  readonly freeBytes: number
+  /** The files of all replicas on the volume, and those of the others. */
+  readonly usedBytes: number
+  readonly othersBytes: number
+  /** One more snapshot of each replica. */
+  readonly copyBytes: number
+  readonly isPurgeDue: boolean
+  readonly hasOpenFinding: boolean
+  /** The journal has values in the log from here on. */
+  readonly lentZxid: Zxid
+  /** The beginning of the journal, if it runs. */
+  readonly journalZxid: Zxid | undefined
+}
+
+/** The keeper is about to remove a file, or to move it to `undo-1`. */
+export interface FileRemoved extends Survey {
+  readonly type: 'fileRemoved'
+  readonly server: string
+  readonly file: FileView
+  readonly isMoved: boolean
+  /** Oldest first, with `file`. */
+  readonly files: readonly FileView[]
+  readonly retention: RetentionSettings
+  readonly isStored: boolean
+  /** Whether a write has failed for lack of space. */
+  readonly isStopped: boolean
+  readonly isDamaged: boolean
+  readonly isDisputed: boolean
+  /** Whether a truncation or an installation is in flight. */
+  readonly isChanging: boolean
+  /** Whether a leader's data is replacing the files, or has just failed to fit. */
+  readonly isCopying: boolean
+  readonly recoveredZxid: Zxid
+  /** The free space without which a removal gains nothing, and the most that the server has had, free or used. */
+  readonly wantedBytes: number
+  readonly spaceBytes: number
+}
+
+/** After the faults, a member does not serve from its disk, although it has a leader and its volume is large enough. */
+export interface MemberAbsent {
+  readonly type: 'memberAbsent'
+  readonly server: string
+  readonly durationMs: number
+}
+
+export type DirectoryObservation = FileRemoved | MemberAbsent
