@@ -125,7 +125,9 @@ function undoProblem(it: FileRemoved, atUs: number): string | undefined {
   if (it.isMoved || it.isCopying || it.isStored || it.freeBytes < Infinity) return undefined
   if (journalZxid === undefined) {
     const isOwn = only(files, ...undoKinds).every(({ zxid }) => zxid <= it.recoveredZxid)
-    return isOwn && file.kind === 'undo-1/snapshot' ? 'although it is of its own history' : undefined
+    return isOwn && file.kind === 'undo-1/snapshot'
+      ? 'although it is of its own history'
+      : undefined
   }
   const expiredUs = atUs - undoAgeMsMax * usPerMs
   const bases = only(files, 'snapshot', 'undo-1/snapshot').filter(

@@ -63,6 +63,8 @@ export class SimulatedDirectory {
   /** Infinity during a round. */
   #reviewedAtMs = -Infinity
   #hasSaved = false
+  /** Whether the process notices a neighbour soon, or often only when a write fails. */
+  #isAlert = true
 
   constructor(parts: DirectoryParts, root?: SimulatedDirectory) {
     this.#parts = parts
@@ -94,6 +96,7 @@ export class SimulatedDirectory {
     }
     const facts = this.#facts
     this.replica = replica
+    this.#isAlert = this.#random.chance(0.5)
     this.#reviewedAtMs = -Infinity
     const keeper = (this.#keeper = new DirectoryKeeper({
       port,
@@ -135,7 +138,8 @@ export class SimulatedDirectory {
     const [keeper, { host, disk }] = [this.#keeper, this.#parts]
     if (keeper === undefined) return
     const usual = this.#hasSaved ? 'afterSnapshot' : 'idle'
-    const pauseMs = pausesMs[keeper.isDue || disk.freeBytes < Infinity ? 'short' : usual]
+    const pauseMs =
+      pausesMs[keeper.isDue || (this.#isAlert && disk.freeBytes < Infinity) ? 'short' : usual]
     if (host.monotonicMs < this.#reviewedAtMs + pauseMs) return
     this.#reviewedAtMs = Infinity
     this.#hasSaved = false

@@ -17,7 +17,7 @@ import type { Fault, FaultTargets } from './fault.ts'
 /** The share of runs in which neighbours come and go all the time. */
 const crowdedChance = 0.4
 const stepMs = 100
-const troubles = ['dispute', 'finding', 'corruption', 'corruption'] as const
+const troubles = ['dispute', 'finding', 'finding', 'corruption', 'corruption'] as const
 
 export const fullVolume: Fault = {
   name: 'disk.full',
@@ -52,7 +52,7 @@ function moveIn(server: Machine, { world, ensemble }: FaultTargets, random: Prng
   const { disk, host } = server
   const member = ensemble?.servers.find((it) => it === server)
   const habit = random.pick(['brief', 'greedy', 'lasting'])
-  const leftBytes = random.below(random.pick([0.1, 1, 2]) * resumeBytes)
+  const leftBytes = random.below(random.pick([0.05, 0.1, 1, 2]) * resumeBytes)
   const endUs = host.nowUs + random.between(300, 2_500) * usPerMs
   let durationMs = 0
   const step = (): void => {

@@ -92,10 +92,10 @@ export class Nemesis {
     for (const end of this.#running.values()) end()
     const { ensemble, servers } = this.#targets
     for (const server of ensemble?.servers ?? servers) {
-server.disarm()
-server.isCalm = true
-server.directory.trouble = undefined
-}
+      server.disarm()
+      server.isCalm = true
+      server.directory.trouble = undefined
+    }
   }
 
   #begin(fault: Fault): void {

@@ -251,7 +251,9 @@ export class EnsembleServer extends Machine implements MemberListener {
       mark?.durable === this.#durableZxid &&
       mark.epoch === epoch &&
       mark.currentEpoch === (this.#epochIn('currentEpoch') ?? 0)
-    const logs = listLogs(disk, stateDirectory).map(({ path }) => [path, disk.contents(path)!] as const)
+    const logs = listLogs(disk, stateDirectory).map(
+      ({ path }) => [path, disk.contents(path)!] as const,
+    )
     const what = damageFiles(disk, { kind, isMarkCurrent }, this.random)
     if (what === undefined) return
     if (!logs.some(([path]) => disk.has(path))) this.#unmounted = logs
@@ -313,7 +315,8 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   override failed(error: Error): void {
     // A damaged server cannot run without its disk, and waits for free space.
-    if (this.#isDamaged && this.#isDiskless && this.phase === 'recovering') return this.endForSpace()
+    if (this.#isDamaged && this.#isDiskless && this.phase === 'recovering')
+      return this.endForSpace()
     // Only a tree in memory can be served without the disk.
     const isFull = codeOf(error) === 'ENOSPC' && !this.#isDiskless && !this.storage.usesStore
     super.failed(error)
@@ -482,7 +485,11 @@ export class EnsembleServer extends Machine implements MemberListener {
       ...options,
       consensus,
       replica: { ...options.replica, observer },
-      history: { ...options.history, ...this.directory.configure(options.replica.snapCount), store },
+      history: {
+        ...options.history,
+        ...this.directory.configure(options.replica.snapCount),
+        store,
+      },
       zab: { ...options.zab, isDiskless: this.#isDiskless },
     }
   }

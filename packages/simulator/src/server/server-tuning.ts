@@ -64,8 +64,10 @@ export const promptPurges: RetentionSettings = {
 export function drawRetention(random: Prng, snapCount: number): RetentionSettings {
   return {
     snapRetainCount: random.pick([1, 3, 3, 5, 8]),
-    purgeIntervalMs: snapCount >= 40 && random.chance(0.2) ? 0 : random.pick([1_000, 3_000]),
-    purgeSizeBytes: random.pick([0, 1, 1, 200_000]),
+    purgeIntervalMs: random.pick(
+      snapCount < 40 ? [1_000, 3_000] : [0, 1_000, 3_000, 60_000, 60_000],
+    ),
+    purgeSizeBytes: random.pick([0, 1, 1, 200_000, 1_000_000]),
   }
 }
 

@@ -5,7 +5,13 @@ const rule = 'log/src/directory/removal.ts'
 const directory = 'replica/src/directory/data-directory.ts'
 const keeper = 'replica/src/directory/directory-keeper.ts'
 
-type Row = readonly [name: string, explanation: string, original: string, planted: string, file?: string]
+type Row = readonly [
+  name: string,
+  explanation: string,
+  original: string,
+  planted: string,
+  file?: string,
+]
 
 // prettier-ignore
 const rows: readonly Row[] = [
