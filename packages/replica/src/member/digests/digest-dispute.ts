@@ -5,7 +5,9 @@
  * 1. A member is outvoted only by answers to its own question, in which a quorum had one other digest at one zxid.
  * 2. An outvoted member serves nobody. It repairs itself when no other voter does, and not again soon after a repair.
  * 3. Without a majority a member keeps serving, because the fault may be in the digest. At startup it first waits briefly for one.
- * 4. A member sends no snapshot while a voter contradicts its tree. If it has to send an unconfirmed one, it abstains.
+ * 4. A member that sends an unconfirmed tree abstains, so that the copy is not a second vote. If a voter contradicts that tree, all who
+ *    have it abstain, so that a restart of the sender does not outvote the only other copy.
+ * 5. A contradicted member sends no snapshot if it was the first whose tree differed from the digests in the log.
  */
 import type { Appointment, LogCode, MembershipStore, SnapshotStore } from '@quorate/consensus'
 import { assertInvariant, formatZxid, readInt32, type Zxid } from '@quorate/protocol'
@@ -62,12 +64,17 @@ interface Dispute {
   state?: DisputeState | undefined
   /** Unset if the dispute rests only on a peer's word. */
   hasEvidence?: boolean
+  /** The first transaction whose digest did not match the tree, and the first that a peer has asked about with evidence. */
+  mismatchZxid?: Zxid
+  peerZxid?: Zxid
   /** Whether the last digest from the current leader matched the tree. */
   matchesLeader?: boolean | undefined
   /** The result of the last round of this term. */
   standing?: 'confirmed' | 'contradicted' | undefined
   outvotedBy?: readonly number[]
   abstains?: boolean
+  /** A voter has contradicted the tree after it was copied. That voter's absence settles nothing. */
+  isTied?: boolean
   deadline?: Appointment
   isOverdue?: boolean
   snapshotDueAtMs?: number | undefined
@@ -91,7 +98,10 @@ export class DigestDispute {
     this.#parts = parts
     this.answerer = answererOf(treeDigests, ({ since, hasEvidence }, done) => {
       // A leader never sees a mismatch in its own transactions.
-      if (hasEvidence && this.#mayAsk) this.#open(since)
+      if (hasEvidence && this.#mayAsk) {
+        const dispute = this.#open(since)
+        dispute.peerZxid = Math.min(since, dispute.peerZxid ?? since)
+      }
       done(this.#ownAnswer(since))
     })
   }
@@ -115,6 +125,7 @@ export class DigestDispute {
     const dispute = this.#open(zxid)
     if (dispute.hasEvidence !== true) dispute.since = zxid
     dispute.hasEvidence = true
+    dispute.mismatchZxid ??= zxid
     dispute.matchesLeader = false
     if (!hasService && dispute.isOverdue !== true) dispute.state ??= 'verifying'
   }
@@ -196,7 +207,12 @@ export class DigestDispute {
   #admitSnapshot(): boolean {
     const dispute = this.#dispute
     if (dispute === undefined || dispute.standing === 'confirmed') return true
-    if (this.isContradicted) return false
+    const { state, mismatchZxid, peerZxid = Infinity } = dispute
+    const isSuspect = mismatchZxid !== undefined && mismatchZxid <= peerZxid
+    if (state === 'outvoted' || (this.isContradicted && isSuspect)) {
+      dispute.snapshotDueAtMs = undefined
+      return false
+    }
     // The ensemble may need the receiver for its quorum.
     const { monotonicMs } = this.#parts.driver
     if (monotonicMs < (dispute.snapshotDueAtMs ??= monotonicMs + waitMs)) return false
@@ -239,7 +255,8 @@ export class DigestDispute {
   #ask(dispute: Dispute): void {
     assertInvariant(dispute === this.#dispute && this.#links.length === 0, 'one round at a time')
     const { serverId, memberships, linkMembers } = this.#parts
-    const { since, hasEvidence = false } = dispute
+    const { hasEvidence = false, mismatchZxid = Infinity } = dispute
+    const since = Math.min(dispute.since, mismatchZxid)
     const answerById = new Map<number, DigestAnswer>()
     // A busy server may overwrite these while it waits for a silent peer.
     const earlier = this.#samples.since(since)
@@ -263,7 +280,7 @@ export class DigestDispute {
   #conclude(dispute: Dispute, answerById: ReadonlyMap<number, DigestAnswer>): void {
     const { serverId, memberships } = this.#parts
     const result = tally(serverId, answerById, memberships.committed.quorums)
-    const { majority, differingIds } = result
+    const { majority, agreeingIds, differingIds } = result
     // The only voter cannot confirm its own tree.
     const isConfirmed = majority?.ids.includes(serverId) === true && majority.ids.length > 1
     if (isConfirmed) dispute.standing = 'confirmed'
@@ -271,7 +288,8 @@ export class DigestDispute {
     else {
       dispute.standing = 'contradicted'
       dispute.hasEvidence = true
-      dispute.snapshotDueAtMs = undefined
+      dispute.isTied ||= [serverId, ...agreeingIds].some((id) => answerById.get(id)!.abstains)
+      dispute.abstains ||= dispute.isTied
     }
     if (this.#isSettled(dispute, result)) return this.#settle(dispute, result)
     this.#askAfter(dispute.retryMs, dispute)
@@ -291,7 +309,7 @@ export class DigestDispute {
       if (isLeading || agreeingIds.includes(leaderId)) return true
       return dispute.matchesLeader !== false && !differingIds.includes(leaderId)
     }
-    if (this.isContradicted || dispute.isOverdue !== true) return false
+    if (this.isContradicted || dispute.isTied === true || dispute.isOverdue !== true) return false
     // Apache ZooKeeper and earlier releases give their opinion only in the transactions that they write.
     return dispute.hasEvidence !== true || (!isLeading && dispute.matchesLeader === true)
   }
@@ -341,7 +359,7 @@ export class DigestDispute {
   }
 
   #raiseAlarm(dispute: Dispute, finding: string): void {
-    const message = `A digest mismatch is unresolved. ${finding}. This server keeps serving. Start all voters, and keep the files of every server.`
+    const message = `A digest mismatch is unresolved. ${finding}. This server keeps serving. Keep the files of every server, and run "quorate status".`
     this.#parts.driver.report({ level: 'error', code: 'DIGEST_DISPUTED', message })
     this.#setState(dispute, 'disputed')
   }

@@ -12,7 +12,7 @@ export interface DigestQuestion {
 
 export interface DigestAnswer {
   readonly isRepairing: boolean
-  /** The member has sent its tree to another one during the dispute, so that tree would be counted twice. */
+  /** The member's tree has been copied during the dispute, so it would be counted twice. */
   readonly abstains: boolean
   /** Empty between terms. */
   readonly samples: readonly DigestSample[]

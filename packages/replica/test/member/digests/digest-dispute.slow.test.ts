@@ -49,8 +49,68 @@ function silence({ member }: MemberMachine): void {
   Object.assign(member['terms'], { digests: undefined })
 }
 
+/** Gives the member a wrong node, which its snapshots contain. */
+function misapply(machine: MemberMachine): void {
+  const { tree } = machine.member
+  const apply = tree.apply.bind(tree)
+  tree.apply = (bytes, start, end) => {
+    const text = Buffer.from(bytes).toString('latin1').replace('/right', '/wrong')
+    apply(Buffer.from(text, 'latin1'), start, end)
+  }
+}
+
+/** One follower is down, and the other has a wrong node. */
+function tiedEnsemble(options: MemberWorldOptions) {
+  const { world, leader, followers } = ensemble(3, options)
+  const [odd, absent] = followers
+  absent.crash()
+  misapply(odd)
+  sendCreate(leader.connectedClient(), '/right')
+  world.run(8_000)
+  return { world, leader, odd, absent }
+}
+
+function startWithoutTree(machine: MemberMachine): void {
+  machine.start()
+  machine.world.runUntil(() => machine.member.repair('it needs a snapshot'))
+}
+
 describe('a digest dispute', () => {
   for (const consensus of ['zab', 'raft', 'paxos'] as const) {
+    it(`lets a replaced voter rejoin, but not decide, with ${consensus}`, () => {
+      const { world, leader, odd, absent } = tiedEnsemble({ consensus })
+      startWithoutTree(absent)
+      world.runUntil(() => absent.member.isServing)
+      assert.deepEqual(absent.member.tree.digest, leader.member.tree.digest)
+      // To its peers, the odd server looks the same as the only good copy beside a wrong leader.
+      for (const machine of [leader, absent, leader]) {
+        world.run(10_000)
+        machine.crash()
+        machine.start()
+        write(world.establish())
+      }
+      world.run(10_000)
+      assertDisputed(odd)
+
+      odd.crash()
+      startWithoutTree(odd)
+      world.run(20_000)
+      for (const { member } of world.machines)
+        assert.deepEqual([member.isServing, member.inspection.disputeState], [true, undefined])
+    })
+
+    it(`copies only the tree that matched the log for longer, with ${consensus}`, () => {
+      const { world, leader, odd, absent } = tiedEnsemble({ consensus })
+      makeLeader(odd)
+      write(leader)
+      startWithoutTree(absent)
+      world.run(12_000)
+      assert.ok(!absent.member.isServing)
+      world.runUntil(() => odd.member.transferLeadership(leader.serverId))
+      world.runUntil(() => absent.member.isServing)
+      assert.deepEqual(absent.member.tree.digest, leader.member.tree.digest)
+    })
+
     it(`repairs a wrong follower, with ${consensus}`, () => {
       const { world, leader, followers } = ensemble(3, { consensus, storedIds: [1, 2, 3] })
       corrupt(followers[0].member)
@@ -131,12 +191,7 @@ describe('a digest dispute', () => {
     const { world, leader: good, followers } = ensemble()
     const [wrong, absent] = followers
     absent.crash()
-    const { tree } = wrong.member
-    const apply = tree.apply.bind(tree)
-    tree.apply = (bytes, start, end) => {
-      const text = Buffer.from(bytes).toString('latin1').replace('/right', '/wrong')
-      apply(Buffer.from(text, 'latin1'), start, end)
-    }
+    misapply(wrong)
     sendCreate(good.connectedClient(), '/right')
     makeLeader(wrong)
     absent.start()
