@@ -7,7 +7,7 @@ import { assignLive, isKeeperWord, type LiveConfig } from '@quorate/config/inter
 import type { LogCode, Membership } from '@quorate/consensus'
 import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import type { AgentFactory } from './autopilot/agent-factory.ts'
-import { recordingPeerLogins } from './audit/peer-logins.ts'
+import { recordFailedLogin } from './audit/peer-logins.ts'
 import { BackupSwitch } from './backup/backup-switch.ts'
 import { LoadHistory } from './diagnosis/load-history.ts'
 import { MemberReports } from './diagnosis/member-reports.ts'
@@ -162,7 +162,8 @@ export class Server implements RunningServer {
         config: options.ensemble,
         security,
         machine,
-        log: recordingPeerLogins(log, () => this.operations),
+        log,
+        loginFailed: (ip) => recordFailedLogin(this.operations, 'peer', ip),
         unlimitedLog: options.log,
         peerProof: options.peerProof,
         driver: () => this.#driver,

@@ -122,7 +122,8 @@ export class ShadowReplica {
     this.#gate = newGate?.(this.serverId, {
       clock: this.#driver,
       timeoutMs: config.ensemble.connectTimeoutMs,
-      log: { write: ({ fields }) => (this.isSecretRefused = fields?.['reason'] === 'secret') },
+      log: { write() {} },
+      proofFailed: (reason) => (this.isSecretRefused = reason === 'secret'),
     })
     this.largeNodes = new LargeNodes(config.juteMaxBuffer, this.#driver)
     this.#driver.replica.start(() => {

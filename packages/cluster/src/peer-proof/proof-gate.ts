@@ -36,6 +36,7 @@ export interface ProofGatePorts {
   readonly timeoutMs: number
   /** Should be rate-limited, because anybody can cause its events. */
   readonly log: LogSink<LogCode>
+  readonly proofFailed?: (reason: keyof typeof reasons, address: string | undefined) => void
 }
 
 interface Target {
@@ -276,6 +277,7 @@ export class ProofGate {
   }
 
   #report(peer: string, port: string, reason: keyof typeof reasons, address?: string): void {
+    this.#ports.proofFailed?.(reason, address)
     this.#ports.log.write({
       level: 'warn',
       code: 'PEER_PROOF_FAILED',

@@ -40,6 +40,7 @@ export interface PeerAuthenticationOptions {
   /** Delivers an event to the member, unless it has stopped. */
   readonly enter: (event: () => void) => void
   readonly log: LogSink<LogCode>
+  readonly loginFailed?: (address: string) => void
 }
 
 /** Creates the handshake for one member. The credentials behind it outlive the member. */

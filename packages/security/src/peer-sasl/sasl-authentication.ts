@@ -177,9 +177,11 @@ export class SaslAuthentication implements PeerAuthentication {
       this.#loggedSuccesses.add(message)
       this.#log('info', 'PEER_SASL_AUTHENTICATED', message, fields)
     } else if (verdict.kind === 'refused') {
+      this.#parts.loginFailed?.(address)
       this.#log('warn', 'PEER_SASL_REFUSED', `Refused a ${who}: ${verdict.reason}.`, fields)
     } else if (verdict.kind !== 'abandoned') {
       const isFailure = verdict.kind === 'tolerated'
+      if (isFailure) this.#parts.loginFailed?.(address)
       const outcome = isFailure ? `failed SASL: ${verdict.reason}` : 'did not attempt SASL'
       const message = `The ${who} ${outcome}. It is admitted because quorum.auth.serverRequireSasl is off.`
       this.#log(isFailure ? 'warn' : 'info', 'PEER_SASL_UNAUTHENTICATED', message, fields)

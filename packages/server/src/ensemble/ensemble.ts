@@ -40,6 +40,7 @@ export interface EnsembleOptions {
   readonly security: Pick<ServerSecurity, 'peerTls' | 'peerSasl'>
   readonly machine: Machine
   readonly log: LogSink<LogCode>
+  readonly loginFailed: (address: string) => void
   /** Receives the events of the membership files, which are never rate-limited. */
   readonly unlimitedLog: LogSink
   /** Default: the links between members carry no proof of the ensemble's identity. */
@@ -131,6 +132,7 @@ export class Ensemble {
         clock: { after: (delayMs, run) => driver().after(delayMs, run) },
         timeoutMs: config.connectTimeoutMs,
         log,
+        proofFailed: (_reason, address) => address !== undefined && options.loginFailed(address),
         dial: this.#dialQuietly,
       }),
       authentication: options.security.peerSasl?.({
@@ -139,6 +141,7 @@ export class Ensemble {
         timeoutMs: config.connectTimeoutMs,
         enter: this.#enter,
         log,
+        loginFailed: options.loginFailed,
       }),
     })
   }

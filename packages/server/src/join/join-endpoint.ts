@@ -79,7 +79,11 @@ export class JoinEndpoint {
   }
 
   /** @param log should be rate-limited, because anybody can cause its events */
-  acceptor(answer: AcceptorPorts['answer'], log: LogSink<LogCode>): AcceptJoin {
+  acceptor(
+    answer: AcceptorPorts['answer'],
+    log: LogSink<LogCode>,
+    loginFailed?: (address: string) => void,
+  ): AcceptJoin {
     return (socket, isCertified) => {
       const address = socket.remoteAddress
       const refused = (reason: string): void => {
@@ -87,6 +91,7 @@ export class JoinEndpoint {
         const message = printable(
           `Refused a join or leave request from ${address}: ${reason}.${note}`,
         )
+        loginFailed?.(address)
         log.write({ level: 'warn', code: 'JOIN_CALLER_REFUSED', message, fields: { address } })
       }
       const serve = (link: Link, credential: JoinCredential, reason: string): JoinConnection =>

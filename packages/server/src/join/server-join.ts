@@ -22,7 +22,7 @@ import type { AcceptJoin } from '../network/client-port/socket-link.ts'
 import type { ServerSecurity } from '../lifecycle/server-security.ts'
 import type { Server } from '../server.ts'
 import { JoinDirectory } from './data-directory.ts'
-import { recordingPeerLogins } from '../audit/peer-logins.ts'
+import { recordFailedLogin } from '../audit/peer-logins.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
 import { proofPolicyOf, readLinkKey } from './proof-credentials.ts'
 import { ProofFile } from './proof-file.ts'
@@ -90,7 +90,8 @@ export class ServerJoin {
     this.#limitedLog = new RateLimitedLog(log, monotonicMs)
     this.acceptJoin = endpoint.acceptor(
       (request) => this.#service!.answer(request),
-      recordingPeerLogins(this.#limitedLog, () => this.server?.operations),
+      this.#limitedLog,
+      (ip) => recordFailedLogin(this.server?.operations, 'join', ip),
     )
   }
 

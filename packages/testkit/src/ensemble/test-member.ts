@@ -1,5 +1,5 @@
 /** One member of an ensemble under test. */
-import type { LogLine, LogSink, Membership } from '@quorate/server'
+import type { LogSink, Membership, RunningServer } from '@quorate/server'
 import type { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import type { PeerNetwork } from '../network/peer-network.ts'
@@ -29,28 +29,30 @@ export class TestMember extends HostedServer {
   /** The server id, starting at 1. */
   readonly id: number
   readonly isObserver: boolean
-  readonly #term: TermLog
+  readonly #server: () => RunningServer | undefined
   readonly #machine: MemoryMachine
   #seen: { readonly config: Uint8Array | undefined; readonly membership: Membership } | undefined
 
   /** Creates a stopped member. Use `startEnsemble` instead. */
   constructor(parts: TestMemberParts) {
-    const { id, network, clients, port } = parts
+    const { id, network, clients, port, log } = parts
     const machine = new MemoryMachine({ connect: (to, how) => network.connect(id, to, how) })
     installMember(machine.configurationDisk, { serverId: id, ...parts })
-    const term = new TermLog(parts.log)
+    let server: RunningServer | undefined
     const admin = new AdminPort()
     super({
       admin,
       clients,
       machine,
-      start: () =>
-        admin.startServer({ ...memberConfig(machine.configurationDisk), log: term, machine }),
+      start: async () => {
+        const config = memberConfig(machine.configurationDisk)
+        return (server = await admin.startServer({ ...config, log, machine }))
+      },
       port,
     })
     this.id = id
     this.isObserver = parts.isObserver
-    this.#term = term
+    this.#server = () => server
     this.#machine = machine
   }
 
@@ -75,24 +77,7 @@ export class TestMember extends HostedServer {
    * quorum.
    */
   get leaderId(): number | undefined {
-    return this.mode === undefined || this.mode === 'read-only' ? undefined : this.#term.leaderId
-  }
-}
-
-/** Forwards a member's log, and records its latest leader, which the member logs before it serves clients. */
-class TermLog implements LogSink {
-  leaderId: number | undefined
-  readonly #log: LogSink
-
-  constructor(log: LogSink) {
-    this.#log = log
-  }
-
-  write(line: LogLine): void {
-    // The data groups of a partitioned ensemble have leaders of their own.
-    const isRootGroup = line.fields?.['group'] === undefined
-    if (line.code === 'TERM_STARTED' && isRootGroup)
-      this.leaderId = line.fields?.['leaderId'] as number
-    this.#log.write(line)
+    if (this.mode === undefined || this.mode === 'read-only') return undefined
+    return this.#server()?.operations?.inspection.ensemble?.leaderId
   }
 }
