@@ -1,6 +1,6 @@
 /** The Helm chart under the real Kubernetes control plane, with its pods running the image. See chart/local-cluster.ts. */
 import assert from 'node:assert/strict'
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { CertificateAuthority } from '../../harness/certificates.ts'
@@ -270,6 +270,40 @@ describe('the life of a release', () => {
       await assert.rejects(release.upgrade({}), /the claim data-quorate-0 exists/)
     },
   )
+})
+
+test('two pods without their logs return after one of them accepts the loss', async () => {
+  await using release = await new LocalRelease(cluster, 'loss').open()
+  const ensemble = new EnsembleView(release)
+  await release.install({})
+  await ensemble.settles(3)
+  await ensemble.write()
+  await ensemble.settles(3)
+  const damaged = release.pods.slice(1)
+  const volumes = damaged.map(({ sandbox }) => sandbox.directoryByVolume.get('data')!)
+  await release.upgrade({ replicas: 0 })
+  await release.ready()
+  for (const log of globSync(volumes.map((volume) => `${volume}/version-2/log.*`))) rmSync(log)
+  await release.upgrade({ replicas: 3 })
+  await release.until(
+    'the wait',
+    () => release.pods.filter(({ sandbox }) => sandbox.log.includes('DATA_DAMAGED')).length === 2,
+  )
+
+  const request = async (options: string): Promise<void> => {
+    const script = `quorate accept-loss /conf/zoo.cfg --dry-run && echo ${options} >/data/accept-loss-once`
+    await using shell = await release.pod('2').sandbox.exec(['sh', '-c', script])
+    await shell.exited
+    assert.equal(shell.exitCode, 0, shell.logTail(20))
+    outputOf(await api.kubectl(['delete', 'pod', 'quorate-2', '--namespace', 'loss']))
+  }
+  await request('--misspelt')
+  await release.until('the refusal', () =>
+    release.pods.some(({ sandbox }) => /CHART_ACCEPT_LOSS_FAILED.*DATA_DAMAGED/s.test(sandbox.log)),
+  )
+  await request('')
+  await ensemble.settles(3)
+  assert.ok(!readdirSync(volumes[1]!).includes('accept-loss-once'))
 })
 
 test('with TLS on every port and Raft, pods join and leave', async () => {

@@ -38,6 +38,25 @@ function restore({ from, toTime }) {
     fail('CHART_RESTORE_FAILED', 'The restore has failed. Check restore.from and restore.toTime.')
 }
 
+/**
+ * `quorate accept-loss` needs a stopped server, so an operator asks for it with a file, which may hold options. Unlike a value of the
+ * chart, the file applies to one pod and one start, so it cannot accept a later loss.
+ */
+function acceptLossIfAsked() {
+  const request = join(release.dataDir, 'accept-loss-once')
+  if (!existsSync(request)) return
+  const options = readFileSync(request, 'utf8').match(/\S+/g) ?? []
+  const { status } = spawnSync(command, ['accept-loss', configFile, ...options], {
+    stdio: 'inherit',
+  })
+  rmSync(request)
+  // The server starts anyway, because `kubectl exec` needs a running container.
+  if (status !== 0)
+    console.error(
+      `quorate accept-loss has failed. Fix the error above, and create ${request} again. (CHART_ACCEPT_LOSS_FAILED)`,
+    )
+}
+
 async function firstPodArguments() {
   const hasJoined = existsSync(join(release.dataDir, 'myid'))
   if (release.restore && !hasJoined) restore(release.restore)
@@ -70,6 +89,7 @@ const command =
     .find((file) => existsSync(file)) ??
   fail('CHART_COMMAND_MISSING', 'The image has no quorate on its PATH. Check image.repository.')
 
+acceptLossIfAsked()
 process.execve(
   command,
   [
