@@ -258,7 +258,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: 'quorate', instance: 'a', state: 'disputed', severity: 'critical' }
             exp_annotations:
-              summary: 'No majority has settled the digest dispute of a. Start all voters, and keep the files of every server.'
+              summary: 'No majority has settled the digest dispute of a. Keep the files of every server, and run quorate status.'
   - name: QuorateDataDisputed stays silent
     interval: 1m
     input_series:
@@ -267,6 +267,27 @@ tests:
     alert_rule_test:
       - eval_time: 20m
         alertname: QuorateDataDisputed
+        exp_alerts: []
+  - name: QuorateDataUnsaved fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="unsaved"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataUnsaved
+        exp_alerts:
+          - exp_labels: { job: 'quorate', instance: 'a', state: 'unsaved', severity: 'critical' }
+            exp_annotations:
+              summary: 'The data of a would not survive a restart. Keep the server running, and run quorate status.'
+  - name: QuorateDataUnsaved stays silent
+    interval: 1m
+    input_series:
+      - series: 'quorate_data_problems{job="quorate",instance="a",state="unsaved"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateDataUnsaved
         exp_alerts: []
   - name: QuorateRepeatedRepairs fires
     interval: 1m

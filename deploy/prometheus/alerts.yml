@@ -114,7 +114,13 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'No majority has settled the digest dispute of {{ $labels.instance }}. Start all voters, and keep the files of every server.'
+          summary: 'No majority has settled the digest dispute of {{ $labels.instance }}. Keep the files of every server, and run quorate status.'
+      - alert: QuorateDataUnsaved
+        expr: quorate_data_problems{state="unsaved"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The data of {{ $labels.instance }} would not survive a restart. Keep the server running, and run quorate status.'
       - alert: QuorateRepeatedRepairs
         expr: quorate_data_repairs > 1
         labels:

@@ -6,6 +6,7 @@ import { startAll } from '../../harness/ensemble.ts'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
+import { until } from '../../harness/wait.ts'
 import { Ballast, storedMode } from '../storage/ballast.ts'
 import { DamagedEnsemble, type Mode } from './damaged-ensemble.ts'
 import { type Fault, inject } from './faults.ts'
@@ -88,6 +89,28 @@ for (const [mode, fault] of majorities)
       await acceptLoss(longer, ...flags)
       await startAll([shorter, longer])
       assert.equal(await servers.answerOf(shorter), 'right')
+    },
+  )
+
+for (const [mode] of majorities)
+  test(
+    `the advice of status ends the wait for two lost logs: ${JSON.stringify(mode)}`,
+    { timeout },
+    async () => {
+      await using servers = new DamagedEnsemble(mode)
+      await servers.prepare()
+      const { members, connectString } = servers.ensemble
+      const damaged = [servers.member('leader'), servers.member('lagging')] as const
+      for (const member of damaged) await servers.reset(member, ['log directory', 'missing'])
+      await Promise.all(members.map((member) => member.start()))
+      await until(async () => {
+        const { output } = await quorate.run(['status', '--server', connectString])
+        return output.includes('stop one damaged server, run "quorate accept-loss ZOO.CFG"')
+      })
+      await damaged[0].stop()
+      await acceptLoss(damaged[0])
+      await damaged[0].start()
+      for (const member of members) assert.equal(await servers.answerOf(member), 'right')
     },
   )
 

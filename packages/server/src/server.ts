@@ -237,6 +237,7 @@ export class Server implements RunningServer {
     return new ServerHealth({
       progress: this.#progress,
       space: this.#files.space.warning,
+      meters: this.#meters,
       memory: this.#memory.pressure,
       driver: this.#driver,
       tickTimeMs: this.#config.tickTimeMs,

@@ -14,6 +14,8 @@ export type MemberHealth =
   | 'not-ready'
   /** It serves, but no majority has settled a digest mismatch. */
   | 'disputed'
+  /** It serves, but its files would not survive a restart. */
+  | 'unsaved'
   | 'not-serving'
   | 'unreachable'
   /** Its client address is not known. */
@@ -64,7 +66,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
       'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS --id ID".',
     )
   // A follower or observer serves only while it has a leader.
-  if (!has('ok', 'lagging', 'not-ready', 'disputed'))
+  if (!has('ok', 'lagging', 'not-ready', 'disputed', 'unsaved'))
     return { health: has('not-serving', 'read-only') ? 'no-quorum' : 'unreachable', members, notes }
   const doubts = [
     ...ensembleDoubts(members, survey),
@@ -100,8 +102,9 @@ function assessMember(
   const lag = hasLeader ? zxidLag(leaderZxid, probe.zxid) : undefined
   if (probe.notReady !== undefined)
     return { ...member, serving: probe, lag, health: 'not-ready', problem: probe.notReady }
-  if (dataProblemsOf(member).some(({ state }) => state === 'disputed'))
-    return { ...member, serving: probe, lag, health: 'disputed' }
+  for (const { state: health } of dataProblemsOf(member))
+    if (health === 'disputed' || health === 'unsaved')
+      return { ...member, serving: probe, lag, health }
   return { ...member, serving: probe, lag, health: (lag ?? 0) > lagMax ? 'lagging' : 'ok' }
 }
 

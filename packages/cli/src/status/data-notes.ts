@@ -19,7 +19,14 @@ export function dataNotes(members: readonly SurveyedMember[]): string[] {
     (group === 0 ? serving.length === 0 : serving.some((it) => it.unavailableGroupCount))
   if (problems.some(isWaiting))
     notes.push(
-      'An election waits for a quorum of undamaged voters, because a damaged one may have lost acknowledged writes. Start every other voter, and keep all files. If their data is lost for good, see "quorate accept-loss --help".',
+      'An election waits for a quorum of undamaged voters, because a damaged one may have lost acknowledged writes. Keep all files, check the volumes, and start any voter that is down.',
+      'If all voters run and the files cannot be put back, stop one damaged server, run "quorate accept-loss ZOO.CFG" on it, and start it. Repeat with another only while there is no leader. The undamaged servers must keep running, so that all their data is kept. With the Helm chart, create /data/accept-loss-once in that pod and delete the pod.',
+    )
+  if (problems.some(({ state }) => state === 'disputed'))
+    notes.push(
+      members.some(({ probe, isVoter }) => isVoter !== false && probe?.state === 'unreachable')
+        ? 'Start the voters that are down, so that a majority can settle the dispute.'
+        : 'If a server gets no snapshot, run "quorate transfer-leader". A copied tree cannot settle a dispute, so if it stays, compare the servers with "quorate export" before you restart any, and follow "Digest disputes" in the manual.',
     )
   for (const { id, address, probe } of members)
     if (probe !== undefined && probe.state !== 'unreachable')

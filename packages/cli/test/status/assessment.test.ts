@@ -81,3 +81,15 @@ it('names a server that refuses load for lack of memory', () => {
   assert.equal(health, 'degraded')
   assert.match(notes[0], /^Server 2 refuses new load/)
 })
+
+it('degrades a server whose files would not survive a restart', () => {
+  assert.match(report('Data: unsaved server=1\n'), /unsaved.*Degraded.*Keep the server running/s)
+})
+
+it('asks for more voters in a dispute only if one is down', () => {
+  const disputed = 'Data: disputed server=1\n'
+  assert.doesNotMatch(report(disputed), /Start/)
+  const down = { probe: { state: 'unreachable', reason: 'refused' } } as const
+  const members = [{ probe: parseSrvr(lines('leader', disputed)) }, down]
+  assert.match(assess({ members, isListOnly: false }, 10).notes.join(), /Start the voters/)
+})

@@ -162,7 +162,7 @@ const table = {
   DIGEST_MISMATCH: { area: 'data', level: 'error', meaning: 'The tree’s digest differs from that in a transaction.', action: 'Keep the data files. The voters of an ensemble decide which tree is wrong. Compare a standalone server with a backup.' },
   DIGEST_CONFIRMED: { area: 'data', level: 'info', meaning: 'After a digest mismatch, other servers have confirmed this server’s tree.' },
   DIGEST_OUTVOTED: { area: 'data', level: 'error', meaning: 'A majority of the voters has another tree. This server stops serving, and repairs itself unless it did so within the last hour.', action: 'Check its disk and memory.' },
-  DIGEST_DISPUTED: { area: 'data', level: 'error', meaning: 'No majority has settled a digest mismatch within 5 s. This server keeps serving.', action: 'Start all voters, and keep the files of every server.' },
+  DIGEST_DISPUTED: { area: 'data', level: 'error', meaning: 'No majority has settled a digest mismatch within 5 s. This server keeps serving.', action: 'Keep the files of every server, and run `quorate status`.' },
   SOFT_QUOTA_EXCEEDED: { area: 'data', level: 'warn', meaning: 'A subtree has more nodes or bytes than its soft quota. Writes are still accepted.', action: 'Delete data or raise the quota.' },
   TTL_NODES_SUSPECT: { area: 'data', level: 'warn', meaning: 'A new leader found TTL nodes that may be ephemeral nodes left by a server with ID 255 (`count`, and the first 16 `paths`).', action: 'Delete those that your application did not create as TTL nodes. Ignore this if there never was a server 255.' },
 

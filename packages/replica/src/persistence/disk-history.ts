@@ -272,7 +272,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** Starts a new log file with the next append. Called when a snapshot is taken. */
   roll(): void {
-    this.#log.roll()
+    if (!this.upkeep.isLogFolderLost) this.#log.roll()
     // A store's flusher does this before each of its writes.
     if (this.#keeper.flusher === undefined) this.changeJournal?.flush()
   }

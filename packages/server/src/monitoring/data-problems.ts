@@ -6,8 +6,11 @@
  */
 import type { ServerReplica } from '@quorate/replica'
 
-export const dataStates = ['damaged', 'outvoted', 'verifying', 'disputed'] as const
-/** `damaged`: the replica waits for a repair, or receives it. The others are the states of a digest dispute. */
+export const dataStates = ['damaged', 'outvoted', 'verifying', 'disputed', 'unsaved'] as const
+/**
+ * `damaged`: the replica waits for a repair, or receives it. `unsaved`: it serves, but has failed to replace files that a restart needs.
+ * The others are the states of a digest dispute.
+ */
 export type DataState = (typeof dataStates)[number]
 
 export interface DataProblem {
@@ -23,8 +26,9 @@ const linePattern = new RegExp(
 )
 const lineCountMax = 1_024
 
-export function dataStateOf(replica: ServerReplica): DataState | undefined {
-  return replica.damage === undefined ? replica.inspection.disputeState : 'damaged'
+export function dataStateOf(replica: ServerReplica, isUnsaved = false): DataState | undefined {
+  if (replica.damage !== undefined) return 'damaged'
+  return replica.inspection.disputeState ?? (isUnsaved ? 'unsaved' : undefined)
 }
 
 export function dataLines(problems: readonly DataProblem[] = []): string {
@@ -48,7 +52,9 @@ const explanationByState: Readonly<Record<DataState, string>> = {
     "differs from the majority's, and is not served. If no repair follows, look for DIGEST_OUTVOTED in its log.",
   verifying: 'has an unexpected digest, and is being compared with that of the other servers.',
   disputed:
-    'is in a digest dispute that no majority has settled, and may be the good copy. Start all voters, keep the files of every server, and look for DIGEST_DISPUTED in its log.',
+    'is in a digest dispute that no majority has settled, and may be the good copy. Keep the files of every server, and look for DIGEST_DISPUTED in its log.',
+  unsaved:
+    'would not survive a restart, because files are missing or damaged and cannot be replaced. Keep the server running. Create any directory that FILE_CHECK_FAILED in its log reports as missing, and wait a minute. If this note stays, save the data with "quorate backup" or "quorate export".',
 }
 
 /** Sentences for `quorate status` and the console. */

@@ -57,7 +57,7 @@ export function groupFiguresOf(measured: MeasuredReplica): GroupFigures {
   return {
     summable: figuresOf(measured),
     progress: replica.inspection.progress,
-    dataState: dataStateOf(replica),
+    dataState: dataStateOf(replica, measured.meters.isUnsaved),
     repairCount: replica.repairCount,
     undoFromMs: journal?.begin.zxid === 0 ? journal.archive?.fromMs : journal?.status().undoFromMs,
     serving: replica.isServing

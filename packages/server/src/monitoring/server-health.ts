@@ -17,6 +17,7 @@ export interface HealthSources {
   readonly progress: ServerProgress
   readonly memory: SharedPressure
   readonly space: { readonly isLow: boolean }
+  readonly meters: { readonly isUnsaved: boolean }
   readonly tickTimeMs: number
   readonly isDiskless: boolean
   /** Undefined on a standalone server. */
@@ -105,10 +106,11 @@ export class ServerHealth implements HealthView {
   }
 
   get dataProblems(): readonly DataProblem[] {
-    const { driver, ensemble } = this.#sources
+    const { driver, ensemble, meters } = this.#sources
     const serverId = ensemble?.config.serverId ?? 0
-    return [{ group: 0, dataState: dataStateOf(driver.replica) }, ...this.#dataGroups].flatMap(
-      ({ group, dataState: state }) => (state === undefined ? [] : { state, serverId, group }),
+    const dataState = dataStateOf(driver.replica, meters.isUnsaved)
+    return [{ group: 0, dataState }, ...this.#dataGroups].flatMap(({ group, dataState: state }) =>
+      state === undefined ? [] : { state, serverId, group },
     )
   }
 

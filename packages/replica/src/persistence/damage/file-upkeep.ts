@@ -37,6 +37,8 @@ export class FileUpkeep {
   readonly unloadable: Set<string> = new Set()
   /** Why the history has failed, if it was taking a leader's data then. */
   copyFailure: Error | undefined
+  /** The open log is not rolled meanwhile: a failure to create the next one would end a server whose memory may be the only copy. */
+  isLogFolderLost = false
   readonly #options: DiskHistoryOptions
   readonly #fail: (error: Error) => void
   #startedCount = 0

@@ -63,10 +63,12 @@ export class CheckRound {
   async run(): Promise<boolean> {
     const { upkeep, pacer, store } = this.#parts
     this.#requireValid()
+    const inFolder = await this.#scanLogFolder()
+    upkeep.isLogFolderLost = inFolder !== undefined
     const small = await scanEngineFiles(upkeep, pacer)
     const [base] = await this.#listSnapshots()
     const inBase = await this.#scanBase(base)
-    const inLog = base && (await this.#scanLog(base.zxid))
+    const inLog = inFolder ?? (base && (await this.#scanLog(base.zxid)))
     const [marker] = await this.#listSnapshots()
     const isStoreRead = pacer.isStoreDue || (inBase ?? inLog) !== undefined
     const stored = isStoreRead ? await store?.next(marker?.zxid) : undefined
@@ -84,6 +86,7 @@ export class CheckRound {
     const { disk, dataDirectory, logDirectory } = this.#history.backgroundFiles
     for (const directory of [dataDirectory, logDirectory])
       await callInBackground(disk, ['makeDirectory', directory])
+    upkeep.isLogFolderLost = false
     for (const { file, text } of small)
       await replyOf((done) => upkeep.rewrite(this.#revision, file, Buffer.from(text), done))
     if (stored?.store !== undefined) await this.#replaceStore(stored.store, listed)
@@ -103,13 +106,17 @@ export class CheckRound {
     return { file: this.#history.backgroundFiles.dataDirectory, reason: 'there is no snapshot' }
   }
 
+  /** A start refuses a missing folder even if it needs no log. */
+  async #scanLogFolder(): Promise<Finding | undefined> {
+    const { disk, logDirectory: file } = this.#history.backgroundFiles
+    const reason = await callInBackground(disk, ['size', file]).catch(reasonOf)
+    return typeof reason === 'string' ? { file, reason } : undefined
+  }
+
   async #scanLog(after: Zxid): Promise<Finding | undefined> {
     const { durableZxid: upTo, backgroundFiles } = this.#history
-    const { logDirectory: directory, expectedZxids = [], disk } = backgroundFiles
+    const { logDirectory: directory, expectedZxids = [] } = backgroundFiles
     const logs = await this.#listLogs()
-    // A start refuses a missing folder even if it needs no log.
-    const folder = await callInBackground(disk, ['size', directory]).catch(reasonOf)
-    if (typeof folder === 'string') return { file: directory, reason: folder }
     return await scanLog({ directory, logs, after, upTo, expectedZxids }, this.#parts.pacer)
   }
 

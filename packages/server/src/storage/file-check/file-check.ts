@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type { ServerConfig } from '@quorate/config'
 import { InvariantError } from '@quorate/protocol'
+import { readInBackground } from '../../disk/background-files.ts'
 import { describeDiskError } from '../../disk/disk-full.ts'
 import type { Machine } from '../../machine.ts'
 import type { ServerMeters } from '../../monitoring/server-meters.ts'
@@ -15,6 +16,9 @@ export interface FileCheckParts extends Omit<RoundParts, 'pacer' | 'signal' | 's
   readonly machine: Machine
   readonly meters: ServerMeters
 }
+
+/** A restart needs these files of dataDir, if the replica has them, and no round can write them again. */
+const identityNames = new Set(['myid', 'identity.json', 'layout'])
 
 export class FileCheck {
   readonly #stopping = new AbortController()
@@ -39,18 +43,31 @@ export class FileCheck {
     const { groups = 0, groupsMax = 0 } = config.partitions ?? {}
     const pacer = new CheckPacer(pause, 1 + (groups === 'auto' ? groupsMax : groups))
     const store = isStoredMode(config) ? new StoreScan(config.dataDir, pacer, signal) : undefined
+    const list = (): Promise<readonly string[]> =>
+      readInBackground(parts.snapshots.disk, (view) => view.list(config.dataDir))
+    const namesAtStart = list().catch(() => [])
+    let lost: readonly string[] = []
     while (!signal.aborted) {
       let round: CheckRound | undefined
       try {
         await pacer.beforeRound()
         round = new CheckRound({ ...parts, pacer, signal, store })
-        if (!(await round.run())) continue
-        meters.filesCheckedAtMs = Date.now()
-        parts.space.hasOpenFinding = false
+        if (await round.run()) {
+          meters.filesCheckedAtMs = Date.now()
+          parts.space.hasOpenFinding = false
+        }
+        const names = await list()
+        lost = (await namesAtStart).filter((it) => identityNames.has(it) && !names.includes(it))
+        if (lost.length > 0)
+          throw new Error(
+            `${config.dataDir} has lost ${lost.join(' and ')}, which you must put back`,
+          )
+        meters.isUnsaved &&= parts.space.hasOpenFinding
       } catch (error) {
         if (error instanceof InvariantError) throw error
         if (round?.isValid !== true) continue
-        const message = `The background check cannot read or repair the data files, and will try again: ${describeDiskError(error)}.`
+        meters.isUnsaved = parts.space.hasOpenFinding || lost.length > 0
+        const message = `The background check cannot read or repair the data files, and will try again: ${describeDiskError(error)}. Keep the server running, and run "quorate status".`
         log.write({ level: 'error', code: 'FILE_CHECK_FAILED', message })
       }
     }

@@ -5,10 +5,14 @@ import { EventEmitter, once } from 'node:events'
 import {
   closeSync,
   globSync,
+  mkdirSync,
   openSync,
   readFileSync,
+  renameSync,
   rmSync,
+  symlinkSync,
   truncateSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs'
 import { test, type TestContext } from 'node:test'
@@ -140,6 +144,50 @@ for (const [name, [lines, pattern, harm]] of Object.entries(cases))
     assert.deepEqual(alarmsIn(restarted.log), [])
   })
 
+async function isUnsaved(port: number): Promise<boolean> {
+  return /^Data: unsaved/m.test(await fourLetterWord(port, 'srvr'))
+}
+
+for (const [name, lines, removed] of [
+  ['dataDir', '', ['data']],
+  ['dataLogDir', '', ['log']],
+  ['both directories', '', ['data', 'log']],
+  ['the dataLogDir of a store', rocksdb, ['log']],
+] as const)
+  test(`a server reports the loss of ${name}, and survives until the repair`, limits, async (t) => {
+    const paths = { data: temporaryDirectory(), log: temporaryDirectory() }
+    const settings = `${lines}dataLogDir=${paths.log}\nsnapCount=20`
+    const { server, port, rounds } = await standalone(t, settings, paths.data)
+    await fill(port, 5)
+    for (const each of removed) remove(paths[each])
+    await rounds.run()
+    assert.ok(await isUnsaved(port))
+    await fill(port, 50)
+    for (const each of removed) mkdirSync(paths[each])
+    await rounds.run()
+    assert.ok(!(await isUnsaved(port)))
+    await server.stop()
+    await verify((await standalone(t, settings, paths.data)).port, 50)
+  })
+
+test('neither the removal of old logs nor a failed read makes data unsaved', limits, async (t) => {
+  const { server, port, rounds, log, dataDir } = await standalone(t, '')
+  for (const count of [2, 4, 6]) {
+    await server.operations!.snapshots.take()
+    await fill(port, count)
+  }
+  remove(`${dataDir}/version-2/log.1`)
+  await rounds.run()
+  damage(`${dataDir}/version-2/snapshot.*`, (path) => {
+    renameSync(path, `${dataDir}/moved`)
+    // Reads fail with ELOOP, which says nothing about the contents.
+    symlinkSync(path, path)
+  })
+  await rounds.run()
+  assert.deepEqual(alarmsIn(log), ['FILE_CHECK_FAILED'])
+  assert.ok(!(await isUnsaved(port)))
+})
+
 test('an idle server sets aside a damaged log that its snapshot covers', limits, async (t) => {
   const { server, port, rounds, log, dataDir } = await standalone(t, '')
   await fill(port, 5)
@@ -193,6 +241,7 @@ test('a server that cannot replace its store keeps serving', limits, async (t) =
   damage(`${dataDir}/store/*/*/*.sst`, remove)
   await rounds.run()
   assert.deepEqual(alarmsIn(log), ['FILE_DAMAGED', 'FILE_CHECK_FAILED'])
+  assert.ok(await isUnsaved(port))
   await verify(port, 5)
 })
 
@@ -221,6 +270,23 @@ async function ensembleWith(t: TestContext, lines: string) {
   await fill(ensemble.port(leader), 10)
   return { ensemble, rounds, leader }
 }
+
+test('a member that has lost its directory is unsaved until myid is back', limits, async (t) => {
+  const { ensemble, rounds, leader } = await ensembleWith(t, '')
+  const [directory, port] = [ensemble.directory(leader), ensemble.port(leader)]
+  remove(directory)
+  for (const fix of [
+    () => mkdirSync(directory),
+    () => writeFileSync(`${directory}/myid`, `${leader}`),
+  ]) {
+    await rounds.run()
+    assert.ok(await isUnsaved(port))
+    fix()
+  }
+  await rounds.run()
+  assert.ok(!(await isUnsaved(port)))
+  await ensemble.assertReplicates('/after')
+})
 
 for (const engine of ['zab', 'raft', 'paxos'])
   test(`all ${engine} members replace their files during writes`, limits, async (t) => {
