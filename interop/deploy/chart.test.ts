@@ -291,7 +291,7 @@ test('two pods without their logs return after one of them accepts the loss', as
   )
 
   const request = async (options: string): Promise<void> => {
-    const script = `quorate accept-loss /conf/zoo.cfg --dry-run && echo ${options} >/data/accept-loss-once`
+    const script = `echo ${options} >/data/accept-loss-once`
     await using shell = await release.pod('2').sandbox.exec(['sh', '-c', script])
     await shell.exited
     assert.equal(shell.exitCode, 0, shell.logTail(20))
@@ -300,6 +300,10 @@ test('two pods without their logs return after one of them accepts the loss', as
   await request('--misspelt')
   await release.until('the refusal', () =>
     release.pods.some(({ sandbox }) => /CHART_ACCEPT_LOSS_FAILED.*DATA_DAMAGED/s.test(sandbox.log)),
+  )
+  await request('--dry-run')
+  await release.until('the plan', () =>
+    release.pods.some(({ sandbox }) => /Dry run.*DATA_DAMAGED/s.test(sandbox.log)),
   )
   await request('')
   await ensemble.settles(3)

@@ -17,9 +17,6 @@ export interface FileCheckParts extends Omit<RoundParts, 'pacer' | 'signal' | 's
   readonly meters: ServerMeters
 }
 
-/** A restart needs these files of dataDir, if the replica has them, and no round can write them again. */
-const identityNames = new Set(['myid', 'identity.json', 'layout'])
-
 export class FileCheck {
   readonly #stopping = new AbortController()
   readonly #ended: Promise<void>
@@ -43,6 +40,8 @@ export class FileCheck {
     const { groups = 0, groupsMax = 0 } = config.partitions ?? {}
     const pacer = new CheckPacer(pause, 1 + (groups === 'auto' ? groupsMax : groups))
     const store = isStoredMode(config) ? new StoreScan(config.dataDir, pacer, signal) : undefined
+    // A restart needs these files, if the replica has them, and no round can write them again.
+    const identityNames = new Set(['identity.json', 'layout', config.ensemble && 'myid'])
     const list = (): Promise<readonly string[]> =>
       readInBackground(parts.snapshots.disk, (view) => view.list(config.dataDir))
     const namesAtStart = list().catch(() => [])

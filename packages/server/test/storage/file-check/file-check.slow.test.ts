@@ -156,6 +156,8 @@ for (const [name, lines, removed] of [
 ] as const)
   test(`a server reports the loss of ${name}, and survives until the repair`, limits, async (t) => {
     const paths = { data: temporaryDirectory(), log: temporaryDirectory() }
+    // A standalone server does not need this file back.
+    writeFileSync(`${paths.data}/myid`, '1')
     const settings = `${lines}dataLogDir=${paths.log}\nsnapCount=20`
     const { server, port, rounds } = await standalone(t, settings, paths.data)
     await fill(port, 5)
