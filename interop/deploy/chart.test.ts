@@ -272,7 +272,7 @@ describe('the life of a release', () => {
   )
 })
 
-test('two pods without their logs return after one of them accepts the loss', async () => {
+test('two pods without their logs return after the loss is accepted', async () => {
   await using release = await new LocalRelease(cluster, 'loss').open()
   const ensemble = new EnsembleView(release)
   await release.install({})
@@ -290,12 +290,12 @@ test('two pods without their logs return after one of them accepts the loss', as
     () => release.pods.filter(({ sandbox }) => sandbox.log.includes('DATA_DAMAGED')).length === 2,
   )
 
-  const request = async (options: string): Promise<void> => {
+  const request = async (options: string, ordinal = '2'): Promise<void> => {
     const script = `echo ${options} >/data/accept-loss-once`
-    await using shell = await release.pod('2').sandbox.exec(['sh', '-c', script])
+    await using shell = await release.pod(ordinal).sandbox.exec(['sh', '-c', script])
     await shell.exited
     assert.equal(shell.exitCode, 0, shell.logTail(20))
-    outputOf(await api.kubectl(['delete', 'pod', 'quorate-2', '--namespace', 'loss']))
+    outputOf(await api.kubectl(['delete', 'pod', `quorate-${ordinal}`, '--namespace', 'loss']))
   }
   await request('--misspelt')
   await release.until('the refusal', () =>
@@ -306,6 +306,9 @@ test('two pods without their logs return after one of them accepts the loss', as
     release.pods.some(({ sandbox }) => /Dry run.*DATA_DAMAGED/s.test(sandbox.log)),
   )
   await request('')
+  // The pod had no snapshot with data, so it is empty now.
+  await release.until('the doubt', () => release.pod('0').sandbox.log.includes('VOTER_EMPTIED'))
+  await request('', '0')
   await ensemble.settles(3)
   assert.ok(!readdirSync(volumes[1]!).includes('accept-loss-once'))
 })
