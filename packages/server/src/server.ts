@@ -156,7 +156,7 @@ export class Server implements RunningServer {
       memberships: () => this.#ensemble?.memberships,
     })
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
-    const ensemble =
+    this.#ensemble =
       options.ensemble &&
       new Ensemble({
         config: options.ensemble,
@@ -176,7 +176,6 @@ export class Server implements RunningServer {
           options.reloader?.answer(question) ??
           this.#backups.schedule?.answer(question),
       })
-    this.#ensemble = ensemble
     this.#files = new ReplicaFiles({
       config,
       machine,
