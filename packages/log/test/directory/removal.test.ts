@@ -42,7 +42,7 @@ function removed(names: string, situation: Partial<Situation>): string {
   const list = (folder: string) =>
     paths
       .filter((path) => path.startsWith(`${folder}/`))
-      .map((path) => path.slice(folder.length + 1).split('/')[0]!)
+      .map((path) => path.slice(folder.length + 1).split('/')[0])
   let files = listFiles({ list }, { dataDir: '/d', dataLogDir: '/d' }).map((file) => ({
     ...file,
     bytes: 1,

@@ -132,8 +132,10 @@ export class DataDirectory {
   *#remove(file: StoredFile, { moved = [] }: Removal): Task<void> {
     const { disk, config } = this.#port
     const { kind, name, path } = file
-    if (isCheckpoint(file) || kind === 'damagedStore' || kind === 'trash')
-      return yield* called((done) => this.#port.removeFolder(file, done))
+    if (isCheckpoint(file) || kind === 'damagedStore' || kind === 'trash') {
+      yield* called((done) => this.#port.removeFolder(file, done))
+      return
+    }
     const errorOf = (call: DiskCall): Task<(Error & { code?: string }) | undefined> =>
       called((done) => inBackground(disk, call, (error) => done(undefined, error)))
     if (moved.includes(file)) {

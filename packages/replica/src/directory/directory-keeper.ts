@@ -38,7 +38,7 @@ export interface KeeperParts {
   historyAgeMsMax(): number
   hasOpenFinding(): boolean
   isDiskFull(error: Error): boolean
-  measureVolumes(done: Reply<Volumes>): void
+  readonly measureVolumes: (done: Reply<Volumes>) => void
   /** Called before each decision. */
   measured(measurement: Measurement): void
 }

@@ -5,7 +5,7 @@ export type Task<T> = Generator<(done: Reply<never>) => void, T, unknown>
 
 /** Returns the result of the call, or throws its error. */
 export function* called<T = void>(call: (done: Reply<T>) => void): Task<T> {
-  return (yield call as (done: Reply<never>) => void) as T
+  return (yield call) as T
 }
 
 export function runTask<T>(task: Task<T>, done: Reply<T>): void {

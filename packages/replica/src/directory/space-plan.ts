@@ -110,7 +110,9 @@ function planVolume(volume: {
 }): VolumePlan {
   const { freeBytes, spareBytes, neededBytes = 0, reserveBytes = 0, unfinishedBytes = 0 } = volume
   const headroomBytes = Math.min(spareBytes / 4, Math.max(headroomBytesMax, neededBytes))
-  const unwrittenBytes = Math.max(reserveBytes - unfinishedBytes, 0)
+  // Without a reserve, a snapshot is only an attempt that will give its space back.
+  const unwrittenBytes =
+    reserveBytes === 0 ? -unfinishedBytes : Math.max(reserveBytes - unfinishedBytes, 0)
   return {
     freeBytes,
     spareBytes,

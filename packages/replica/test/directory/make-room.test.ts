@@ -42,7 +42,7 @@ function freed(
   const before = disk.paths
   let isEnough: boolean | Error | undefined
   runTask(makeRoom(replicas, [{ volume: 'data', bytes }]), (error, it) => (isEnough = error ?? it))
-  const gone = before.filter((path) => !disk.has(path)).map((path) => path[1]! + path.at(-1)!)
+  const gone = before.filter((path) => !disk.has(path)).map((path) => `${path[1]}${path.at(-1)}`)
   return [isEnough, gone.join(' '), codes.has('PURGE_FAILED')]
 }
 

@@ -29,6 +29,11 @@ test('a snapshot that is being written uses its own reserve', () => {
   assert.equal(during.creditBytes, before.creditBytes)
 })
 
+test('the attempt of a snapshot that can never fit causes no shortage', () => {
+  const attempt = { ...tree, dataBytes: 1.8 * gib, unfinishedBytes: 0.7 * gib }
+  assert.equal(planSpace({ ...oneVolume, freeBytes: 0 }, attempt).hasDeficit, false)
+})
+
 test('a log volume of its own needs no reserve, and sets the interval', () => {
   const plan = planSpace(
     { ...oneVolume, freeBytes: 90 * gib, logFreeBytes: gib / 2 },

@@ -30,7 +30,8 @@ export async function makeRoomFor(server: StoppedServer, lacks: readonly Lack[])
   const groups = new GroupDirectories(disk, config, machine.directoryTree)
   const replicas = [0, ...groups.stored()].map((id) => {
     const port = new ServerDirectoryPort(disk, { ...config, ...(id > 0 && groups.of(id)) }, log)
-    const state = problems.find(({ group }) => group === id)?.state
+    // Unsaved data needs room for a snapshot, and the older ones that stay are verified.
+    const state = problems.find((it) => it.group === id && it.state !== 'unsaved')?.state
     const known = state === 'damaged' ? state : state && 'disputed'
     return { directory: new DataDirectory(port), data: stoppedDataOf(port, known) }
   })

@@ -324,7 +324,8 @@ test(
       await rounds.run()
       await log.until('DATA_REPAIRED', { from })
       await verify(ensemble.port(id), 10)
-      if (repair > 1) await log.until('PURGED', { from })
+      const where = ({ fields }) => String(fields.files) === 'damaged.1'
+      if (repair > 1) await log.until('PURGED', { from, where })
       assert.deepEqual(globSync('damaged.*', { cwd }), [`damaged.${repair}`])
     }
   },
