@@ -1,7 +1,7 @@
 /** Lets a sequence of callback calls be written as a generator. Unlike a promise, it continues within the callback's own event. */
 import { asError, type Reply } from '@quorate/log'
 
-export type Task<T> = Generator<(done: Reply<never>) => void, T, unknown>
+export type Task<T> = Generator<(done: Reply<unknown>) => void, T, unknown>
 
 /** Returns the result of the call, or throws its error. */
 export function* called<T = void>(call: (done: Reply<T>) => void): Task<T> {

@@ -65,18 +65,26 @@ export class SnapshotKeeper {
       ...compressionOptions(this.#config),
     })
     const jobEnded = (error: Error | undefined): void => {
-      this.#job = undefined
       this.last = { path: writer.path, error }
       const durationMs = performance.now() - startedAtMs
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
       this.#space.snapshotEnded(error)
+      // Whoever has asked for an export must find only the new one.
+      const { keeper } = this.#space
+      if (keeper !== undefined && isStoredMode(this.#config)) keeper.review(finish)
+      else finish()
+    }
+    const finish = (): void => {
+      if (this.#job !== job) return
+      this.#job = undefined
       ended()
     }
     const pacer = new SnapshotPacer(image, () => this.#space.isSnapshotUrgent)
-    this.#job = new SnapshotJob(writer, jobEnded, pacer, () =>
+    const job = new SnapshotJob(writer, jobEnded, pacer, () =>
       this.#space.admitSlice(writer.writtenBytes),
     )
+    this.#job = job
   }
 
   /** With RocksDB, snapshots are taken only on request. They stay out of version-2, or the next start would load one, not the store. */
