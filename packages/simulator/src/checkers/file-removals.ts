@@ -8,7 +8,7 @@ import {
   undoAgeMsMax,
   unitBytes,
 } from '../directory/file-view.ts'
-import type { FileRemoved } from '../history/directory-observation.ts'
+import type { FileRemoved, RoomSought } from '../history/directory-observation.ts'
 import type { Observation } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
 import type { Checker } from './checker.ts'
@@ -27,11 +27,13 @@ const archiveKinds = new Set(['snapshot', 'log', 'checkpoint', 'damaged.snapshot
  */
 export class FileRemovals implements Checker {
   readonly name = 'file-removals'
-  readonly reads: Checker['reads'] = ['fileRemoved', 'memberAbsent']
+  readonly reads: Checker['reads'] = ['fileRemoved', 'roomSought', 'memberAbsent']
 
   observe(it: Observation, atUs: number): string | undefined {
     if (it.type === 'memberAbsent' && it.durationMs > absenceMsMax)
       return `${it.server} has not returned for ${it.durationMs} ms, although it has a leader and could free enough space`
+    if (it.type === 'roomSought' && couldFreeMore(it))
+      return `${it.server} lacks ${it.lackBytes} bytes to return, and keeps files that it may give up`
     if (it.type !== 'fileRemoved') return undefined
     const isArchived = archiveKinds.has(it.file.kind)
     const problem =
@@ -48,11 +50,21 @@ export function shortensJournal({ file, files, lentZxid, isStopped }: FileRemove
   return isStopped || logsAfter(only(files, 'log'), lentZxid).includes(file)
 }
 
+function couldFreeMore(it: RoomSought): boolean {
+  const { files, lackBytes } = it
+  if (lackBytes <= 0) return false
+  if (sizeOf(only(files, 'journal', ...undoKinds)) >= lackBytes) return true
+  const isOneEnough = it.isCopying && !it.isDisputed && purgesEarly(it.retention)
+  return isOneEnough && basesOf(files, it.isStored).length > 1
+}
+
 function stateProblem(it: FileRemoved): string | undefined {
   const isArchived = archiveKinds.has(it.file.kind)
   if (it.isDamaged && !it.isCopying && (isArchived || !it.isStopped))
     return 'while it is damaged and has no data from a leader'
-  return it.isChanging && isArchived ? 'while its history is changing' : undefined
+  return it.isChanging && !it.isCopying && !isForeign(it)
+    ? 'while its history is changing'
+    : undefined
 }
 
 function recoveryProblem({ file, files, isStored }: FileRemoved): string | undefined {
@@ -95,7 +107,7 @@ function isRetained(it: FileRemoved): boolean {
 
 function derivedProblem(it: FileRemoved): string | undefined {
   const { file, files } = it
-  if (undoKinds.includes(file.kind)) return undefined
+  if (undoKinds.includes(file.kind)) return it.isStopped ? needProblem(it) : undefined
   if (file.kind === 'damaged')
     return files.some(({ repair }) => repair > file.repair) ? undefined : 'and forgets a repair'
   if (!it.isStopped) return 'although it is in use'
@@ -104,11 +116,17 @@ function derivedProblem(it: FileRemoved): string | undefined {
 
 function needProblem(it: FileRemoved): string | undefined {
   if (!isShort(it)) return `without need: it is retained, and ${it.freeBytes} bytes are free`
-  // The server may not know yet that its newest snapshot is corrupt.
-  const kept = only(it.files, 'snapshot').at(it.isStopped && !it.isStored ? -2 : -1)
-  const freeBytesMax = it.spaceBytes - sizeOf(historyFrom(it.files, kept?.zxid ?? Infinity))
+  const keptZxid = only(it.files, 'snapshot').at(-keptCountOf(it))?.zxid ?? 0
+  const freeBytesMax = it.spaceBytes - sizeOf(historyFrom(it.files, keptZxid))
   if (it.wantedBytes === 0 || freeBytesMax >= it.wantedBytes) return undefined
   return `in vain: at most ${freeBytesMax} of ${it.wantedBytes} bytes can be free`
+}
+
+/** The snapshots that no shortage takes. */
+function keptCountOf({ retention, isDamaged, isStopped, isStored }: FileRemoved): number {
+  if (isDamaged || retention.purgeIntervalMs === 0) return Infinity
+  if (!purgesEarly(retention)) return retention.snapRetainCount
+  return isStopped && !isStored ? 2 : 1
 }
 
 /** A running server wants room for one more copy, or two with partitions, and this share of the remaining space. */
@@ -119,15 +137,18 @@ function isShort(it: FileRemoved, share = 1 / 4): boolean {
   return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + share * spareBytes + unitBytes
 }
 
+/** A file for an undo that is ahead of the recovered tree shows that all belong to a history which has been replaced. */
+function isForeign({ file, undoZxid, recoveredZxid, journalZxid }: FileRemoved): boolean {
+  return undoKinds.includes(file.kind) && undoZxid > recoveredZxid && journalZxid === undefined
+}
+
 /** With ample space, an undo keeps a snapshot from before the changes that it can reach, and the logs after it. */
 function undoProblem(it: FileRemoved, atUs: number): string | undefined {
   const { file, files, journalZxid } = it
   if (it.isMoved || it.isCopying || it.isStored || it.freeBytes < Infinity) return undefined
   if (journalZxid === undefined) {
-    const isOwn = only(files, ...undoKinds).every(({ zxid }) => zxid <= it.recoveredZxid)
-    return isOwn && file.kind === 'undo-1/snapshot'
-      ? 'although it is of its own history'
-      : undefined
+    const isOwn = undoKinds.includes(file.kind) && !isForeign(it)
+    return isOwn ? 'although it is of its own history' : undefined
   }
   const expiredUs = atUs - undoAgeMsMax * usPerMs
   const bases = only(files, 'snapshot', 'undo-1/snapshot').filter(

@@ -12,7 +12,7 @@ import {
 } from '@quorate/replica/internal'
 import { corruptNewestSnapshot, isRepairing } from '../disk/file-damage.ts'
 import { codeOf, type SimulatedDisk } from '../disk/simulated-disk.ts'
-import type { Survey } from '../history/directory-observation.ts'
+import type { RoomSought, Survey } from '../history/directory-observation.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import { drawRetention, promptPurges } from '../server/server-tuning.ts'
@@ -39,6 +39,7 @@ export type Trouble = 'dispute' | 'finding' | 'corruption'
 
 /** The pauses between rounds. Some servers take dozens of snapshots per second, and a round for each would slow a run down. */
 const pausesMs = { short: 100, afterSnapshot: 500, idle: 2_000 }
+const noFacts = { recoveredZxid: 0, undoZxid: 0, isCopying: false, wantedBytes: 0, spaceBytes: 0 }
 const unknown = {
   copyBytes: 0,
   isPurgeDue: false,
@@ -59,7 +60,7 @@ export class SimulatedDirectory {
   readonly #all: SimulatedDirectory[]
   #keeper: DirectoryKeeper | undefined
   #survey!: Survey
-  #facts = { recoveredZxid: 0, isCopying: false, wantedBytes: 0, spaceBytes: 0 }
+  #facts = { ...noFacts }
   /** Infinity during a round. */
   #reviewedAtMs = -Infinity
   #hasSaved = false
@@ -89,10 +90,10 @@ export class SimulatedDirectory {
     const isPartitioned = this.#all.length > 1
     const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned, unitBytes }
     this.#facts = {
+      ...noFacts,
       recoveredZxid: replica.lastZxid,
-      isCopying: false,
+      undoZxid: port.files.findLast(({ kind }) => kind.startsWith('undo'))?.zxid ?? 0,
       wantedBytes: resumeBytes / 2,
-      spaceBytes: 0,
     }
     const facts = this.#facts
     this.replica = replica
@@ -152,8 +153,10 @@ export class SimulatedDirectory {
     this.#keeper = undefined
     if (isFull && keeper !== undefined) {
       this.#facts.wantedBytes = 0
+      const targetBytes = this.#usedBytes - resumeBytes / 2
       keeper.stop(() => {})
       this.port.stop()
+      if (this.replica!.upkeep!.copyFailure !== undefined) this.#roomSought(targetBytes, true)
     }
     this.#ledger.withdraw()
   }
@@ -162,19 +165,36 @@ export class SimulatedDirectory {
   makeRoom(): boolean {
     const bytes = resumeBytes - this.#parts.disk.freeBytes
     if (bytes <= 0) return true
+    const targetBytes = this.#usedBytes - bytes
     const replicas = this.#all.map((each) => {
       const port = (each.port = each.#newPort())
       const doubt = each.trouble === 'dispute' ? 'disputed' : undefined
       const known = each.replica?.damage === undefined ? doubt : 'damaged'
       const data = stoppedDataOf({ config: port.config, disk: each.#parts.disk }, known)
-      each.#facts = { recoveredZxid: 0, isCopying: false, wantedBytes: resumeBytes, spaceBytes: 0 }
+      each.#facts = { ...noFacts, wantedBytes: resumeBytes }
       port.stop()
       return { directory: new DataDirectory(port), data }
     })
     runTask(makeRoom(replicas, [{ volume: 'data', bytes }]), (error) => {
       if (error !== undefined) throw error
     })
+    this.#roomSought(targetBytes, false)
     return this.#parts.disk.freeBytes >= resumeBytes
+  }
+
+  get #usedBytes(): number {
+    return this.#parts.disk.usedBytes() + this.#parts.disk.othersBytes
+  }
+
+  get #state(): Omit<RoomSought, 'type' | 'lackBytes' | 'isCopying'> {
+    const [{ files, isStored }, { retention }] = [this.port, this]
+    const isDisputed = this.trouble === 'dispute'
+    return { server: this.#parts.host.name, files, isStored, retention, isDisputed }
+  }
+
+  #roomSought(targetBytes: number, isCopying: boolean): void {
+    const lackBytes = this.#usedBytes - targetBytes
+    this.#parts.world.observe({ type: 'roomSought', ...this.#state, isCopying, lackBytes })
   }
 
   #newPort(host = this.#parts.host): SimulatedPort {
@@ -192,7 +212,7 @@ export class SimulatedDirectory {
       removing: (file, isMoved) => this.#removing(file, isMoved),
       measured: () => {
         const { freeBytes, othersBytes } = disk
-        const usedBytes = disk.usedBytes() + othersBytes
+        const usedBytes = this.#usedBytes
         const hasOpenFinding = this.trouble === 'finding'
         this.#survey = { ...unknown, freeBytes, usedBytes, othersBytes, hasOpenFinding }
         if (freeBytes < Infinity)
@@ -212,20 +232,16 @@ export class SimulatedDirectory {
 
   #removing(file: FileView, isMoved: boolean): void {
     const [{ world, host, disk }, { port, replica }] = [this.#parts, this]
-    const { files, isStored, isStopped } = port
+    const { isStopped } = port
     const isLastRound = isStopped && this.#facts.wantedBytes === 0
     host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
     world.observe({
       type: 'fileRemoved',
-      server: host.name,
+      ...this.#state,
       file,
       isMoved,
-      files,
-      isStored,
       isStopped,
-      retention: this.retention,
       isDamaged: replica?.damage !== undefined || (isStopped && isRepairing(disk)),
-      isDisputed: this.trouble === 'dispute',
       isChanging: !isStopped && replica!.upkeep!.revision === undefined,
       ...this.#survey,
       ...this.#facts,

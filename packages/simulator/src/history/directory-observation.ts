@@ -36,7 +36,9 @@ export interface FileRemoved extends Survey {
   readonly isChanging: boolean
   /** Whether a leader's data is replacing the files, or has just failed to fit. */
   readonly isCopying: boolean
+  /** At the start of the process: the zxids of the tree, and of the last file for an undo. */
   readonly recoveredZxid: Zxid
+  readonly undoZxid: Zxid
   /** The free space without which a removal gains nothing, and the most that the server has had, free or used. */
   readonly wantedBytes: number
   readonly spaceBytes: number
@@ -49,4 +51,14 @@ export interface MemberAbsent {
   readonly durationMs: number
 }
 
-export type DirectoryObservation = FileRemoved | MemberAbsent
+/** After a failed write, the server has removed all that it is willing to. */
+export interface RoomSought extends Pick<
+  FileRemoved,
+  'server' | 'files' | 'retention' | 'isStored' | 'isCopying' | 'isDisputed'
+> {
+  readonly type: 'roomSought'
+  /** What it should have freed in addition, if positive. */
+  readonly lackBytes: number
+}
+
+export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent
