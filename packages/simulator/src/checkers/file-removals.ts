@@ -134,7 +134,8 @@ function isShort(it: FileRemoved, share = 1 / 4): boolean {
   const { freeBytes, usedBytes, copyBytes } = it
   if (it.isStopped) return it.isCopying || freeBytes < it.wantedBytes
   const spareBytes = Math.max(freeBytes + usedBytes - (it.isStored ? 0 : 2 * copyBytes), 0)
-  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + share * spareBytes + unitBytes
+  const headroomBytes = Math.max(share * spareBytes, spareBytes / 8 + unitBytes / 2)
+  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + headroomBytes
 }
 
 /** A file for an undo that is ahead of the recovered tree shows that all belong to a history which has been replaced. */

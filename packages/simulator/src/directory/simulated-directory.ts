@@ -53,11 +53,11 @@ export class SimulatedDirectory {
   port: SimulatedPort
   /** The latest one that has loaded its data from the disk. */
   replica: ServerReplica | undefined
+  /** Those of all replicas on the volume. */
+  readonly all: SimulatedDirectory[]
   readonly #parts: DirectoryParts
   readonly #random: Prng
   readonly #ledger: SpaceLedger
-  /** Those of all replicas on the volume. */
-  readonly #all: SimulatedDirectory[]
   #keeper: DirectoryKeeper | undefined
   #survey!: Survey
   #facts = { ...noFacts }
@@ -71,8 +71,8 @@ export class SimulatedDirectory {
     this.#parts = parts
     this.#random = parts.world.random.fork(`directory of ${parts.host.name}`)
     this.#ledger = new SpaceLedger(root && root.#ledger.sums)
-    this.#all = root === undefined ? [] : root.#all
-    this.#all.push(this)
+    this.all = root?.all ?? []
+    this.all.push(this)
     this.port = this.#newPort()
   }
 
@@ -87,7 +87,7 @@ export class SimulatedDirectory {
   /** @param host that of the replica's thread */
   start(replica: ServerReplica, host: Host): void {
     const port = (this.port = this.#newPort(host))
-    const isPartitioned = this.#all.length > 1
+    const isPartitioned = this.all.length > 1
     const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned, unitBytes }
     this.#facts = {
       ...noFacts,
@@ -166,7 +166,7 @@ export class SimulatedDirectory {
     const bytes = resumeBytes - this.#parts.disk.freeBytes
     if (bytes <= 0) return true
     const targetBytes = this.#usedBytes - bytes
-    const replicas = this.#all.map((each) => {
+    const replicas = this.all.map((each) => {
       const port = (each.port = each.#newPort())
       const doubt = each.trouble === 'dispute' ? 'disputed' : undefined
       const known = each.replica?.damage === undefined ? doubt : 'damaged'

@@ -15,7 +15,7 @@ import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 
 /** The share of runs in which neighbours come and go all the time. */
-const crowdedChance = 0.4
+const crowdedChance = 0.5
 const stepMs = 100
 const troubles = ['dispute', 'finding', 'finding', 'corruption', 'corruption'] as const
 
@@ -37,7 +37,8 @@ export const fullVolume: Fault = {
     const random = world.random.fork(`neighbour ${world.scheduler.nowUs}`)
     for (const { directory } of servers)
       directory.trouble = random.chance(0.6) ? random.pick(troubles) : undefined
-    const server = random.pick(servers)
+    const [fullest] = servers.toSorted((a, b) => snapshotCountOf(b) - snapshotCountOf(a))
+    const server = random.chance(0.4) ? fullest! : random.pick(servers)
     // Most neighbours spare the leader, so that the ensemble gets to serve.
     const chance = server === (ensemble?.leader ?? server) ? 0.1 : 0.7
     if (server.disk.freeBytes === Infinity && random.chance(chance)) moveIn(server, targets, random)
@@ -46,14 +47,15 @@ export const fullVolume: Fault = {
 
 /**
  * A `brief` neighbour takes space once. A `greedy` one also takes what the server frees. A `lasting` one leaves just what a member needs,
- * and stays until that member serves from its disk, even after the faults.
+ * and stays until that member serves from its disk, even after the faults. The writes of some also delay the disk.
  */
-function moveIn(server: Machine, { world, ensemble }: FaultTargets, random: Prng): void {
+function moveIn(server: Machine, { world, ensemble, servers }: FaultTargets, random: Prng): void {
   const { disk, host } = server
   const member = ensemble?.servers.find((it) => it === server)
   const habit = random.pick(['brief', 'greedy', 'lasting'])
   const leftBytes = random.below(random.pick([0.05, 0.1, 1, 2]) * resumeBytes)
   const endUs = host.nowUs + random.between(300, 2_500) * usPerMs
+  const stallUsMax = random.pick([0, stepMs * usPerMs])
   let durationMs = 0
   const step = (): void => {
     const { leader, members } = ensemble ?? {}
@@ -68,8 +70,10 @@ function moveIn(server: Machine, { world, ensemble }: FaultTargets, random: Prng
     if (isCalm)
       world.observe({ type: 'memberAbsent', server: host.name, durationMs: (durationMs += stepMs) })
     else if (habit !== 'brief') disk.freeBytes = Math.min(disk.freeBytes, leftBytes)
+    if (!isCalm) disk.stall(random.below(stallUsMax))
     if (habit === 'lasting') {
-      const neededBytes = copyBytesOf(leader ?? server) + resumeBytes
+      const neededBytes =
+        copyBytesOf((leader ?? server).directory) + groupBytesOf(servers) + resumeBytes
       disk.freeBytes = Math.max(disk.freeBytes, neededBytes - surplusBytesOf(server))
     }
     world.scheduler.after(stepMs * usPerMs, 'neighbour', 'writes', step)
@@ -81,7 +85,19 @@ function moveIn(server: Machine, { world, ensemble }: FaultTargets, random: Prng
   step()
 }
 
-function copyBytesOf({ directory: { replica, port } }: Machine): number {
+function snapshotCountOf({ directory }: Machine): number {
+  return only(directory.port.files, 'snapshot').length
+}
+
+/** A copy of each data group, on the server that has the most. */
+function groupBytesOf(servers: readonly Machine[]): number {
+  const sums = servers.map(({ directory }) =>
+    directory.all.slice(1).reduce((sum, group) => sum + copyBytesOf(group), 0),
+  )
+  return Math.max(...sums)
+}
+
+function copyBytesOf({ replica, port }: Machine['directory']): number {
   const savedBytes = only(port.files, 'snapshot').at(-1)?.bytes() ?? 0
   return Math.max(savedBytes, replica === undefined ? 0 : treeBytesOf(replica))
 }

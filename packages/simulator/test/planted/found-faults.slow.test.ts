@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { allPlantedFaults } from './all-planted-faults.ts'
 import { partitionFaults } from './faults/partitions.ts'
+import { removalFaults } from './faults/removals.ts'
 import { search } from './seed-search.ts'
 import { readResults } from './results.ts'
 
@@ -18,12 +19,12 @@ const unbudgetedNames = new Set(
     .map(({ name }) => name),
 )
 
-/** A partitioned run costs more, so these have a test and a budget of their own. */
-const partitionNames = new Set(partitionFaults.map(({ name }) => name))
+/** These have a test and a budget of their own. */
+const separateNames = new Set([...partitionFaults, ...removalFaults].map(({ name }) => name))
 
 function shortSearches(): readonly { readonly name: string; readonly seedCount: number }[] {
   const found = Object.entries(readResults())
-    .filter(([name]) => !partitionNames.has(name))
+    .filter(([name]) => !separateNames.has(name))
     .filter(([, { seed, seedCount }]) => seed !== null && seedCount <= seedsMost)
     .map(([name, { seedCount, simulatedSeconds }]) => ({ name, seedCount, simulatedSeconds }))
     .toSorted((a, b) => a.simulatedSeconds - b.simulatedSeconds)
