@@ -1,4 +1,5 @@
 /** The errors of the registry and of the agent. */
+import { CodedError } from '@quorate/protocol/internal'
 
 export type ClusterErrorCode =
   /** The registry's znode is damaged or has an unknown format. */
@@ -14,12 +15,6 @@ export type ClusterErrorCode =
   /** Every server ID is in use or cannot be reused yet. */
   | 'IDS_EXHAUSTED'
 
-export class ClusterError extends Error {
+export class ClusterError extends CodedError<ClusterErrorCode> {
   override readonly name = 'ClusterError'
-  readonly code: ClusterErrorCode
-
-  constructor(code: ClusterErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.code = code
-  }
 }

@@ -1,4 +1,4 @@
-/** How a tool reports to the operator. This module imports nothing, so every command can load it. */
+/** How a tool reports to the operator. This module imports almost nothing, so every command can load it. */
 
 export interface Messages {
   /** Prints a line on standard output. */
@@ -29,14 +29,7 @@ export interface Reporter extends Messages {
 }
 
 /** A failure that a command reports with its message and a stable code, without a stack trace. */
-export abstract class CodedError<Code extends string> extends Error {
-  readonly code: Code
-
-  constructor(code: Code, message: string, options: ErrorOptions = {}) {
-    super(message, options)
-    this.code = code
-  }
-}
+export { CodedError } from '@quorate/protocol/internal'
 
 /** An error's message without its final full stop, for use within a sentence. */
 export function reasonOf(error: unknown): string {

@@ -1,10 +1,6 @@
-/** A failure of partitioning, with a stable code. */
-export class PartitionError extends Error {
-  override readonly name = 'PartitionError'
-  readonly code: `PARTITION_${string}`
+import { CodedError } from '@quorate/protocol/internal'
 
-  constructor(code: `PARTITION_${string}`, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.code = code
-  }
+/** A failure of partitioning, with a stable code. */
+export class PartitionError extends CodedError<`PARTITION_${string}`> {
+  override readonly name = 'PartitionError'
 }

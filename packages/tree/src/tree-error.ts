@@ -1,3 +1,5 @@
+import { CodedError } from '@quorate/protocol/internal'
+
 export type TreeErrorCode =
   /** A node is duplicated, or lacks its parent or ACL. Restore another snapshot. */
   | 'TREE_CORRUPT'
@@ -15,13 +17,8 @@ export type TreeErrorCode =
   | 'TREE_PARTITIONED'
 
 /** The tree's data is inconsistent. The server stops rather than serve wrong data. */
-export class TreeError extends Error {
+export class TreeError extends CodedError<TreeErrorCode> {
   override readonly name = 'TreeError'
-  readonly code: TreeErrorCode
-  constructor(code: TreeErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 /** @param what a clause that describes the corruption */

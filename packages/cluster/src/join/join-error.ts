@@ -1,4 +1,5 @@
 /** The errors of joining and leaving. */
+import { CodedError } from '@quorate/protocol/internal'
 
 export type JoinErrorCode =
   /** The other server has another join secret, or does not trust the certificate. */
@@ -24,12 +25,6 @@ export type JoinErrorCode =
   /** The member was not removed in time. */
   | 'LEAVE_TIMEOUT'
 
-export class JoinError extends Error {
+export class JoinError extends CodedError<JoinErrorCode> {
   override readonly name = 'JoinError'
-  readonly code: JoinErrorCode
-
-  constructor(code: JoinErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.code = code
-  }
 }

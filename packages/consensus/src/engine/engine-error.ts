@@ -1,3 +1,5 @@
+import { CodedError } from '@quorate/protocol/internal'
+
 export type EngineErrorCode =
   /** The data directory was written by another engine. */
   | 'DATA_ENGINE_MISMATCH'
@@ -7,12 +9,6 @@ export type EngineErrorCode =
   | 'ENGINE_UNSUPPORTED'
 
 /** The reason why an engine cannot start. The message says what was found and what to do. */
-export class EngineError extends Error {
+export class EngineError extends CodedError<EngineErrorCode> {
   override readonly name = 'EngineError'
-  readonly code: EngineErrorCode
-
-  constructor(code: EngineErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }

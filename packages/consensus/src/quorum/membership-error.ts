@@ -1,3 +1,5 @@
+import { CodedError } from '@quorate/protocol/internal'
+
 export type MembershipErrorCode =
   /** A line or a server specification is malformed. */
   | 'MEMBERSHIP_SYNTAX'
@@ -9,11 +11,6 @@ export type MembershipErrorCode =
   | 'MEMBERSHIP_VOTERS'
 
 /** An invalid membership. The message says what was found and what to do. */
-export class MembershipError extends Error {
+export class MembershipError extends CodedError<MembershipErrorCode> {
   override readonly name = 'MembershipError'
-  readonly code: MembershipErrorCode
-  constructor(code: MembershipErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '@quorate/protocol/internal'
+
 /** Why a backup cannot be restored as requested. */
 export type BackupErrorCode =
   /** The file is unreadable, corrupt or not a snapshot. Use another backup. */
@@ -13,12 +15,6 @@ export type BackupErrorCode =
   /** The restored epoch would exceed the maximum. Use `quorate export` and `import`. */
   | 'BACKUP_EPOCH_EXHAUSTED'
 
-export class BackupError extends Error {
+export class BackupError extends CodedError<BackupErrorCode> {
   override readonly name = 'BackupError'
-  readonly code: BackupErrorCode
-
-  constructor(code: BackupErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options)
-    this.code = code
-  }
 }

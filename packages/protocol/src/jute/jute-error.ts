@@ -1,3 +1,5 @@
+import { CodedError } from '../platform/coded-error.ts'
+
 export type JuteErrorCode =
   /** The record ends in the middle of a field. */
   | 'JUTE_TRUNCATED'
@@ -11,11 +13,6 @@ export type JuteErrorCode =
   | 'JUTE_UNKNOWN_TYPE'
 
 /** A record cannot be decoded. The message gives the offset of the field, its value and the expected values. */
-export class JuteError extends Error {
+export class JuteError extends CodedError<JuteErrorCode> {
   override readonly name = 'JuteError'
-  readonly code: JuteErrorCode
-  constructor(code: JuteErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }

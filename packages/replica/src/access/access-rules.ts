@@ -3,6 +3,7 @@
  * `"version": 1`. A later release that restricts access to present nodes must raise the version, because unknown fields are ignored.
  */
 import { type Acl, pathProblem, utf8Length, type Zxid } from '@quorate/protocol'
+import { CodedError } from '@quorate/protocol/internal'
 import { parseIpNetwork } from '@quorate/tree/internal'
 import { fieldsOf, shown, subjectLengthMax } from '../admission/limits.ts'
 
@@ -104,14 +105,8 @@ export type AccessErrorCode =
   /** The stored users and grants are damaged, or a later release wrote them. Upgrade, or delete `/zookeeper/cluster/access` as a superuser. */
   | 'ACCESS_UNREADABLE'
 
-export class AccessError extends Error {
+export class AccessError extends CodedError<AccessErrorCode> {
   override readonly name = 'AccessError'
-  readonly code: AccessErrorCode
-
-  constructor(code: AccessErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 /**

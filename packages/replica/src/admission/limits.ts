@@ -6,6 +6,7 @@
  * Each server enforces them on its own clients. Unknown fields are ignored, so that a later release can add measures.
  */
 import { pathProblem } from '@quorate/protocol'
+import { CodedError } from '@quorate/protocol/internal'
 import { parseIpNetwork } from '@quorate/tree/internal'
 
 /** Only a superuser may write below `/zookeeper/cluster`. */
@@ -50,14 +51,8 @@ export type LimitsErrorCode =
   /** The stored limits are damaged, or a later release wrote them. Upgrade, or delete `/zookeeper/cluster/limits` as a superuser. */
   | 'LIMITS_UNREADABLE'
 
-export class LimitsError extends Error {
+export class LimitsError extends CodedError<LimitsErrorCode> {
   override readonly name = 'LimitsError'
-  readonly code: LimitsErrorCode
-
-  constructor(code: LimitsErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.code = code
-  }
 }
 
 /** @throws LimitsError LIMIT_INVALID */

@@ -10,6 +10,7 @@ import { readSubtreePage } from '@quorate/client/internal'
 import { unless } from '@quorate/client/internal-core'
 import type { ServerConfig } from '@quorate/config'
 import { type Acl, ChangeStatus, ChangeType, Perms, type SubtreeRecord } from '@quorate/protocol'
+import { CodedError } from '@quorate/protocol/internal'
 import {
   type AccessState,
   forgets,
@@ -19,14 +20,7 @@ import {
 } from '@quorate/replica/internal'
 import { type Identity, isAllowed, isSuper } from '@quorate/tree'
 
-export class Refusal extends Error {
-  readonly code: 'NoAuth' | 'NoNode' | 'FORGET_REFUSED'
-
-  constructor(code: Refusal['code'], message: string) {
-    super(message)
-    this.code = code
-  }
-}
+export class Refusal extends CodedError<'NoAuth' | 'NoNode' | 'FORGET_REFUSED'> {}
 
 /** Beyond this, a node may be checked again. */
 const checkedCountMax = 100_000

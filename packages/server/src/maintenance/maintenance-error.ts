@@ -1,4 +1,5 @@
 /** The refusals and failures of a leadership transfer or a drain. */
+import { CodedError } from '@quorate/protocol/internal'
 
 export type MaintenanceErrorCode =
   /** This server has no leader now. */
@@ -14,12 +15,6 @@ export type MaintenanceErrorCode =
   /** The drain precedes a stop, and cannot be undone. */
   | 'SERVER_STOPPING'
 
-export class MaintenanceError extends Error {
+export class MaintenanceError extends CodedError<MaintenanceErrorCode> {
   override readonly name = 'MaintenanceError'
-  readonly code: MaintenanceErrorCode
-
-  constructor(code: MaintenanceErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }
