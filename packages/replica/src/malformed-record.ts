@@ -1,11 +1,7 @@
 /** Decoding of records that may be malformed, because they come from a client or from a damaged file. */
 import { JuteError } from '@quorate/protocol'
+import { unlessThrown } from '@quorate/protocol/internal'
 
 export function unlessMalformed<T>(decode: () => T): T | undefined {
-  try {
-    return decode()
-  } catch (error) {
-    if (error instanceof JuteError) return undefined
-    throw error
-  }
+  return unlessThrown(decode, JuteError)
 }

@@ -3,6 +3,7 @@
  * syntax (comments; `=`, `:` or whitespace after the key; backslash escapes for literal characters).
  */
 import type { Zxid } from '@quorate/protocol'
+import { unlessThrown } from '@quorate/protocol/internal'
 import { type Member, type Membership, membershipOf, type MembershipParts } from './membership.ts'
 import { MembershipError } from './membership-error.ts'
 import { parseServerLine } from './server-line.ts'
@@ -126,10 +127,5 @@ function plain(text: string): string {
  */
 export function membershipInNode(text: string | undefined): Membership | undefined {
   if (text === undefined) return undefined
-  try {
-    return parseMembership(text)
-  } catch (error) {
-    if (error instanceof MembershipError) return undefined
-    throw error
-  }
+  return unlessThrown(() => parseMembership(text), MembershipError)
 }

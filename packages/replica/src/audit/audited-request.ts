@@ -3,11 +3,12 @@
  *
  * The record codecs are not used: they refuse null strings, which some clients send for empty ones and which the server accepts.
  */
-import { JuteError, type JuteReader, OpCode, Perms, txnHeaderLength } from '@quorate/protocol'
+import { type JuteReader, OpCode, Perms, txnHeaderLength } from '@quorate/protocol'
 import { isCreate } from '@quorate/tree'
 import { noResult, resultMarkLength } from '@quorate/tree/internal'
 import { operationOf } from '../front/operations.ts'
 import { RequestView } from '../front/request-view.ts'
+import { unlessMalformed } from '../malformed-record.ts'
 import type { AuditOperation } from './audit-event.ts'
 
 export interface AuditedRequest {
@@ -54,12 +55,7 @@ const schemesWithoutSecrets: ReadonlySet<string> = new Set(['world', 'ip', 'sasl
 
 /** @param reader positioned at the request's record. If the record is malformed, only the operation is returned. */
 export function readAuditedRequest(operation: AuditOperation, reader: JuteReader): AuditedRequest {
-  try {
-    return { operation, ...detailsOf(operation, reader) }
-  } catch (error) {
-    if (!(error instanceof JuteError)) throw error
-    return { operation }
-  }
+  return { operation, ...unlessMalformed(() => detailsOf(operation, reader)) }
 }
 
 function detailsOf(

@@ -19,6 +19,7 @@ import {
 } from '@quorate/log'
 import { indexAt } from '@quorate/log/internal'
 import { counterOf, type Platform, type Zxid } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 
 export interface HistoryLogOptions {
   readonly disk: Disk
@@ -106,12 +107,8 @@ export function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, z
 function isBase(options: HistoryLogOptions, zxid: Zxid): boolean {
   const { disk, dataDirectory } = options
   const snapshot = listSnapshots(disk, dataDirectory).find((one) => one.zxid === zxid)
-  try {
-    return snapshot !== undefined && isPlausibleSnapshot(disk, snapshot)
-  } catch {
-    // Another program may have purged the file since it was listed.
-    return false
-  }
+  // Another program may have purged the file since it was listed.
+  return snapshot !== undefined && ifReadable(() => isPlausibleSnapshot(disk, snapshot)) === true
 }
 
 /** The size of the newest snapshot, and of the log files after the one that holds the first transaction after `after`. */

@@ -1,5 +1,6 @@
 /** Lets a command-line client use the Kerberos properties of ZooKeeper's Java client. It loads the Kerberos code on demand. */
 import type { KerberosConfig } from '@quorate/config/internal'
+import { unlessThrown } from '@quorate/protocol/internal'
 
 /** Sets `KRB5_CONFIG` in `environment`. If the Kerberos library is missing, the login reports that. */
 export async function applyKerberosSettings(
@@ -8,9 +9,5 @@ export async function applyKerberosSettings(
 ): Promise<void> {
   const { KerberosError } = await import('@quorate/gssapi')
   const { applyJavaSettings } = await import('@quorate/gssapi/internal')
-  try {
-    applyJavaSettings(settings, environment)
-  } catch (error) {
-    if (!(error instanceof KerberosError)) throw error
-  }
+  unlessThrown(() => applyJavaSettings(settings, environment), KerberosError)
 }

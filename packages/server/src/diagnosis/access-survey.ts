@@ -6,6 +6,7 @@
  */
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import type { SessionId } from '@quorate/protocol'
+import { unlessThrown } from '@quorate/protocol/internal'
 import {
   AccessError,
   ChangeEffect,
@@ -56,13 +57,11 @@ export async function surveySessions(
 ): Promise<SurveyPage | undefined> {
   const { inspection } = driver.replica
   const { lastLogins, recordingSinceMs } = inspection.access
-  let change: ChangeEffect
-  try {
-    change = new ChangeEffect(inspection.access, patch, Date.now())
-  } catch (error) {
-    if (error instanceof AccessError) return undefined
-    throw error
-  }
+  const change = unlessThrown(
+    () => new ChangeEffect(inspection.access, patch, Date.now()),
+    AccessError,
+  )
+  if (change === undefined) return undefined
   const known = [...inspection.connections(), ...lastLogins.bySession.values()]
   const ids = BigUint64Array.from(known, (it) => it.sessionId).filter((id) => id > after)
   const sessions: SurveyedSession[] = []

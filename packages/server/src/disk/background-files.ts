@@ -188,7 +188,7 @@ class BackgroundFile implements ReadableFile, WritableFile {
 }
 
 /** A handler for rejections with one error code. */
-function on<T>(code: string, handle: () => T): (error: NodeJS.ErrnoException) => T {
+export function on<T>(code: string, handle: () => T): (error: NodeJS.ErrnoException) => T {
   return (error) => {
     if (error.code !== code) throw error
     return handle()

@@ -4,6 +4,7 @@
  */
 import { mkdirSync, openSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { promisify } from 'node:util'
 import { type Done, rethrow } from '@quorate/log'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { syncDescriptor, type SyncMode } from './sync-mode.ts'
@@ -20,6 +21,10 @@ export function syncNames(path: string, mode: SyncMode, done: Done): void {
     closeDescriptor(directory)
     done(error === undefined || isDirectorySyncUnsupported(error) ? undefined : error)
   })
+}
+
+export function syncDirectory(path: string): Promise<void> {
+  return promisify(syncNames)(path, 'threaded')
 }
 
 /** Windows, and some file systems such as shared folders, refuse to fsync a directory. */

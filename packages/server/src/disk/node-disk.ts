@@ -20,6 +20,7 @@ import {
   type Step,
   type WriteOptions,
 } from '@quorate/log'
+import { unlessCode } from '@quorate/protocol/internal'
 import {
   closeDescriptor,
   reserveDescriptors,
@@ -76,12 +77,7 @@ export class NodeDisk implements Disk {
   }
 
   list(directory: string): readonly string[] {
-    try {
-      return withDescriptor(() => readdirSync(directory))
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-      throw error
-    }
+    return unlessCode(() => withDescriptor(() => readdirSync(directory)), 'ENOENT') ?? []
   }
 
   makeDirectory(path: string): void {

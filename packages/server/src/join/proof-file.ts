@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { access, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { ProofStore, StoredProof } from '@quorate/cluster/internal'
-import { syncNames } from '../disk/durable-directory.ts'
+import { syncDirectory } from '../disk/durable-directory.ts'
 import { replaceSecretFile } from '../secrets/secret-file.ts'
 
 const format = 1
@@ -38,9 +38,8 @@ export class ProofFile implements ProofStore {
     try {
       await writeFile(temporary, textOf(state), { mode: 0o600, flush: true })
       await rename(temporary, this.#path)
-      return await new Promise((resolve) => {
-        syncNames(dirname(this.#path), 'threaded', (error) => resolve(!error))
-      })
+      await syncDirectory(dirname(this.#path))
+      return true
     } catch {
       // The state applies from memory, and the caller tries again.
       return false

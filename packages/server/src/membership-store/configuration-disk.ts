@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { dirname } from 'node:path'
 import { closing, type Done, handOver, inSteps } from '@quorate/log'
+import { unlessCode } from '@quorate/protocol/internal'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { syncNames } from '../disk/durable-directory.ts'
 import { syncDescriptor, type SyncMode } from '../disk/sync-mode.ts'
@@ -33,12 +34,7 @@ export class NodeConfigurationDisk implements ConfigurationDisk {
   }
 
   read(path: string): Uint8Array | undefined {
-    try {
-      return withDescriptor(() => readFileSync(path))
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-      throw error
-    }
+    return unlessCode(() => withDescriptor(() => readFileSync(path)), 'ENOENT')
   }
 
   replace(path: string, bytes: Uint8Array, done: Done): void {

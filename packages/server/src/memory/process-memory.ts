@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
+import { ifReadable } from '@quorate/protocol/internal'
 import { loadLibc } from '../platform/libc.ts'
 
 export interface MemoryUsage {
@@ -134,9 +135,5 @@ function exposeCollector(): () => void {
 
 /** glibc keeps freed memory until `malloc_trim` is called. */
 function loadTrim(): Trim | null {
-  try {
-    return loadLibc().func('int malloc_trim(size_t)') as Trim
-  } catch {
-    return null
-  }
+  return ifReadable(() => loadLibc().func('int malloc_trim(size_t)') as Trim) ?? null
 }

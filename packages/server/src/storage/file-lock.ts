@@ -86,12 +86,8 @@ export function releaseFile(path: string, lock: FileLock): void {
 }
 
 function loadAddon(): Addon | undefined {
-  try {
-    return require('fs-native-extensions') as Addon
-  } catch {
-    // There is no build for this platform (musl, for example), or addons are disabled.
-    return undefined
-  }
+  // There may be no build for this platform (musl, for example), or addons may be disabled.
+  return ifReadable(() => require('fs-native-extensions') as Addon)
 }
 
 function lockWithAddon(path: string, addon: Addon): FileLock | undefined {

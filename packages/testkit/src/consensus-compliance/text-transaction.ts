@@ -8,6 +8,7 @@ import {
   txn,
   type Zxid,
 } from '@quorate/protocol'
+import { unlessThrown } from '@quorate/protocol/internal'
 
 export function textTransaction(zxid: Zxid, text: string): Uint8Array {
   const { delete: type } = OpCode
@@ -17,11 +18,7 @@ export function textTransaction(zxid: Zxid, text: string): Uint8Array {
 
 /** A faulty engine may deliver any bytes. They yield a text that was never submitted. */
 export function textOf(bytes: Uint8Array): string {
-  try {
-    const { body } = decode(txn, bytes)
-    if (body.type === OpCode.delete) return body.path
-  } catch (error) {
-    if (!(error instanceof JuteError)) throw error
-  }
+  const body = unlessThrown(() => decode(txn, bytes).body, JuteError)
+  if (body?.type === OpCode.delete) return body.path
   return `no transaction: ${bytes.join()}`
 }

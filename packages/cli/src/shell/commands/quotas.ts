@@ -1,5 +1,4 @@
 /** Commands about quotas: setquota, listquota, delquota. The server watches the nodes that these write. */
-import { ZooKeeperError } from '@quorate/client'
 import { hasCode, unless } from '@quorate/client/internal-core'
 import type { Client, Command, ShellOutput } from '../command.ts'
 import { CommandError } from '../command-error.ts'
@@ -128,19 +127,11 @@ async function createQuotaNodes(client: Client, path: string, limits: QuotaText)
   let node = quotaRoot
   for (const component of path.split('/').slice(1)) {
     if (component !== '') node += `/${component}`
-    await createIfAbsent(client, node)
+    await unless(client.create(node, null), 'NodeExists')
   }
   const noUse = new QuotaText().set('count', 0).set('bytes', 0)
   await client.create(`${node}/${limitsNode}`, dataBytes(limits.toString()))
   await client.create(`${node}/${statsNode}`, dataBytes(noUse.toString()))
-}
-
-async function createIfAbsent(client: Client, path: string): Promise<void> {
-  try {
-    await client.create(path, null)
-  } catch (error) {
-    if (!(error instanceof ZooKeeperError) || error.code !== 'NodeExists') throw error
-  }
 }
 
 /** Removes the quota's own nodes, and any ancestors below the quota root that become empty. */

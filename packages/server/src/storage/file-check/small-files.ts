@@ -2,6 +2,7 @@
 import { formatHardState, hardStateFileName, parseHardState } from '@quorate/consensus'
 import type { DataFile } from '@quorate/log'
 import { markerBytes } from '@quorate/log/internal'
+import { ifReadable } from '@quorate/protocol/internal'
 import type { FileUpkeep } from '@quorate/replica/internal'
 import { engineMarkerText } from '../data-engine.ts'
 import type { CheckPacer } from './check-pacer.ts'
@@ -46,11 +47,7 @@ function textByNameOf({ history, hasEpochFiles }: FileUpkeep): Record<string, st
 
 /** An earlier release may have written the same state differently. */
 function reformatted(hardState: string): string | undefined {
-  try {
-    return formatHardState(parseHardState(hardState))
-  } catch {
-    return undefined
-  }
+  return ifReadable(() => formatHardState(parseHardState(hardState)))
 }
 
 async function scan(

@@ -6,8 +6,9 @@ import { constants, fsync, openSync, read, write } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import type { ExportedFiles, FilePiece } from '@quorate/tree'
+import { syncDirectory } from '../../disk/durable-directory.ts'
 import { closeDescriptor, withDescriptor } from '../../network/descriptor-reserve.ts'
-import { isDatabaseFile, removeQuietly, syncDirectory } from './store-files.ts'
+import { isDatabaseFile, removeQuietly } from './store-files.ts'
 
 /** A multiple of every block size, as direct I/O requires. */
 const pieceBytes = 1_048_576

@@ -16,8 +16,9 @@ import { copyFile, link, mkdir, open, readdir, rm, rmdir, stat } from 'node:fs/p
 import { rethrow } from '@quorate/log'
 import { currentStoreOf, folderOf } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
-import { replyOf } from '../../disk/background-files.ts'
-import { makeDurableDirectory, syncNames } from '../../disk/durable-directory.ts'
+import { unlessCode } from '@quorate/protocol/internal'
+import { on } from '../../disk/background-files.ts'
+import { makeDurableDirectory, syncDirectory, syncNames } from '../../disk/durable-directory.ts'
 import { inPoolShare } from '../../disk/pool-shares.ts'
 import { withDescriptor } from '../../network/descriptor-reserve.ts'
 import { releaseDatabase } from './database.ts'
@@ -210,32 +211,17 @@ async function copy(source: string, target: string): Promise<void> {
   }
 }
 
-export function syncDirectory(path: string): Promise<void> {
-  return replyOf((done) => syncNames(path, 'threaded', done))
-}
-
 /** Ignores errors, because the next start retries the removal. */
 export async function removeQuietly(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 3 }).catch(() => {})
 }
 
 function namesIn(directory: string): string[] {
-  try {
-    return withDescriptor(() => readdirSync(directory))
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return []
-    throw error
-  }
+  return unlessCode(() => withDescriptor(() => readdirSync(directory)), 'ENOENT', 'ENOTDIR') ?? []
 }
 
-export async function findNames(directory: string): Promise<string[]> {
-  try {
-    return await inPoolShare(() => readdir(directory))
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw error
-  }
+export function findNames(directory: string): Promise<string[]> {
+  return inPoolShare(() => readdir(directory)).catch(on('ENOENT', () => []))
 }
 
 function storeNumbers(names: readonly string[]): number[] {
