@@ -9,26 +9,15 @@ import {
 } from '../connection/connection-flags.ts'
 import { parseListedServers } from '../connection/listed-servers.ts'
 import type { NodeAccess } from './key-space.ts'
-import type { Address } from './raw-session.ts'
+import type { LoadOptions } from './load.ts'
 
-export interface BenchOptions extends NodeAccess {
-  /** At least one. Modes with one connection use the first. */
-  readonly servers: readonly Address[]
-  readonly connectionCount: number
-  readonly depth: number
-  readonly readPercent: number
-  readonly valueSize: number
-  readonly keyCount: number
-  readonly seconds: number
-  readonly warmUpSeconds: number
+export interface BenchOptions extends LoadOptions, NodeAccess {
   readonly rounds: number
   readonly intervalMs: number
   readonly threadCount: number
-  readonly seed: number
+  /** The node that `probe` reads, which must exist. */
   readonly path: string
   readonly timeoutSeconds: number
-  /** The server processes whose resource usage is reported. May be empty. */
-  readonly serverPids: readonly number[]
 }
 
 export interface BenchCommandLine {

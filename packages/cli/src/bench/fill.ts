@@ -1,12 +1,12 @@
 /** Creates or deletes each node once, as fast as the server allows. */
 import { ErrorCode } from '@quorate/protocol'
-import type { RecordableHistogram } from 'node:perf_hooks'
 import { withProgress } from '../terminal/polled-progress.ts'
 import { EachKey, type KeyedRequest, KeySpace, makeParents } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { runPipeline } from './pipeline.ts'
 import { type Address, RawSession } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
 export interface FillOptions {
   readonly servers: readonly Address[]
@@ -16,19 +16,13 @@ export interface FillOptions {
   readonly serverPids: readonly number[]
 }
 
-export interface FillResult {
-  readonly operationCount: number
-  readonly latencies: RecordableHistogram
-  readonly usage: Usage
-}
-
 /** Creates every key of the space; keys that exist already stay as they are. */
-export function fill(options: FillOptions): Promise<FillResult> {
+export function fill(options: FillOptions): Promise<Measured> {
   return eachKeyOnce('Creating', options, options.keys.createTemplate(), ErrorCode.NodeExists)
 }
 
 /** Deletes every key of the space; the parents stay. */
-export function clear(options: FillOptions): Promise<FillResult> {
+export function clear(options: FillOptions): Promise<Measured> {
   return eachKeyOnce('Deleting', options, options.keys.deleteTemplate(), ErrorCode.NoNode)
 }
 
@@ -37,7 +31,7 @@ async function eachKeyOnce(
   { servers, keys, connectionCount, depth, serverPids }: FillOptions,
   request: KeyedRequest,
   harmlessError: number,
-): Promise<FillResult> {
+): Promise<Measured> {
   const sessions = await RawSession.openMany(servers, connectionCount)
   await makeParents(sessions[0]!, keys)
   const source = new EachKey(request, 0, keys.keyCount)

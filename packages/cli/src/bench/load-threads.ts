@@ -1,13 +1,14 @@
 /** Spreads a load over worker threads, for machines where one event loop cannot keep the server busy. */
 import { Worker } from 'node:worker_threads'
 import { entryUrl } from '@quorate/protocol/internal'
-import { type LoadOptions, type LoadResult, runLoad } from './load.ts'
+import { type LoadOptions, runLoad } from './load.ts'
+import type { Measured } from './report.ts'
 
 export async function runLoadOnThreads(
   options: LoadOptions,
   threadCount: number,
   ended: AbortSignal,
-): Promise<LoadResult> {
+): Promise<Measured> {
   if (threadCount === 1) return runLoad(options, ended)
   const results = await Promise.all(
     Array.from({ length: threadCount }, (_, i) =>
@@ -27,8 +28,8 @@ function shareOf(options: LoadOptions, thread: number, threadCount: number): Loa
   return { ...options, connectionCount: to - from, seed: options.seed + 2 * thread }
 }
 
-function runOnThread(options: LoadOptions, ended: AbortSignal): Promise<LoadResult> {
-  const { promise, resolve, reject } = Promise.withResolvers<LoadResult>()
+function runOnThread(options: LoadOptions, ended: AbortSignal): Promise<Measured> {
+  const { promise, resolve, reject } = Promise.withResolvers<Measured>()
   const file = new URL(entryUrl(import.meta, './load-worker.ts'))
   const worker = new Worker(file, { workerData: options })
   ended.addEventListener('abort', () => worker.postMessage('end'), { once: true })

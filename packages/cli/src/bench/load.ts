@@ -1,13 +1,14 @@
 /** A closed loop of reads and writes on random keys, over many pipelined connections. */
-import type { RecordableHistogram } from 'node:perf_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
 import { KeySpace, type KeyedRequest } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { type RequestSource, runPipeline } from './pipeline.ts'
 import { type Address, RawSession } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
 export interface LoadOptions {
+  /** At least one. Modes with one connection use the first. */
   readonly servers: readonly Address[]
   readonly connectionCount: number
   /** Requests in flight on each connection. */
@@ -18,19 +19,13 @@ export interface LoadOptions {
   readonly keyCount: number
   readonly warmUpSeconds: number
   readonly seconds: number
+  /** The server processes whose resource usage is reported. May be empty. */
   readonly serverPids: readonly number[]
   readonly seed: number
 }
 
-export interface LoadResult {
-  /** Replies received during the measurement. */
-  readonly operationCount: number
-  readonly latencies: RecordableHistogram
-  readonly usage: Usage
-}
-
 /** @param ended ends the measurement early */
-export async function runLoad(options: LoadOptions, ended: AbortSignal): Promise<LoadResult> {
+export async function runLoad(options: LoadOptions, ended: AbortSignal): Promise<Measured> {
   const sessions = await RawSession.openMany(options.servers, options.connectionCount)
   const source = new RandomRequests(options)
   const latencies = newLatencies()
@@ -41,7 +36,7 @@ export async function runLoad(options: LoadOptions, ended: AbortSignal): Promise
   const runs = Promise.all(
     sessions.map((session) => runPipeline({ session, depth: options.depth, source, replied })),
   )
-  const measurement = (async (): Promise<LoadResult> => {
+  const measurement = (async (): Promise<Measured> => {
     await elapsed(options.warmUpSeconds, ended)
     const before = sampleUsage(options.serverPids)
     isMeasuring = true

@@ -16,26 +16,18 @@ import {
   statResponse,
 } from '@quorate/protocol'
 import type { RecordableHistogram } from 'node:perf_hooks'
+import { setTimeout as delay } from 'node:timers/promises'
 import { withTimedProgress } from '../terminal/polled-progress.ts'
-import { ensureKeys, KeySpace, type NodeAccess } from './key-space.ts'
+import type { BenchOptions } from './bench-options.ts'
+import { ensureKeys, KeySpace } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { type Address, encodeRequest, RawSession, within } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
-export interface OutageOptions extends NodeAccess {
-  readonly servers: readonly Address[]
-  /** The number of writers. */
-  readonly connectionCount: number
-  readonly seconds: number
-  readonly valueSize: number
-  readonly serverPids: readonly number[]
-}
-
-export interface OutageResult {
+export interface OutageResult extends Measured {
   /** Writes that were acknowledged. */
   readonly operationCount: number
-  readonly latencies: RecordableHistogram
-  readonly usage: Usage
   /** The longest time without any acknowledgement. */
   readonly longestGapMs: number
   /** Each writer's longest time without an acknowledgement, in ascending order. */
@@ -51,8 +43,11 @@ export interface OutageResult {
 const waitMs = 500
 const pauseMs = 5
 
-/** @throws Error when a server has lost an acknowledged write */
-export async function runOutage(options: OutageOptions): Promise<OutageResult> {
+/**
+ * Each connection is one writer.
+ * @throws Error when a server has lost an acknowledged write
+ */
+export async function runOutage(options: BenchOptions): Promise<OutageResult> {
   const { servers, connectionCount, valueSize, serverPids } = options
   const keys = new KeySpace(connectionCount, valueSize, '/bench-outage', options.acl)
   await ensureKeys(servers[0]!, keys)
@@ -104,13 +99,13 @@ class Writer {
   longestGapMs = 0
   ambiguousCount = 0
   refusedCount = 0
-  readonly #options: OutageOptions
+  readonly #options: BenchOptions
   readonly #acknowledgements: Acknowledgements
   #server: number
   #lastAtMs: number | undefined
 
   constructor(
-    options: OutageOptions,
+    options: BenchOptions,
     path: string,
     server: number,
     acknowledgements: Acknowledgements,
@@ -125,7 +120,7 @@ class Writer {
     for (; performance.now() < endMs; this.#server++) {
       const session = await this.#connect()
       if (session !== undefined) await this.#writeThrough(session, endMs)
-      else await elapsed(pauseMs)
+      else await delay(pauseMs)
     }
   }
 
@@ -195,10 +190,4 @@ async function verify(server: Address, writers: readonly Writer[]): Promise<bool
   }
   await session.close()
   return true
-}
-
-function elapsed(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms)
-  })
 }

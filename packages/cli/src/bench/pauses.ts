@@ -1,25 +1,13 @@
 /** Pings every few milliseconds on one idle session. The longest round trips show how long the server stalled. */
-import type { RecordableHistogram } from 'node:perf_hooks'
 import { OpCode, Xid, writeInt32 } from '@quorate/protocol'
+import type { BenchOptions } from './bench-options.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
-import { type Address, encodeRequest, RawSession } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import { encodeRequest, RawSession } from './raw-session.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
-export interface PausesOptions {
-  readonly servers: readonly Address[]
-  readonly seconds: number
-  readonly intervalMs: number
-  readonly serverPids: readonly number[]
-}
-
-export interface PausesResult {
-  readonly operationCount: number
-  /** Round trips. The next ping goes out after the last one was answered, so one stall is one long round trip. */
-  readonly latencies: RecordableHistogram
-  readonly usage: Usage
-}
-
-export async function runPauses(options: PausesOptions): Promise<PausesResult> {
+/** The latencies are round trips. The next ping goes out after the last one was answered, so one stall is one long round trip. */
+export async function runPauses(options: BenchOptions): Promise<Measured> {
   const session = await RawSession.open(options.servers[0]!)
   const ping = encodeRequest(OpCode.ping)
   writeInt32(ping, 4, Xid.ping)

@@ -1,19 +1,14 @@
 /** Waits until a server accepts a session and answers a read. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
-import { type Address, encodeRequest, RawSession, within } from './raw-session.ts'
-
-export interface ProbeOptions {
-  readonly servers: readonly Address[]
-  /** The node to read, which must exist. */
-  readonly path: string
-  readonly timeoutSeconds: number
-}
+import type { BenchOptions } from './bench-options.ts'
+import { encodeRequest, RawSession, within } from './raw-session.ts'
 
 /** A server that is starting or stalled may accept a connection or a session and never answer. */
 const answerMsMax = 1_000
 
 /** @returns bytes of the node's data */
-export async function probe(options: ProbeOptions): Promise<number> {
+export async function probe(options: BenchOptions): Promise<number> {
   const endMs = performance.now() + options.timeoutSeconds * 1_000
   for (;;) {
     try {
@@ -25,13 +20,11 @@ export async function probe(options: ProbeOptions): Promise<number> {
         })
       }
     }
-    await new Promise((resolve) => {
-      setTimeout(resolve, 2)
-    })
+    await delay(2)
   }
 }
 
-async function readOnce({ servers, path }: ProbeOptions): Promise<number> {
+async function readOnce({ servers, path }: BenchOptions): Promise<number> {
   const session = await RawSession.open(servers[0]!, { connectTimeoutMs: answerMsMax })
   try {
     const request = encodeRequest(OpCode.getData, pathWatchRequest, { path, watch: false })

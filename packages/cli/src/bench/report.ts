@@ -6,6 +6,7 @@ import { residentMb, type Usage } from './usage.ts'
 export type Figures = Readonly<Record<string, string | number>>
 
 export interface Measured {
+  /** Operations that completed during the measurement. */
   readonly operationCount: number
   readonly latencies: RecordableHistogram
   readonly usage: Usage

@@ -1,24 +1,12 @@
 /** Opens and closes sessions, a number of them at a time. */
-import type { RecordableHistogram } from 'node:perf_hooks'
+import type { BenchOptions } from './bench-options.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { type Address, RawSession } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
-export interface SessionsOptions {
-  readonly servers: readonly Address[]
-  readonly connectionCount: number
-  readonly seconds: number
-  readonly serverPids: readonly number[]
-}
-
-export interface SessionsResult {
-  /** Sessions that were opened and closed. */
-  readonly operationCount: number
-  readonly latencies: RecordableHistogram
-  readonly usage: Usage
-}
-
-export async function runSessions(options: SessionsOptions): Promise<SessionsResult> {
+/** An operation is a session that was opened and closed. */
+export async function runSessions(options: BenchOptions): Promise<Measured> {
   const latencies = newLatencies()
   const before = sampleUsage(options.serverPids)
   const endMs = performance.now() + options.seconds * 1_000

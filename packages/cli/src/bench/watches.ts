@@ -1,22 +1,15 @@
 /** Watch fan-out: every connection watches every node, then each node is written once; all notifications are awaited. */
 import type { RecordableHistogram } from 'node:perf_hooks'
 import { withProgress } from '../terminal/polled-progress.ts'
-import { EachKey, ensureKeys, KeySpace, type NodeAccess } from './key-space.ts'
+import type { BenchOptions } from './bench-options.ts'
+import { EachKey, ensureKeys, KeySpace } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { runPipeline } from './pipeline.ts'
-import { type Address, RawSession } from './raw-session.ts'
-import { sampleUsage, type Usage, usageBetween } from './usage.ts'
+import { RawSession } from './raw-session.ts'
+import type { Measured } from './report.ts'
+import { sampleUsage, usageBetween } from './usage.ts'
 
-export interface WatchesOptions extends NodeAccess {
-  readonly servers: readonly Address[]
-  readonly connectionCount: number
-  /** Nodes that each connection watches. */
-  readonly keyCount: number
-  readonly rounds: number
-  readonly serverPids: readonly number[]
-}
-
-export interface WatchesResult {
+export interface WatchesResult extends Measured {
   /** Notifications received. */
   readonly operationCount: number
   /** From the first write of a round to each notification. */
@@ -25,10 +18,10 @@ export interface WatchesResult {
   readonly roundMs: readonly number[]
   /** Watches set per second. */
   readonly armedPerSecond: number
-  readonly usage: Usage
 }
 
-export async function runWatches(options: WatchesOptions): Promise<WatchesResult> {
+/** Each connection watches `keyCount` nodes. */
+export async function runWatches(options: BenchOptions): Promise<WatchesResult> {
   const { servers, connectionCount, rounds } = options
   const keys = new KeySpace(options.keyCount, 100, undefined, options.acl)
   await ensureKeys(servers[0]!, keys)
