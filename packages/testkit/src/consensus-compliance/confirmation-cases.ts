@@ -1,6 +1,6 @@
 /** Leadership confirmation, on which linearizable reads depend. */
 import assert from 'node:assert/strict'
-import type { CaseDefinition } from './compliance-case.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import type { EngineUnderTest } from './engine-ensemble.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 import type { ObservedServer } from './observed-server.ts'
@@ -8,37 +8,29 @@ import type { ObservedServer } from './observed-server.ts'
 const askIntervalMs = 5
 
 export const confirmationCases: readonly CaseDefinition[] = [
-  {
+  servingCase({
     name: 'a standalone server is confirmed after what it submitted before',
-    serverCount: 1,
-    run(engine) {
-      confirmInOrder(new ObservedEnsemble(engine, { voters: [1] }))
-    },
-  },
-  {
+    shape: { voters: [1] },
+    run: confirmInOrder,
+  }),
+  servingCase({
     name: 'a leader is confirmed after what it submitted before',
-    serverCount: 3,
-    run(engine) {
-      confirmInOrder(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
-    },
-  },
-  {
+    shape: { voters: [1, 2, 3] },
+    run: confirmInOrder,
+  }),
+  servingCase({
     name: 'a leader is confirmed while nothing else happens',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       ensemble.run(1_000)
       ensemble.leader.confirm()
       ensemble.runUntil('the leadership is confirmed', () => ensemble.leader.confirmations === 1)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a leader is confirmed with one voter missing, even one that fails during the request',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const { leader, learners } = ensemble
       leader.confirm()
       ensemble.step()
@@ -47,7 +39,7 @@ export const confirmationCases: readonly CaseDefinition[] = [
       leader.confirm()
       ensemble.runUntil('the leadership is confirmed', () => leader.confirmations === 2)
     },
-  },
+  }),
   {
     name: 'a partitioned leader is never confirmed',
     serverCount: 3,
@@ -79,7 +71,6 @@ export const confirmationCases: readonly CaseDefinition[] = [
 ]
 
 function confirmInOrder(ensemble: ObservedEnsemble): void {
-  ensemble.startAll()
   const { leader } = ensemble
   for (let round = 1; round <= 10; round++) {
     const text = leader.submit()

@@ -1,15 +1,13 @@
 /** Durability: no delivered transaction is lost in a crash. */
 import assert from 'node:assert/strict'
-import type { CaseDefinition } from './compliance-case.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const durabilityCases: readonly CaseDefinition[] = [
-  {
+  servingCase({
     name: 'a standalone server delivers nothing before its disk has it',
-    serverCount: 1,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1] })
-      ensemble.startAll()
+    shape: { voters: [1] },
+    run(ensemble) {
       const { leader } = ensemble
       ensemble.holdDisk(leader)
       const text = leader.submit()
@@ -18,13 +16,11 @@ export const durabilityCases: readonly CaseDefinition[] = [
       ensemble.releaseDisk(leader)
       ensemble.runUntilDelivered(text)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'nothing is delivered while only the leader has it on its disk',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const followers = ensemble.learners
       for (const follower of followers) ensemble.holdDisk(follower)
       const text = ensemble.leader.submit()
@@ -33,7 +29,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
       for (const follower of followers) ensemble.releaseDisk(follower)
       ensemble.runUntilDelivered(text)
     },
-  },
+  }),
   {
     name: 'one slow disk does not keep a quorum from delivering, even the leader’s',
     serverCount: 3,
@@ -52,20 +48,16 @@ export const durabilityCases: readonly CaseDefinition[] = [
       }
     },
   },
-  {
+  servingCase({
     name: 'what was delivered survives a power loss on all servers',
-    serverCount: 1,
-    run(engine) {
-      losePower(new ObservedEnsemble(engine, { voters: [1] }))
-    },
-  },
-  {
+    shape: { voters: [1] },
+    run: losePower,
+  }),
+  servingCase({
     name: 'what was delivered survives a power loss on all servers, in an ensemble',
-    serverCount: 3,
-    run(engine) {
-      losePower(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
-    },
-  },
+    shape: { voters: [1, 2, 3] },
+    run: losePower,
+  }),
   {
     name: 'the memory of a proposal may be used again once it was submitted',
     serverCount: 1,
@@ -73,12 +65,10 @@ export const durabilityCases: readonly CaseDefinition[] = [
       reuseMemory(new ObservedEnsemble(engine, { voters: [1] }))
     },
   },
-  {
+  servingCase({
     name: 'the memory of a proposal may be used again, however far a learner lags',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const away = ensemble.learners[0]!
       ensemble.crash(away)
       for (let count = 0; count < 5; count++) ensemble.leader.submit()
@@ -89,12 +79,11 @@ export const durabilityCases: readonly CaseDefinition[] = [
       ensemble.runUntilCaughtUp()
       reuseMemory(ensemble)
     },
-  },
+  }),
 ]
 
 /** Crashes all servers at each point during a series of deliveries. The next leader must have everything that was delivered. */
 function losePower(ensemble: ObservedEnsemble): void {
-  ensemble.startAll()
   for (let round = 0; round < 8; round++) {
     const { leader } = ensemble
     const before = ensemble.agreement.order.length

@@ -1,16 +1,13 @@
 /** Learners: they deliver what the leader does, and ask it for what only a leader can do. */
 import assert from 'node:assert/strict'
 import type { SessionId } from '@quorate/protocol'
-import type { CaseDefinition } from './compliance-case.ts'
-import { ObservedEnsemble } from './observed-ensemble.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 
 export const learnerCases: readonly CaseDefinition[] = [
-  {
+  servingCase({
     name: 'an observer delivers the same transactions and does not vote',
-    serverCount: 4,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3], observers: [4] },
+    run(ensemble) {
       const observer = ensemble.server(4)
       assert.equal(observer.learning.role, 'observing')
       ensemble.runUntilDelivered(ensemble.leader.submit())
@@ -23,13 +20,11 @@ export const learnerCases: readonly CaseDefinition[] = [
       ensemble.startAll()
       ensemble.runUntilDelivered(ensemble.leader.submit())
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a learner catches up after a short and a long absence',
-    serverCount: 4,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3], observers: [4] },
+    run(ensemble) {
       for (const missed of [1, 10, 100, 1_000]) {
         const away = [ensemble.learners.find((it) => it.id !== 4)!, ensemble.server(4)]
         ensemble.crash(...away)
@@ -49,13 +44,11 @@ export const learnerCases: readonly CaseDefinition[] = [
         ensemble.runUntilDelivered(ensemble.leader.submit())
       }
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'requests reach the leader in the order in which a learner forwards them, each once',
-    serverCount: 4,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3], observers: [4] },
+    run(ensemble) {
       const { leader, learners } = ensemble
       const sent = new Map<number, number[]>()
       for (let round = 0; round < 10; round++) {
@@ -73,13 +66,11 @@ export const learnerCases: readonly CaseDefinition[] = [
       )
       for (const [id, cxids] of sent) assert.deepEqual(come.get(id), cxids)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a forwarded request arrives as it was sent',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const request = {
         session: 0x1234_5678_9abc_def0n as SessionId,
         cxid: 77,
@@ -99,13 +90,11 @@ export const learnerCases: readonly CaseDefinition[] = [
       ensemble.run(500)
       assert.deepEqual(come, { from: learner.id, ...request, body: [1, 2, 3, 250] })
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a sync is answered after everything that the leader had delivered',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const { leader, learners } = ensemble
       for (let round = 0; round < 20; round++) {
         for (let count = 0; count < 3; count++) leader.submit()
@@ -117,13 +106,11 @@ export const learnerCases: readonly CaseDefinition[] = [
       )
       assert.ok(learners.every((it) => it.syncsAnswered === 20))
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a learner gets the leader’s answer on whether a session is alive',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const learner = ensemble.learners[0]!
       learner.learning.revalidate(2n as SessionId, 1_000)
       learner.learning.revalidate(3n as SessionId, 1_000)
@@ -133,13 +120,11 @@ export const learnerCases: readonly CaseDefinition[] = [
         { session: 3n, isValid: false },
       ])
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'the leader learns which sessions are active on a learner',
-    serverCount: 4,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3], observers: [4] },
+    run(ensemble) {
       const { leader, learners } = ensemble
       for (const learner of learners) learner.touches.push(touchOf(learner.id))
       ensemble.runUntil(
@@ -148,7 +133,7 @@ export const learnerCases: readonly CaseDefinition[] = [
       )
       assert.deepEqual(new Set(leader.touched), new Set(learners.map(({ id }) => touchOf(id))))
     },
-  },
+  }),
 ]
 
 function touchOf(serverId: number): SessionId {

@@ -1,6 +1,6 @@
 /** Liveness: servers never serve without a quorum, and always serve again after faults end. */
 import assert from 'node:assert/strict'
-import type { CaseDefinition } from './compliance-case.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const livenessCases: readonly CaseDefinition[] = [
@@ -61,12 +61,10 @@ export const livenessCases: readonly CaseDefinition[] = [
       }
     },
   },
-  {
+  servingCase({
     name: 'an ensemble outlives any number of leaders',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       for (let round = 0; round < 10; round++) {
         const { leader } = ensemble
         const others = ensemble.servers.filter((it) => it !== leader)
@@ -76,5 +74,5 @@ export const livenessCases: readonly CaseDefinition[] = [
         ensemble.startAll()
       }
     },
-  },
+  }),
 ]

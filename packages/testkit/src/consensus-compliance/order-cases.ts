@@ -1,16 +1,14 @@
 /** Total order and primary order. */
 import assert from 'node:assert/strict'
 import { epochOf } from '@quorate/protocol'
-import type { CaseDefinition } from './compliance-case.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const orderCases: readonly CaseDefinition[] = [
-  {
+  servingCase({
     name: 'a standalone server delivers what it submits, in that order and once',
-    serverCount: 1,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1] })
-      ensemble.startAll()
+    shape: { voters: [1] },
+    run(ensemble) {
       const texts: string[] = []
       for (let turn = 0; turn < 10; turn++) {
         for (let count = 0; count < 3; count++) texts.push(ensemble.leader.submit())
@@ -20,13 +18,11 @@ export const orderCases: readonly CaseDefinition[] = [
       ensemble.run(1_000)
       assert.deepEqual(textsOf(ensemble), texts)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'every server delivers what the leader submits, in that order and once',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const texts: string[] = []
       for (let turn = 0; turn < 20; turn++) {
         for (let count = 0; count < 3; count++) texts.push(ensemble.leader.submit())
@@ -36,13 +32,11 @@ export const orderCases: readonly CaseDefinition[] = [
       ensemble.run(1_000)
       assert.deepEqual(textsOf(ensemble), texts)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a proposal with another zxid than the next is refused',
-    serverCount: 1,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1] })
-      ensemble.startAll()
+    shape: { voters: [1] },
+    run(ensemble) {
       const { leading } = ensemble.leader
       const bytes = new Uint8Array(1)
       assert.throws(() => leading.submit({ zxid: leading.nextZxid() + 1, bytes }))
@@ -50,13 +44,11 @@ export const orderCases: readonly CaseDefinition[] = [
       ensemble.runUntilDelivered(ensemble.leader.submit())
       assert.equal(ensemble.agreement.order.length, 1)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'the next zxid moves with every submission, and the last one is the one submitted',
-    serverCount: 1,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1] })
-      ensemble.startAll()
+    shape: { voters: [1] },
+    run(ensemble) {
       const { leading } = ensemble.leader
       for (let count = 0; count < 5; count++) {
         const next = leading.nextZxid()
@@ -66,27 +58,21 @@ export const orderCases: readonly CaseDefinition[] = [
         assert.ok(leading.nextZxid() > next)
       }
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'what is submitted while something is delivered is delivered after it',
-    serverCount: 1,
-    run(engine) {
-      submitWhileDelivering(new ObservedEnsemble(engine, { voters: [1] }))
-    },
-  },
-  {
+    shape: { voters: [1] },
+    run: submitWhileDelivering,
+  }),
+  servingCase({
     name: 'what is submitted while something is delivered is delivered after it, by an ensemble',
-    serverCount: 3,
-    run(engine) {
-      submitWhileDelivering(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
-    },
-  },
-  {
+    shape: { voters: [1, 2, 3] },
+    run: submitWhileDelivering,
+  }),
+  servingCase({
     name: 'a later leader submits in a higher epoch, after all that was delivered',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       let epoch = 0
       for (let round = 0; round < 4; round++) {
         const { leader } = ensemble
@@ -100,7 +86,7 @@ export const orderCases: readonly CaseDefinition[] = [
         ensemble.runUntilServing(ensemble.servers)
       }
     },
-  },
+  }),
   {
     name: 'only a prefix of a leader’s undelivered submissions survives',
     serverCount: 3,
@@ -115,7 +101,6 @@ function textsOf({ agreement }: ObservedEnsemble): string[] {
 }
 
 function submitWhileDelivering(ensemble: ObservedEnsemble): void {
-  ensemble.startAll()
   const { leader } = ensemble
   let left = 10
   leader.onDelivered = () => {

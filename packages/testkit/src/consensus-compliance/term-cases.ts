@@ -1,17 +1,15 @@
 /** Terms: which server leads, what it starts with, and what ends with its term. */
 import assert from 'node:assert/strict'
 import type { SessionId } from '@quorate/protocol'
-import type { CaseDefinition } from './compliance-case.ts'
+import { type CaseDefinition, servingCase } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
 import { textTransaction } from './text-transaction.ts'
 
 export const termCases: readonly CaseDefinition[] = [
-  {
+  servingCase({
     name: 'one server leads, and all others learn from it in its epoch',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const { leader, learners } = ensemble
       assert.equal(learners.length, 2)
       for (const { learning } of learners) {
@@ -20,7 +18,7 @@ export const termCases: readonly CaseDefinition[] = [
         assert.equal(learning.role, 'following')
       }
     },
-  },
+  }),
   {
     name: 'no epoch is led twice, even when all servers restart repeatedly',
     serverCount: 3,
@@ -39,12 +37,10 @@ export const termCases: readonly CaseDefinition[] = [
       ensemble.startAll()
     },
   },
-  {
+  servingCase({
     name: 'a leader starts with all that was delivered, whichever other server is missing',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       for (let round = 0; round < 9; round++) {
         const behind = ensemble.servers[round % 3]!
         ensemble.crash(behind)
@@ -59,26 +55,22 @@ export const termCases: readonly CaseDefinition[] = [
         ensemble.runUntilCaughtUp()
       }
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'a partitioned leader delivers nothing and steps down',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const { leader } = ensemble
       ensemble.isolate(leader)
       const text = leader.submit()
       ensemble.runUntil('the server ends its term', () => leader.term === undefined)
       assert.ok(!ensemble.agreement.order.some((it) => it.text === text))
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'calls on a leader’s ended term have no effect',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const deposed = ensemble.leader
       const old = deposed.leading
       deposed.submit()
@@ -102,13 +94,11 @@ export const termCases: readonly CaseDefinition[] = [
       assert.ok(!ensemble.agreement.order.some(({ text }) => text === 'late'))
       assert.equal(deposed.confirmations, 0)
     },
-  },
-  {
+  }),
+  servingCase({
     name: 'calls on a learner’s ended term have no effect',
-    serverCount: 3,
-    run(engine) {
-      const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
-      ensemble.startAll()
+    shape: { voters: [1, 2, 3] },
+    run(ensemble) {
       const learner = ensemble.learners[0]!
       const old = learner.learning
       ensemble.isolate(learner)
@@ -131,7 +121,7 @@ export const termCases: readonly CaseDefinition[] = [
       assert.deepEqual([...ensemble.leader.forwardedBy.values()].flat(), [])
       assert.deepEqual(learner.revalidations, [])
     },
-  },
+  }),
   {
     name: 'an ended term receives no more events, whatever was in flight',
     serverCount: 3,
