@@ -1,6 +1,7 @@
 /** What Quorate's I/O-free packages share with the client. This is not a public API, and it may change in any release. */
 export { abandonSession } from './calls/caller.ts'
 export { readSubtreePage } from './changes/undo-calls.ts'
+export { shuffled } from './connection/server-list.ts'
 export { isTransient, mayPass, refusalOf, Setbacks } from './passing-errors.ts'
 export { hasEnded } from './session/session-state.ts'
 export { hasCode, unless } from './zookeeper-error.ts'

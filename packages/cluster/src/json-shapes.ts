@@ -1,5 +1,4 @@
 /** Checks that parsed JSON has the expected form. Unknown fields are allowed. */
-import { ifReadable } from '@quorate/protocol/internal'
 import { isLabel } from './registry/id-allocation.ts'
 
 export type Check = (value: unknown) => boolean
@@ -36,7 +35,4 @@ export function variants(shapes: Readonly<Record<string, Readonly<Record<string,
   return (value) => checks.some((check) => check(value))
 }
 
-/** Undefined if the text is not JSON. */
-export function parseJson(text: string): unknown {
-  return ifReadable((): unknown => JSON.parse(text))
-}
+export { parseJson } from '@quorate/protocol/internal'

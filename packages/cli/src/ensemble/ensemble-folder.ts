@@ -87,12 +87,7 @@ export class EnsembleFolder {
   }
 
   filesOf({ id }: MemberPlan): MemberFiles {
-    const directory = join(this.path, `server${id}`)
-    return {
-      directory,
-      configuration: join(directory, 'zoo.cfg'),
-      log: join(directory, 'server.log'),
-    }
+    return memberFilesIn(join(this.path, `server${id}`))
   }
 
   /**
@@ -320,5 +315,13 @@ export function writeFile(file: string, text: string): void {
     blockingConfigurationDisk.replace(file, Buffer.from(text), rethrow)
   } catch (error) {
     throw new EnsembleError('ENSEMBLE_FOLDER_UNUSABLE', (error as Error).message, { cause: error })
+  }
+}
+
+export function memberFilesIn(directory: string): MemberFiles {
+  return {
+    directory,
+    configuration: join(directory, 'zoo.cfg'),
+    log: join(directory, 'server.log'),
   }
 }

@@ -1,4 +1,5 @@
 /** Prints a log file as text or JSON lines, or only verifies it. */
+import { formatTime } from '@quorate/data-tools/reporting'
 import { describeTxn, printableJson, printableText, txnToJson } from '@quorate/log'
 import { decode, txn, type Zxid } from '@quorate/protocol'
 import type { TextOutput } from '../terminal/text-output.ts'
@@ -56,9 +57,6 @@ export function listLogAsJson(
  * Compatibility: `quorate log` prints times in UTC with milliseconds, as `--to-time` reads them. ZooKeeper's TxnLogToolkit prints local
  * times without milliseconds.
  */
-function formatTime(timeMs: number): string {
-  return new Date(timeMs).toISOString()
-}
 
 /** Prints one line about the file. */
 export function verifyLog(file: string, output: TextOutput, wantsJson: boolean): LogScan {

@@ -1,11 +1,9 @@
 /** What a running member does for joining and leaving: it answers requests, and notices its own removal. */
 import type { ZooKeeper } from '@quorate/client/core'
 import type { Membership } from '@quorate/consensus'
-import type { HostPort } from '@quorate/protocol'
 import type { LeavePlan } from '../autopilot/step.ts'
 import type { Registry } from '../registry/registry.ts'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
-import type { AddressChoice } from './addresses.ts'
 import { admit } from './admission.ts'
 import type { JoinCaller } from './caller.ts'
 import { JoinError } from './join-error.ts'
@@ -17,7 +15,13 @@ import type {
   MemberClaim,
 } from './messages.ts'
 import { sessionConflict, type SessionSecret, type SessionTerms } from './session-secret.ts'
-import { checkMembership, hasSameMember, isRemoved, type LocalView } from './membership-check.ts'
+import {
+  checkMembership,
+  hasSameMember,
+  isRemoved,
+  type LocalView,
+  type MembershipQuery,
+} from './membership-check.ts'
 
 /** The part of the agent that joining and leaving use. */
 export interface MemberAgent {
@@ -26,15 +30,8 @@ export interface MemberAgent {
   leave(serverId: number, options: { readonly dryRun: boolean }): Promise<LeavePlan>
 }
 
-export interface MemberServiceOptions extends AddressChoice {
-  readonly serverId: number
-  /** Absent, like `clusterId`, for a server that is configured with server lines. */
-  readonly uuid?: string | undefined
-  readonly clusterId?: string | undefined
-  /** From the identity. Default: 0. */
-  readonly joinedVersion?: number | undefined
+export interface MemberServiceOptions extends Omit<MembershipQuery, 'membership'> {
   readonly engine: string
-  readonly seeds: readonly HostPort[]
   /** Handed to the servers that this member admits. */
   readonly sessionSecret?: (SessionSecret & SessionTerms) | undefined
   /** Handed to them too. See `JoinedReply`. */

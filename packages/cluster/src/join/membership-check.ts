@@ -33,9 +33,10 @@ export function isRemoved(view: LocalView, { serverId, uuid, version }: MemberCl
 
 export interface MembershipQuery extends AddressChoice {
   readonly serverId: number
+  /** Absent, like `clusterId`, for a server that is configured with server lines. */
   readonly uuid?: string | undefined
   readonly clusterId?: string | undefined
-  /** Default: 0. */
+  /** From the identity. Default: 0. */
   readonly joinedVersion?: number | undefined
   /** The stored configuration. Its members are asked, as well as the seeds. */
   readonly membership: Membership

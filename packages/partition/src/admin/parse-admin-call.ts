@@ -1,5 +1,6 @@
 /** Checks a request of `OpCode.partitionAdmin`. Unknown fields are ignored, so that a later release can add some. */
 import { pathProblem } from '@quorate/protocol'
+import { isJsonObject, parseJson } from '@quorate/protocol/internal'
 import { type AdminCall, unitPageLengthMax } from './admin-messages.ts'
 
 export const requestLengthMax = 65_536
@@ -47,14 +48,9 @@ export function parseAdminCall(text: string): AdminCall | string {
   return request as AdminCall
 }
 
-function parseObject(text: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-    return isObject ? (value as Record<string, unknown>) : undefined
-  } catch {
-    return undefined
-  }
+function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  const value = parseJson(text)
+  return isJsonObject(value) ? value : undefined
 }
 
 function integer(min: number, max: number): Field {

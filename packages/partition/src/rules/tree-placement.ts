@@ -1,6 +1,5 @@
 /** The placement as the root replica's tree holds it. It follows the control table entry by entry, and reloads a replaced tree. */
-import type { Acl, SessionId, Zxid } from '@quorate/protocol'
-import { formatSessionId } from '@quorate/protocol'
+import { type Acl, formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import type {
   Checkpoint,

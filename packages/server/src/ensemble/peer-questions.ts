@@ -18,6 +18,7 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus'
+import { parseJson } from '@quorate/protocol/internal'
 import type { Enter } from '../network/peer-ports/peer-socket-link.ts'
 
 /**
@@ -185,10 +186,6 @@ function send(link: PeerLink, text: string): void {
 }
 
 function objectOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null ? { ...value } : undefined
-  } catch {
-    return undefined
-  }
+  const value = parseJson(text)
+  return typeof value === 'object' && value !== null ? { ...value } : undefined
 }

@@ -1,6 +1,7 @@
 /** What enforcing the present grants would refuse: the recorded requests, and the watches and ephemeral nodes that sessions hold now. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { ZooKeeperError } from '@quorate/client'
+import { formatTime } from '@quorate/data-tools/reporting'
 import { parentOf } from '@quorate/protocol/internal'
 import { type AccessRules, lastingPathOf, patchOf, type Refusal } from '@quorate/replica/internal'
 import type { ServerOperations } from '@quorate/server'
@@ -31,11 +32,11 @@ export async function accessReport(
   const refusals = sorted([...recorded.refusals, ...(await withStandbys(held, zk))])
   const coverage = Array.from(survey.recordingSinceMsById, ([serverId, sinceMs]) => ({
     serverId,
-    since: sinceMs === undefined ? null : timeOf(sinceMs),
+    since: sinceMs === undefined ? null : formatTime(sinceMs),
   }))
   return {
     mode: rules.mode,
-    refusals: refusals.map((it) => ({ ...it, lastAt: timeOf(it.lastAtMs) })),
+    refusals: refusals.map((it) => ({ ...it, lastAt: formatTime(it.lastAtMs) })),
     proposals: sorted(proposeGrants(refusals, rules)),
     omittedCount: recorded.omittedCount + omittedCount,
     unaskedServerIds: recorded.unaskedServerIds,
@@ -101,8 +102,4 @@ export function sorted<Row extends GrantKey>(rows: readonly Row[]): Row[] {
 
 export function compare(a: string, b: string): number {
   return Number(a > b) - Number(a < b)
-}
-
-export function timeOf(wallMs: number): string {
-  return new Date(wallMs).toISOString()
 }

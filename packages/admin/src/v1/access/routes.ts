@@ -1,5 +1,6 @@
 /** `/v1/access`: users, grants and revocations. */
 import { randomBytes } from 'node:crypto'
+import { formatTime } from '@quorate/data-tools/reporting'
 import { digestId } from '@quorate/protocol'
 import type { AccessRules, Password } from '@quorate/replica/internal'
 import { replicaOptionsOf } from '@quorate/server'
@@ -14,7 +15,7 @@ import { AccessStore } from './access-store.ts'
 import { ensembleRefusals } from './ensemble-refusals.ts'
 import { requireEnforcingMembers } from './member-check.ts'
 import { openRisks } from './open-risks.ts'
-import { accessReport, compare, sorted, timeOf } from './report.ts'
+import { accessReport, compare, sorted } from './report.ts'
 import * as edits from './rule-edits.ts'
 
 const config = { access: 'administrator' } as const
@@ -166,7 +167,7 @@ function viewOf(rules: AccessRules): contract.Access {
   const revoked = new Set(rules.revocations)
   const users = rules.users.map(({ name, roles, passwords }) => {
     const untilMs = passwords[1]?.untilMs ?? 0
-    const oldPasswordUntil = untilMs > Date.now() ? timeOf(untilMs) : null
+    const oldPasswordUntil = untilMs > Date.now() ? formatTime(untilMs) : null
     return { name, roles: [...roles], isRevoked: revoked.has(`user:${name}`), oldPasswordUntil }
   })
   return {

@@ -15,6 +15,7 @@ import { type EnsembleAdmin, keepPassword } from '../ensemble-admin.ts'
 import {
   type EnsembleFolder,
   type MemberFiles,
+  memberFilesIn,
   readIfThere,
   writeFile,
 } from '../ensemble-folder.ts'
@@ -73,12 +74,7 @@ export class ObserverSlots {
   }
 
   filesOf({ id }: MemberPlan): MemberFiles {
-    const directory = join(this.#directory, `observer${id}`)
-    return {
-      directory,
-      configuration: join(directory, 'zoo.cfg'),
-      log: join(directory, 'server.log'),
-    }
+    return memberFilesIn(join(this.#directory, `observer${id}`))
   }
 
   /** Whether the slot's observer may be a member of the ensemble. */

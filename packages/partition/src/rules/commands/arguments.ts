@@ -1,5 +1,6 @@
 /** Checks the arguments of a command, which arrive as JSON, before any of them reaches the control table. */
 import { isValidPath, utf8Encode } from '@quorate/protocol'
+import { isJsonObject } from '@quorate/protocol/internal'
 import type { CommandName, Commands } from '../../model/commands.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 
@@ -29,7 +30,7 @@ const servers: Check = (value, patterns) =>
 const someServers: Check = (value, patterns) =>
   servers(value, patterns) && (value as unknown[]).length > 0
 const positions: Check = (value, patterns) =>
-  isObject(value) &&
+  isJsonObject(value) &&
   Object.entries(value).every(([id, at]) => /^(?:0|[1-9]\d{0,14})$/.test(id) && count(at, patterns))
 const groupRecord = objectOf({
   id: positive,
@@ -98,7 +99,7 @@ export function argumentProblem(
   args: unknown,
   patterns: UnitPatterns,
 ): string | undefined {
-  if (!isObject(args)) return `The arguments of ${name} are not an object.`
+  if (!isJsonObject(args)) return `The arguments of ${name} are not an object.`
   for (const [field, check] of Object.entries<Check>(shapes[name])) {
     if (check(args[field], patterns)) continue
     const value = JSON.stringify(args[field] ?? null).slice(0, 200)
@@ -107,10 +108,6 @@ export function argumentProblem(
       : `The argument ${field} of ${name} is invalid: ${value}.`
   }
   return undefined
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function optional(check: Check): Check {
@@ -126,5 +123,6 @@ function listOf(check: Check): Check {
 
 function objectOf(shape: Shape): Check {
   return (value, patterns) =>
-    isObject(value) && Object.entries(shape).every(([key, check]) => check(value[key], patterns))
+    isJsonObject(value) &&
+    Object.entries(shape).every(([key, check]) => check(value[key], patterns))
 }

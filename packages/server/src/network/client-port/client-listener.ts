@@ -1,4 +1,5 @@
 /** One listening socket for clients. It can move to another address while its connections stay open. */
+import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import { listeningHost } from '../addresses.ts'
@@ -73,14 +74,11 @@ export class ClientListener {
     const server = createServer({ pauseOnConnect: true })
     try {
       const host = await listeningHost(at.address)
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject)
-        server.listen({ host, port: at.port, backlog: backlog > 0 ? backlog : 50 }, resolve)
-      })
+      server.listen({ host, port: at.port, backlog: backlog > 0 ? backlog : 50 })
+      await once(server, 'listening')
     } catch (error) {
       throw unavailable(key, at, error as NodeJS.ErrnoException)
     }
-    server.removeAllListeners('error')
     acceptFrom(server, accepted, acceptFailed)
     return server
   }

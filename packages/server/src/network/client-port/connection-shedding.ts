@@ -8,6 +8,7 @@
  * 4. Rebalancing never closes the connection of a client that got a notice, or of a session that is local or owns ephemeral nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { shuffled } from '@quorate/client/internal-core'
 import { drainTimeoutMsDefault } from '@quorate/config/internal'
 import type { SessionId } from '@quorate/protocol'
 import type { ServedConnection } from './client-port.ts'
@@ -88,7 +89,7 @@ export class ConnectionShedding {
    * @returns the number closed
    */
   shedPercentage(percentage: number): number {
-    const clients = shuffled(this.#clients())
+    const clients = shuffled(this.#clients(), { next: Math.random })
     const chosen = clients.slice(0, Math.round((clients.length * percentage) / 100))
     for (const link of chosen) link.close()
     this.shedCount += chosen.length
@@ -101,7 +102,7 @@ export class ConnectionShedding {
    * @returns the number of moves that have begun
    */
   move(count: number): number {
-    const movable = shuffled(this.#clients()).filter(
+    const movable = shuffled(this.#clients(), { next: Math.random }).filter(
       (link) => link.connection!.session?.isLocal !== true && !this.#moving.has(link),
     )
     // The last is taken first.
@@ -219,12 +220,4 @@ export class ConnectionShedding {
   #nextPoll(): Promise<void> {
     return (this.#poll ??= delay(pollMs).then(() => (this.#poll = undefined)))
   }
-}
-
-function shuffled<T>(items: T[]): T[] {
-  for (let i = items.length - 1; i > 0; i--) {
-    const other = Math.floor(Math.random() * (i + 1))
-    ;[items[i], items[other]] = [items[other]!, items[i]!]
-  }
-  return items
 }

@@ -5,7 +5,9 @@
  * 2. A configured address is retried until it is bound: an interface may come up late, or another process may release the port.
  * 3. If this server's own line has a host name, the port follows the name's address, because peers resolve it whenever they connect.
  */
+import { once } from 'node:events'
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { HostPort, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { listeningHost } from '../addresses.ts'
 import { type Accepted, acceptFrom, readingSocket } from '../sockets/acceptance.ts'
@@ -146,7 +148,7 @@ export class PeerPort {
     const isReported = bindAttemptsMax === 0 && failure !== undefined
     if (isReported) addressUnavailable(unavailable(name, where, failure!))
     for (let attempt = 1; failure !== undefined && attempt !== bindAttemptsMax; attempt++) {
-      await pause(bindRetryMs, { keepsProcess: true })
+      await delay(bindRetryMs)
       if (!this.#isMissing(address)) return
       failure = await this.#openOnce(address)
     }
@@ -163,7 +165,7 @@ export class PeerPort {
     this.#late.add(name)
     let isOpened = false
     do {
-      await pause(lateBindIntervalMs, { keepsProcess: false })
+      await delay(lateBindIntervalMs, undefined, { ref: false })
       isOpened = this.#isMissing(address) && (await this.#openOnce(address)) === undefined
     } while (this.#isMissing(address))
     this.#late.delete(name)
@@ -244,31 +246,18 @@ export async function checkPeerPort(
       if (attempt >= options.bindAttemptsMax)
         throw unavailable(options.name, `${host}:${port}`, error as BindFailure, options.setting)
     }
-    await pause(bindRetryMs, { keepsProcess: true })
+    await delay(bindRetryMs)
   }
 }
 
 async function bind(host: string | undefined, port: number): Promise<Server> {
   const server = createServer({ pauseOnConnect: true })
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ host, port }, resolve)
-  })
-  return server.removeAllListeners('error')
+  await once(server.listen({ host, port }), 'listening')
+  return server
 }
 
 function boundTo(server: Server): string {
   return (server.address() as AddressInfo | null)?.address ?? ''
-}
-
-async function pause(
-  durationMs: number,
-  { keepsProcess }: { readonly keepsProcess: boolean },
-): Promise<void> {
-  await new Promise((resolve) => {
-    const timer = setTimeout(resolve, durationMs)
-    if (!keepsProcess) timer.unref()
-  })
 }
 
 function unavailable(

@@ -14,9 +14,13 @@ import {
   parseSnapshotName,
   readSnapshot,
 } from '@quorate/log'
-import { frameStartLength } from '@quorate/log/internal'
+import {
+  frameStartLength,
+  isCheckpoint,
+  type ListedFile,
+  type UndoSources,
+} from '@quorate/log/internal'
 import { readInt32, spanEquals, utf8Decode, utf8Encode, type Zxid } from '@quorate/protocol'
-import { isCheckpoint, type ListedFile, type UndoSources } from '@quorate/log/internal'
 import type { FoundValues, WantedValue } from '@quorate/replica/internal'
 import type { KeyValueReader } from '@quorate/tree'
 import {
