@@ -138,7 +138,8 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['slow/scenarios', 270, 'light', slow('packages/simulator/test/{!(*seeds),client/*,scenarios/*}')],
     ['slow/machines', 90, 'light', slow('packages/simulator/test/server/*')],
     ['slow/partitions', 270, 'light', slow('packages/simulator/test/partitions/**/*')],
-    ['slow/mutants', 150, 'alone', slow('packages/simulator/test/planted/*')],
+    ['slow/mutants', 150, 'alone', slow('packages/simulator/test/planted/found-faults')],
+    ['slow/more-mutants', 70, 'alone', slow('packages/simulator/test/planted/found-*-faults')],
     ...rotatingInterop(),
   ],
 

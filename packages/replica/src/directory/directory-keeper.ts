@@ -185,8 +185,9 @@ export class DirectoryKeeper {
     const reckoned = { ...measured, plan: planSpace(this.#reckon(volumes, measured), total) }
     const shortages = volumesOf(reckoned.plan).flatMap((it) => this.#shortageOn(it, reckoned))
     this.#limitHistory(reckoned)
+    measured.situation = { ...known, shortages, undoExcess: undoExcessOf(reckoned) }
     parts.measured(measured)
-    return { ...measured, situation: { ...known, shortages, undoExcess: undoExcessOf(reckoned) } }
+    return measured
   }
 
   /** The free space by which retention is decided. */

@@ -90,9 +90,10 @@ function retentionProblem(it: FileRemoved): string | undefined {
   const isFallback = file === only(files, 'snapshot').at(-2) && file.damage() === undefined
   if (isFallback && !it.isCopying) {
     if (isStopped ? !it.isStored : it.hasOpenFinding) return 'and relies on one doubtful snapshot'
-    if (!isShort(it, 3 / 16)) return 'and keeps one snapshot, although the next would fit'
+    if (!it.isCritical) return 'and keeps one snapshot, although the next would fit'
   }
-  return needProblem(it)
+  const isBlind = file.kind === 'snapshot' && it.verifiedZxid <= file.zxid
+  return needProblem(it) ?? (isBlind ? 'without having read a later snapshot back' : undefined)
 }
 
 function isRetained(it: FileRemoved): boolean {
@@ -129,13 +130,12 @@ function keptCountOf({ retention, isDamaged, isStopped, isStored }: FileRemoved)
   return isStopped && !isStored ? 2 : 1
 }
 
-/** A running server wants room for one more copy, or two with partitions, and this share of the remaining space. */
-function isShort(it: FileRemoved, share = 1 / 4): boolean {
+/** A running server wants room for one more copy, or two with partitions, and a quarter of the remaining space. */
+function isShort(it: FileRemoved): boolean {
   const { freeBytes, usedBytes, copyBytes } = it
   if (it.isStopped) return it.isCopying || freeBytes < it.wantedBytes
   const spareBytes = Math.max(freeBytes + usedBytes - (it.isStored ? 0 : 2 * copyBytes), 0)
-  const headroomBytes = Math.max(share * spareBytes, spareBytes / 8 + unitBytes / 2)
-  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + headroomBytes
+  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + spareBytes / 4
 }
 
 /** A file for an undo that is ahead of the recovered tree shows that all belong to a history which has been replaced. */

@@ -43,6 +43,7 @@ const noFacts = { recoveredZxid: 0, undoZxid: 0, isCopying: false, wantedBytes: 
 const unknown = {
   copyBytes: 0,
   isPurgeDue: false,
+  isCritical: true,
   lentZxid: Infinity,
   journalZxid: undefined,
 }
@@ -221,18 +222,20 @@ export class SimulatedDirectory {
     })
   }
 
-  #measured({ situation: { isPurgeDue }, total: { copyBytes, loggedBytes } }: Measurement): void {
+  #measured({ situation, total: { copyBytes, loggedBytes } }: Measurement): void {
+    const { isPurgeDue, shortages } = situation
+    const isCritical = shortages.some(({ urgency }) => urgency === 'critical')
     const journal = this.replica!.changeJournal
     const lentZxid = journal?.neededLogZxid ?? Infinity
     const journalZxid = journal && (journal.gap === undefined ? journal.begin.zxid : 0)
-    this.#survey = { ...this.#survey, copyBytes, isPurgeDue, lentZxid, journalZxid }
+    this.#survey = { ...this.#survey, copyBytes, isPurgeDue, isCritical, lentZxid, journalZxid }
     // Any space is a gain for a server that is writing.
     if (loggedBytes > 0) this.#facts.wantedBytes = 0
   }
 
   #removing(file: FileView, isMoved: boolean): void {
     const [{ world, host, disk }, { port, replica }] = [this.#parts, this]
-    const { isStopped } = port
+    const { isStopped, verifiedZxid } = port
     const isLastRound = isStopped && this.#facts.wantedBytes === 0
     host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
     world.observe({
@@ -240,6 +243,7 @@ export class SimulatedDirectory {
       ...this.#state,
       file,
       isMoved,
+      verifiedZxid,
       isStopped,
       isDamaged: replica?.damage !== undefined || (isStopped && isRepairing(disk)),
       isChanging: !isStopped && replica!.upkeep!.revision === undefined,

@@ -28,6 +28,7 @@ export class SimulatedPort implements DirectoryPort {
   readonly disk: Disk
   readonly config: DirectoryPort['config']
   readonly report: DirectoryPort['report']
+  verifiedZxid = 0
   readonly #parts: PortParts
   readonly #viewByPath = new Map<string, FileView>()
   /** Completes the call in flight. */
@@ -91,7 +92,8 @@ export class SimulatedPort implements DirectoryPort {
     })
   }
 
-  verify({ path }: SnapshotFile, done: Reply<boolean>): void {
+  verify({ path, zxid }: SnapshotFile, done: Reply<boolean>): void {
+    this.verifiedZxid = zxid
     const isIntact = this.#viewOf(path).damage() === undefined
     this.#after(50_000, () => done(undefined, isIntact))
   }

@@ -11,6 +11,8 @@ export interface Survey {
   /** One more snapshot of each replica. */
   readonly copyBytes: number
   readonly isPurgeDue: boolean
+  /** Whether the server expects its next snapshot to come too late. */
+  readonly isCritical: boolean
   readonly hasOpenFinding: boolean
   /** The journal has values in the log from here on. */
   readonly lentZxid: Zxid
@@ -24,6 +26,8 @@ export interface FileRemoved extends Survey {
   readonly server: string
   readonly file: FileView
   readonly isMoved: boolean
+  /** The snapshot that the server has read back last. */
+  readonly verifiedZxid: Zxid
   /** Oldest first, with `file`. */
   readonly files: readonly FileView[]
   readonly retention: RetentionSettings

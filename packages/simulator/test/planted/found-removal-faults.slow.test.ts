@@ -1,0 +1,20 @@
+/** Default seeds detect the mutants of the rule of removal whose search is short. `npm run planted -- --removals --seeds 30` runs all. */
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { removalFaults } from './faults/removals.ts'
+import { readResults } from './results.ts'
+import { search } from './seed-search.ts'
+
+const simulatedSecondsMax = 3
+
+describe('default seeds detect', { concurrency: 2 }, () => {
+  const results = readResults()
+  for (const fault of removalFaults) {
+    const { seed, simulatedSeconds } = results[fault.name]
+    if (seed !== 1 || simulatedSeconds > simulatedSecondsMax) continue
+    test(fault.name, async () => {
+      const { found } = await search(fault, undefined, { seedCount: 30, wallMsMax: 180_000 })
+      assert.equal(found?.checker, 'file-removals')
+    })
+  }
+})
