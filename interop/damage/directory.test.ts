@@ -44,10 +44,10 @@ function removeLogs(dataDirectory: string): void {
 }
 
 async function writeUntil(zk: ZooKeeper, pattern: string): Promise<void> {
+  const create = (parent: string) =>
+    zk.create(`${parent}/n`, 'x', { sequential: true, createParents: true })
   await until(
     async () => {
-      const create = (parent: string) =>
-        zk.create(`${parent}/n`, 'x', { sequential: true, createParents: true })
       for (let count = 0; count < 20; count++) await Promise.all(['/app', '/tenants/a'].map(create))
       return globSync(pattern).length > 0
     },
@@ -139,7 +139,7 @@ for (const [mode, freeMb] of [
     const member = ensemble.members[2]!
     await using stack = new AsyncDisposableStack()
     const disk = stack.use(SmallDisk.of(member, 400))
-    stack.defer(async () => void (await member.kill()))
+    stack.defer(() => member.kill())
     await ensemble.startInOrder([1, 2, 3])
     const session = await RawSession.open(member.port)
     const value = randomBytes(300_000).toString('base64')

@@ -3,6 +3,7 @@
  * the real machine; the test kit passes one that is in memory.
  */
 import { randomBytes } from 'node:crypto'
+import { statSync } from 'node:fs'
 import { open, rm, statfs } from 'node:fs/promises'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import type { Disk } from '@quorate/log'
@@ -70,11 +71,14 @@ export const thisMachine: Machine = {
 
 export interface VolumeSpace {
   readonly freeBytes: number
-  /** Further blocks that this user may be allowed to take. Root usually is, but not in every container or network file system. */
+  /** Further blocks that ext4 reserves for root, if the server runs as root. */
   readonly reservedBytes: number
   /** False if no inode is free. Open files can still grow. */
   readonly takesFiles: boolean
 }
+
+/** It withholds some blocks even from root. */
+const ext4 = { type: 0xef53, ownBlockCount: 4_096 }
 
 /** A machine with its own `freeBytes` reports nothing else. */
 export async function spaceIn(machine: Machine, directory: string): Promise<VolumeSpace> {
@@ -82,10 +86,16 @@ export async function spaceIn(machine: Machine, directory: string): Promise<Volu
     return { freeBytes: await machine.freeBytes(directory), reservedBytes: 0, takesFiles: true }
   const stats = await inPoolShare(() => statfs(directory))
   const { bavail, bfree, blocks, files, ffree } = stats
+  // In a user namespace, /proc does not belong to its root.
+  const hasReserve =
+    stats.type === ext4.type &&
+    process.geteuid?.() === 0 &&
+    statSync('/proc', { throwIfNoEntry: false })?.uid === 0
+  const reservedCount = hasReserve ? Math.max(bfree - bavail - ext4.ownBlockCount, 0) : 0
   return {
     // Some FUSE file systems report no size at all.
     freeBytes: blocks === 0 ? Infinity : bavail * blockBytesOf(stats),
-    reservedBytes: process.geteuid?.() === 0 ? (bfree - bavail) * blockBytesOf(stats) : 0,
+    reservedBytes: reservedCount * blockBytesOf(stats),
     // A file system that allocates inodes dynamically may report a total of 0.
     takesFiles: files === 0 || ffree > 0,
   }

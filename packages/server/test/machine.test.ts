@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import blockingFs, { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import fs from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number> & {
   blocks?: number
   frsize?: number
   bfree?: number
+  type?: number
 }
 
 async function freeBytesOf(t: TestContext, stats: Stats): Promise<number> {
@@ -37,8 +38,10 @@ it('only root may hope for the reserved blocks', async (t) => {
     [0, 5_120],
     [1_000, 0],
   ]) {
-    await freeBytesOf(t, { bavail: 0, bfree: 10, bsize: 512, files: 0, ffree: 0 })
+    await freeBytesOf(t, { bavail: 0, type: 0xef53, bfree: 4_106, bsize: 512, files: 0, ffree: 0 })
     t.mock.method(process as Required<typeof process>, 'geteuid', () => user)
+    t.mock.method(blockingFs, 'statSync', () => ({ uid: 0 }))
+    exposeMocks(t)
     assert.equal((await spaceIn(thisMachine, '/data')).reservedBytes, reservedBytes)
   }
 })

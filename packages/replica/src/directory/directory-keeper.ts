@@ -174,7 +174,8 @@ export class DirectoryKeeper {
     const known: Situation = {
       ...this.#directory.situation(this.#dataAt(revision)),
       activity: parts.replica.saveState === 'idle' ? 'idle' : 'saving',
-      isPurgeDue: this.#isPurgeDue,
+      isPurgeDue:
+        this.#isPurgeDue || (volumes.lacksInodes === true && mayPurgeEarly(parts.port.config)),
       hasOpenFinding: parts.hasOpenFinding(),
       lentZxid: parts.replica.changeJournal?.neededLogZxid ?? Infinity,
       journal: this.journalSpan ?? 'off',

@@ -15,6 +15,7 @@ export interface Volumes {
   readonly isPartitioned: boolean
   /** What the file system may still grant this user when nothing is free. */
   readonly reservedBytes?: Readonly<Record<Volume, number>>
+  readonly lacksInodes?: boolean
   /** The unit of the smallest sizes: a mebibyte, or less in a simulation. */
   readonly unitBytes: number
 }

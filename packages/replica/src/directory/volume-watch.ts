@@ -6,7 +6,7 @@
  */
 
 /** btrfs reports freed space at its next commit, after up to 30 s. */
-const reportDelayMsMax = 35_000
+export const reportDelayMsMax = 35_000
 
 interface Reading {
   readonly nowMs: number

@@ -11,13 +11,12 @@
  * and must be restarted.
  */
 import type { ServerConfig } from '@quorate/config'
-import { isSameFileSystem, withSecurePort } from '@quorate/config/internal'
+import { withSecurePort } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
-import { type Lack, roomUnits } from '@quorate/replica/internal'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
-import { type Machine, spaceIn, thisMachine } from '../machine.ts'
+import { type Machine, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
 import { DamageRestarts } from './damage-restarts.ts'
 import type { RunningServer } from './running-server.ts'
@@ -25,7 +24,7 @@ import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
-import { makeRoomFor, type StoppedServer } from '../storage/space/stopped-replicas.ts'
+import { RoomMaker } from '../storage/space/stopped-replicas.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -66,8 +65,6 @@ const checkIntervalMs = 1_000
 const checkIntervalMsMax = 16_000
 /** If the disk is full again this soon after writes resumed, the checks back off. */
 const backOffWindowMs = 30_000
-/** The free space that writes need in each directory before they resume. The log needs some to preallocate, too. */
-const freeBytesMin = (roomUnits / 2) * 1_048_576
 
 const diskFullWithoutService =
   'The disk is full or its quota is exceeded. With RocksDB storage or partitioning, the server serves no clients meanwhile. Free some disk space; it then resumes automatically.'
@@ -85,8 +82,6 @@ export class DiskFullSupervisor implements RunningServer {
   #isRebuilding = false
   #checkIntervalMs = checkIntervalMs
   #resumedAtMs = -Infinity
-  /** Files are removed only for a smaller lack of space than this. */
-  #futileBytes = Infinity
   /** Settles when no server start is in flight. */
   #starting: Promise<unknown> = Promise.resolve()
   /** Settles when no test file is being written, and no old file is being removed. */
@@ -260,12 +255,10 @@ export class DiskFullSupervisor implements RunningServer {
       await this.#server.stop()
       // Each attempt disconnects the clients, so a little space is tried only once. A damaged member has no clients.
       const isThrifty = !isRepeated || problems.some(({ state }) => state === 'damaged')
-      const logBytes =
-        freeBytesMin + Math.min(config.preAllocBytes, isThrifty ? freeBytesMin : Infinity)
-      this.#futileBytes = Infinity
-      if (!this.#isStopped) await (this.#probing = this.#makeRoom(stopped, logBytes))
+      const room = new RoomMaker(stopped, { isThrifty })
+      if (!this.#isStopped) await (this.#probing = room.make())
       if (!needsDisk) await this.#startDiskless()
-      await this.#waitForRoom(stopped, logBytes)
+      await this.#waitForRoom(room)
       await this.#server.stop()
       if (this.#isStopped) return undefined
       try {
@@ -283,37 +276,6 @@ export class DiskFullSupervisor implements RunningServer {
         return error as ServerError
       }
     }
-  }
-
-  /**
-   * Removes files if that frees enough, but only once: the file system may report it late, or another program may take it.
-   * @returns whether there was room already
-   */
-  async #makeRoom(server: StoppedServer, logBytes: number): Promise<boolean> {
-    // If the space cannot be determined, the server neither resumes nor removes anything.
-    const lacks = await this.#lacks(logBytes).catch(() => undefined)
-    const bytes = lacks?.reduce((sum, lack) => sum + lack.bytes, 0) ?? Infinity
-    if (bytes < this.#futileBytes && !this.#isStopped)
-      this.#futileBytes = (await makeRoomFor(server, lacks!).catch(() => false)) ? 0 : bytes
-    return bytes === 0
-  }
-
-  async #lacks(logBytes: number): Promise<Lack[]> {
-    const { dataDir, dataLogDir } = this.#options.config
-    const volume = isSameFileSystem(dataDir, dataLogDir) ? 'data' : 'log'
-    const lacks: Lack[] = [{ volume, bytes: await this.#lackIn(dataLogDir, logBytes) }]
-    if (dataDir === dataLogDir || (volume === 'data' && lacks[0]!.bytes > 0)) return lacks
-    return [...lacks, { volume: 'data', bytes: await this.#lackIn(dataDir, freeBytesMin) }]
-  }
-
-  /** It tries a write too, because a quota does not show. The server keeps serving meanwhile, unlike during a restart that fails. */
-  async #lackIn(directory: string, bytes: number): Promise<number> {
-    const machine = machineOf(this.#options)
-    const { freeBytes, takesFiles } = await spaceIn(machine, directory)
-    if (freeBytes < bytes) return bytes - freeBytes
-    // Any file frees an inode.
-    if (!takesFiles) return 1
-    return (await machine.canWrite?.(directory, freeBytesMin)) === false ? bytes : 0
   }
 
   async #startDiskless(): Promise<void> {
@@ -340,7 +302,7 @@ export class DiskFullSupervisor implements RunningServer {
     if (this.#isStopped) await this.#server.stop()
   }
 
-  async #waitForRoom(server: StoppedServer, logBytes: number): Promise<void> {
+  async #waitForRoom(room: RoomMaker): Promise<void> {
     const { wakeAfter = wakeInRealTime } = this.#options
     while (!this.#isStopped) {
       await new Promise<void>((resolve) => {
@@ -350,7 +312,7 @@ export class DiskFullSupervisor implements RunningServer {
           resolve()
         }
       })
-      if (this.#isStopped || (await (this.#probing = this.#makeRoom(server, logBytes)))) return
+      if (this.#isStopped || (await (this.#probing = room.make()))) return
       // The check itself found too little space, so it will also see when space is freed. No back-off is needed.
       this.#checkIntervalMs = checkIntervalMs
     }

@@ -93,6 +93,32 @@ it('a full disk costs the retained changes, if that is necessary and lets writes
   }
 })
 
+it('a stopped server gives way again if freed space is taken later, but not if it never shows', async () => {
+  for (const [freeMbs, leftCount] of [
+    [[0, 8, 5, 8], 1],
+    [[0, 0, 0, 0, 0], 2],
+  ] as [number[], number][]) {
+    const disk = new MemoryDisk()
+    for (const zxid of [1, 2, 3])
+      disk.install(`/no/data/undo-1/snapshot.${zxid}`, new Uint8Array(8 << 20))
+    const log = new LineLog()
+    let starts = 0
+    const server = await start({
+      log,
+      config: { ...config, dataDir: '/no/data', dataLogDir: '/no/data' },
+      machine: {
+        ...machine,
+        openDisk: () => disk,
+        freeBytes: async () => (freeMbs.shift() ?? 8) << 20,
+      },
+      begin: async () => fakeServer(++starts === 1 ? full : undefined),
+    })
+    await log.until('DISK_HAS_ROOM')
+    await server.stop()
+    assert.equal(disk.list('/no/data/undo-1').length, leftCount)
+  }
+})
+
 it('a server stays diskless while its free space cannot be determined', async () => {
   const starts: boolean[] = []
   const asked = Promise.withResolvers<void>()

@@ -84,6 +84,8 @@ export class SpaceKeeper {
   #hasCompacted = false
   #futileCompaction = { zxid: -1, restsUntilMs: -Infinity }
   #nextSnapshotAtMs = -Infinity
+  /** The room at the start of the last snapshot that might not fit. */
+  #snapshotRoomBytes = 0
 
   constructor(parts: SpaceKeeperParts) {
     const { config, disk, log } = parts
@@ -152,7 +154,15 @@ export class SpaceKeeper {
     const bytes = treeBytesOf(this.#driver!.replica)
     if (this.#space.data.freeBytes >= 2 * (bytes - writtenBytes)) return undefined
     return (writtenBytes === 0 ? this.review() : this.#measureVolumes()).then(() => {
-      if (this.#mayWrite(Math.min(bytes - writtenBytes, logRoomBytes))) return undefined
+      const roomBytes = this.#space.data.freeBytes + this.#space.data.reservedBytes
+      if (writtenBytes === 0) this.#snapshotRoomBytes = roomBytes
+      // Once the file has proved to take its full size, so will the rest.
+      const isKnown =
+        !compressesSnapshots(this.#parts.config) &&
+        writtenBytes >= logRoomBytes &&
+        this.#snapshotRoomBytes - roomBytes >= 0.9 * writtenBytes
+      if (this.#mayWrite(Math.min(bytes - writtenBytes, isKnown ? Infinity : logRoomBytes)))
+        return undefined
       const message = `ENOSPC: no space left on device after ${writtenBytes} bytes`
       return Object.assign(new Error(message), { code: 'ENOSPC' })
     })
@@ -229,6 +239,7 @@ export class SpaceKeeper {
       reservedBytes: { data: data.reservedBytes, log: log.reservedBytes },
       isStored,
       isPartitioned: config.partitions !== undefined,
+      lacksInodes: this.#withoutInodes !== undefined,
       unitBytes: mebibyte,
     }
   }

@@ -1,16 +1,19 @@
 /** Frees disk space while a full disk keeps the replicas of a server from running. */
 import type { ServerConfig } from '@quorate/config'
+import { isSameFileSystem } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import {
   DataDirectory,
   type Lack,
   makeRoom,
+  reportDelayMsMax,
+  roomUnits,
   runTask,
   stoppedDataOf,
 } from '@quorate/replica/internal'
 import { replyOf } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
-import type { Machine } from '../../machine.ts'
+import { type Machine, spaceIn } from '../../machine.ts'
 import type { DataProblem } from '../../monitoring/data-problems.ts'
 import { GroupDirectories } from '../group-directories.ts'
 import { ServerDirectoryPort } from './directory-port.ts'
@@ -21,6 +24,63 @@ export interface StoppedServer {
   readonly log: LogSink<LogCode>
   /** Those that it had when it stopped. */
   readonly problems: readonly DataProblem[]
+}
+
+/** The free space that writes need in each directory before they resume. The log needs some to preallocate, too. */
+const freeBytesMin = (roomUnits / 2) * 1_048_576
+
+export class RoomMaker {
+  readonly #server: StoppedServer
+  readonly #logBytes: number
+  /** After an attempt that has not helped, the next waits for a smaller lack, or until a late report of free space is overdue. */
+  #futile = { bytes: 0, untilMs: 0 }
+
+  /** With `isThrifty`, less than `preAllocSize` will do. */
+  constructor(server: StoppedServer, { isThrifty }: { readonly isThrifty: boolean }) {
+    const { preAllocBytes } = server.config
+    this.#server = server
+    this.#logBytes = freeBytesMin + Math.min(preAllocBytes, isThrifty ? freeBytesMin : Infinity)
+  }
+
+  /** Resolves with whether the server may resume. If the space cannot be determined, it neither resumes nor removes anything. */
+  make(): Promise<boolean> {
+    return this.#make().catch(() => false)
+  }
+
+  async #make(): Promise<boolean> {
+    const lacks = await this.#lacks()
+    const bytes = sumOf(lacks)
+    if (bytes >= this.#futile.bytes && performance.now() < this.#futile.untilMs) return false
+    const isFreed = await makeRoomFor(this.#server, lacks).catch(() => false)
+    // Another program may be writing meanwhile.
+    if (bytes === 0 || (isFreed && sumOf(await this.#lacks()) <= bytes / 2)) return true
+    if (!isFreed || !lacks.some(({ isEstimate }) => isEstimate))
+      this.#futile = { bytes, untilMs: performance.now() + reportDelayMsMax }
+    return false
+  }
+
+  async #lacks(): Promise<Lack[]> {
+    const { dataDir, dataLogDir } = this.#server.config
+    const volume = isSameFileSystem(dataDir, dataLogDir) ? 'data' : 'log'
+    const ofLog = await this.#lackIn(dataLogDir, { volume, bytes: this.#logBytes })
+    if (dataDir === dataLogDir || (volume === 'data' && ofLog.bytes > 0)) return [ofLog]
+    return [ofLog, await this.#lackIn(dataDir, { volume: 'data', bytes: freeBytesMin })]
+  }
+
+  /** It tries a write too, because a quota does not show. The server keeps serving meanwhile, unlike during a restart that fails. */
+  async #lackIn(directory: string, { volume, bytes }: Lack): Promise<Lack> {
+    const { machine } = this.#server
+    const { freeBytes, takesFiles } = await spaceIn(machine, directory)
+    if (freeBytes < bytes) return { volume, bytes: bytes - freeBytes }
+    // Any file frees an inode.
+    if (!takesFiles) return { volume, bytes: 1, isEstimate: true }
+    const isRefused = (await machine.canWrite?.(directory, freeBytesMin)) === false
+    return { volume, bytes: isRefused ? bytes : 0 }
+  }
+}
+
+function sumOf(lacks: readonly Lack[]): number {
+  return lacks.reduce((sum, { bytes }) => sum + bytes, 0)
 }
 
 /** Resolves with whether enough has been freed. */

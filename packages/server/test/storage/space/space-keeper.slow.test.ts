@@ -159,6 +159,19 @@ test('a snapshot is tried although it seems too large', limits, async (t) => {
   assert.equal((await snapshot()).type, 'written')
 })
 
+test('a snapshot ends as soon as it has proved too large', limits, async (t) => {
+  const volume = new Volume(10_000)
+  const { client, log, snapshot } = await start(
+    t,
+    'quorate.history.maxSizeMb=0\nautopurge.purgeInterval=0',
+    volume,
+  )
+  for (let node = 0; node < 96; node++) await client.create(`/n${node}`, value)
+  volume.leave(20)
+  await log.until('DISK_LOW')
+  assert.match(JSON.stringify(await snapshot()), /no space left on device after [45]\d{6} bytes/)
+})
+
 test('an intact snapshot is never given up for damaged ones', limits, async (t) => {
   const { volume, log, paths, restart } = await withSnapshots(t)
   for (const path of paths.slice(1)) writeFileSync(path, readFileSync(path).fill(0, 9_000, 9_001))
