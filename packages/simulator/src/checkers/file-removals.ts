@@ -88,10 +88,10 @@ function retentionProblem(it: FileRemoved): string | undefined {
   if (isDisputed) return 'although it is retained and its data is disputed'
   if (sizeOf(only(files, ...undoKinds)) > 0 && isShort(it)) return 'before the files for an undo'
   const isFallback = file === only(files, 'snapshot').at(-2) && file.damage() === undefined
-  if (isFallback && !it.isCopying) {
-    if (isStopped ? !it.isStored : it.hasOpenFinding) return 'and relies on one doubtful snapshot'
-    if (!it.isCritical) return 'and keeps one snapshot, although the next would fit'
-  }
+  if (isFallback && !it.isCopying && (isStopped ? !it.isStored : it.hasOpenFinding))
+    return 'and relies on one doubtful snapshot'
+  if ((isFallback || file.kind === 'log') && isShort(it) && !it.isCritical)
+    return 'as a last resort, although its next snapshot would come in time'
   const isBlind = file.kind === 'snapshot' && it.verifiedZxid <= file.zxid
   return needProblem(it) ?? (isBlind ? 'without having read a later snapshot back' : undefined)
 }

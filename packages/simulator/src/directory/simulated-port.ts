@@ -4,7 +4,7 @@ import type { Disk, DiskCall, Done, Reply, SnapshotFile } from '@quorate/log'
 import { callBlocking, type Inventory, type ListedFile } from '@quorate/log/internal'
 import type { ServerDriver } from '@quorate/replica'
 import type { DirectoryPort } from '@quorate/replica/internal'
-import type { SimulatedDisk } from '../disk/simulated-disk.ts'
+import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { MachineStorage } from '../store/machine-storage.ts'
@@ -38,7 +38,7 @@ export class SimulatedPort implements DirectoryPort {
   constructor(parts: PortParts) {
     const { disk } = parts
     this.#parts = parts
-    this.config = { ...parts.retention, dataDir: '/data', dataLogDir: '/data' }
+    this.config = { ...parts.retention, dataDir: dataDirectory, dataLogDir: dataDirectory }
     this.report = parts.report
     const calls: Partial<Disk> = {
       background: { ...disk.background, call: (call, done) => this.#call(call, done) },

@@ -41,6 +41,8 @@ export const calmDisk: Readonly<DiskConditions> = {
   capacityBytes: Infinity,
 }
 
+/** dataDir and dataLogDir of every simulated server. */
+export const dataDirectory = '/data'
 /** Files move between these. A rename is atomic, so an fsync of either folder makes it durable. */
 const linkedFolders = ['/data/version-2', '/data/undo-1']
 

@@ -17,7 +17,7 @@ import {
 import type { ChangeJournal } from '@quorate/replica/internal'
 import type { SnapshotImage, Tree } from '@quorate/tree'
 import { SimulatedDirectory } from '../directory/simulated-directory.ts'
-import type { SimulatedDisk } from '../disk/simulated-disk.ts'
+import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
 import { lend } from '../network/lend.ts'
@@ -68,8 +68,6 @@ export interface SimulatedDriverParts {
   readonly listener: ProcessListener
 }
 
-/** dataDir and dataLogDir of every simulated server. */
-export const dataDirectory = '/data'
 /** The checkers are sent the tree's digest once per this many transactions. */
 const digestInterval = 8
 

@@ -10,11 +10,11 @@ import {
   ServerReplica,
   type SessionsView,
 } from '@quorate/replica'
-import type { SimulatedDisk } from '../disk/simulated-disk.ts'
+import { dataDirectory, type SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Endpoint, Port } from '../network/endpoint.ts'
 import { EndpointLink } from './endpoint-link.ts'
 import { attach, PeerDial } from './peer-links.ts'
-import { dataDirectory, type DrivenReplica, type LoadCause } from './simulated-driver.ts'
+import type { DrivenReplica, LoadCause } from './simulated-driver.ts'
 import type { SimulatedMemberships } from './simulated-memberships.ts'
 import { type MemberListener, TermDriver, type TermDriverParts } from './term-driver.ts'
 

@@ -9,13 +9,14 @@ import {
 } from '@quorate/replica'
 import { superDigest } from '../client/super-user.ts'
 import type { Tree } from '@quorate/tree'
+import { dataDirectory } from '../disk/simulated-disk.ts'
 import type { Network } from '../network/network.ts'
 import type { World } from '../world.ts'
 import { KnownTxns } from './known-txns.ts'
 import { Machine } from './machine.ts'
 import { recoverTree } from './recovered-tree.ts'
 import { drawTuning } from './server-tuning.ts'
-import { dataDirectory, type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
+import { type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
 import { standaloneSnapshotSettings } from './simulated-snapshots.ts'
 import {
   createStandaloneDriver,
