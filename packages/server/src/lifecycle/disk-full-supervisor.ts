@@ -82,6 +82,7 @@ export class DiskFullSupervisor implements RunningServer {
   #isRebuilding = false
   #checkIntervalMs = checkIntervalMs
   #resumedAtMs = -Infinity
+  #room: RoomMaker | undefined
   /** Settles when no server start is in flight. */
   #starting: Promise<unknown> = Promise.resolve()
   /** Settles when no test file is being written, and no old file is being removed. */
@@ -246,16 +247,13 @@ export class DiskFullSupervisor implements RunningServer {
     // RocksDB storage cannot cache changes without writing them, and a data group's replica cannot run without its disk.
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
-    let isRepeated = performance.now() - this.#resumedAtMs < backOffWindowMs
-    if (isRepeated) this.#backOff()
-    else this.#checkIntervalMs = checkIntervalMs
+    if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
+    else [this.#checkIntervalMs, this.#room] = [checkIntervalMs, undefined]
     const problems = this.#server.operations?.inspection.health.dataProblems ?? []
     const stopped = { config, machine: machineOf(this.#options), log: this.#log, problems }
-    for (; ; isRepeated = true) {
+    for (;;) {
       await this.#server.stop()
-      // Each attempt disconnects the clients, so a little space is tried only once. A damaged member has no clients.
-      const isThrifty = !isRepeated || problems.some(({ state }) => state === 'damaged')
-      const room = new RoomMaker(stopped, { isThrifty })
+      const room = (this.#room = new RoomMaker(stopped, this.#room?.freeBytes))
       if (!this.#isStopped) await (this.#probing = room.make())
       if (!needsDisk) await this.#startDiskless()
       await this.#waitForRoom(room)

@@ -5,7 +5,7 @@
  * 1. A member is outvoted only by answers to its own question, in which a quorum had one other digest at one zxid.
  * 2. An outvoted member serves nobody. It repairs itself when no other voter does, and not again soon after a repair.
  * 3. Without a majority a member keeps serving, because the fault may be in the digest. At startup it first waits briefly for one.
- * 4. A member that sends an unconfirmed tree abstains, so that the copy is not a second vote. If a voter contradicts that tree, all who
+ * 4. A member that sends an unconfirmed tree abstains, so that the copy is not a second vote. If all voters cannot settle it, all who
  *    have it abstain, so that a restart of the sender does not outvote the only other copy.
  * 5. A contradicted member sends no snapshot if it was the first whose tree differed from the digests in the log.
  */
@@ -279,7 +279,8 @@ export class DigestDispute {
 
   #conclude(dispute: Dispute, answerById: ReadonlyMap<number, DigestAnswer>): void {
     const { serverId, memberships } = this.#parts
-    const result = tally(serverId, answerById, memberships.committed.quorums)
+    const { quorums } = memberships.committed
+    const result = tally(serverId, answerById, quorums)
     const { majority, agreeingIds, differingIds } = result
     // The only voter cannot confirm its own tree.
     const isConfirmed = majority?.ids.includes(serverId) === true && majority.ids.length > 1
@@ -288,7 +289,9 @@ export class DigestDispute {
     else {
       dispute.standing = 'contradicted'
       dispute.hasEvidence = true
-      dispute.isTied ||= [serverId, ...agreeingIds].some((id) => answerById.get(id)!.abstains)
+      const side = [serverId, ...agreeingIds]
+      const isFinal = quorums.voterIds.every((id) => side.includes(id) || differingIds.includes(id))
+      dispute.isTied ||= isFinal && side.some((id) => answerById.get(id)!.abstains)
       dispute.abstains ||= dispute.isTied
     }
     if (this.#isSettled(dispute, result)) return this.#settle(dispute, result)

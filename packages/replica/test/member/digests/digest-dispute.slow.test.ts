@@ -99,6 +99,21 @@ describe('a digest dispute', () => {
         assert.deepEqual([member.isServing, member.inspection.disputeState], [true, undefined])
     })
 
+    it(`lets a late voter settle it beside a copy, with ${consensus}`, () => {
+      const { world, leader, followers } = ensemble(5, { consensus })
+      const [odd, replaced, late] = followers
+      for (const machine of [replaced, late]) machine.crash()
+      misapply(odd)
+      sendCreate(leader.connectedClient(), '/right')
+      world.run(8_000)
+      startWithoutTree(replaced)
+      world.run(20_000)
+      assertDisputed(odd)
+      late.start()
+      world.runUntil(() => odd.member.repairCount === 1 && odd.member.isServing)
+      assert.deepEqual(odd.member.tree.digest, leader.member.tree.digest)
+    })
+
     it(`copies only the tree that matched the log for longer, with ${consensus}`, () => {
       const { world, leader, odd, absent } = tiedEnsemble({ consensus })
       makeLeader(odd)

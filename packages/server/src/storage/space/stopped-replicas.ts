@@ -13,7 +13,7 @@ import {
 } from '@quorate/replica/internal'
 import { replyOf } from '../../disk/background-files.ts'
 import type { LogSink } from '../../logging/server-log.ts'
-import { type Machine, spaceIn } from '../../machine.ts'
+import { type Machine, spaceIn, type VolumeSpace } from '../../machine.ts'
 import type { DataProblem } from '../../monitoring/data-problems.ts'
 import { GroupDirectories } from '../group-directories.ts'
 import { ServerDirectoryPort } from './directory-port.ts'
@@ -28,18 +28,20 @@ export interface StoppedServer {
 
 /** The free space that writes need in each directory before they resume. The log needs some to preallocate, too. */
 const freeBytesMin = (roomUnits / 2) * 1_048_576
+const retryMs = 300_000
 
 export class RoomMaker {
+  /** The last measurement, of both volumes together. */
+  freeBytes = 0
   readonly #server: StoppedServer
-  readonly #logBytes: number
+  readonly #failed: { readonly bytes: number; readonly untilMs: number }
   /** After an attempt that has not helped, the next waits for a smaller lack, or until a late report of free space is overdue. */
   #futile = { bytes: 0, untilMs: 0 }
 
-  /** With `isThrifty`, less than `preAllocSize` will do. */
-  constructor(server: StoppedServer, { isThrifty }: { readonly isThrifty: boolean }) {
-    const { preAllocBytes } = server.config
+  /** @param failedBytes the free space with which the server has just failed to resume */
+  constructor(server: StoppedServer, failedBytes: number = -Infinity) {
     this.#server = server
-    this.#logBytes = freeBytesMin + Math.min(preAllocBytes, isThrifty ? freeBytesMin : Infinity)
+    this.#failed = { bytes: failedBytes, untilMs: performance.now() + retryMs }
   }
 
   /** Resolves with whether the server may resume. If the space cannot be determined, it neither resumes nor removes anything. */
@@ -60,17 +62,23 @@ export class RoomMaker {
   }
 
   async #lacks(): Promise<Lack[]> {
-    const { dataDir, dataLogDir } = this.#server.config
+    const { dataDir, dataLogDir, preAllocBytes } = this.#server.config
     const volume = isSameFileSystem(dataDir, dataLogDir) ? 'data' : 'log'
-    const ofLog = await this.#lackIn(dataLogDir, { volume, bytes: this.#logBytes })
-    if (dataDir === dataLogDir || (volume === 'data' && ofLog.bytes > 0)) return [ofLog]
-    return [ofLog, await this.#lackIn(dataDir, { volume: 'data', bytes: freeBytesMin })]
+    const data = await spaceIn(this.#server.machine, dataDir)
+    const log = volume === 'data' ? data : await spaceIn(this.#server.machine, dataLogDir)
+    this.freeBytes = data.freeBytes + (log === data ? 0 : log.freeBytes)
+    // Each attempt disconnects the clients, so a little space is tried again only if it has grown, or much later.
+    const isUntried =
+      this.freeBytes > this.#failed.bytes + 1_048_576 || performance.now() > this.#failed.untilMs
+    const bytes = freeBytesMin + Math.min(preAllocBytes, isUntried ? freeBytesMin : Infinity)
+    const ofLog = await this.#lackIn(dataLogDir, log, { volume, bytes })
+    if (dataDir === dataLogDir || (log === data && ofLog.bytes > 0)) return [ofLog]
+    return [ofLog, await this.#lackIn(dataDir, data, { volume: 'data', bytes: freeBytesMin })]
   }
 
   /** It tries a write too, because a quota does not show. The server keeps serving meanwhile, unlike during a restart that fails. */
-  async #lackIn(directory: string, { volume, bytes }: Lack): Promise<Lack> {
-    const { machine } = this.#server
-    const { freeBytes, takesFiles } = await spaceIn(machine, directory)
+  async #lackIn(directory: string, space: VolumeSpace, { volume, bytes }: Lack): Promise<Lack> {
+    const [{ machine }, { freeBytes, takesFiles }] = [this.#server, space]
     if (freeBytes < bytes) return { volume, bytes: bytes - freeBytes }
     // Any file frees an inode.
     if (!takesFiles) return { volume, bytes: 1, isEstimate: true }
