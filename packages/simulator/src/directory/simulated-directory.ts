@@ -51,6 +51,8 @@ const unknown = {
 export class SimulatedDirectory {
   retention: RetentionSettings = promptPurges
   trouble: Trouble | undefined
+  /** Lets another program take the space at once. */
+  onRoomMade: (() => void) | undefined
   port: SimulatedPort
   /** The latest one that has loaded its data from the disk. */
   replica: ServerReplica | undefined
@@ -145,7 +147,10 @@ export class SimulatedDirectory {
     if (host.monotonicMs < this.#reviewedAtMs + pauseMs) return
     this.#reviewedAtMs = Infinity
     this.#hasSaved = false
-    keeper.review(() => (this.#reviewedAtMs = host.monotonicMs))
+    keeper.review(() => {
+      this.#reviewedAtMs = host.monotonicMs
+      if (!this.port.isStopped) this.onRoomMade?.()
+    })
   }
 
   /** The replica has ended. @param isFull whether a write has failed for lack of space */
@@ -180,6 +185,7 @@ export class SimulatedDirectory {
       if (error !== undefined) throw error
     })
     this.#roomSought(targetBytes, false)
+    this.onRoomMade?.()
     return this.#parts.disk.freeBytes >= resumeBytes
   }
 

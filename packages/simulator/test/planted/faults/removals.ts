@@ -99,14 +99,10 @@ const rows: readonly Row[] = [
     'copyFailure === undefined || !parts.isDiskFull(copyFailure)', 'false', keeper],
 ]
 
-/** The first 30 seeds of Zab miss these. */
-const raftNames = new Set(['damaged-member-purges'])
-
 export const removalFaults: readonly PlantedFault[] = rows.map(
   ([name, explanation, original, planted, file = rule]) => ({
     name,
     explanation,
-    ...(raftNames.has(name) && { consensus: 'raft' }),
     hasDefaultReaders: true,
     edits: [{ file, original, planted }],
   }),
