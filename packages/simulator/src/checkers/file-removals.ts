@@ -6,7 +6,6 @@ import {
   purgesEarly,
   sizeOf,
   undoAgeMsMax,
-  unitBytes,
 } from '../directory/file-view.ts'
 import type { FileRemoved, RoomSought } from '../history/directory-observation.ts'
 import type { Observation } from '../history/observation.ts'
