@@ -55,7 +55,7 @@ export interface Shortage {
 
 /** In the order in which files go. From `expired` on, they go only for a shortage. */
 // prettier-ignore
-export const reasons = ['foreign', 'needless', 'purge', 'oldRepair', 'undoLimit', 'expired', 'undo', 'retained', 'leftover', 'fallback', 'lent', 'journal'] as const
+export const reasons = ['foreign', 'needless', 'oldExport', 'purge', 'oldRepair', 'undoLimit', 'expired', 'undo', 'retained', 'leftover', 'fallback', 'lent', 'journal'] as const
 export type Reason = (typeof reasons)[number]
 
 export interface Removal {
@@ -124,11 +124,11 @@ function* routineRemovals(files: Inventory, situation: Situation): Generator<Rem
   const needless = [
     ...undoFilesBeside(needed, files, situation),
     ...(journal === 'off' ? ofKind(files, 'journal') : []),
-    ...(activity === 'idle' ? ofKind(files, 'unfinishedExport') : []),
-    ...exports.slice(0, -1),
     ...ofKind(files, 'repairCounter').slice(0, -1),
   ]
   yield { reason: 'needless', files: needless }
+  yield { reason: 'oldExport', files: exports.slice(0, -1) }
+  if (activity === 'idle') yield { reason: 'oldExport', files: ofKind(files, 'unfinishedExport') }
   if (data === 'sound' && retention.purgeIntervalMs > 0) {
     const purge = keeping(retainCountOf(retention), 'purge', files, situation)
     const isLarge = bytesOf(purge.files) >= (retention.purgeSizeBytes || Infinity)

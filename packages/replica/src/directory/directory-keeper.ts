@@ -223,7 +223,8 @@ export class DirectoryKeeper {
   #limitHistory({ files, situation, plan, usage, total }: Measurement): void {
     const { data, journal, retention, postponed, nowMs } = situation
     if (data === 'changing') return
-    this.isStuck = data !== 'sound' || !mayPurgeEarly(retention) || postponed.length > 0
+    const hasFailed = postponed.some((reason) => reason !== 'oldExport')
+    this.isStuck = data !== 'sound' || !mayPurgeEarly(retention) || hasFailed
     if (data === 'damaged' || typeof journal !== 'object') return
     this.undoFromMs = undoReachOf(undoSourcesOf(files, situation), journal, nowMs)
     const roomBytes = this.isStuck ? usage.historyBytes + plan.data.slackBytes : Infinity

@@ -93,6 +93,7 @@ export class UsageMeter {
   /** The newest snapshot, and the size of the tree when it was first seen. */
   #newest = { path: '', treeBytes: 0 }
   #lastLog = { zxid: Infinity, bytes: 0 }
+  #lastZxid = Infinity
   #loggedBytes = 0
 
   constructor(parts: MeteredReplica) {
@@ -109,7 +110,10 @@ export class UsageMeter {
       ? Math.min(treeBytes, newest.bytes + Math.max(treeBytes - this.#newest.treeBytes, 0))
       : treeBytes
     const written = logs.filter(({ zxid }) => zxid >= this.#lastLog.zxid)
-    this.#loggedBytes += Math.max(bytesOf(written) - this.#lastLog.bytes, 0)
+    // Small records fill preallocated space, so the file may not show them.
+    const bytesMin = replica.lastZxid > this.#lastZxid ? 1 : 0
+    this.#loggedBytes += Math.max(bytesOf(written) - this.#lastLog.bytes, bytesMin)
+    this.#lastZxid = replica.lastZxid
     this.#lastLog = logs.at(-1) ?? { zxid: 0, bytes: 0 }
     return {
       replicaCount: 1,

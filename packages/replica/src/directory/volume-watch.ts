@@ -2,7 +2,7 @@
  * Follows a shortage on one volume, so that retained files are not given up in vain.
  *
  * 1. Space that the server has freed counts as free, although the file system reports it late or another program has taken it.
- * 2. That ends when the log grows, and the shortage is over or the report is overdue. An idle server thus gives way only once.
+ * 2. That ends when the log grows, and the free space has risen or the report is overdue. An idle server thus gives way only once.
  */
 
 /** btrfs reports freed space at its next commit, after up to 30 s. */
@@ -22,11 +22,16 @@ export class VolumeWatch {
   /** The growth of the logs during this shortage. */
   loggedBytes = 0
   #start: Reading | undefined
+  #lastFreeBytes = Infinity
+  #hasRisen = false
 
   /** @returns the free space to reckon with */
   read(now: Reading): number {
     const isOverdue = now.nowMs - (this.#start?.nowMs ?? 0) >= reportDelayMsMax
-    if (now.loggedBytes > 0 && (!now.isShort || isOverdue)) this.#start = undefined
+    this.#hasRisen ||= !now.isShort || now.freeBytes > this.#lastFreeBytes
+    this.#lastFreeBytes = now.freeBytes
+    if (now.loggedBytes > 0 && (this.#hasRisen || isOverdue)) this.#start = undefined
+    if (this.#start === undefined) this.#hasRisen = false
     this.loggedBytes = now.isShort ? this.loggedBytes + now.loggedBytes : 0
     if (!now.isShort) return now.freeBytes
     const start = (this.#start ??= now)

@@ -17,6 +17,12 @@ test('freed space counts until its report is overdue, and never twice', () => {
   assert.equal(read({ nowMs: 40_000, loggedBytes: 1 }), 0)
 })
 
+test('a server that writes keeps giving way to a steady neighbour', () => {
+  const read = afterRemoval()
+  read({ freeBytes: 28 })
+  assert.equal(read({ nowMs: 1_000, freeBytes: 5, loggedBytes: 1 }), 5)
+})
+
 test('an idle server gives way once, and one that writes does so again', () => {
   for (const [loggedBytes, freeBytes] of [
     [0, 30],
