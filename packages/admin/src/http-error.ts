@@ -1,3 +1,4 @@
+import { CodedError } from '@quorate/protocol/internal'
 import type { LogCode, LogSink } from '@quorate/server'
 
 /** The errors that any endpoint can return. */
@@ -39,10 +40,9 @@ export interface HttpErrorOptions {
 }
 
 /** Ends a request with `status` and the JSON body `{ code, message }`. Route modules may define further codes. */
-export class HttpError extends Error {
+export class HttpError extends CodedError<string> {
   override readonly name = 'HttpError'
   readonly status: number
-  readonly code: string
   readonly body: Readonly<Record<string, unknown>>
   readonly headers: Readonly<Record<string, string>>
 
@@ -52,10 +52,9 @@ export class HttpError extends Error {
     message: string,
     options: HttpErrorOptions = {},
   ) {
-    super(message, options)
+    super(code, message, options)
     const { details, retryAfterSeconds } = options
     this.status = status
-    this.code = code
     this.body = { code, message, ...details }
     this.headers =
       retryAfterSeconds === undefined ? {} : { 'retry-after': String(retryAfterSeconds) }

@@ -1,4 +1,5 @@
 /** The ways in which the files on disk, or the disk itself, can be faulty. Callers match {@link LogError.code}. */
+import { CodedError } from '@quorate/protocol/internal'
 export type LogErrorCode =
   /** A log file lacks the magic "ZKLG". Move it away if it is not a log, or proceed as for `LOG_HOLE`. */
   | 'LOG_BAD_HEADER'
@@ -73,16 +74,14 @@ export interface LogErrorPlace {
 }
 
 /** A failure of the files or the disk. The message says what was found, what was expected and what to do. */
-export class LogError extends Error {
+export class LogError extends CodedError<LogErrorCode> {
   override readonly name = 'LogError'
-  readonly code: LogErrorCode
   readonly file: string | undefined
   readonly offset: number | undefined
 
   constructor(code: LogErrorCode, message: string, place: LogErrorPlace = {}) {
     const where = place.file === undefined ? '' : `${place.file}${at(place.offset)}: `
-    super(where + message, place.cause === undefined ? undefined : { cause: place.cause })
-    this.code = code
+    super(code, where + message, place.cause === undefined ? undefined : { cause: place.cause })
     this.file = place.file
     this.offset = place.offset
   }

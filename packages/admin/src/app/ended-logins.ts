@@ -1,6 +1,7 @@
 /** Ends the streams, downloads and uploads of an administrator whose password a reload has replaced. */
 import type { Socket } from 'node:net'
 import { digestId, secretTextsEqual } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import { replicaOptionsOf } from '@quorate/server'
 import type { FastifyInstance } from 'fastify'
 import { parseAuthorization } from '../access/credentials.ts'
@@ -11,11 +12,8 @@ export function closeEndedLogins(app: FastifyInstance, context: AdminContext): v
   /** The administrator's requests in flight, and the password's identity at the last of them. */
   const useBySocket = new Map<Socket, { count: number; id: string }>()
   const digestIn = (header: string): string => {
-    try {
-      return digestId(parseAuthorization(header, { digest: true, x509: true }) ?? '', platform)
-    } catch {
-      return ''
-    }
+    const read = (): string => parseAuthorization(header, { digest: true, x509: true }) ?? ''
+    return ifReadable(() => digestId(read(), platform)) ?? ''
   }
   app.addHook('onRequest', async ({ headers, routeOptions, raw: { socket } }, reply) => {
     const id = context.superDigest()

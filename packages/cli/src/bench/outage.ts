@@ -168,12 +168,8 @@ class Writer {
 
 /** @returns whether the server could be reached */
 async function verify(server: Address, writers: readonly Writer[]): Promise<boolean> {
-  let session: RawSession
-  try {
-    session = await RawSession.open(server, { connectTimeoutMs: 2 * waitMs })
-  } catch {
-    return false
-  }
+  const session = await RawSession.open(server, { connectTimeoutMs: 2 * waitMs }).catch(() => {})
+  if (session === undefined) return false
   await session.call(encodeRequest(OpCode.sync, pathRecord, { path: '/' }))
   for (const { path, acknowledged, written, version } of writers) {
     if (acknowledged === 0) continue

@@ -4,6 +4,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https'
 import { TLSSocket } from 'node:tls'
 import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
 import { reasonOf } from '@quorate/data-tools/reporting'
+import { parseJson } from '@quorate/protocol/internal'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { currentDigest } from './login.ts'
 import type { ConnectionSecurity } from './security-options.ts'
@@ -128,11 +129,7 @@ export async function readAnswer(
   }
   const status = response.statusCode ?? 0
   if (body.startsWith(httpsOnly)) return { status, json: { message: `${httpsOnly} ${tlsAdvice}` } }
-  try {
-    return { status, json: { ...(JSON.parse(body) as object) } }
-  } catch {
-    return { status, json: {} }
-  }
+  return { status, json: { ...(parseJson(body) as object | undefined) } }
 }
 
 /** The server's explanation of a failure, as a sentence. */

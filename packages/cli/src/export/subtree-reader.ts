@@ -1,5 +1,6 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
+import { unless } from '@quorate/client/internal-core'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { sequenceOf } from '@quorate/data-tools/undo'
 import { DataToolError } from '../backup/data-tool-error.ts'
@@ -112,12 +113,8 @@ export class SubtreeReader {
   }
 
   async #typeOf(path: string): Promise<NodeType | undefined> {
-    try {
-      return await this.#zk.nodeType(path)
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError) || error.code !== 'Unimplemented') throw error
-      this.knowsTypes = false
-      return undefined
-    }
+    const type = await unless(this.#zk.nodeType(path), 'Unimplemented')
+    if (type === undefined) this.knowsTypes = false
+    return type
   }
 }

@@ -18,7 +18,7 @@ import * as operations from '../calls/operations.ts'
 import type { CreateArguments, NodePath } from '../calls/operations.ts'
 import type { CreateOptions } from '../options.ts'
 import { childPath } from './subtree.ts'
-import { inDoubt, ZooKeeperError } from '../zookeeper-error.ts'
+import { inDoubt, unless, ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The path and Stat of a new node. */
 export interface CreatedNode {
@@ -79,13 +79,7 @@ export class CreateCalls {
 
   async createIfAbsent(path: string, value: unknown, options: Options): Promise<boolean> {
     requireFixedName(path, options)
-    try {
-      await this.create(path, value, options)
-      return true
-    } catch (error) {
-      if (error instanceof ZooKeeperError && error.code === 'NodeExists') return false
-      throw error
-    }
+    return (await unless(this.create(path, value, options), 'NodeExists')) !== undefined
   }
 
   #run<T>(path: string, value: unknown, options: Options, kind: Kind<T>): Promise<T> {

@@ -1,7 +1,7 @@
 /** Lists and deletes a node with everything below it. Neither is atomic: others may change the subtree meanwhile. */
 import { utf8Length } from '@quorate/protocol'
 import type { DeleteProgress } from '../options.ts'
-import { partlyDone, ZooKeeperError } from '../zookeeper-error.ts'
+import { partlyDone, unless, ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The operations that listing and deleting need from the client. */
 export interface SubtreeAccess {
@@ -112,12 +112,7 @@ const batchBytesMax = 512 * 1024
 const deleteBytesFixed = 17
 
 async function childrenIfThere(access: SubtreeAccess, path: string): Promise<readonly string[]> {
-  try {
-    return await access.children(path)
-  } catch (error) {
-    if (error instanceof ZooKeeperError && error.code === 'NoNode') return []
-    throw error
-  }
+  return (await unless(access.children(path), 'NoNode')) ?? []
 }
 
 function* batches(paths: readonly string[], batchSize: number): Generator<readonly string[]> {

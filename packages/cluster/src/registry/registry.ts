@@ -1,6 +1,6 @@
 /** Reads and changes the registry through a superuser's client. Every change is a compare-and-set of one znode. */
 import { readAcl, type ZooKeeper } from '@quorate/client/core'
-import { hasCode } from '@quorate/client/internal-core'
+import { hasCode, unless } from '@quorate/client/internal-core'
 import { ClusterError } from '../cluster-error.ts'
 import { clusterPath, formatRegistry, parseRegistry, registryPath } from './registry-format.ts'
 import { emptyRegistry, type RegistryState } from './registry-state.ts'
@@ -15,12 +15,8 @@ export class Registry {
   /** The state as of this call or later, or undefined if the registry has not been created. */
   async read(): Promise<RegistryState | undefined> {
     await this.#client.sync('/zookeeper')
-    try {
-      return parseRegistry(await this.#client.get(registryPath))
-    } catch (error) {
-      if (hasCode(error, 'NoNode')) return undefined
-      throw error
-    }
+    const text = await unless(this.#client.get(registryPath), 'NoNode')
+    return text === undefined ? undefined : parseRegistry(text)
   }
 
   /** Creates the registry unless it exists. An existing registry keeps its registry ID. */

@@ -1,4 +1,5 @@
 /** Errors and warnings about a configuration. */
+import { CodedError } from '@quorate/protocol/internal'
 import { withoutSecrets } from './secrets.ts'
 
 /** Where a value came from. */
@@ -30,15 +31,13 @@ export type ConfigErrorCode =
   | 'MYID_NOT_A_MEMBER'
 
 /** The server cannot start with this configuration. `code` is stable. The message has one line per problem. */
-export class ConfigError extends Error {
+export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError'
-  readonly code: ConfigErrorCode
   /** The notices collected before the error. A misspelt key, for example, explains a missing one. */
   notices: readonly ConfigNotice[] = []
 
   constructor(code: ConfigErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message.split('\n').map(printable).join('\n'), options)
-    this.code = code
+    super(code, message.split('\n').map(printable).join('\n'), options)
   }
 }
 

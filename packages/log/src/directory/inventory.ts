@@ -1,5 +1,6 @@
 /** Lists the files of one replica by kind. A file without a row in file-kinds.ts is someone else's, and is never listed. */
 import type { Zxid } from '@quorate/protocol'
+import { unlessCode } from '@quorate/protocol/internal'
 import { type DataFile, fileSize } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { currentStoreOf, fileKinds, folderOf, type KindName, type Volume } from './file-kinds.ts'
@@ -71,13 +72,8 @@ function claim(
 
 /** Other errors may be transient, and a partial listing could make needed files look needless. */
 export function namesIn(disk: Pick<Disk, 'list'>, folder: string): readonly string[] {
-  try {
-    return disk.list(folder)
-  } catch (error) {
-    const { code } = error as { readonly code?: unknown }
-    if ((code === 'ENOTDIR' || code === 'EACCES') && !folder.endsWith('/version-2')) return []
-    throw error
-  }
+  if (folder.endsWith('/version-2')) return disk.list(folder)
+  return unlessCode(() => disk.list(folder), 'ENOTDIR', 'EACCES') ?? []
 }
 
 /** For a disk that has neither holes, links nor times. */

@@ -7,15 +7,14 @@
  *    and later data cannot reach the disk without that earlier data.
  */
 import { ByteArena } from '@quorate/protocol'
+import { CodedError } from '@quorate/protocol/internal'
 import { sectorBytes } from '../txn-log/log-format.ts'
 
 /** A failure as the platform reports it; `code` is ENOENT, ENOSPC, EIO or EBADF. */
-export class DiskError extends Error {
+export class DiskError extends CodedError<string> {
   override readonly name = 'DiskError'
-  readonly code: string
   constructor(code: string, message: string) {
-    super(`${code}: ${message}`)
-    this.code = code
+    super(code, `${code}: ${message}`)
   }
 }
 

@@ -19,8 +19,8 @@ export function readHead(disk: Disk, path: string, lengthMax: number): Uint8Arra
 }
 
 /** The errors from opening another user's file or a broken symbolic link. */
-const unreadableCodes: readonly unknown[] = ['EACCES', 'EPERM', 'ENOENT', 'ELOOP']
+export const unreadableCodes: readonly string[] = ['EACCES', 'EPERM', 'ENOENT', 'ELOOP']
 
 export function isUnreadable(error: unknown): boolean {
-  return unreadableCodes.includes((error as { readonly code?: unknown }).code)
+  return unreadableCodes.includes((error as { readonly code: string }).code)
 }

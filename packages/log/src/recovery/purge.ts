@@ -4,6 +4,7 @@
  * A purge keeps the newest N snapshots that look complete, and every log that may hold a record after the oldest of them: the logs that
  * start later, and the one that was being written when that snapshot was taken.
  */
+import { unlessCode } from '@quorate/protocol/internal'
 import {
   type DataFile,
   listLogs,
@@ -12,7 +13,7 @@ import {
 } from '../disk/data-directories.ts'
 import { indexAt } from '../directory/inventory.ts'
 import type { Disk } from '../disk/disk.ts'
-import { isUnreadable, readFile } from '../disk/read-file.ts'
+import { readFile, unreadableCodes } from '../disk/read-file.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
 
 /** Fewer would leave nothing to fall back to. Apache ZooKeeper has the same minimum. */
@@ -32,12 +33,7 @@ export interface PurgeOptions {
 
 /** A permanently unreadable snapshot counts as damaged. Other errors may be transient, so they are thrown and nothing is purged. */
 function isReadable(disk: Disk, snapshot: SnapshotFile): boolean {
-  try {
-    return isPlausibleSnapshot(disk, snapshot)
-  } catch (error) {
-    if (isUnreadable(error)) return false
-    throw error
-  }
+  return unlessCode(() => isPlausibleSnapshot(disk, snapshot), ...unreadableCodes) ?? false
 }
 
 /** An error is thrown only at the end, so that a `FetchedDisk` fetches all files together. */
@@ -81,12 +77,7 @@ export function purgeableBytes(options: PurgeOptions): number {
 }
 
 function sizeOf(disk: Disk, path: string): number {
-  try {
-    return readFile(disk, path, (file) => file.size())
-  } catch (error) {
-    if (isUnreadable(error)) return 0
-    throw error
-  }
+  return unlessCode(() => readFile(disk, path, (file) => file.size()), ...unreadableCodes) ?? 0
 }
 
 /**

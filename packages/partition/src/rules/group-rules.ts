@@ -14,6 +14,7 @@ import {
   type SessionId,
 } from '@quorate/protocol'
 import type { LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica'
+import { unlessMalformed } from '@quorate/replica/internal'
 import type { RequestContext } from '@quorate/tree'
 import { decodeCall } from '../channel/call-codec.ts'
 import { type CommandName, type Commands, LaneError } from '../model/commands.ts'
@@ -64,13 +65,8 @@ export class GroupRules implements LeaderRules {
   }
 
   command(body: Uint8Array): PrepareTxn {
-    let call: UncheckedCall = { name: '', args: undefined }
-    try {
-      call = decodeCall(body, this.#term.platform)
-    } catch (error) {
-      if (!(error instanceof JuteError)) throw error
-    }
-    return this.decide(call)
+    const call = unlessMalformed(() => decodeCall(body, this.#term.platform))
+    return this.decide(call ?? { name: '', args: undefined })
   }
 
   /** As `LeaderRules.command`, for a decoded call. */

@@ -6,7 +6,7 @@ import { type CallOptions, childPath, type Schema, type ValueCodec } from '@quor
 import { cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed } from '../foundation/container.ts'
-import { codeOf } from '../foundation/outcome.ts'
+import { unless } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { PersistentNode } from '../node/persistent-node.ts'
@@ -101,12 +101,7 @@ export class ServiceDiscovery<P> {
    * gone.
    */
   async services(options: CallOptions = {}): Promise<readonly string[]> {
-    try {
-      return await this.#zk.children(this.basePath, options)
-    } catch (error) {
-      if (codeOf(error) === 'NoNode') return []
-      throw error
-    }
+    return (await unless(this.#zk.children(this.basePath, options), 'NoNode')) ?? []
   }
 
   /** Returns a provider that watches the instances of a service and selects among them. */

@@ -8,7 +8,7 @@
 import { type Acl, Perms } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
-import { codeOf, pauseBeforeRetry } from './outcome.ts'
+import { codeOf, pauseBeforeRetry, unless } from './outcome.ts'
 
 /** How a descendant's ACL follows from the node's. */
 export interface Derivation {
@@ -38,13 +38,8 @@ export async function writeDerived(
   write: (derive: Derive) => Promise<unknown>,
 ): Promise<boolean> {
   const isAccepted = async (derive: Derive): Promise<boolean> => {
-    try {
-      await write(derive)
-      return true
-    } catch (error) {
-      if (codeOf(error) !== 'InvalidACL') throw error
-      return false
-    }
+    const written = write(derive).then(() => true)
+    return (await unless(written, 'InvalidACL')) ?? false
   }
   if (acl.some(isMasked) && (await isAccepted(ancestorAcl))) return true
   const known = await unmask(zk, acl, limit)

@@ -8,7 +8,14 @@ import {
 import { hasEnded, mayPass } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 
-export { hasEnded, isTransient, mayPass, refusalOf, Setbacks } from '@quorate/client/internal-core'
+export {
+  hasEnded,
+  isTransient,
+  mayPass,
+  refusalOf,
+  Setbacks,
+  unless,
+} from '@quorate/client/internal-core'
 
 export function codeOf(error: unknown): ZooKeeperErrorCode | undefined {
   return error instanceof ZooKeeperError ? error.code : undefined

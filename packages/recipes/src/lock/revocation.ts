@@ -5,7 +5,7 @@
 import type { CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
-import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
+import { isTransient, pauseBeforeRetry, unless } from '../foundation/outcome.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 
 /** What Curator's Revoker writes. */
@@ -23,13 +23,8 @@ export async function requestRevocation(
   options: CallOptions = {},
 ): Promise<boolean> {
   const client = bytesClient(zk)
-  try {
-    await client.set(lockPath, client.world.platform.utf8Encode(revokeMessage), options)
-    return true
-  } catch (error) {
-    if (codeOf(error) === 'NoNode') return false
-    throw error
-  }
+  const message = client.world.platform.utf8Encode(revokeMessage)
+  return (await unless(client.set(lockPath, message, options), 'NoNode')) !== undefined
 }
 
 /** Returns a signal that is aborted once a revocation of this node has been requested, even if that was earlier. */

@@ -26,7 +26,7 @@ import {
   writeDerived,
 } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, mayResume, Setbacks } from '../foundation/outcome.ts'
+import { codeOf, mayResume, Setbacks, unless } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { PersistentNode, type PersistentNodeOptions } from './persistent-node.ts'
 
@@ -187,11 +187,6 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
 
   /** @returns undefined if this client may not read it */
   async #containerAcl(limit: Limit): Promise<readonly Acl[] | undefined> {
-    try {
-      return (await this.#zk.getAcl(this.path, limit.call)).acl
-    } catch (error) {
-      if (codeOf(error) !== 'NoAuth') throw error
-      return undefined
-    }
+    return (await unless(this.#zk.getAcl(this.path, limit.call), 'NoAuth'))?.acl
   }
 }

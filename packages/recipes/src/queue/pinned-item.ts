@@ -13,7 +13,7 @@
  */
 import { childPath, ZooKeeperError, type Zxid } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
-import { codeOf } from '../foundation/outcome.ts'
+import { unless } from '../foundation/outcome.ts'
 import { removeNode } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 
@@ -52,13 +52,9 @@ export class PinnedItem {
       if (!pins.includes(this.#pin)) throw new ZooKeeperError('NoNode', { path: this.#path })
       const transaction = this.#zk.transaction()
       for (const pin of pins) transaction.delete(childPath(this.#path, pin))
-      try {
-        await transaction.delete(this.#path).commit()
-        return
-      } catch (error) {
-        // Another consumer added or removed a pin after the listing.
-        if (codeOf(error) !== 'NotEmpty' && codeOf(error) !== 'NoNode') throw error
-      }
+      // It fails if another consumer added or removed a pin after the listing.
+      const results = await unless(transaction.delete(this.#path).commit(), 'NotEmpty', 'NoNode')
+      if (results !== undefined) return
     }
   }
 }

@@ -10,7 +10,7 @@ import { Condition } from '../foundation/condition.ts'
 import { ensurePersistent } from '../foundation/container.ts'
 import { type CzxidByName, mayRepeat, readCzxids } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, hasEnded, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
+import { hasEnded, isTransient, pauseBeforeRetry, unless } from '../foundation/outcome.ts'
 import { recheck, recheckIntervalMs } from '../foundation/rechecks.ts'
 
 /** Selects the children that are items and sorts them: by czxid if those are given, otherwise by number. */
@@ -149,13 +149,10 @@ export class WaitingNames {
 
   async #children(path: string, watch: (() => void) | false): Promise<readonly string[]> {
     for (;;) {
-      try {
-        return await this.#zk.children(path, { watch })
-      } catch (error) {
-        if (codeOf(error) !== 'NoNode') throw error
-        using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
-        await ensurePersistent(this.#zk, path, limit)
-      }
+      const names = await unless(this.#zk.children(path, { watch }), 'NoNode')
+      if (names !== undefined) return names
+      using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
+      await ensurePersistent(this.#zk, path, limit)
     }
   }
 }

@@ -13,6 +13,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { DeferredRequest } from '../connection/outstanding-requests.ts'
 import { operationIn } from '../front/request-view.ts'
 import type { UnansweredRequest, UnansweredRequests } from '../hold/unanswered-requests.ts'
+import { unlessMalformed } from '../malformed-record.ts'
 import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
 import type { ChildIndexer } from './child-indexer.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
@@ -468,12 +469,8 @@ export class RequestRouter {
   }
 
   #authError(connection: ClientConnection, reader: JuteReader): number {
-    try {
-      return authenticate(connection, reader, this.#options, this.#host.logins)
-    } catch (error) {
-      if (error instanceof JuteError) return ErrorCode.AuthFailed
-      throw error
-    }
+    const login = (): number => authenticate(connection, reader, this.#options, this.#host.logins)
+    return unlessMalformed(login) ?? ErrorCode.AuthFailed
   }
 
   /** Like an auth packet, a SASL token takes effect on arrival and is answered in order. */

@@ -1,3 +1,4 @@
+import { CodedError } from '@quorate/protocol/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 
 /** Process exit codes. They match Apache ZooKeeper's, so existing service definitions and scripts keep working. */
@@ -73,19 +74,12 @@ export type ServerErrorCode =
   | 'LOG_WRITE_FAILED'
 
 /** The server cannot start or continue. `code` is stable, and `exitCode` is the code that the process should exit with. */
-export class ServerError extends Error {
+export class ServerError extends CodedError<ServerErrorCode> {
   override readonly name = 'ServerError'
-  readonly code: ServerErrorCode
   readonly exitCode: ExitCode
 
-  constructor(
-    code: ServerErrorCode,
-    exitCode: ExitCode,
-    message: string,
-    options: { readonly cause?: unknown } = {},
-  ) {
-    super(message, options)
-    this.code = code
+  constructor(code: ServerErrorCode, exitCode: ExitCode, message: string, options?: ErrorOptions) {
+    super(code, message, options)
     this.exitCode = exitCode
   }
 }

@@ -5,6 +5,7 @@
  * Leading zeros change neither sum, so each block is aligned to a fixed end address and zero-padded in front to whole vectors.
  */
 import { adler32 } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import * as wasm from './web-assembly.ts'
 
 const modulus = 65_521
@@ -50,11 +51,7 @@ function compileSums(): wasm.Routine {
 
 /** @returns the scalar {@link adler32} if this process cannot run WebAssembly vector code */
 export function vectorAdler32(): typeof adler32 {
-  try {
-    return adler32By(compileSums())
-  } catch {
-    return adler32
-  }
+  return ifReadable(() => adler32By(compileSums())) ?? adler32
 }
 
 function adler32By({ memory, run }: wasm.Routine): typeof adler32 {

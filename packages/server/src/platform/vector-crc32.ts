@@ -7,6 +7,7 @@
  * through lookup tables. Leading zeros change nothing, so each block is aligned to a fixed end address.
  */
 import { crc32 } from '@quorate/protocol'
+import { ifReadable } from '@quorate/protocol/internal'
 import * as wasm from './web-assembly.ts'
 
 const vectorBytes = 16
@@ -70,11 +71,7 @@ function compileCrc(): wasm.Routine {
 
 /** @returns undefined if this process cannot run WebAssembly vector code */
 export function vectorCrc32(): typeof crc32 | undefined {
-  try {
-    return crc32By(compileCrc())
-  } catch {
-    return undefined
-  }
+  return ifReadable(() => crc32By(compileCrc()))
 }
 
 function crc32By({ memory, run }: wasm.Routine): typeof crc32 {

@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import type { SessionSecret, SessionTerms } from '@quorate/cluster'
 import type { ServerConfig } from '@quorate/config'
 import { secretBytesEqual, type SessionId, sessionPassword } from '@quorate/protocol'
+import { parseJson } from '@quorate/protocol/internal'
 import type { SessionPasswords } from '@quorate/replica'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { readSecretFile, replaceSecretFile } from './secret-file.ts'
@@ -134,13 +135,9 @@ function keyOf(path: string, name: string): string {
 
 async function readStored(path: string): Promise<SessionSecret> {
   const { isSessionSecret } = await import('@quorate/cluster')
-  let value: (SessionSecret & { readonly format: unknown }) | undefined
-  try {
-    value = JSON.parse(readFileSync(path, 'utf8')) as typeof value
-  } catch (error) {
-    // The message of a SyntaxError quotes the file.
-    if (!(error instanceof SyntaxError)) throw error
-  }
+  const text = readFileSync(path, 'utf8')
+  // The message of a SyntaxError would quote the file.
+  const value = parseJson(text) as (SessionSecret & { readonly format: unknown }) | undefined
   if (value?.format === storedFormat && isSessionSecret(value))
     return { protection: value.protection, key: value.key }
   throw unusable(

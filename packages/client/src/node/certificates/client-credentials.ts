@@ -1,5 +1,6 @@
 /** Checks a client's PEM files, and reduces them to what OpenSSL reads correctly. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
+import { ifReadable } from '@quorate/protocol/internal'
 import { identitiesOf, type Identity, identityFor } from './identities.ts'
 import {
   certificateBytesOf,
@@ -17,11 +18,7 @@ export function certificateTextsOf(bytes: Buffer): string[] {
     return pemBlocks(bytes)
       .filter(isCertificateBlock)
       .map(({ text }) => text)
-  try {
-    return [new X509Certificate(bytes).toString()]
-  } catch {
-    return []
-  }
+  return ifReadable(() => [new X509Certificate(bytes).toString()]) ?? []
 }
 
 /**

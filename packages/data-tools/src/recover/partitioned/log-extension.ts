@@ -1,6 +1,7 @@
 /** Appends the repairs to the log of a stopped replica, after the transactions that it lacks of its group's best history. */
 import { rmSync } from 'node:fs'
 import { listLogs, LogError, settleTail, versionDirectory } from '@quorate/log'
+import { unlessThrown } from '@quorate/protocol/internal'
 import { toolDisk } from '../../files/tool-disk.ts'
 import { logAfter, type LoggedTransaction, step, writeLogFile } from '../../history/log-file.ts'
 import type { Survivor } from '../survivor.ts'
@@ -8,11 +9,9 @@ import type { Survivor } from '../survivor.ts'
 /** Whether the replica's history is the beginning of the best one, and the best replica's log has the rest. */
 export function canCatchUp(replica: Survivor, best: Survivor): boolean {
   let reached = replica.history.lastZxid
-  try {
+  unlessThrown(() => {
     for (const { zxid } of missingTransactions(replica, best)) reached = zxid
-  } catch (error) {
-    if (!(error instanceof LogError)) throw error
-  }
+  }, LogError)
   return reached === best.history.lastZxid
 }
 

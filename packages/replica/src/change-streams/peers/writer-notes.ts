@@ -10,7 +10,6 @@
 import {
   type Codec,
   decode,
-  JuteError,
   JuteWriter,
   readLong,
   record,
@@ -24,6 +23,7 @@ import {
 import type { Identity } from '@quorate/tree'
 import { shownIdentities } from '@quorate/tree/internal'
 import type { ChangeJournal } from '../../change-journal/change-journal.ts'
+import { unlessMalformed } from '../../malformed-record.ts'
 
 /** The members of `OrderedRequest` that a note records. */
 export interface NotedRequest {
@@ -94,13 +94,10 @@ export function writerIn(notes: readonly Uint8Array[], change: SessionChange): W
     if (note[0] !== version || note.length < writerAt) continue
     if (change.zxid < readLong(note, firstZxidAt) || change.zxid > readLong(note, lastZxidAt))
       continue
-    try {
-      const { session, address, identities } = decode(notedWriter, note.subarray(writerAt))
-      if (session === change.session) return { address, identities }
-    } catch (error) {
-      // Notes are also copied from other members.
-      if (!(error instanceof JuteError)) throw error
-    }
+    // Notes are also copied from other members.
+    const noted = unlessMalformed(() => decode(notedWriter, note.subarray(writerAt)))
+    if (noted !== undefined && noted.session === change.session)
+      return { address: noted.address, identities: noted.identities }
   }
   return undefined
 }
