@@ -12,6 +12,7 @@ import {
   sessionSecretOf,
 } from './security/security-config.ts'
 import { autoscaleOf } from './scaling/autoscale-config.ts'
+import type { SystemProperty } from './sources/jvm-flags.ts'
 import type { BackupConfig } from './storage/backup-config.ts'
 import { clientAddressOf, staticClientAddressOf } from './ensemble/client-address.ts'
 import { clientPortsOf, type ClientTlsConfig } from './security/client-tls-config.ts'
@@ -156,11 +157,7 @@ export interface ConfigSources {
   /** Replaces SERVER_JVMFLAGS of `environment`. */
   readonly serverJvmFlags?: string
   /** From the command line: a key, its value and the flag it came with. */
-  readonly flags?: readonly {
-    readonly name: string
-    readonly value: string
-    readonly origin: string
-  }[]
+  readonly flags?: readonly SystemProperty[]
   /** Reads myid, the dynamic configuration file, environment files and option files. Default: from disk. */
   readonly readFile?: ReadFile
 }

@@ -1,4 +1,5 @@
 /** What a replica exchanges with the driver that hosts it: client connections and log events. */
+import type { EngineReport } from '@quorate/consensus'
 import type { LanePort } from './group/lane-port.ts'
 
 /** The driver's end of one client connection. */
@@ -40,11 +41,4 @@ export interface ClientLink {
 }
 
 /** An event for the server's log. */
-export interface ReplicaReport<Code extends string = string> {
-  readonly level: 'debug' | 'info' | 'warn' | 'error'
-  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
-  readonly code: Code
-  /** Says what was found, what was expected and what to do. */
-  readonly message: string
-  readonly fields?: Readonly<Record<string, unknown>>
-}
+export type ReplicaReport<Code extends string = string> = EngineReport<Code>

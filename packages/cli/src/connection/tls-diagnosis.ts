@@ -2,12 +2,8 @@
 import { connect, type Socket } from 'node:net'
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls'
 import { connectTls, sniName } from '@quorate/client/internal-tls'
+import type { HostPort } from '@quorate/protocol'
 import type { LoadedTls } from './security-options.ts'
-
-interface Address {
-  readonly host: string
-  readonly port: number
-}
 
 interface Attempt {
   readonly isAnswered: boolean
@@ -19,7 +15,7 @@ const attemptMs = 3_000
 const serversMax = 9
 const handshakeFailure = 'failed the TLS handshake'
 
-export function tlsConnectOptions({ host, port }: Address, tls: LoadedTls): ConnectionOptions {
+export function tlsConnectOptions({ host, port }: HostPort, tls: LoadedTls): ConnectionOptions {
   const { servername = host, verifyHostname = true, ...stores } = tls
   const sni = sniName(servername)
   return {
@@ -34,7 +30,7 @@ export function tlsConnectOptions({ host, port }: Address, tls: LoadedTls): Conn
 
 /** @returns the cause and the remedy for each server that has a TLS problem */
 export async function diagnoseTls(
-  servers: readonly Address[],
+  servers: readonly HostPort[],
   tls: LoadedTls | undefined,
 ): Promise<readonly string[]> {
   const findings = await Promise.all(
@@ -52,7 +48,7 @@ export function isLasting(finding: string): boolean {
   return !finding.includes(handshakeFailure)
 }
 
-async function diagnosePlain(address: Address): Promise<string | undefined> {
+async function diagnosePlain(address: HostPort): Promise<string | undefined> {
   if ((await attempt(connect(address))).isAnswered) return undefined
   // This unverified connection carries no credentials.
   const { isEncrypted, error } = await attempt(
@@ -62,7 +58,7 @@ async function diagnosePlain(address: Address): Promise<string | undefined> {
   return 'accepts only TLS, but this connection is plaintext. Pass --tls-ca and --tls-cert, or use a plaintext port.'
 }
 
-async function diagnoseSecure(address: Address, tls: LoadedTls): Promise<string | undefined> {
+async function diagnoseSecure(address: HostPort, tls: LoadedTls): Promise<string | undefined> {
   const { isAnswered, isEncrypted, error } = await attempt(
     connectTls(tlsConnectOptions(address, tls)),
   )

@@ -1,5 +1,6 @@
 /** How a node is to be created. */
 import { type Acl, CreateMode, openAcl, ttlMax } from '@quorate/protocol'
+import type { CreateArguments } from '../calls/operations.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The kind of node to create, and its ACL. */
@@ -20,11 +21,7 @@ export interface CreateOptions {
 }
 
 /** The options in their protocol form. */
-export interface CreateFlags {
-  readonly mode: CreateMode
-  readonly ttl: number
-  readonly acl: readonly Acl[]
-}
+export type CreateFlags = Omit<CreateArguments, 'data'>
 
 /** @throws ZooKeeperError BadArguments for options that exclude each other and for a ttl out of range */
 export function createFlags(

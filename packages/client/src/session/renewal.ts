@@ -41,11 +41,7 @@ export interface RenewalOptions {
   readonly pauses: Pauses
 }
 
-export interface Rebuilding {
-  readonly session: Session
-  readonly world: World
-  readonly pauses: Pauses
-}
+export type Rebuilding = Pick<RenewalOptions, 'session' | 'world' | 'pauses'>
 
 /** Opens the session, and first recreates the nodes created with `keep`. Resolves to undefined if this session is lost too. */
 export async function renew(options: RenewalOptions): Promise<SessionRenewal | undefined> {

@@ -1,4 +1,5 @@
 /** The requests and replies of the join protocol. Every request can be repeated without further effect. */
+import type { Applicant } from '../registry/id-allocation.ts'
 import {
   isSessionSecret,
   isSessionTerms,
@@ -33,15 +34,11 @@ export interface ProbeRequest {
   readonly claim?: MemberClaim | undefined
 }
 
-export interface JoinRequest {
+export interface JoinRequest extends Applicant {
   readonly type: 'join'
-  readonly uuid: string
   /** What follows `server.N=`. */
   readonly line: string
   readonly engine: string
-  readonly zone?: string | undefined
-  readonly isObserverOnly?: boolean | undefined
-  readonly clusterId?: string | undefined
   /** Absent if the server cannot take a session secret. */
   readonly sessions?: SessionTerms | undefined
   /** Absent if the server cannot enforce grants. */

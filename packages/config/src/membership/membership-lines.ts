@@ -9,14 +9,11 @@ import {
   parseServerLine,
 } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
-import { ConfigError, describeSource, type ValueSource } from '../problems/config-problem.ts'
+import { ConfigError, describeSource } from '../problems/config-problem.ts'
+import type { RawSetting } from '../settings/raw-setting.ts'
 
 /** `server.N`, `group.N` or `weight.N` with its value. */
-export interface MembershipLine {
-  readonly name: string
-  readonly value: string
-  readonly source: ValueSource
-}
+export type MembershipLine = Pick<RawSetting, 'name' | 'value' | 'source'>
 
 export interface MembershipLinesOptions {
   readonly version: Zxid

@@ -138,8 +138,9 @@ export interface MembershipStore {
 /** An event for the server's log. */
 export interface EngineReport<Code extends string = string> {
   readonly level: 'debug' | 'info' | 'warn' | 'error'
-  /** A stable code, such as LEARNER_LEFT. */
+  /** A stable code, such as LEARNER_LEFT. Quorate itself uses only the codes of `LogCode`. */
   readonly code: Code
+  /** Says what was found, what was expected and what to do. */
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }

@@ -17,7 +17,7 @@
  *
  * docs/adr gives the reasons, and the testkit checks every engine against rules 1 to 5.
  */
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { ForwardedRequestData, SessionId, Zxid } from '@quorate/protocol'
 
 /** A transaction in flight. */
 export interface Proposal {
@@ -49,12 +49,7 @@ export interface Learner {
 }
 
 /** A client request that a learner forwards to the leader. */
-export interface ForwardedRequest {
-  readonly session: SessionId
-  /** The client's xid; 0 for createSession. */
-  readonly cxid: number
-  /** OpCode; createSession and closeSession included. */
-  readonly type: number
+export interface ForwardedRequest extends ForwardedRequestData {
   /** The client's request record as received, without its header. Valid only during the call that passes the request. */
   readonly body: Uint8Array
   /** Identities of the client's connection. */

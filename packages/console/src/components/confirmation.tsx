@@ -1,18 +1,14 @@
 /** A dialog that asks before it makes a change, and stays open to show why the change failed. */
-import type { ComponentChildren } from 'preact'
 import { Button } from './button.tsx'
-import { Dialog } from './dialog.tsx'
+import { Dialog, type DialogProps } from './dialog.tsx'
 import type { Write } from './use-write.tsx'
 
-export interface ConfirmationProps {
-  readonly title: string
+export interface ConfirmationProps extends DialogProps {
   readonly action: string
   readonly isDangerous?: boolean
   readonly isDisabled?: boolean
   readonly write: Write
   readonly change: () => Promise<unknown>
-  readonly onClose: () => void
-  readonly children: ComponentChildren
 }
 
 export function Confirmation(props: ConfirmationProps) {

@@ -9,6 +9,7 @@
  * therefore refuse to start, and do not serve the root group as if it were the whole tree.
  */
 import { purePlatform } from '@quorate/protocol'
+import type { ReplicaPlaces } from '../directory/inventory.ts'
 import { LogError } from '../log-error.ts'
 import { partitionGuardName, versionDirectory } from './data-directories.ts'
 import type { Disk, Done } from './disk.ts'
@@ -24,11 +25,6 @@ export interface PartitionMarker {
   readonly patterns: readonly string[]
   /** The id of the server that owns this directory; 0 for a standalone server. If absent, the first server to start claims it. */
   readonly serverId?: number | undefined
-}
-
-interface Directories {
-  readonly dataDir: string
-  readonly dataLogDir: string
 }
 
 const markerBytesMax = 262_144
@@ -69,7 +65,7 @@ export function readPartitionMarker(disk: Disk, dataDir: string): PartitionMarke
 /** Writes `partitions.json`, then the dummy log file that stops other versions. Calling it again completes an interrupted call. */
 export function writePartitionMarker(
   disk: Disk,
-  { dataDir, dataLogDir }: Directories,
+  { dataDir, dataLogDir }: ReplicaPlaces,
   { patterns, serverId }: PartitionMarker,
   done: Done,
 ): void {

@@ -10,6 +10,7 @@
  * `id` numbers a lane, a call or a barrier. In `hello` it is the version, so that every release can read it.
  */
 import type { JuteReader, JuteWriter } from '@quorate/protocol'
+import type { Frame } from '@quorate/replica/internal'
 import type { Identity, WatchKind } from '@quorate/tree'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type {
@@ -29,11 +30,7 @@ export const holdablePingId = 1
 export type Adoption = 'adopted' | 'retry' | 'lost'
 
 /** `bytes[start, end)`. In a received message they are valid during the call. */
-export interface Span {
-  readonly bytes: Uint8Array
-  readonly start: number
-  readonly end: number
-}
+export type Span = Frame
 
 interface Bodies {
   // From the gateway's end.

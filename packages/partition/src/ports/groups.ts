@@ -1,5 +1,5 @@
 /** How the gateway and the controller of one server reach the groups. Each group has an ordered channel, local if possible. */
-import type { SessionId } from '@quorate/protocol'
+import type { ResumedSession } from '@quorate/replica'
 import type { Identity, WatchKind } from '@quorate/tree'
 import type { CallName, Calls, Outcome } from '../model/commands.ts'
 import type { GroupId, StatZxid } from '../model/records.ts'
@@ -43,12 +43,8 @@ export interface LaneClient {
   readonly session?: LaneSession | undefined
 }
 
-export interface LaneSession {
-  readonly id: SessionId
-  readonly timeoutMs: number
+export interface LaneSession extends ResumedSession {
   readonly generation: number
-  readonly capabilities: number | undefined
-  readonly identities: readonly Identity[]
 }
 
 export interface HandedWatch {

@@ -61,17 +61,7 @@ export const stat: Codec<Stat> = {
 export const statLength = 68
 
 /** A znode's metadata on disk (60 bytes). Its cversion is the stored count of child creations, not the value that clients see. */
-export interface StatPersisted {
-  readonly czxid: Zxid
-  readonly mzxid: Zxid
-  readonly ctime: number
-  readonly mtime: number
-  readonly version: number
-  readonly cversion: number
-  readonly aversion: number
-  readonly ephemeralOwner: bigint
-  readonly pzxid: Zxid
-}
+export type StatPersisted = Omit<Stat, 'dataLength' | 'numChildren'>
 
 export const statPersisted: Codec<StatPersisted> = record({
   czxid: zxid,

@@ -200,7 +200,7 @@ export interface ForwardedRequestData {
   readonly session: SessionId
   /** The client's xid; 0 for createSession. */
   readonly cxid: number
-  /** An OpCode. */
+  /** An OpCode; createSession and closeSession included. */
   readonly type: number
   /** The request's record as the client sent it: a view, valid as long as the packet's bytes are. */
   readonly body: Uint8Array

@@ -4,7 +4,7 @@
  * A node stays in the table while it exists on the server, even if its value is invalid. Its Stat shows whether a later read found a
  * change.
  */
-import type { Zxid } from '@quorate/client/core'
+import type { Stat, Zxid } from '@quorate/client/core'
 import { parentOf } from '../foundation/container.ts'
 import type { CachedNode } from './cache-change.ts'
 
@@ -42,13 +42,7 @@ export class TableNode<V> implements CachedNode<V> {
   }
 }
 
-export interface NodeStat {
-  readonly version: number
-  readonly czxid: Zxid
-  readonly mzxid: Zxid
-  readonly mtime: number
-  readonly ephemeralOwner: bigint
-}
+export type NodeStat = Pick<Stat, 'version' | 'czxid' | 'mzxid' | 'mtime' | 'ephemeralOwner'>
 
 export class NodeTable<V> {
   readonly #nodesByPath = new Map<string, TableNode<V>>()

@@ -18,13 +18,10 @@ import {
   StepQueue,
   versionDirectory,
 } from '@quorate/log'
-import { inBackground } from '@quorate/log/internal'
+import { inBackground, type ReplicaPlaces } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 
-export interface Directories {
-  readonly dataDir: string
-  readonly dataLogDir: string
-}
+export type Directories = ReplicaPlaces
 
 export interface LogMarker {
   /** Absent if it was the same as `dataLogDir`, and in the markers of 0.4.0 and earlier. */

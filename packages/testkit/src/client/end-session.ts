@@ -3,6 +3,7 @@
  * session over and sends the request to close it in the same write, so that the owner cannot reconnect in between. A DIGEST-MD5 login
  * adds one round trip; if the owner reconnects during it, the attempt is repeated.
  */
+import type { SessionIdentity } from '@quorate/client'
 import type { Link, SaslMechanism, ServerAddress, Transport } from '@quorate/client/core'
 import {
   bytesEqual,
@@ -26,13 +27,8 @@ export type Expirable =
   | { readonly sessionId: SessionId | undefined; readonly sessionPassword?: Uint8Array | undefined }
   | { readonly id: SessionId; readonly password: Uint8Array }
 
-export interface SessionLogin {
-  readonly id: SessionId
-  readonly password: Uint8Array
-}
-
 /** @throws Error if the client has never connected */
-export function loginOf(owner: Expirable): SessionLogin {
+export function loginOf(owner: Expirable): SessionIdentity {
   if ('id' in owner) return owner
   const { sessionId: id } = owner
   if (id !== undefined) return { id, password: owner.sessionPassword ?? sessionPassword(id) }
@@ -59,7 +55,7 @@ export interface ServerAccess {
 export async function endSession(
   access: ServerAccess,
   servers: readonly ServerAddress[],
-  { id, password: given }: SessionLogin,
+  { id, password: given }: SessionIdentity,
 ): Promise<void> {
   const computed = sessionPassword(id)
   for (const password of bytesEqual(given, computed) ? [computed] : [given, computed])
@@ -69,7 +65,7 @@ export async function endSession(
 async function endWithPassword(
   access: ServerAccess,
   servers: readonly ServerAddress[],
-  session: SessionLogin,
+  session: SessionIdentity,
 ): Promise<void> {
   const untilMs = performance.now() + deadlineMs
   for (let attempt = 0; performance.now() < untilMs; attempt++) {
@@ -87,7 +83,7 @@ async function endWithPassword(
 function isEndedBy(
   { transport, sasl }: ServerAccess,
   server: ServerAddress,
-  session: SessionLogin,
+  session: SessionIdentity,
   untilMs: number,
 ): Promise<boolean> {
   return new Promise((resolve) => {
@@ -138,7 +134,7 @@ function isEndedBy(
   })
 }
 
-function takeOverFrame({ id, password }: SessionLogin): Uint8Array {
+function takeOverFrame({ id, password }: SessionIdentity): Uint8Array {
   return frame((writer) =>
     connectRequest.encode(writer, {
       protocolVersion: 0,

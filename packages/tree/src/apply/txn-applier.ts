@@ -15,6 +15,7 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
+import type { OutcomeMoment } from '../outcomes/outcome-buffer.ts'
 import { descendantsOf } from '../store/child-lists.ts'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-owner.ts'
 import {
@@ -55,13 +56,7 @@ export interface ApplyObserver {
 export type PathObserver = (bytes: Uint8Array, start: number, end: number, node: number) => void
 
 /** The header of the transaction being applied. Its zxid is the one that Stats and events show. */
-export interface TxnMoment {
-  readonly sessionHigh: number
-  readonly sessionLow: number
-  readonly cxid: number
-  readonly zxid: Zxid
-  readonly timeMs: number
-}
+export type TxnMoment = OutcomeMoment
 
 export class TxnApplier {
   pathObservers: readonly PathObserver[] = []

@@ -3,6 +3,7 @@
  * session are superseded before they have to move.
  */
 import { highHalf, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
+import type { RequestContext } from '../prepare/request-context.ts'
 import { EntryField, outcomesPerSession } from './outcome-rings.ts'
 import { noSession, type OutcomeSessions } from './outcome-sessions.ts'
 
@@ -17,13 +18,7 @@ export const bodyBytesMax = 1_048_576
 const bodyLengthMax = 262_144
 
 /** The header of an applied transaction. */
-export interface OutcomeMoment {
-  readonly sessionHigh: number
-  readonly sessionLow: number
-  readonly cxid: number
-  readonly zxid: Zxid
-  readonly timeMs: number
-}
+export type OutcomeMoment = Omit<RequestContext, 'identities'>
 
 /** A buffer of consecutive reply bodies. */
 interface Bodies {

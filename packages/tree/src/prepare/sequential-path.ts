@@ -1,12 +1,9 @@
 import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
+import type { ByteSpan } from '../outcomes/outcome-rings.ts'
 import type { WriteRequest } from './write-request.ts'
 
 /** A path as a span of bytes. */
-export interface PathSpan {
-  readonly bytes: Uint8Array
-  readonly start: number
-  readonly end: number
-}
+export type PathSpan = ByteSpan
 
 /** Builds the path of a create, with the sequence suffix if it is sequential. The result is valid until the next call. */
 export class SequentialPath {

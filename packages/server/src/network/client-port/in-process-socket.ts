@@ -1,4 +1,5 @@
 /** A client connection from inside this process. Bytes pass in a later event-loop iteration, so neither side is re-entered. */
+import type { Link, LinkListener } from '@quorate/client'
 import type { ClientSocket, SocketListener, SocketPeer } from '../sockets/client-socket.ts'
 
 /** The client on whose behalf a connection is made. The caller has verified both fields. */
@@ -10,18 +11,9 @@ export interface InProcessPeer {
 }
 
 /** Receives the events of a connection. It owns the bytes that it receives. */
-export interface InProcessListener {
-  opened(): void
-  received(bytes: Uint8Array): void
-  /** Not called after the client has closed the connection itself. */
-  closed(cause: unknown): void
-}
+export type InProcessListener = LinkListener
 
-export interface InProcessConnection {
-  /** The connection owns the bytes from then on. */
-  send(bytes: Uint8Array): void
-  close(): void
-}
+export type InProcessConnection = Link
 
 /** A larger reply buffer is not pooled, so a copy would only double the garbage. */
 const copiedBytesMax = 131_072
