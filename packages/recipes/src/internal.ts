@@ -1,4 +1,5 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export { permsOf } from './foundation/derived-acl.ts'
 export type { Sequenced } from './foundation/sequence.ts'
 export { lockKinds } from './lock/lock-names.ts'
 export { inQueueOrder } from './lock/lock-queue.ts'

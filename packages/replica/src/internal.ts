@@ -5,13 +5,13 @@ export { answerOf } from './requests/outcome-handler.ts'
 export { planStep, type StepRefusal, stepRefusalBody } from './requests/subtree-plan.ts'
 export { computedPasswords } from './sessions/session-passwords.ts'
 export type { FileUpkeep } from './persistence/damage/file-upkeep.ts'
+export { isDataFile } from './persistence/damage/history-repair.ts'
 export { examine, isDamage } from './persistence/damage/verdict.ts'
 export { EngineFiles } from './persistence/engine-files.ts'
 export type { LogCursor, LogPage, LogPageHead } from './persistence/log-page.ts'
 export type { ChangeJournal, JournalStatus } from './change-journal/change-journal.ts'
 export { deleteGapMs, type DeleteRun } from './change-journal/delete-runs.ts'
 export { isSamePosition, type JournalMarker, type JournalPosition } from './change-journal/chunk.ts'
-export type { JournalReader } from './change-journal/journal-reader.ts'
 export { neededLogZxidIn } from './change-journal/stopped-journal.ts'
 export type { ChangeService, StreamRequest } from './change-streams/serving/change-service.ts'
 export {
@@ -20,7 +20,6 @@ export {
   type GroupView,
 } from './change-streams/serving/change-source.ts'
 export {
-  type Cursor,
   cursorAt,
   encodeCursor,
   encodeHistoryCursor,
@@ -28,7 +27,6 @@ export {
   readCursor,
   readHistoryCursor,
 } from './change-streams/serving/cursor.ts'
-export type { HistoryQuery } from './change-streams/serving/history-builder.ts'
 export { stampedAfter, stampedAt } from './change-streams/serving/stamp.ts'
 export { type Waiter, WaitLimits } from './change-streams/serving/wait-limits.ts'
 export {

@@ -14,9 +14,8 @@ export {
   type ConfigurationDisk,
   blockingConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
-export { dynamicFilePath, formatDynamicFile } from '@quorate/config/internal'
+export { dynamicFilePath, formatDynamicFile, type MembershipFiles } from '@quorate/config/internal'
 export { FileMembershipStore } from './membership-store/file-membership-store.ts'
-export type { MembershipFiles } from '@quorate/config/internal'
 export { DataLock, lockDirectories, type Releasable } from './storage/data-lock.ts'
 export type { ObservedRole } from './diagnosis/role-history.ts'
 export type { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
@@ -56,7 +55,7 @@ export { type LogLine, type LogLevel, type LogSink, ServerLog } from './logging/
 export { packageVersion } from './monitoring/server-version.ts'
 export { missingDataWarnings } from './storage/missing-data.ts'
 export { isDiskFull } from './disk/disk-full.ts'
-export { editConfigBytes } from '@quorate/config/internal'
+export { editConfigBytes, setZooCfgKey, zooCfgValue } from '@quorate/config/internal'
 // For tools that read or change the engine of a stopped server.
 export {
   type ConsensusName,
@@ -66,7 +65,6 @@ export {
   hardStateFileName,
   memberHardState,
 } from '@quorate/consensus'
-export { setZooCfgKey, zooCfgValue } from '@quorate/config/internal'
 export * from './storage/data-engine.ts'
 export { logMarkerPath, logMarkerText } from './storage/log-marker.ts'
 export { removeScratchStores, ScratchStore } from './storage/scratch-store.ts'

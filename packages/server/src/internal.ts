@@ -11,7 +11,7 @@ export { ShadowReplica, type ShadowReplicaOptions } from './shadow-replica.ts'
 export { readTextFile } from '@quorate/config/internal-files'
 export { buildVersion } from './monitoring/server-version.ts'
 export { admitHttpConnection } from './network/descriptor-shares.ts'
-export { applyKerberosSettings } from '@quorate/security/internal'
+export { applyKerberosSettings, saslKeyOf } from '@quorate/security/internal'
 export { epochLimit, parseHardState } from '@quorate/consensus'
 export { checkDataPlace, damageWarnings } from './storage/missing-data.ts'
 export { examineStopped, markedZxidsIn } from './storage/stopped-verdict.ts'
@@ -30,11 +30,10 @@ export type { RolePeriod } from './diagnosis/role-history.ts'
 export type { NoAnswer } from './ensemble/peer-questions.ts'
 export { callInBackground, openReadable, type ReadableFile } from './disk/background-files.ts'
 export { type MemberReach, type UndoReach, undoReachOf } from './monitoring/undo-reach.ts'
-export { revealingWords } from './four-letter-words/answer.ts'
+export { isStorageCode, revealingWords } from './four-letter-words/answer.ts'
 export { memoryBudgetOf, structureBytesOf } from './memory/memory-budget.ts'
 export { freeMemoryBytes } from './memory/memory-limit.ts'
 export { processMemory } from './memory/process-memory.ts'
-export { saslKeyOf } from '@quorate/security/internal'
 export {
   assignLive,
   ConfigReader,
@@ -49,7 +48,6 @@ export {
   describeDataProblem,
   describeRepairs,
 } from './monitoring/data-problems.ts'
-export { isStorageCode } from './four-letter-words/answer.ts'
 export { historyCutOf } from './monitoring/history-cut.ts'
 export { blockBytesOf } from './disk/disk-full.ts'
 export { replyOf } from './disk/background-files.ts'

@@ -27,8 +27,7 @@ export {
   outcomeBytesMax,
   type OutcomeTable,
 } from './outcomes/outcome-table.ts'
-export { outcomesPerSession } from './outcomes/outcome-rings.ts'
-export { outcomeHeadBytes } from './outcomes/outcome-rings.ts'
+export { outcomeHeadBytes, outcomesPerSession } from './outcomes/outcome-rings.ts'
 export type { OutcomeBounds, OutcomeImage } from './outcomes/outcome-walk.ts'
 export { seedPathHash } from './store/path-hash.ts'
 export type { ControlChange, ControlListener, ControlView } from './partition/control-table.ts'

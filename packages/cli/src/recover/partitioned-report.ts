@@ -7,8 +7,8 @@ import {
   survivorArguments,
 } from '@quorate/data-tools'
 import { printableJson } from '@quorate/log'
-import { type GroupId, rootGroup } from '@quorate/partition'
-import type { UnitRepair } from '@quorate/partition/internal'
+import { rootGroup } from '@quorate/partition'
+import { groupName, type UnitRepair } from '@quorate/partition/internal'
 import { commitToJson, startLines } from './commit-text.ts'
 import { fencingLines } from './fencing-text.ts'
 import { planToJson } from './plan-json.ts'
@@ -89,7 +89,7 @@ function repairsToJson({ removedGroups, repairs }: PartitionedPlan): Json {
 
 function groupLines(plan: PartitionedPlan, own: GroupPlan, listedMax: number): readonly string[] {
   const { group, hasQuorum, survivors } = own
-  const title = nameOf(group).toUpperCase()
+  const title = groupName(group).toUpperCase()
   const problems = survivors.flatMap(({ name, history: { problem } }) =>
     problem === undefined ? [] : `  ${name.text} CANNOT BE USED: ${problem}`,
   )
@@ -122,17 +122,17 @@ function unitLines({
 }
 
 function fateOf({ group, recordedGroup, copy }: UnitRepair): string {
-  const where = `continues in ${nameOf(group)}`
+  const where = `continues in ${groupName(group)}`
   if (copy === 'served') return `${where}, which has its newest copy.`
   if (copy === 'sealed')
     return `${where}, from the copy that a move made. Later writes may be lost.`
   if (copy === 'released')
     return `${where}, from the copy that a move left behind. Later writes may be lost, and IT MAY BE INCOMPLETE, because its deletion may have begun.`
-  return `IS LOST: it was in ${nameOf(recordedGroup)}, and no survivor has a complete copy. Only its top node remains, without data.`
+  return `IS LOST: it was in ${groupName(recordedGroup)}, and no survivor has a complete copy. Only its top node remains, without data.`
 }
 
 function votersLine({ group, start, newMembership }: GroupPlan): string {
-  return `  The history of server ${start.serverId} continues in ${nameOf(group)}, with voters ${newMembership.quorums.voterIds.join(', ')}.${group === rootGroup ? '' : ' The balancer then adds replicas.'}`
+  return `  The history of server ${start.serverId} continues in ${groupName(group)}, with voters ${newMembership.quorums.voterIds.join(', ')}.${group === rootGroup ? '' : ' The balancer then adds replicas.'}`
 }
 
 function returnLines({ root }: PartitionedPlan): readonly string[] {
@@ -143,8 +143,4 @@ function returnLines({ root }: PartitionedPlan): readonly string[] {
     `The servers that are not listed (${ids}) stay members. If one returns with its old data, it DELETES its replicas of the recovered groups.`,
     '',
   ]
-}
-
-function nameOf(group: GroupId): string {
-  return group === rootGroup ? 'the root group' : `group ${group}`
 }

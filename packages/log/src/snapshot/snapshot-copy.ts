@@ -1,5 +1,6 @@
 /** A snapshot file under any name, such as a backup. */
 import type { Zxid } from '@quorate/protocol'
+import { nameOf } from '@quorate/protocol/internal'
 import { parseSnapshotName, type SnapshotFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { readHead } from '../disk/read-file.ts'
@@ -16,8 +17,4 @@ export function snapshotCopyAt(disk: Disk, path: string): SnapshotFile {
 /** The zxid of a file whose name starts with `snapshot.<hex>`. */
 export function zxidInName(path: string): Zxid | undefined {
   return parseSnapshotName(nameOf(path).split('.').slice(0, 2).join('.'))?.zxid
-}
-
-function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1)
 }

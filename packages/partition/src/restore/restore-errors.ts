@@ -4,7 +4,7 @@ import { formatZxid, type Zxid } from '@quorate/protocol'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { LogSpan } from './log-span.ts'
 
-function groupName(group: GroupId): string {
+export function groupName(group: GroupId): string {
   return group === rootGroup ? 'the root group' : `group ${group}`
 }
 

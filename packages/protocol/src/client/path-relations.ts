@@ -9,6 +9,12 @@ export function prefixesOf(path: string): string[] {
   return [...ancestorsOf(path), path]
 }
 
+/** The last component of the path. */
+export function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1)
+}
+
+/** The path without its last component; '/' for '/a'. */
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/'
 }

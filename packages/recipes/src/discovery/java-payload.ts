@@ -10,6 +10,7 @@
  *     anything else                             ["java.util.ArrayList", value]
  */
 import type { Schema } from '@quorate/client/core'
+import { isJsonObject } from '@quorate/client/internal-core'
 
 const classKey = '@class'
 const plainClasses: ReadonlySet<string> = new Set(
@@ -37,15 +38,11 @@ function tagged(value: unknown, className: string): unknown {
   const json: unknown = JSON.parse(JSON.stringify(value ?? null))
   if (json === null || plainClasses.has(className)) return json
   // A payload that names its own class, such as a subclass, keeps it.
-  return isObject(json) ? { [classKey]: className, ...json } : [className, json]
+  return isJsonObject(json) ? { [classKey]: className, ...json } : [className, json]
 }
 
 function untagged(value: unknown, className: string): unknown {
   if (Array.isArray(value) && value.length === 2 && value[0] === className) return value[1]
-  if (!isObject(value) || value[classKey] !== className) return value
+  if (!isJsonObject(value) || value[classKey] !== className) return value
   return Object.fromEntries(Object.entries(value).filter(([key]) => key !== classKey))
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

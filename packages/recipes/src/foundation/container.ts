@@ -3,9 +3,12 @@
  * can therefore disappear at any time, and a create below one must be retried.
  */
 import { childPath, ZooKeeperError } from '@quorate/client/core'
+import { parentOf } from '@quorate/client/internal-core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
 import { codeOf, isInNextSession, mayHaveBeenApplied, pauseBeforeRetry } from './outcome.ts'
+
+export { nameOf, parentOf } from '@quorate/client/internal-core'
 
 /**
  * Creates the node and whatever is missing above it. Nodes that exist stay as they are.
@@ -45,16 +48,6 @@ async function ensure(zk: BytesClient, path: string, wanted: Wanted): Promise<vo
       else if (!mayHaveBeenApplied(error) && !isInNextSession(zk, error)) throw error
     }
   }
-}
-
-/** The path without its last component; '/' for '/a'. */
-export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/'
-}
-
-/** The last component of the path. */
-export function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1)
 }
 
 /**

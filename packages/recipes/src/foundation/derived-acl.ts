@@ -141,6 +141,6 @@ function userOf({ id }: Acl): string {
   return id.id.split(':', 1)[0]!
 }
 
-function permsOf(acl: readonly Acl[]): number {
+export function permsOf(acl: readonly Acl[]): number {
   return acl.reduce((all, { perms }) => all | perms, 0)
 }

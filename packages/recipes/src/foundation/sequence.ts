@@ -39,11 +39,7 @@ export function sortSequenced(
   names: readonly string[],
   kinds: readonly string[],
 ): readonly Sequenced[] {
-  const nodes: Sequenced[] = []
-  for (const name of names) {
-    const child = parseSequenced(name, kinds)
-    if (child !== undefined) nodes.push(child)
-  }
+  const nodes = names.map((name) => parseSequenced(name, kinds)).filter((it) => it !== undefined)
   return nodes.toSorted((a, b) => compareSequence(a.sequence, b.sequence))
 }
 

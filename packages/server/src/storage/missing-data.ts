@@ -18,8 +18,6 @@ import {
   listLogs,
   listSnapshots,
   logName,
-  parseLogName,
-  parseSnapshotName,
   readEpoch,
   type SnapshotFile,
   versionDirectory,
@@ -27,6 +25,7 @@ import {
 import { isLogFolderLost, readDurableMark, repairNoteName } from '@quorate/log/internal'
 import type { Zxid } from '@quorate/protocol'
 import { ifReadable } from '@quorate/protocol/internal'
+import { isDataFile } from '@quorate/replica/internal'
 import { blockingDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
@@ -235,10 +234,6 @@ function placesNear(disk: Disk, directory: string): readonly string[] {
     ...children.map((name) => versionDirectory(`${directory}/${name}`)),
     versionDirectory(dirname(directory)),
   ]
-}
-
-function isDataFile(name: string): boolean {
-  return parseLogName(name) !== undefined || parseSnapshotName(name) !== undefined
 }
 
 function namesIn(disk: Disk, directory: string): readonly string[] {

@@ -79,7 +79,7 @@ export class TestClients {
     this.#worldByClient.set(client, world)
     this.#silence(world)
     client.on('state', ({ state }: StateChange) => {
-      if (state === 'closed') this.#forget(client)
+      if (state === 'closed') this.#worldByClient.delete(client)
     })
     try {
       // Any call connects and waits for the session, or fails if none can be established.
@@ -161,9 +161,5 @@ export class TestClients {
     throw new Error(
       'Cannot inject a fault into this client. Pass an open client that was created by client() of the same server or ensemble.',
     )
-  }
-
-  #forget(client: AnyZooKeeper): void {
-    this.#worldByClient.delete(client)
   }
 }

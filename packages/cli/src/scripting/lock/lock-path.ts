@@ -1,5 +1,6 @@
 /** The node below which the contenders for a lock queue. */
 import { type Acl, Perms, type ZooKeeperError } from '@quorate/client'
+import { permsOf } from '@quorate/recipes/internal'
 import type { Client } from '../../connection/tool-session.ts'
 
 /** @throws Error if nobody could queue below a node with this ACL */
@@ -37,8 +38,4 @@ export async function ensurePersistent(
 
 function publicPermsOf(acl: readonly Acl[]): number {
   return permsOf(acl.filter(({ id }) => id.scheme === 'world'))
-}
-
-function permsOf(acl: readonly Acl[]): number {
-  return acl.reduce((all, { perms }) => all | perms, 0)
 }

@@ -191,13 +191,8 @@ export class ReleaseOrder {
   /** Sorts each unit's events among their own places. A recursive watch above the unit may have brought later ones before the adoption. */
   #withEventsInOrder(items: readonly Held[]): readonly Held[] {
     const units = items.map((held) => (zxidOf(held) > 0 ? this.#unitOf(held) : undefined))
-    const eventsByUnit = new Map<string, Held[]>()
-    for (const [at, unit] of units.entries()) {
-      if (unit === undefined) continue
-      const events = eventsByUnit.get(unit) ?? []
-      events.push(items[at]!)
-      eventsByUnit.set(unit, events)
-    }
+    const eventsByUnit = Map.groupBy(items, (_held, at) => units[at])
+    eventsByUnit.delete(undefined)
     for (const [unit, events] of eventsByUnit)
       eventsByUnit.set(unit, events.toSorted((a, b) => zxidOf(a) - zxidOf(b)).toReversed())
     return units.map((unit, at) =>

@@ -149,6 +149,6 @@ export class HistoryRepair {
   }
 }
 
-function isDataFile(name: string): boolean {
+export function isDataFile(name: string): boolean {
   return parseLogName(name) !== undefined || parseSnapshotName(name) !== undefined
 }
