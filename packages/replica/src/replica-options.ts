@@ -5,6 +5,7 @@ import {
   purePlatform,
   type SaslServer,
 } from '@quorate/protocol'
+import type { PreparerOptions } from '@quorate/tree'
 import type { ForgetHandler } from './access/forgotten-paths.ts'
 import type { AuditSink } from './audit/audit-event.ts'
 import type { ChangeLimits } from './change-streams/serving/change-source.ts'
@@ -31,14 +32,12 @@ export interface SaslOptions {
   readonly refusalDelayMs?: number | undefined
 }
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends PreparerOptions {
   /** The value of myid, or 1 for a standalone server. Session ids start with it. */
   readonly serverId: number
   readonly tickTimeMs: number
   readonly minSessionTimeoutMs: number
   readonly maxSessionTimeoutMs: number
-  /** Longest frame from a client, in bytes. */
-  readonly juteMaxBuffer: number
   /** How many ephemerals the sessions that expire together may own, counting four more for each session. Default: 500. */
   readonly expirySliceCost?: number | undefined
   /** @deprecated Has no effect: every session ends in one transaction. */
@@ -60,8 +59,6 @@ export interface ReplicaOptions {
   /** `user:base64(sha1)` of the super user, if there is one. */
   readonly superDigest: string | undefined
   readonly isDigestAuthEnabled: boolean
-  /** The schemes that a new ACL may name besides `world` and `auth`. Default: `digest` and `ip`. */
-  readonly aclSchemes?: ReadonlySet<string> | undefined
   /** The certificate subject of the superuser, if there is one. */
   readonly x509SuperUser?: string | undefined
   /** The names that the `ensemble` scheme accepts; if empty, it accepts any. Default: the scheme is not offered. */
@@ -70,13 +67,6 @@ export interface ReplicaOptions {
   readonly sasl?: SaslOptions | undefined
   /** DIGEST-MD5 for stored users, where `sasl` does not offer it. Default: they cannot use SASL there. */
   readonly userSasl?: Pick<SaslOptions, 'newExchange' | 'refusalDelayMs'> | undefined
-  /** A `sasl` ACL entry with this id applies to every SASL user. */
-  readonly anySaslUserId?: string | undefined
-  readonly extendedTypesEnabled: boolean
-  readonly enforceQuota: boolean
-  /** Whether clients may use the operations of ClickHouse Keeper. Default false. */
-  readonly keeperApi?: boolean | undefined
-  readonly skipAcl: boolean
   readonly reconfigEnabled: boolean
   /** Whether new sessions are local, that is, known only to the client's server until they are upgraded. */
   readonly localSessionsEnabled: boolean
@@ -84,7 +74,6 @@ export interface ReplicaOptions {
   readonly localSessionsUpgradingEnabled: boolean
   /** A connection must authenticate with one of these schemes before any other request. If empty, it need not. */
   readonly enforceAuthSchemes: readonly string[]
-  readonly digestEnabled: boolean
   /** Transactions after which a snapshot is taken (randomised between half and all of it). */
   readonly snapCount: number
   /** Log bytes after which a snapshot is taken (randomised likewise). 0 or less disables the size limit. */

@@ -3,17 +3,17 @@ import { ErrorCode } from '@quorate/protocol'
 import { withProgress } from '../terminal/polled-progress.ts'
 import { EachKey, type KeyedRequest, KeySpace, makeParents } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
+import type { LoadOptions } from './load.ts'
 import { runPipeline } from './pipeline.ts'
-import { type Address, RawSession } from './raw-session.ts'
+import { RawSession } from './raw-session.ts'
 import type { Measured } from './report.ts'
 import { sampleUsage, usageBetween } from './usage.ts'
 
-export interface FillOptions {
-  readonly servers: readonly Address[]
+export interface FillOptions extends Pick<
+  LoadOptions,
+  'servers' | 'serverPids' | 'connectionCount' | 'depth'
+> {
   readonly keys: KeySpace
-  readonly connectionCount: number
-  readonly depth: number
-  readonly serverPids: readonly number[]
 }
 
 /** Creates every key of the space; keys that exist already stay as they are. */

@@ -6,6 +6,7 @@
  */
 import type { HostPort, JuteWriter, Platform, Zxid } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
+import type { LogLine } from '../log-codes/log-sink.ts'
 import type { Membership } from '../quorum/membership.ts'
 import type { PeerPort } from './engine.ts'
 import type { HardState } from './hard-state.ts'
@@ -136,13 +137,8 @@ export interface MembershipStore {
 }
 
 /** An event for the server's log. */
-export interface EngineReport<Code extends string = string> {
+export interface EngineReport<Code extends string = string> extends LogLine<Code> {
   readonly level: 'debug' | 'info' | 'warn' | 'error'
-  /** A stable code, such as LEARNER_LEFT. Quorate itself uses only the codes of `LogCode`. */
-  readonly code: Code
-  /** Says what was found, what was expected and what to do. */
-  readonly message: string
-  readonly fields?: Readonly<Record<string, unknown>>
 }
 
 export interface EnginePorts {

@@ -3,8 +3,9 @@ export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 
 export interface LogLine<Code extends string = string> {
   readonly level: LogLevel
-  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  /** A stable identifier, such as LEARNER_LEFT. Quorate itself uses only the codes of `LogCode`. */
   readonly code: Code
+  /** Says what was found, what was expected and what to do. */
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }

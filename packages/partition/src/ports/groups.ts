@@ -1,5 +1,5 @@
 /** How the gateway and the controller of one server reach the groups. Each group has an ordered channel, local if possible. */
-import type { ResumedSession } from '@quorate/replica'
+import type { ClientLink, ResumedSession } from '@quorate/replica'
 import type { Identity, WatchKind } from '@quorate/tree'
 import type { CallName, Calls, Outcome } from '../model/commands.ts'
 import type { GroupId, StatZxid } from '../model/records.ts'
@@ -33,12 +33,10 @@ export interface Groups {
   openLane(group: GroupId, client: LaneClient, listener: LaneListener): Lane
 }
 
-export interface LaneClient {
-  readonly remoteAddress: string
-  readonly remotePort: number
-  readonly certificateName?: string | undefined
-  readonly isAgent?: boolean | undefined
-  readonly isInProcess?: boolean | undefined
+export interface LaneClient extends Pick<
+  ClientLink,
+  'remoteAddress' | 'remotePort' | 'isAgent' | 'certificateName' | 'isInProcess'
+> {
   /** Undefined on the first lane to the root group: its first frame is the client's ConnectRequest. Other lanes have no handshake. */
   readonly session?: LaneSession | undefined
 }

@@ -7,6 +7,7 @@
  *    and stamped the parent with its own zxid.
  */
 import { JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
+import { parentOf } from '@quorate/protocol/internal'
 import { absent, type SubtreeScan, type Tree } from '@quorate/tree'
 
 export interface ExportLimits {
@@ -114,8 +115,4 @@ export class UnitExporter {
     page.position = start
     return false
   }
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/'))
 }

@@ -173,13 +173,8 @@ export const historyRequest: Codec<HistoryRequest> = record({
 })
 
 /** byte type · byte flags · long zxid · long timeMs · buffer value · Stat · long session · string address · vector<string> identities */
-export interface HistoryRecord {
-  readonly type: number
-  readonly flags: number
-  readonly zxid: Zxid
+export interface HistoryRecord extends Omit<ChangeRecord, 'path' | 'cursorSuffix'> {
   readonly timeMs: number
-  readonly value: Uint8Array | null
-  readonly stat: Stat
   /** 0 if no session made the change, if it is unknown, or if the client lacks the ADMIN permission on the node. */
   readonly session: SessionId
   /** Empty if it is unknown, or if the client lacks that permission. So are the identities. */

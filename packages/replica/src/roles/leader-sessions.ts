@@ -12,11 +12,10 @@
 import type { LeaderTerm, Learner } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
 import { OpCode, type SessionId } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
+import type { GateParts } from '../group/leader-gate.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { serverWrite } from '../requests/write.ts'
-import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
@@ -24,14 +23,10 @@ import { RevalidationAnswers } from './revalidation-answers.ts'
 import type { SessionHolder } from '../sessions/service-observer.ts'
 import { closingTimeoutMs, isEnding, sliceCxid } from '../sessions/ending-mark.ts'
 
-export interface LeaderSessionsParts {
-  readonly host: AuthorityHost
-  readonly tree: Tree
+export interface LeaderSessionsParts extends Omit<GateParts, 'mode'> {
   readonly options: ReplicaOptions
   readonly term: LeaderTerm
   readonly isStandalone: boolean
-  readonly pipeline: WritePipeline
-  readonly sessions: SessionTracker
   /** Whether the closeSession of an expired session may be proposed now. */
   readonly mayExpire: (id: SessionId) => boolean
 }

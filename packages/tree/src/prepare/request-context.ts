@@ -16,7 +16,7 @@ export interface PreparerOptions {
   readonly extendedTypesEnabled: boolean
   readonly enforceQuota: boolean
   readonly skipAcl: boolean
-  /** Whether `/keeper` is reserved for the built-in nodes of ClickHouse Keeper. Default false. */
+  /** Whether clients may use the operations of ClickHouse Keeper, and `/keeper` is reserved for its built-in nodes. Default false. */
   readonly keeperApi?: boolean | undefined
   /** A `sasl` ACL entry with this id applies to every SASL user. */
   readonly anySaslUserId?: string | undefined
@@ -24,6 +24,6 @@ export interface PreparerOptions {
   readonly aclSchemes?: ReadonlySet<string> | undefined
   /** Whether transactions carry the tree's digest. */
   readonly digestEnabled: boolean
-  /** Longest request in bytes. */
+  /** Longest frame from a client, in bytes. */
   readonly juteMaxBuffer: number
 }

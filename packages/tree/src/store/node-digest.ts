@@ -7,20 +7,24 @@
  *
  * The CRC over path and data is kept with each node, so a change of the stat alone never reads the data again.
  */
-import { crc32OfWords, highHalf, lowHalf, type Platform } from '@quorate/protocol'
+import {
+  crc32OfWords,
+  highHalf,
+  lowHalf,
+  type Platform,
+  type StatPersisted,
+} from '@quorate/protocol'
 import type { DigestHalves } from '../snapshot/snapshot-image.ts'
 import { viewSlackBytes } from './view-slack.ts'
 
 /** The fields of a node that its digest covers. */
-export interface DigestedStat {
+export interface DigestedStat extends Pick<
+  StatPersisted,
+  'ctime' | 'mtime' | 'version' | 'cversion' | 'aversion'
+> {
   readonly czxid: number
   readonly mzxid: number
   readonly pzxid: number
-  readonly ctime: number
-  readonly mtime: number
-  readonly version: number
-  readonly cversion: number
-  readonly aversion: number
   readonly ownerHigh: number
   readonly ownerLow: number
 }
