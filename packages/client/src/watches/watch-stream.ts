@@ -6,6 +6,7 @@
  */
 import type { Change } from './change.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
+import { WaitingReaders } from './waiting-readers.ts'
 
 /**
  * Changes may have been missed, so read the watched nodes again. A stream reports a gap after a reconnection, after a move to another server
@@ -22,11 +23,6 @@ export type WatchedChange = Change | Gap
 /** The most changes queued for a slow consumer. One more replaces them all with a gap. */
 const waitingMax = 10_000
 
-interface Reader {
-  resolve(result: IteratorResult<WatchedChange, undefined>): void
-  reject(error: ZooKeeperError): void
-}
-
 /**
  * The changes of a persistent watch, as an async iterable. The watch is removed when the iteration ends or the stream is disposed of. The
  * stream ends when the client is closed, and throws `SessionExpired` if the session expires and is not renewed.
@@ -41,8 +37,7 @@ export class WatchStream
   readonly #unwatch: () => Promise<void>
   readonly #ended: () => void
   #waiting: WatchedChange[] = []
-  #readers: Reader[] = []
-  #end: { readonly error: ZooKeeperError | undefined } | undefined
+  readonly #readers = new WaitingReaders<WatchedChange>()
 
   /**
    * Streams are created by `ZooKeeper.watch`.
@@ -57,10 +52,8 @@ export class WatchStream
 
   /** Queues a change for the consumer. The client calls this method. */
   push(change: WatchedChange): void {
-    if (this.#end !== undefined) return
-    const reader = this.#readers.shift()
-    if (reader !== undefined) reader.resolve({ done: false, value: change })
-    else if (this.#waiting.length < waitingMax) this.#waiting.push(change)
+    if (this.#readers.hasEnded || this.#readers.offer(change)) return
+    if (this.#waiting.length < waitingMax) this.#waiting.push(change)
     else this.#waiting = [{ type: 'gap', path: this.#path }]
   }
 
@@ -71,29 +64,22 @@ export class WatchStream
 
   /** Ends the stream. The consumer receives the queued changes and then the error, if there is one. The client calls this method. */
   finish(error?: ZooKeeperError): void {
-    if (this.#end !== undefined) return
-    this.#end = { error }
+    if (this.#readers.hasEnded) return
+    this.#readers.end(error)
     this.#ended()
-    const readers = this.#readers
-    this.#readers = []
-    for (const reader of readers) this.#settle(reader)
   }
 
   /** Waits for the next change. */
   next(): Promise<IteratorResult<WatchedChange, undefined>> {
-    return new Promise((resolve, reject) => {
-      const reader = { resolve, reject }
-      const change = this.#waiting.shift()
-      if (change !== undefined) resolve({ done: false, value: change })
-      else if (this.#end === undefined) this.#readers.push(reader)
-      else this.#settle(reader)
-    })
+    const change = this.#waiting.shift()
+    if (change === undefined) return this.#readers.wait()
+    return Promise.resolve({ done: false, value: change })
   }
 
   /** Ends the stream, discards the queued changes and removes the watch. */
   async return(): Promise<IteratorResult<WatchedChange, undefined>> {
     this.#waiting = []
-    if (this.#end === undefined) {
+    if (!this.#readers.hasEnded) {
       this.finish()
       await this.#unwatch()
     }
@@ -112,16 +98,5 @@ export class WatchStream
 
   [Symbol.asyncIterator](): this {
     return this
-  }
-
-  /** The error is thrown once. Later reads only see the end of the stream. */
-  #settle(reader: Reader): void {
-    const error = this.#end?.error
-    if (error === undefined) {
-      reader.resolve({ done: true, value: undefined })
-    } else {
-      this.#end = { error: undefined }
-      reader.reject(error)
-    }
   }
 }

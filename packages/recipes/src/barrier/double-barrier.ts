@@ -15,7 +15,7 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OneTimeEvent } from '../foundation/one-time-event.ts'
-import { codeOf } from '../foundation/outcome.ts'
+import { unless } from '../foundation/outcome.ts'
 import { untilEvent } from '../foundation/rechecks.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
@@ -169,12 +169,8 @@ export class DoubleBarrier {
   }
 
   async #children(limit: Limit): Promise<readonly string[]> {
-    try {
-      return await this.#client.children(this.path, limit.call)
-    } catch (error) {
-      if (codeOf(error) === 'NoNode') return []
-      throw limit.errorOf(error)
-    }
+    const listing = unless(this.#client.children(this.path, limit.call), 'NoNode')
+    return (await limit.resultOf(listing)) ?? []
   }
 
   #memberNode(): Parameters<typeof OwnNode.create>[1] {

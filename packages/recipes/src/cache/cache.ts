@@ -160,11 +160,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
    */
   async sync(options: CallOptions = {}): Promise<Zxid> {
     using limit = new Limit(this.#zk.world.clock, options, { op: 'sync', path: this.path })
-    try {
-      await this.#zk.sync(this.path, limit.call)
-    } catch (error) {
-      throw limit.errorOf(error)
-    }
+    await limit.resultOf(this.#zk.sync(this.path, limit.call))
     return await this.#reach(limit)
   }
 

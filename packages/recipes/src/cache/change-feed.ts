@@ -4,6 +4,7 @@
  * The queue is bounded by the number of nodes: the changes of one node are merged into one, from the state that the reader last saw to the
  * current state. A merged change takes the position of its latest part, so changes are read in order, with some omitted.
  */
+import { WaitingReaders } from '@quorate/client/internal-core'
 import type { CacheChange, CacheChanges, CachedNode } from './cache-change.ts'
 
 interface Waiting<V> {
@@ -12,16 +13,10 @@ interface Waiting<V> {
   readonly wasThere: boolean
 }
 
-interface Reader<V> {
-  resolve(result: IteratorResult<CacheChange<V>, undefined>): void
-  reject(error: unknown): void
-}
-
 export class ChangeFeed<V> implements CacheChanges<V> {
   readonly #closed: (feed: ChangeFeed<V>) => void
   readonly #waiting = new Map<string, Waiting<V>>()
-  #readers: Reader<V>[] = []
-  #end: { readonly error: unknown } | undefined
+  readonly #readers = new WaitingReaders<CacheChange<V>>()
 
   /** @param closed called once, when the reader stops */
   constructor(closed: (feed: ChangeFeed<V>) => void) {
@@ -30,12 +25,7 @@ export class ChangeFeed<V> implements CacheChanges<V> {
 
   /** @param wasThere whether there was a node before, valid or not */
   push(change: CacheChange<V>, wasThere: boolean): void {
-    if (this.#end !== undefined) return
-    const reader = this.#readers.shift()
-    if (reader !== undefined) {
-      reader.resolve({ done: false, value: change })
-      return
-    }
+    if (this.#readers.hasEnded || this.#readers.offer(change)) return
     const earlier = this.#waiting.get(change.path)
     this.#waiting.delete(change.path)
     const merged = earlier === undefined ? { change, wasThere } : mergedChange(earlier, change)
@@ -44,31 +34,20 @@ export class ChangeFeed<V> implements CacheChanges<V> {
 
   /** Ends the feed. The reader receives the queued changes and then the error, if there is one. */
   finish(error?: unknown): void {
-    if (this.#end !== undefined) return
-    this.#end = { error }
-    const readers = this.#readers
-    this.#readers = []
-    for (const reader of readers) this.#settle(reader)
+    if (!this.#readers.hasEnded) this.#readers.end(error)
   }
 
   next(): Promise<IteratorResult<CacheChange<V>, undefined>> {
-    return new Promise((resolve, reject) => {
-      const first = this.#waiting.entries().next()
-      if (!first.done) {
-        const [path, { change }] = first.value
-        this.#waiting.delete(path)
-        resolve({ done: false, value: change })
-      } else if (this.#end === undefined) {
-        this.#readers.push({ resolve, reject })
-      } else {
-        this.#settle({ resolve, reject })
-      }
-    })
+    const first = this.#waiting.values().next()
+    if (first.done) return this.#readers.wait()
+    const { change } = first.value
+    this.#waiting.delete(change.path)
+    return Promise.resolve({ done: false, value: change })
   }
 
   return(): Promise<IteratorResult<CacheChange<V>, undefined>> {
     this.#waiting.clear()
-    if (this.#end === undefined) {
+    if (!this.#readers.hasEnded) {
       this.finish()
       this.#closed(this)
     }
@@ -82,17 +61,6 @@ export class ChangeFeed<V> implements CacheChanges<V> {
 
   [Symbol.asyncIterator](): this {
     return this
-  }
-
-  /** The error is thrown once. Later reads only see the end of the feed. */
-  #settle(reader: Reader<V>): void {
-    const error = this.#end?.error
-    if (error === undefined) {
-      reader.resolve({ done: true, value: undefined })
-    } else {
-      this.#end = { error: undefined }
-      reader.reject(error)
-    }
   }
 }
 

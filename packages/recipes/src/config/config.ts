@@ -212,13 +212,9 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     const names = (await this.#historyNames(limit)).toReversed()
     const requests = names.map((name) => ({ get: childPath(this.#historyPath, name) }))
     const reads = []
-    try {
-      for (let at = 0; at < requests.length; at += versionsPerRead)
-        reads.push(
-          ...(await this.#zk.multiRead(requests.slice(at, at + versionsPerRead), limit.call)),
-        )
-    } catch (error) {
-      throw limit.errorOf(error)
+    for (let at = 0; at < requests.length; at += versionsPerRead) {
+      const batch = requests.slice(at, at + versionsPerRead)
+      reads.push(...(await limit.resultOf(this.#zk.multiRead(batch, limit.call))))
     }
     if (reads.some(({ error }) => codeOf(error) === 'NoAuth'))
       this.#reportGap(`This client may not read some versions of ${this.path}. ${this.#aclRemedy}`)
@@ -296,14 +292,8 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   async #present(limit: Limit): Promise<Present | undefined> {
-    try {
-      const { value, stat } = await this.#zk.getWithStat(this.path, limit.call)
-      return { bytes: value, version: stat.version }
-    } catch (error) {
-      if (limit.isOver) throw limit.errorOf(error)
-      if (codeOf(error) === 'NoNode') return undefined
-      throw error
-    }
+    const node = await limit.ifExists(this.#zk.getWithStat(this.path, limit.call))
+    return node && { bytes: node.value, version: node.stat.version }
   }
 
   /** Waits until {@link value} reflects the write. The write has already succeeded, so a timeout or abort here is not an error. */
@@ -314,14 +304,8 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
 
   /** The names of the history nodes, oldest first. */
   async #historyNames(limit: Limit): Promise<readonly string[]> {
-    try {
-      const names = await this.#zk.children(this.#historyPath, limit.call)
-      return names.filter((name) => /^\d{10}$/.test(name)).toSorted((a, b) => Number(a) - Number(b))
-    } catch (error) {
-      if (limit.isOver) throw limit.errorOf(error)
-      if (codeOf(error) === 'NoNode') return []
-      throw error
-    }
+    const names = (await limit.ifExists(this.#zk.children(this.#historyPath, limit.call))) ?? []
+    return names.filter((name) => /^\d{10}$/.test(name)).toSorted((a, b) => Number(a) - Number(b))
   }
 
   /**

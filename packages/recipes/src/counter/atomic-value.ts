@@ -143,11 +143,7 @@ export class AtomicValue<V> {
   }
 
   async #promoted(lockPath: string, limit: Limit): Promise<HeldLock<'bytes'>> {
-    try {
-      return await new Mutex(this.#zk, lockPath).acquire(limit.call)
-    } catch (error) {
-      throw limit.errorOf(error)
-    }
+    return await limit.resultOf(new Mutex(this.#zk, lockPath).acquire(limit.call))
   }
 
   /**
@@ -191,14 +187,8 @@ export class AtomicValue<V> {
   }
 
   async #read(limit: Limit): Promise<{ readonly value: V; readonly stat: Stat } | undefined> {
-    try {
-      const { value: bytes, stat } = await this.#zk.getWithStat(this.path, limit.call)
-      return { value: decodeValue(this.#settings.values, this.path, bytes), stat }
-    } catch (error) {
-      if (limit.isOver) throw limit.errorOf(error)
-      if (codeOf(error) === 'NoNode') return undefined
-      throw error
-    }
+    const node = await limit.ifExists(this.#zk.getWithStat(this.path, limit.call))
+    return node && { ...node, value: decodeValue(this.#settings.values, this.path, node.value) }
   }
 
   /** It does not matter which client's create succeeds, because all of them create the same node. */

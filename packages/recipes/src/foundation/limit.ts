@@ -13,7 +13,7 @@ import {
   ZooKeeperError,
 } from '@quorate/client/core'
 import { type AbortSource, abortSource, onAbort, type Signal } from './abort-source.ts'
-import { mayHaveBeenApplied } from './outcome.ts'
+import { codeOf, mayHaveBeenApplied } from './outcome.ts'
 
 /** Names the job in errors. */
 export interface Subject {
@@ -74,6 +74,21 @@ export class Limit implements Disposable {
   /** The error for the job to reject with after a call failed: the limit's error if the limit is reached, and the call's otherwise. */
   errorOf(error: unknown): unknown {
     return this.isOver ? this.#error : error
+  }
+
+  /** Settles like the call, but rejects with {@link errorOf} its error. */
+  resultOf<T>(call: Promise<T>): Promise<T> {
+    return call.catch((error: unknown) => {
+      throw this.errorOf(error)
+    })
+  }
+
+  /** Like `resultOf`, but resolves with undefined if the node does not exist and the limit is not reached. */
+  ifExists<T>(call: Promise<T>): Promise<T | undefined> {
+    return call.catch((error: unknown) => {
+      if (this.isOver || codeOf(error) !== 'NoNode') throw this.errorOf(error)
+      return undefined
+    })
   }
 
   /**

@@ -99,9 +99,7 @@ export class OwnNode {
    */
   async confirm(limit: Limit): Promise<void> {
     while (leaseLeftMs(this.zk) < this.zk.timeout / 4)
-      await this.zk.sync(this.path, limit.call).catch((error: unknown) => {
-        throw limit.errorOf(error)
-      })
+      await limit.resultOf(this.zk.sync(this.path, limit.call))
     this.check()
   }
 
