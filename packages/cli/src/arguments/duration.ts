@@ -5,7 +5,7 @@ interface Range {
   readonly maxMs?: number
 }
 
-type Read = (text: string, flag: string) => number
+export type Read = (text: string, flag: string) => number
 
 const unitsMs: Readonly<Record<string, number>> = {
   ms: 1,

@@ -1,4 +1,5 @@
 /** Parses and validates the options of `quorate bench`. */
+import type { Read } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { aclOf, aclOption } from '../connection/acl-option.ts'
 import {
@@ -149,8 +150,6 @@ Modes:
     }
   },
 })
-
-type Read = (text: string, flag: string) => number
 
 function integer(min: number, max: number): Read {
   return (text, flag) => {

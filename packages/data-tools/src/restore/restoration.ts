@@ -23,7 +23,7 @@ export interface RestoreRequest {
   readonly isDryRun: boolean
 }
 
-type Servers = readonly RestoredServer[]
+export type Servers = readonly RestoredServer[]
 
 /** The zxid of a restore that was interrupted on these servers. */
 export function unfinishedZxid(servers: Servers): Zxid | undefined {

@@ -21,14 +21,13 @@ import {
   restore,
   type RestoreRequest,
   resume,
+  type Servers,
   unfinishedZxid,
   unlistedIds,
 } from './restoration.ts'
 import { RestoreError } from './restore-error.ts'
 import { configuredTargets, outputTargets, type RestoreTarget } from './restore-targets.ts'
 import { RestoredServer } from './restored-server.ts'
-
-type Servers = readonly RestoredServer[]
 
 export interface RestorePorts extends Reporter {
   readonly namedServers: (names: readonly string[]) => ServerList

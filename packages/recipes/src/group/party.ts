@@ -58,12 +58,9 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
 
   /** One identifier per member, in no particular order. */
   get members(): readonly string[] {
-    const members: string[] = []
-    for (const { path, value } of this.#cache.nodes()) {
-      const identifier = path === this.path ? undefined : this.#identifierOf(nameOf(path), value)
-      if (identifier !== undefined) members.push(identifier)
-    }
-    return members
+    return [...this.#cache.nodes()]
+      .filter(({ path }) => path !== this.path)
+      .flatMap(({ path, value }) => this.#identifierOf(nameOf(path), value) ?? [])
   }
 
   /**
