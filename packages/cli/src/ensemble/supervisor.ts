@@ -1,17 +1,26 @@
 /** Runs the members of an ensemble until it is told to stop. */
-import type { AutoscalerOptions } from './autoscale/autoscaler.ts'
+import type { SecureContext } from 'node:tls'
 import type { EnsembleAdmin } from './ensemble-admin.ts'
 import type { EnsembleError } from './ensemble-error.ts'
-import { connectString } from './ensemble-plan.ts'
+import type { EnsembleFolder } from './ensemble-folder.ts'
+import { connectString, type EnsemblePlan } from './ensemble-plan.ts'
 import { ensembleConnectCommand } from './ensemble-tls.ts'
 import { loopback } from './port-choice.ts'
 import { SupervisedMember } from './supervised-member.ts'
 
-export interface SupervisorOptions extends Omit<AutoscalerOptions, 'slots'> {
+export interface SupervisorOptions {
+  readonly folder: EnsembleFolder
+  readonly plan: EnsemblePlan
+  /** The `quorate` command, without its arguments. */
+  readonly command: readonly [string, ...string[]]
+  /** The client credentials, if the client ports use TLS. */
+  readonly secureContext?: SecureContext | undefined
   readonly admin?: EnsembleAdmin
   /** Further arguments for every server. */
   readonly serverArguments?: readonly string[] | undefined
   readonly stopMs?: number
+  /** Receives one line for the operator. */
+  readonly say: (line: string) => void
 }
 
 /** Longer than the default of `quorate.drainTimeout`. */

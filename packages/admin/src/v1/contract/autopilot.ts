@@ -1,5 +1,6 @@
 /** `GET /v1/autopilot`, and the answer to the word `auto`. States and actions are strings, since a later release may add some. */
 import { z } from 'zod'
+import { parseJson } from '@quorate/protocol/internal'
 
 /** The range of a JavaScript date. */
 const timeMsMax = 8.64e15
@@ -45,9 +46,5 @@ export type Autopilot = z.infer<typeof autopilotSchema>
 
 /** @returns undefined unless `text` is a valid answer to the word `auto` */
 export function parseAutopilot(text: string): Autopilot | undefined {
-  try {
-    return autopilotSchema.parse(JSON.parse(text))
-  } catch {
-    return undefined
-  }
+  return autopilotSchema.safeParse(parseJson(text)).data
 }

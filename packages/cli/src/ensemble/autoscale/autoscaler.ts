@@ -4,28 +4,22 @@
  */
 import { execFile } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { SecureContext } from 'node:tls'
 import type { EnsembleError } from '../ensemble-error.ts'
-import type { EnsembleFolder } from '../ensemble-folder.ts'
 import { connectString, type EnsemblePlan, type MemberPlan } from '../ensemble-plan.ts'
 import { clientCredentials } from '../ensemble-tls.ts'
 import { loopback } from '../port-choice.ts'
 import { SupervisedMember } from '../supervised-member.ts'
-import { clockTime, stopDefaultMs } from '../supervisor.ts'
+import { clockTime, stopDefaultMs, type SupervisorOptions } from '../supervisor.ts'
 import type { ObserverSlots } from './observer-slots.ts'
 import { readWantedObservers } from './wanted-observers.ts'
 
-export interface AutoscalerOptions {
-  readonly folder: EnsembleFolder
+export interface AutoscalerOptions extends Omit<
+  SupervisorOptions,
+  'admin' | 'serverArguments' | 'stopMs'
+> {
   /** The voters. */
   readonly plan: EnsemblePlan
   readonly slots: ObserverSlots
-  /** The `quorate` command, without its arguments. */
-  readonly command: readonly [string, ...string[]]
-  /** The client credentials, if the client ports use TLS. */
-  readonly secureContext?: SecureContext | undefined
-  /** Receives one line for the operator. */
-  readonly say: (line: string) => void
 }
 
 const pollMs = 1_000
