@@ -104,7 +104,10 @@ export class UsageMeter {
     const { replica, isStored, compressesSnapshots } = this.#parts
     const [logs, forUndo] = [ofKind(files, 'log'), files.filter(isForUndo)]
     const newest = ofKind(files, 'snapshot').at(-1) ?? { path: '', zxid: 0, bytes: 0 }
-    const [treeBytes, storeBytes] = [treeBytesOf(replica), replica.storeStatus()?.diskBytes ?? 0]
+    const storeBytes = replica.storeStatus()?.diskBytes ?? 0
+    // A damaged replica has no tree, but the server's other replicas must leave room for its repair.
+    const lostBytes = replica.damage && newest.bytes + bytesOf(ofKind(files, 'database'))
+    const treeBytes = lostBytes ?? treeBytesOf(replica)
     if (this.#newest.path !== newest.path) this.#newest = { path: newest.path, treeBytes }
     const snapshotBytes = compressesSnapshots
       ? Math.min(treeBytes, newest.bytes + Math.max(treeBytes - this.#newest.treeBytes, 0))

@@ -52,6 +52,9 @@ export class RoomMaker {
   async #make(): Promise<boolean> {
     const lacks = await this.#lacks()
     const bytes = sumOf(lacks)
+    // A damaged member gives up its snapshots only when it meets a leader.
+    const isDamaged = this.#server.problems.some(({ state }) => state === 'damaged')
+    if (isDamaged && performance.now() > this.#failed.untilMs) return true
     if (bytes >= this.#futile.bytes && performance.now() < this.#futile.untilMs) return false
     const isFreed = await makeRoomFor(this.#server, lacks).catch(() => false)
     // Another program may be writing meanwhile.
