@@ -41,8 +41,6 @@ export interface RenewalOptions {
   readonly pauses: Pauses
 }
 
-export type Rebuilding = Pick<RenewalOptions, 'session' | 'world' | 'pauses'>
-
 /** Opens the session, and first recreates the nodes created with `keep`. Resolves to undefined if this session is lost too. */
 export async function renew(options: RenewalOptions): Promise<SessionRenewal | undefined> {
   const { session, lost, pauses, kept, world } = options
@@ -67,7 +65,7 @@ export async function renew(options: RenewalOptions): Promise<SessionRenewal | u
  */
 export async function rebuilt(
   hook: () => Promise<void>,
-  { session, world, pauses }: Rebuilding,
+  { session, world, pauses }: Pick<RenewalOptions, 'session' | 'world' | 'pauses'>,
 ): Promise<void> {
   const setbacks = new Setbacks(world, 'The onExpired function')
   while (!hasEnded(session)) {

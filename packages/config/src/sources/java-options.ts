@@ -66,10 +66,8 @@ export function findJavaOptions(
   configFile: string | undefined,
   readFile: ReadFile,
 ): JavaOptions {
-  const variables = new Map<string, string>()
-  for (const [name, value] of Object.entries(environment)) {
-    if (value !== undefined) variables.set(name, value)
-  }
+  const entries = Object.entries(environment)
+  const variables = new Map(entries.filter((it): it is [string, string] => it[1] !== undefined))
   const files = new EnvironmentFiles(variables, optionVariables, readFile)
   if (configFile !== undefined) {
     const { ZOOCFGDIR: named = '' } = environment

@@ -16,6 +16,7 @@ import {
   valueCodecOf,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { ifReadable } from '@quorate/client/internal-core'
 import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
@@ -220,12 +221,8 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       this.#reportGap(`This client may not read some versions of ${this.path}. ${this.#aclRemedy}`)
     return reads.flatMap((read, i) => {
       if (read.error !== undefined) return []
-      try {
-        const value = this.#codec.decode(read.value)
-        return [{ version: Number(names[i]), value, time: read.stat.ctime }]
-      } catch {
-        return []
-      }
+      const entry = (value: V) => ({ version: Number(names[i]), value, time: read.stat.ctime })
+      return ifReadable(() => [entry(this.#codec.decode(read.value))]) ?? []
     })
   }
 

@@ -8,13 +8,11 @@
  * 4. Compatibility: a one-time watch that lacked a grant at that zxid fires even without a later change; see `past-rules.ts`.
  */
 import { EventType, JuteError, type JuteReader, type Zxid } from '@quorate/protocol'
-import { absent, type Tree, type WatchKind } from '@quorate/tree'
+import { absent, type PathObserver, type Tree, type WatchKind } from '@quorate/tree'
 import { Right } from '../access/grant-tree.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { PastRules } from './past-rules.ts'
 import type { WatchBudget } from './watch-budget.ts'
-
-type PathHandler = (bytes: Uint8Array, start: number, end: number, node: number) => void
 
 /** @throws JuteError if the request cannot be decoded; no event is then sent and no watch is set */
 export function catchUpWatches(
@@ -83,7 +81,7 @@ function checkLists(reader: JuteReader, listCount: number): void {
   }
 }
 
-function eachPath(tree: Tree, reader: JuteReader, handle: PathHandler): void {
+function eachPath(tree: Tree, reader: JuteReader, handle: PathObserver): void {
   const count = reader.readCount()
   for (let i = 0; i < count; i++) {
     const length = reader.skipBuffer()

@@ -8,7 +8,7 @@ import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 export const bindingName = '@harperfast/rocksdb-js'
 export const bindingVersion = '2.15.0'
 
-type Values = readonly (Uint8Array | undefined)[]
+export type Values = readonly (Uint8Array | undefined)[]
 
 export interface NativeReader {
   getBinarySync(key: Uint8Array): Uint8Array | undefined

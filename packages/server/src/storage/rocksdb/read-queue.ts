@@ -3,8 +3,8 @@
  * hand-over to a thread costs more than a cached read, so the requests of one event-loop iteration are combined, as are those that wait.
  */
 import type { KeyValueStore } from '@quorate/tree'
+import type { Values } from './binding.ts'
 
-type Values = readonly (Uint8Array | undefined)[]
 type ReadDone = Parameters<KeyValueStore['prefetch']>[1]
 
 interface Request {

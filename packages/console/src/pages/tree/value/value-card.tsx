@@ -6,15 +6,13 @@ import { Card } from '../../../components/card.tsx'
 import { Segmented } from '../../../components/segmented.tsx'
 import { drafts, setDraft } from './drafts.ts'
 import { jsonProblem } from './json-text.ts'
-import { ValueEditor } from './value-editor.tsx'
+import { ValueEditor, type ValueEditorProps } from './value-editor.tsx'
 import { bytesOf, type Format, preferredFormat, textOf, toValueText } from './value-text.ts'
 import { formats, ValueView } from './value-view.tsx'
 
-export interface ValueCardProps {
-  readonly path: string
+export interface ValueCardProps extends Pick<ValueEditorProps, 'path' | 'reload'> {
   /** Without a node, only a draft is shown. */
   readonly node: TreeNode | undefined
-  readonly reload: () => void
 }
 
 export function ValueCard({ path, node, reload }: ValueCardProps) {
