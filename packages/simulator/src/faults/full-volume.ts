@@ -15,7 +15,9 @@ import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 
 /** The share of runs in which neighbours come and go all the time. */
-const crowdedChance = 0.5
+const crowdedChance = 0.65
+/** The share in which servers have other troubles too. Those prevent many removals. */
+const troubledChance = 0.5
 const stepMs = 100
 const troubles = ['dispute', 'finding', 'finding', 'corruption', 'corruption'] as const
 
@@ -36,27 +38,41 @@ export const fullVolume: Fault = {
   },
   accompany(targets) {
     const { world, servers, ensemble } = targets
-    if (!world.random.fork('crowded volumes').chance(crowdedChance)) return
+    const draw = world.random.fork('crowded volumes').next()
+    if (draw >= crowdedChance) return
     const random = world.random.fork(`neighbour ${world.scheduler.nowUs}`)
-    for (const { directory } of servers)
+    for (const { directory } of draw < troubledChance ? servers : [])
       directory.trouble = random.chance(0.6) ? random.pick(troubles) : undefined
     const [fullest] = servers.toSorted((a, b) => snapshotCountOf(b) - snapshotCountOf(a))
     const server = random.chance(0.4) ? fullest! : random.pick(servers)
     // Most neighbours spare the leader, so that the ensemble gets to serve.
     const chance = server === (ensemble?.leader ?? server) ? 0.1 : 0.7
-    if (server.disk.freeBytes === Infinity && random.chance(chance)) moveIn(server, targets, random)
+    if (server.disk.freeBytes === Infinity && random.chance(chance))
+      moveIn(
+        server,
+        targets,
+        random,
+        draw < troubledChance ? ['brief', 'greedy', 'lasting'] : ['creeping', 'greedy'],
+      )
   },
 }
 
 /**
- * A `brief` neighbour takes space once. A `greedy` one also takes what the server frees. A `lasting` one leaves just what a member needs,
- * and stays until that member serves from its disk, even after the faults. The writes of some also delay the disk.
+ * A `brief` neighbour takes space once. A `greedy` one also takes what the server frees, and a `creeping` one leaves less and less.
+ * A `lasting` one leaves just what a member needs, and stays until that member serves from its disk, even after the faults. The writes
+ * of some also delay the disk.
  */
-function moveIn(server: Machine, { world, ensemble, servers }: FaultTargets, random: Prng): void {
+function moveIn(
+  server: Machine,
+  { world, ensemble, servers }: FaultTargets,
+  random: Prng,
+  habits: readonly string[],
+): void {
   const { disk, host } = server
   const member = ensemble?.servers.find((it) => it === server)
-  const habit = random.pick(['brief', 'greedy', 'lasting'])
-  const leftBytes = random.below(random.pick([0.05, 0.1, 1, 2]) * resumeBytes)
+  const habit = random.pick(habits)
+  let leftBytes = random.below(random.pick([0.05, 0.1, 1, 2]) * resumeBytes)
+  if (habit === 'creeping') leftBytes += copyBytesOf(server.directory)
   const endUs = host.nowUs + random.between(300, 2_500) * usPerMs
   const stallUsMax = random.pick([0, stepMs * usPerMs])
   let durationMs = 0
@@ -73,6 +89,7 @@ function moveIn(server: Machine, { world, ensemble, servers }: FaultTargets, ran
     if (isCalm)
       world.observe({ type: 'memberAbsent', server: host.name, durationMs: (durationMs += stepMs) })
     else if (habit !== 'brief') disk.freeBytes = Math.min(disk.freeBytes, leftBytes)
+    if (habit === 'creeping') leftBytes = Math.floor(0.95 * leftBytes)
     if (!isCalm) disk.stall(random.below(stallUsMax))
     if (habit === 'lasting') {
       const neededBytes =

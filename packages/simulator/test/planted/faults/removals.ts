@@ -85,6 +85,8 @@ const rows: readonly Row[] = [
     "isOneEnough || data === 'repairing'", 'isOneEnough'],
   ['journal-never-offered', 'A stopped server keeps its journal although it cannot resume.',
     'if (isStopped) offer(', 'if (false) offer('],
+  ['tidying-without-journal', 'Files for an undo are judged needless without knowledge of the journal.',
+    "|| journal === 'unknown'", ''],
   ['incomplete-snapshot-counts', 'A snapshot without its end counts as a retained one.',
     '!complete.includes(file)', 'false', directory],
   ['verification-ignored', 'A snapshot that fails its verification is relied on.',
