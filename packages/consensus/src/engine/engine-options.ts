@@ -28,8 +28,10 @@ export interface EngineOptions {
   readonly forceSnapshotSync: boolean
   readonly reconfigEnabled: boolean
   readonly standaloneEnabled: boolean
+  /** How long to wait for a notification before this server repeats its own. The interval doubles each time. */
   readonly minNotificationIntervalMs: number
   readonly maxNotificationIntervalMs: number
+  /** How long to wait for a better vote once a quorum agrees. */
   readonly finalizeWaitMs: number
   /**
    * A leader that has waited this long for its epoch steps down as soon as a voter that elected it starts a new election; negative: it

@@ -18,13 +18,7 @@ import type { DigestHalves } from '../snapshot/snapshot-image.ts'
 import { viewSlackBytes } from './view-slack.ts'
 
 /** The fields of a node that its digest covers. */
-export interface DigestedStat extends Pick<
-  StatPersisted,
-  'ctime' | 'mtime' | 'version' | 'cversion' | 'aversion'
-> {
-  readonly czxid: number
-  readonly mzxid: number
-  readonly pzxid: number
+export interface DigestedStat extends Omit<StatPersisted, 'ephemeralOwner'> {
   readonly ownerHigh: number
   readonly ownerLow: number
 }

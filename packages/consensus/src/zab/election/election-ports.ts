@@ -1,5 +1,6 @@
 /** The parameters of an election, and the callbacks of its host. */
 import type { Zxid } from '@quorate/protocol'
+import type { EngineOptions } from '../../engine/engine-options.ts'
 import type { Clock } from '../../engine/peer-link.ts'
 import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
 import type { MembershipStore } from '../../engine/engine-ports.ts'
@@ -40,14 +41,10 @@ export interface ElectionStart {
   readonly currentEpoch: number
 }
 
-export interface ElectionOptions {
-  /** How long to wait for a notification before this server repeats its own. The interval doubles each time. */
-  readonly minNotificationIntervalMs: number
-  readonly maxNotificationIntervalMs: number
-  /** How long to wait for a better vote once a quorum agrees. */
-  readonly finalizeWaitMs: number
-  readonly reconfigEnabled: boolean
-}
+export type ElectionOptions = Pick<
+  EngineOptions,
+  'minNotificationIntervalMs' | 'maxNotificationIntervalMs' | 'finalizeWaitMs' | 'reconfigEnabled'
+>
 
 export interface ElectionParameters {
   readonly serverId: number
