@@ -34,6 +34,7 @@ export class FileRemovals implements Checker {
     if (it.type === 'roomSought' && couldFreeMore(it))
       return `${it.server} lacks ${it.lackBytes} bytes to return, and keeps files that it may give up`
     if (it.type !== 'fileRemoved') return undefined
+    if (it.isPlanned === true && stateProblem(it) === undefined) return undefined
     const isArchived = archiveKinds.has(it.file.kind)
     const problem =
       stateProblem(it) ??

@@ -179,7 +179,14 @@ export class SimulatedDirectory {
       const data = stoppedDataOf({ config: port.config, disk: each.#parts.disk }, known)
       each.#facts = { ...noFacts, wantedBytes: resumeBytes }
       port.stop()
-      return { directory: new DataDirectory(port), data }
+      const directory = new DataDirectory(port)
+      const carryOut = directory.carryOut.bind(directory)
+      directory.carryOut = (removal, isValid) => {
+        const first = port.files.find(({ path }) => path === removal.files[0]!.path)!
+        if (first.kind === 'snapshot') each.#removing(first, false, true)
+        return carryOut(removal, isValid)
+      }
+      return { directory, data }
     })
     runTask(makeRoom(replicas, [{ volume: 'data', bytes }]), (error) => {
       if (error !== undefined) throw error
@@ -239,16 +246,17 @@ export class SimulatedDirectory {
     if (loggedBytes > 0) this.#facts.wantedBytes = 0
   }
 
-  #removing(file: FileView, isMoved: boolean): void {
+  #removing(file: FileView, isMoved: boolean, isPlanned = false): void {
     const [{ world, host, disk }, { port, replica }] = [this.#parts, this]
     const { isStopped, verifiedZxid } = port
     const isLastRound = isStopped && this.#facts.wantedBytes === 0
-    host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
+    if (!isPlanned) host.note(isMoved ? 'keeps % for an undo' : 'removes %', file.path)
     world.observe({
       type: 'fileRemoved',
       ...this.#state,
       file,
       isMoved,
+      isPlanned,
       verifiedZxid,
       isStopped,
       isDamaged: replica?.damage !== undefined || (isStopped && isRepairing(disk)),

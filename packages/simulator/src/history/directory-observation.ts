@@ -26,6 +26,8 @@ export interface FileRemoved extends Survey {
   readonly server: string
   readonly file: FileView
   readonly isMoved: boolean
+  /** The removal is only decided. A damaged snapshot may still prevent it, which would hide a wrong decision. */
+  readonly isPlanned?: boolean
   /** The snapshot that the server has read back last. */
   readonly verifiedZxid: Zxid
   /** Oldest first, with `file`. */

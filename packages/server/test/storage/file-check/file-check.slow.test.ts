@@ -324,7 +324,8 @@ test(
       await rounds.run()
       await log.until('DATA_REPAIRED', { from })
       await verify(ensemble.port(id), 10)
-      const where = ({ fields }) => String(fields.files) === `damaged.${repair - 1}`
+      const where = (line: { fields?: object }) =>
+        Object.values(line.fields!).join() === `damaged.${repair - 1}`
       if (repair > 1) await log.until('PURGED', { from, where })
       assert.deepEqual(globSync('damaged.*', { cwd }), [`damaged.${repair}`])
     }

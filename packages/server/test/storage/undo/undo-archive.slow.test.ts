@@ -125,7 +125,7 @@ test('the kept files give way first, and their values are then missing', limits,
   await log.until('PURGED')
   // Smaller files could not end the shortage.
   const logs = files('undo-1/log.*').toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1))
-  appendFileSync(logs.at(-1), Buffer.alloc(64 * 1_048_576))
+  appendFileSync(String(logs.at(-1)), Buffer.alloc(64 * 1_048_576))
   volume.freeBytes = 0
   assert.match((await log.until('RETENTION_SHORTENED')).message, /undo/)
   await until(() => files('undo-1/*').length === 0, { what: 'no kept files' })
