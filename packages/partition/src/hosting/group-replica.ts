@@ -1,10 +1,14 @@
 /** One replica of a data group, built from the same kind of parts as the root group's replica. */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { ServerReplica, ServerReplicaParts } from '@quorate/replica'
-import { GroupEndpoint, type GroupEndpointParts } from '../group/group-endpoint.ts'
+import { GroupEndpoint } from '../group/group-endpoint.ts'
+import type { GroupId } from '../model/records.ts'
+import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { LinkKind } from './local-replicas.ts'
 
-export interface GroupReplicaParts extends Pick<GroupEndpointParts, 'group' | 'patterns'> {
+export interface GroupReplicaParts {
+  readonly group: GroupId
+  readonly patterns: UnitPatterns
   /** With the group's own storage, membership store and `dial`. */
   readonly parts: ServerReplicaParts
 }

@@ -1,12 +1,16 @@
 /** Steps through the paths that a request names, without executing it. A view can be reused, so it allocates almost nothing. */
 import { JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { isCreate, type PathSpan, WriteRequest } from '@quorate/tree'
+import { isCreate, WriteRequest } from '@quorate/tree'
 import { nextOperation } from '@quorate/tree/internal'
 import { ReadRequest } from '../requests/read-request.ts'
 import { type Operation, operationOf, type PathUse } from './operations.ts'
 
 /** A span of bytes: a request's frame without its length, or a path. */
-export type Frame = PathSpan
+export interface Frame {
+  readonly bytes: Uint8Array
+  readonly start: number
+  readonly end: number
+}
 
 /** One operation of a request. The span is its path. */
 export interface PathAccess extends Frame {

@@ -19,12 +19,12 @@ import type { LogCode } from '../../log-codes/log-codes.ts'
 import { isCommittedEarly } from '../../parts/leading/commit-offers.ts'
 import { heartbeatTiming } from '../../parts/liveness/heartbeats.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
+import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 import { isFollower } from '../../quorum/membership.ts'
 import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
 import { BacklogExchange } from '../../parts/liveness/backlogs.ts'
-import type { LeaderParts } from '../leader/leader.ts'
 import {
   includesBacklogs,
   includesExpiryGrace,
@@ -33,13 +33,19 @@ import {
 } from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
-import type { Activity, Server } from '../protocol.ts'
+import type { Activity, Protocol, Server } from '../protocol.ts'
 import { FollowingTerm } from './following-term.ts'
 import { LogReceiver, type ReceiverOwner } from './log-receiver.ts'
 
-export interface FollowerParts extends Omit<LeaderParts, 'epoch'> {
+export interface FollowerParts {
+  readonly life: RoleLife
   readonly leader: FoundLeader
+  readonly protocol: Protocol
   readonly eligibility: VotingEligibility
+  readonly termStarting: (epoch: number) => void
+  /** Runs the engine's work for the end of an event-loop iteration. */
+  readonly turnEnded: () => void
+  readonly ended: (end: RoleEnd) => void
 }
 
 export class Follower implements Activity, ReceiverOwner {
