@@ -40,7 +40,8 @@ export interface DirectoryPort extends Pick<
 > {
   readonly disk: Disk
   /** It is read at each decision, so it may change. */
-  readonly config: ReplicaPlaces & Retention
+  readonly config: ReplicaPlaces &
+    Retention & { readonly history?: { readonly bytesMax: number } | undefined }
   readonly isStored: boolean
   readonly hasOneVolume: boolean
   measure(files: readonly ListedFile[], done: Reply<Inventory>): void
@@ -77,7 +78,7 @@ export class DataDirectory {
       hasOpenFinding: false,
       unloadable: this.#unloadable,
       lentZxid: Infinity,
-      journal: 'unknown',
+      journal: config.history?.bytesMax === 0 ? 'off' : 'unknown',
       undoExcess: undefined,
       ownZxidMax: Infinity,
       postponed: failed.map(([reason]) => reason),

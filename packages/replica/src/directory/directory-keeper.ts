@@ -130,7 +130,8 @@ export class DirectoryKeeper {
 
   *#removeForeign(data: Situation['data'], ownZxidMax: Zxid): Task<void> {
     const directory = this.#directory
-    const situation = { ...directory.situation(data), activity: 'idle', ownZxidMax } as const
+    const known = { activity: 'idle', journal: 'unknown', ownZxidMax } as const
+    const situation = { ...directory.situation(data), ...known }
     const removal = nextRemoval(yield* directory.inventory(), situation)
     if (removal !== undefined) yield* directory.carryOut(removal, () => true)
   }

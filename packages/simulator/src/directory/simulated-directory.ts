@@ -89,6 +89,7 @@ export class SimulatedDirectory {
 
   /** @param host that of the replica's thread */
   start(replica: ServerReplica, host: Host): void {
+    this.replica = replica
     const port = (this.port = this.#newPort(host))
     const isPartitioned = this.all.length > 1
     const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned, unitBytes }
@@ -99,7 +100,6 @@ export class SimulatedDirectory {
       wantedBytes: resumeBytes / 2,
     }
     const facts = this.#facts
-    this.replica = replica
     this.#isAlert = this.#random.chance(0.5)
     this.#reviewedAtMs = -Infinity
     const keeper = (this.#keeper = new DirectoryKeeper({
@@ -224,9 +224,10 @@ export class SimulatedDirectory {
       random: this.#random,
       retention: this.retention,
       removing: (file, isMoved) => this.#removing(file, isMoved),
-      measured: () => {
+      isJournalOff: this.replica !== undefined && this.replica.changeJournal === undefined,
+      measured: (listedBytes) => {
         const { freeBytes, othersBytes } = disk
-        const usedBytes = this.#usedBytes
+        const usedBytes = listedBytes + othersBytes
         const hasOpenFinding = this.trouble === 'finding'
         this.#survey = { ...unknown, freeBytes, usedBytes, othersBytes, hasOpenFinding }
         if (freeBytes < Infinity)

@@ -17,7 +17,9 @@ export interface PortParts extends Pick<ServerDriver<LogCode>, 'report'> {
   readonly storage?: MachineStorage
   readonly random: Prng
   readonly retention: RetentionSettings
-  measured(): void
+  readonly isJournalOff: boolean
+  /** @param listedBytes the size of the files at the inventory, which comes before the reading of the free space */
+  measured(listedBytes: number): void
   removing(file: FileView, isMoved: boolean): void
 }
 
@@ -38,7 +40,8 @@ export class SimulatedPort implements DirectoryPort {
   constructor(parts: PortParts) {
     const { disk } = parts
     this.#parts = parts
-    this.config = { ...parts.retention, dataDir: dataDirectory, dataLogDir: dataDirectory }
+    const history = parts.isJournalOff ? { bytesMax: 0 } : undefined
+    this.config = { ...parts.retention, history, dataDir: dataDirectory, dataLogDir: dataDirectory }
     this.report = parts.report
     const calls: Partial<Disk> = {
       background: { ...disk.background, call: (call, done) => this.#call(call, done) },
@@ -86,8 +89,9 @@ export class SimulatedPort implements DirectoryPort {
       const view = this.#viewOf(file.path)
       return Object.assign(file, { bytes: view.bytes(), writtenAtMs: view.seenAtUs / usPerMs })
     })
+    const listedBytes = this.#parts.disk.usedBytes()
     this.#after(10_000, () => {
-      this.#parts.measured()
+      this.#parts.measured(listedBytes)
       done(undefined, measured)
     })
   }
