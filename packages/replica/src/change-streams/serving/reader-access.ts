@@ -115,6 +115,8 @@ export class ReaderAccess {
   /** Whether the change precedes the grant, but has left the state that the reader could read once it had the grant. */
   showsStateAtGrant(change: JournalReader): boolean {
     if (change.type === ChangeType.deleted || !this.lackedGrant(change)) return false
+    // The reader has lost its grant while the request waited.
+    if (this.bounds.grant!.zxid === Number.MAX_SAFE_INTEGER) return false
     return (
       this.#hasOutlasted(change, stateKey) &&
       this.#aclsAllow(change, Perms.read, change.acl) &&
