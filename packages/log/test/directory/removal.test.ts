@@ -97,6 +97,11 @@ const rows: [what: string, situation: Partial<Situation>, expected: string, file
   ['without purging, the files of all repairs are kept', off, 'damaged.4', repairs],
   ['a store keeps the log of its newest marked checkpoint', { ...short(), isStored: true }, `${expired}, snapshot.3 log.3 checkpoint.3`, stored],
   ['an export that may not be open yet stays', { ...short(), nowMs: 1 }, '', 'export/snapshot.1'],
+  ['an export that is being written stays', { activity: 'saving' }, '', 'export/snapshot.1.tmp'],
+  ['replaced and abandoned exports go', {}, 'snapshot.1, snapshot.3.tmp', 'export/snapshot.1 export/snapshot.2 export/snapshot.3.tmp'],
+  ['only the store of the last repair stays', {}, 'damaged.1', 'store/damaged.1 store/damaged.2'],
+  ['all replaced stores stay during a dispute', { data: 'disputed' }, '', 'store/damaged.1 store/damaged.2'],
+  ['logs for an undo that exceed their limit go with the oldest base', { undoExcess: 'logs' }, 'snapshot.0, snapshot.1', 'undo-1/snapshot.0 undo-1/snapshot.1'],
   ['an older export goes', short(), 'snapshot.1', 'export/snapshot.1'],
 ]
 for (const [what, situation, expected, files = usual] of rows)
