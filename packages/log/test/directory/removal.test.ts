@@ -76,7 +76,7 @@ const rows: [what: string, situation: Partial<Situation>, expected: string, file
   ['a small replica leaves the retained files to the larger ones', short({ urgency: 'shared' }), `${expired}, ${undo}`],
   ['nothing goes for a shortage that it cannot end', short({ bytesMin: 6 }), ''],
   ['a shortage that it can just end counts', short({ bytesMin: 5 }), expired],
-  ['a full log volume costs no file that frees only the other', short({ volume: 'log' }), '', 'snapshot.1 snapshot.2 log.1 damaged.1.snapshot.1'],
+  ['a full log volume costs no file that frees only the other', short({ volume: 'log', bytesMin: 0 }), '', 'snapshot.1 snapshot.2 log.1 damaged.1.snapshot.1'],
   ['logs with values of the journal go last', { ...short({ volume: 'log' }), lentZxid: 2 }, 'snapshot.2, snapshot.3, snapshot.4, log.2 log.3 log.4', history],
   ['without purging, only derived files go', { ...short(), ...off, isPurgeDue: true }, undo],
   ['without early purging, only derived files go', { ...short(), retention: { ...retention, purgeSizeBytes: 0 } }, undo],

@@ -115,7 +115,7 @@ export class SimulatedPort implements DirectoryPort {
     const [{ disk }, [name, path]] = [this.#parts, call]
     if (path === '/data/store') return done(undefined, ['tree.1'])
     if (path === storeFolder) return done(undefined, this.#checkpointNames)
-    if (name !== 'remove' && name !== 'rename') return callBlocking(disk, call, done)
+    if (name !== 'remove' && name !== 'rename') return disk.callAtOnce(call, done)
     if (!disk.has(path)) return done()
     const file = this.#viewOf(path)
     this.#parts.removing(file, name === 'rename')

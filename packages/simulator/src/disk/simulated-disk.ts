@@ -206,7 +206,7 @@ export class SimulatedDisk implements Disk {
   }
 
   sizeOf(path: string): number {
-    return this.has(path) ? readFile(this, path, (file) => file.size()) : 0
+    return this.has(path) ? readFile(this.#memory, path, (file) => file.size()) : 0
   }
 
   usedBytes(): number {
@@ -232,6 +232,11 @@ export class SimulatedDisk implements Disk {
   endProcess(): void {
     this.#memory.kill()
     this.#forgetQueue()
+  }
+
+  /** A call in the background that takes no time. */
+  callAtOnce(...[call, done]: Parameters<DiskBackground['call']>): void {
+    callBlocking(this.#memory, call, done)
   }
 
   openForRead(path: string): DiskFile {
