@@ -81,3 +81,14 @@ export function lackForCopy(files: Inventory, roomBytes: number): Lack {
   const bytes = receivedBytes + Math.max(receivedBytes, roomBytes)
   return { volume: 'data', bytes, isEstimate: true }
 }
+
+/** The purge of a start, for a replica that serves without its disk. Its journal is not on disk, so any file may serve an undo. */
+export function* purgeOnce(directory: DataDirectory): Task<void> {
+  const known = directory.situation('sound')
+  const span = { beginZxid: 0, hasGap: true, expiredMs: -Infinity }
+  const journal = known.journal === 'off' ? 'off' : span
+  const postponed = reasons.filter((reason) => reason !== 'purge')
+  const situation: Situation = { ...known, journal, postponed, isPurgeDue: true }
+  const removal = nextRemoval(yield* directory.inventory(), situation)
+  if (removal !== undefined) yield* directory.carryOut(removal, () => true)
+}

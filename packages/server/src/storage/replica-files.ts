@@ -46,6 +46,7 @@ export class ReplicaFiles {
   readonly #parts: ReplicaFilesOptions
   readonly #marker: LogMarkerWriter
   #check: FileCheck | undefined
+  #purge: Promise<unknown> | undefined
 
   /** @throws ServerError STORAGE_UNAVAILABLE */
   constructor(parts: ReplicaFilesOptions) {
@@ -105,6 +106,8 @@ export class ReplicaFiles {
     const { machine, isDiskless = false } = this.#parts
     const hasRealFiles =
       snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
+    const isDisputed = driver.replica.inspection.disputeState !== undefined
+    if (isDiskless && !isDisputed) this.#purge = this.space.purge()
     if (upkeep === undefined || isDiskless) return
     this.space.start(driver, { hasRealFiles })
     if (!hasRealFiles) return
@@ -126,7 +129,7 @@ export class ReplicaFiles {
 
   /** Call this after the replica has stopped or failed. It resolves when the files no longer change. */
   async close(replica: ServerReplica): Promise<void> {
-    await Promise.all([this.space.stop(), this.#check?.stop()])
+    await Promise.all([this.space.stop(), this.#check?.stop(), this.#purge])
     await new Promise<void>((resolve) => replica.whenLogIdle(resolve))
     await new Promise<void>((resolve) => whenDiskIdle(this.snapshots.disk, resolve))
     await this.stores?.files.close()

@@ -13,8 +13,11 @@ import {
   type Volume,
 } from '@quorate/log/internal'
 import {
+  DataDirectory,
   DirectoryKeeper,
   type Measurement,
+  purgeOnce,
+  runTask,
   SpaceLedger,
   type SpacePlan,
   treeBytesOf,
@@ -120,6 +123,11 @@ export class SpaceKeeper {
       replica.changeJournal.archive = this.#archive
     }
     void this.#poll(0)
+  }
+
+  /** Call this instead of `start` while the disk is full. It never rejects. */
+  purge(): Promise<unknown> {
+    return new Promise((resolve) => runTask(purgeOnce(new DataDirectory(this.#port)), resolve))
   }
 
   /** Resolves when no round is running. */
