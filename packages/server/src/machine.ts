@@ -79,6 +79,8 @@ export interface VolumeSpace {
 
 /** It withholds some blocks even from root. */
 const ext4 = { type: 0xef53, ownBlockCount: 4_096 }
+/** In a user namespace, /proc does not belong to its root. */
+let procOwner: number | undefined
 
 /** A machine with its own `freeBytes` reports nothing else. */
 export async function spaceIn(machine: Machine, directory: string): Promise<VolumeSpace> {
@@ -86,11 +88,10 @@ export async function spaceIn(machine: Machine, directory: string): Promise<Volu
     return { freeBytes: await machine.freeBytes(directory), reservedBytes: 0, takesFiles: true }
   const stats = await inPoolShare(() => statfs(directory))
   const { bavail, bfree, blocks, files, ffree } = stats
-  // In a user namespace, /proc does not belong to its root.
   const hasReserve =
     stats.type === ext4.type &&
     process.geteuid?.() === 0 &&
-    statSync('/proc', { throwIfNoEntry: false })?.uid === 0
+    (procOwner ??= statSync('/proc', { throwIfNoEntry: false })?.uid ?? -1) === 0
   const reservedCount = hasReserve ? Math.max(bfree - bavail - ext4.ownBlockCount, 0) : 0
   return {
     // Some FUSE file systems report no size at all.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FileRemovals } from '../../src/checkers/file-removals.ts'
+import { FileRemovals } from '../../src/directory/file-removals.ts'
 import { type FileView, parsePath } from '../../src/directory/file-view.ts'
 import type { FileRemoved } from '../../src/history/directory-observation.ts'
 

@@ -2,7 +2,7 @@ import type { Observation, Retained } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
-import { shortensJournal } from '../file-removals.ts'
+import { shortensJournal } from '../../directory/file-removals.ts'
 
 interface Server {
   /** Its retained history begins after this zxid. */

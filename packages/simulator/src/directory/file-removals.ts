@@ -6,11 +6,11 @@ import {
   purgesEarly,
   sizeOf,
   undoAgeMsMax,
-} from '../directory/file-view.ts'
+} from './file-view.ts'
 import type { FileRemoved, RoomSought } from '../history/directory-observation.ts'
 import type { Observation } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
-import type { Checker } from './checker.ts'
+import type { Checker } from '../checkers/checker.ts'
 
 const absenceMsMax = 8_000
 const undoKinds = ['undo-1/snapshot', 'undo-1/log']
