@@ -185,6 +185,7 @@ export class Host implements Gate {
 
   /** Runs code of the process now. */
   execute(run: () => void): void {
+    this.#scheduler.actor = this.name
     if (this.onUncaught === undefined) return run()
     try {
       run()

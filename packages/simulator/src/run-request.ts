@@ -90,6 +90,8 @@ export async function runRequest(request: RunRequest, trace?: LineSink): Promise
     if (result.violation !== undefined) break
     const drilled = await runDrill(drill, options)
     const reports = new Map(result.reports).set(`DRILL ${drill.name}`, 1)
+    for (const [code, count] of drilled.reports)
+      if (code.startsWith('PROBE ')) reports.set(code, (reports.get(code) ?? 0) + count)
     result = drilled.violation === undefined ? { ...result, reports } : drilled
   }
   return result

@@ -2,7 +2,7 @@
  * Runs events in virtual time, passes observations to the checkers, and collects the result. A `Simulation` drives it through fixed
  * phases, and a test can drive it with an asynchronous script.
  *
- * 1. A run ends at the first violation.
+ * 1. A run ends at the first violation. A failed assertion is one, even if its error is caught.
  * 2. Every wait has a bound, and promises that do not let the time advance are reported as a hang.
  */
 import { CheckerSet } from './checkers/checker-set.ts'
@@ -12,6 +12,7 @@ import { FaultCounts } from './faults/fault-counts.ts'
 import type { Observation } from './history/observation.ts'
 import { Network } from './network/network.ts'
 import { Prng } from './prng.ts'
+import { listenDuring, listenDuringAsync } from './probes/listening.ts'
 import { PromiseTurns, runContinuations } from './promise-turns.ts'
 import { Scheduler } from './scheduler.ts'
 import type { SimulationResult, Violation } from './simulation-result.ts'
@@ -104,11 +105,15 @@ export class Runner {
   }
 
   /** Runs events until the script has ended. */
-  async run(script: () => Promise<void>): Promise<void> {
+  run(script: () => Promise<void>): Promise<void> {
+    return this.drive(this.#follow(script))
+  }
+
+  *#follow(script: () => Promise<void>): Steps {
     let isDone = false
     this.hasPromises = true
     this.spawn(script().then(() => void (isDone = true)))
-    await this.drive(this.runUntil(Infinity, () => isDone))
+    yield* this.runUntil(Infinity, () => isDone)
     if (!isDone) this.violate('hang', 'the script waits, and no event is left')
   }
 
@@ -152,7 +157,11 @@ export class Runner {
   }
 
   /** Runs the generator to its end, and runs promise continuations whenever it yields. */
-  protected async drive(steps: Steps): Promise<void> {
+  protected drive(steps: Steps): Promise<void> {
+    return listenDuringAsync(this.#heard, () => this.#drive(steps))
+  }
+
+  async #drive(steps: Steps): Promise<void> {
     let instantUs = 0
     let turnCount = 0
     while (this.advance(steps)) {
@@ -167,7 +176,7 @@ export class Runner {
   /** Resumes the generator, and returns whether it has more to do. Catches any exception from an event, including server assertions. */
   protected advance(steps: Steps): boolean {
     try {
-      return steps.next().done !== true
+      return listenDuring(this.#heard, () => steps.next()).done !== true
     } catch (error) {
       this.#thrown(error)
       return false
@@ -189,6 +198,12 @@ export class Runner {
       if (this.turns.isDue || this.hasPromises) return true
     }
     return false
+  }
+
+  readonly #heard = (probe: string, violation?: Error): void => {
+    if (violation !== undefined) return this.#thrown(violation)
+    this.scheduler.note(this.scheduler.actor, 'reaches %', probe)
+    add(this.#reports, `PROBE ${probe}`, 1)
   }
 
   #thrown(error: unknown): void {

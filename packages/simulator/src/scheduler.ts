@@ -74,6 +74,8 @@ export class Scheduler {
   #nowUs = 0
   #step = 0
   #leftToEnd: (() => void)[] = []
+  /** The name of the host or other actor whose code ran last. */
+  actor = 'script'
 
   constructor(log: EventLog) {
     this.#log = log
@@ -140,6 +142,7 @@ export class Scheduler {
       if (entry.isCancelled) continue
       this.#nowUs = entry.atUs
       this.#step++
+      this.actor = entry.actor
       this.#log.write(this.#nowUs, this.#step, entry.actor, false, entry.what, entry.a, entry.b)
       if (entry.gate === undefined) entry.run()
       else entry.gate.pass(entry.life, entry.cause, entry)

@@ -1,6 +1,9 @@
 /** What the core does only for the simulator: it reports the rare decisions that a run reaches, and checks its costly invariants. */
 
-let listener: ((name: string) => void) | undefined
+/** @param violation is given only for a failed assertion */
+export type ProbeListener = (name: string, violation?: Error) => void
+
+let listener: ProbeListener | undefined
 
 /**
  * Marks the moment at which a safety rule decides something. Call it inside the rare branch, so that ordinary requests never do.
@@ -10,13 +13,18 @@ export function codeProbe(name: string): void {
   listener?.(name)
 }
 
+/** Shows a failed assertion to the simulator before any code can catch its error. */
+export function reportViolation(violation: Error): void {
+  listener?.('invariant-violated', violation)
+}
+
 /** Whether to assert what takes more than constant time, or holds only if every peer is correct. It must change no behaviour. */
 export function isSimulated(): boolean {
   return listener !== undefined
 }
 
 /**
- * Set it only while a simulated event runs, because a real server may share the process.
+ * Set it only while a simulation runs, because a real server may share the process.
  * @returns the previous listener
  */
 export function setProbeListener(next: typeof listener): typeof listener {

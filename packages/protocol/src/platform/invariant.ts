@@ -1,4 +1,5 @@
 /** Assertions of internal invariants. They stay on in production: a wrong replica is worse than a stopped one. */
+import { reportViolation } from './code-probes.ts'
 
 /** An internal invariant does not hold. This is a bug in Quorate, never the result of bad input. */
 export class InvariantError extends Error {
@@ -23,7 +24,9 @@ export function assertInvariant(
 function violation(invariant: string, values: readonly unknown[]): InvariantError {
   const shown = values.filter((value) => value !== undefined).map(String)
   const detail = shown.length === 0 ? '' : ` (found ${shown.join(' and ')})`
-  return new InvariantError(
+  const error = new InvariantError(
     `Internal invariant violated: ${invariant}${detail}. Please report this bug.`,
   )
+  reportViolation(error)
+  return error
 }

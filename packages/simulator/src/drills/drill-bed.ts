@@ -54,8 +54,10 @@ export class PlainDrillBed extends Runner implements DrillBed {
   }
 
   async play(script: () => Promise<void>): Promise<SimulationResult> {
-    for (const server of this.root.servers) server.start()
-    await this.run(script)
+    await this.run(() => {
+      for (const server of this.root.servers) server.start()
+      return script()
+    })
     return this.resultOf(this.#topology)
   }
 
