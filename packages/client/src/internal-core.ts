@@ -1,5 +1,13 @@
 /** What Quorate's I/O-free packages share with the client. This is not a public API, and it may change in any release. */
-export { ifReadable, isJsonObject, nameOf, parentOf } from '@quorate/protocol/internal'
+export { assertInvariant } from '@quorate/protocol'
+export {
+  codeProbe,
+  ifReadable,
+  isJsonObject,
+  isSimulated,
+  nameOf,
+  parentOf,
+} from '@quorate/protocol/internal'
 export { abandonSession } from './calls/caller.ts'
 export { readSubtreePage } from './changes/undo-calls.ts'
 export { shuffled } from './connection/server-list.ts'

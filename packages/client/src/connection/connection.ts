@@ -61,9 +61,9 @@ export interface ServerAbilities {
   /** Whether the server announced Quorate's extensions. On such a server, watches of different kinds on one path are independent. */
   readonly isQuorate: boolean
   readonly readsLinearizably: boolean
-  readonly reportsNodeTypes?: boolean
+  readonly reportsNodeTypes: boolean
   /** The bits of `Capability` that the server announced. */
-  readonly capabilities?: number
+  readonly capabilities: number
   /** The server's parameters for remembering write results, which a client queries after a lost reply. Undefined if unsupported. */
   readonly outcomes: OutcomeTerms | undefined
 }
@@ -145,8 +145,8 @@ export class Connection implements FrameSink {
     this.#window = options.window
     this.#limits = options
     this.#readsLinearizably = options.readsLinearizably
-    this.#reportsNodeTypes = options.reportsNodeTypes === true
-    this.#capabilities = options.capabilities ?? 0
+    this.#reportsNodeTypes = options.reportsNodeTypes
+    this.#capabilities = options.capabilities
     this.#terms = options.outcomes
     this.#zxid = options.outcomes?.zxid ?? 0
     this.#listener = listener

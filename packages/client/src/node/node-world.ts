@@ -38,7 +38,7 @@ export const nodeClock: Clock = {
   // Immediates run after the sockets have been read in this event-loop iteration.
   afterTurn: (run) => void setImmediate(run),
   afterContinuations: (run) => queueMicrotask(() => process.nextTick(run)),
-}
+} satisfies Required<Clock>
 
 /** Buffer's decoder works on any Uint8Array, which saves making a Buffer for each string. */
 const utf8Slice = Buffer.prototype.utf8Slice as (
@@ -63,4 +63,4 @@ export const nodeWorld: World = {
   tracer: diagnosticsTracer,
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),
   processName: `${hostname()}:${process.pid}`,
-}
+} satisfies Required<World>

@@ -6,7 +6,8 @@
  * 3. After {@link Dial.close}, or after it has reported `closed`, a dial reports no further frame.
  * 4. A handshake confirms the session only once the login has succeeded.
  */
-import type { ConnectResponse, MoveNotice } from '@quorate/protocol'
+import { assertInvariant, type ConnectResponse, type MoveNotice } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { Credentials } from '../auth/credentials.ts'
 import { Login } from '../auth/login.ts'
 import type { Call } from '../calls/call.ts'
@@ -227,6 +228,8 @@ export class Dial {
 
   #established(connection: Connection): void {
     const { claim, times, world } = this.#parts
+    if (isSimulated())
+      assertInvariant(this.#stage === 'authenticating', 'a login ends once, on an open dial')
     claim.awaitsLogin = false
     times.lastHeardAtMs = world.clock.nowMs()
     this.#confirmed(this.sinceMs)

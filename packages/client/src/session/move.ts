@@ -10,7 +10,8 @@
  * 4. The session stays on the old connection only if no other server is known to have accepted it.
  * 5. A move ends within a third of the session timeout, so that an ordinary reconnection can still follow.
  */
-import type { WatcherEvent, Zxid } from '@quorate/protocol'
+import { assertInvariant, type WatcherEvent, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Connection } from '../connection/connection.ts'
 import { describeServer, type ServerAddress } from '../world.ts'
 import { Dial, type DialListener, type DialParts } from './dial.ts'
@@ -112,6 +113,7 @@ export class Move {
     else if (stage.type === 'dialing') stage.dial.timeOut()
     else if (stage.type === 'cutting' && isOver) this.#finish(stage.dial, stage.connection, false)
     else if (stage.type === 'cutting') {
+      codeProbe('client.move-waits-for-cut')
       this.#oldConnection.sendPing()
       this.#enter(stage, Infinity)
     } else if (isOver) this.#giveUp()
@@ -135,6 +137,7 @@ export class Move {
   }
 
   #enter(stage: Stage, forMs: number): void {
+    if (isSimulated()) assertInvariant(forMs >= 0, 'each stage of a move has a time limit')
     this.#stage = stage
     this.#untilMs = this.#nowMs + forMs
     this.#owner.rescheduled()
@@ -143,7 +146,7 @@ export class Move {
   #dial(): void {
     const { start, times } = this.#parts
     const reports = new Reports()
-    const listener: DialListener = {
+    const listener: Required<Omit<DialListener, 'granted' | 'confirmed' | 'capacityFreed'>> = {
       established: (connection) => {
         this.#owner.restore(connection)
         this.#advance()
@@ -218,6 +221,9 @@ export class Move {
   #finish(dial: Dial, connection: Connection, isCut: boolean): void {
     const { seen } = this.#parts.start
     const { catchUp, events, zxid: cut } = this.#new
+    if (isSimulated())
+      assertInvariant(connection.isRestored, 'a move ends after its watches are restored')
+    if (!isCut) codeProbe('client.move-leaves-gap')
     this.#stage = { type: 'ended' }
     this.from.close()
     const earlier = isCut ? this.#old.events.filter(({ zxid = 0 }) => zxid <= cut) : catchUp

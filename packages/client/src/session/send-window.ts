@@ -7,6 +7,8 @@
  * 3. Early in a burst, the limit follows the rate of the first replies, so a long link costs few extra round trips.
  * 4. One call of each kind is always allowed.
  */
+import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { Call } from '../calls/call.ts'
 import type { Clock } from '../world.ts'
 import type { SessionLeases } from './session-lease.ts'
@@ -80,6 +82,8 @@ export class SendWindow {
   left(call: Call, isAnswered: boolean): void {
     const allowance = this.#allowanceOf(call)
     allowance.inFlight -= costOf(call)
+    if (isSimulated())
+      assertInvariant(allowance.inFlight >= 0, 'only a call in flight leaves the window')
     if (!isAnswered || this.#untilMs === undefined) return
     allowance.limit += costOf(call)
     allowance.answered += costOf(call)

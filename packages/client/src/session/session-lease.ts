@@ -8,6 +8,8 @@
  * 4. Timers run before input. If the process has been blocked ever since its first unanswered heartbeat, the timer lets it read the reply
  *    before a lease ends, provided that the holder reads `leftMs` between its steps. That never waits, so it stops the holder in time.
  */
+import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Alarm, Clock } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
@@ -75,6 +77,10 @@ export class SessionLeases {
       this.#noticeMax = notice
       if (this.#isOver || this.#dueAtMs < this.#alarmAtMs) this.#schedule()
     }
+    if (isSimulated()) {
+      assertInvariant(this.#alarmAtMs < Infinity, 'an open lease has a timer')
+      assertInvariant(notice <= this.#noticeMax, 'the timer serves the earliest lease')
+    }
     const leftMs = (): number => {
       lease.readAtMs = this.#clock.nowMs()
       const sessionLeftMs = this.#check()
@@ -100,6 +106,11 @@ export class SessionLeases {
   extend(sentAtMs: number, timeoutMs: number): void {
     if (timeoutMs === this.#timeoutMs)
       this.#endMs = Math.max(this.#endMs, sentAtMs + this.#promisedMs)
+    if (isSimulated())
+      assertInvariant(
+        this.#endMs <= this.#clock.nowMs() + this.#promisedMs,
+        'a lease lasts at most two thirds of the timeout',
+      )
   }
 
   /** The session has ended. The leases end after its state event, which has the cause. */
@@ -128,6 +139,7 @@ export class SessionLeases {
   #check(endsAll = false): number {
     const leftMs = Math.max(0, this.#endMs - this.#clock.nowMs())
     if (!endsAll && leftMs > this.#timeoutMs * this.#noticeMax) return leftMs
+    if (!endsAll) codeProbe('client.lease-runs-out')
     const due = []
     this.#noticeMax = 0
     for (const lease of this.#open)

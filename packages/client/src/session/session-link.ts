@@ -11,7 +11,8 @@
  * 5. The phase describes the latest dial. Earlier ones may still compete for a new session; see {@link DialRace}.
  * 6. Retries of a failed login do not postpone giving up. The servers expire the session one timeout after the last retry.
  */
-import type { MoveNotice, WatcherEvent, Zxid } from '@quorate/protocol'
+import { assertInvariant, type MoveNotice, type WatcherEvent, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Call } from '../calls/call.ts'
 import type { Connection } from '../connection/connection.ts'
 import { ReadWriteSearch } from '../connection/read-write-search.ts'
@@ -145,6 +146,13 @@ export class SessionLink {
 
   /** Dials the next server, and keeps trying servers until one accepts the session or the link gives up. */
   dial(): void {
+    if (isSimulated()) {
+      assertInvariant(!this.hasEnded, 'an ended link does not dial')
+      assertInvariant(
+        this.#establishedDial?.isClosed !== false,
+        'a link closes its connection before it dials',
+      )
+    }
     this.#srv?.poll(false)
     if (this.#servers.size === 0) return this.#pause(srvRetryMs)
     const dial = new Dial(this.#parts, this.#race.nextServer(), this.#listener)
@@ -215,7 +223,7 @@ export class SessionLink {
     return phase.type === 'moving' ? phase.move.from : undefined
   }
 
-  #dialListener(): DialListener {
+  #dialListener(): Required<DialListener> {
     const { seen } = this.#parts.start
     const owner = this.#owner
     const isCatchingUp = (): boolean => this.connection?.isCatchingUp === true
@@ -253,6 +261,7 @@ export class SessionLink {
     const untilMs = this.#race.take(dial)
     this.#race.end()
     if (untilMs === undefined) return
+    codeProbe('client.overtaken-dial-wins')
     if (this.#phase.type === 'dialing') this.#phase.dial.close()
     this.#phase = { type: 'dialing', dial, untilMs }
     this.#schedule()
@@ -261,6 +270,11 @@ export class SessionLink {
   #established(connection: Connection): void {
     if (this.#phase.type !== 'dialing') return
     const { dial } = this.#phase
+    if (isSimulated()) {
+      assertInvariant(dial.connection === connection, 'only the current dial is established')
+      assertInvariant(this.#race.timeoutAtMs === Infinity, 'the first grant ends the race')
+      assertInvariant(this.#parts.window.backlogMs === 0, 'a new connection has an empty window')
+    }
     this.#lastCause = this.#lossRecorder.loginFailure = undefined
     this.#phase = { type: 'linked', dial, connection }
     this.#owner.established(dial.server, connection)
@@ -310,12 +324,23 @@ export class SessionLink {
 
   #startMove(from: Dial, oldConnection: Connection): void {
     const owner = this.#owner
+    if (isSimulated())
+      assertInvariant(oldConnection.inFlightCount === 0, 'a move interrupts no call')
+    codeProbe('client.move-begins')
     const move = new Move(this.#parts, from, oldConnection, {
       isClosing: () => owner.isClosing(),
       restore: (connection) => owner.restore(connection),
       notified: (event, zxid) => owner.notified(event, zxid),
       rescheduled: () => this.#schedule(),
       ended: (dial, connection, hasGap) => {
+        if (isSimulated()) {
+          assertInvariant(dial.isEstablished, 'a move ends on an open connection')
+          assertInvariant(dial === from || from.isClosed, 'a move leaves one connection')
+          assertInvariant(
+            connection.inFlightCount + oldConnection.inFlightCount === 0,
+            'no call is sent during a move',
+          )
+        }
         dial.listener = this.#listener
         this.#phase = { type: 'linked', dial, connection }
         owner.moved(dial.server, connection, hasGap)
@@ -383,6 +408,7 @@ export class SessionLink {
     if (phase.type === 'moving') return phase.move.tick()
     if (phase.type === 'linked') this.#srv?.poll(true)
     if (this.#isStarved(nowMs)) {
+      codeProbe('client.starved-holder-reconnects')
       this.#parts.window.slowDown()
       return this.leave('cannot deliver the pending replies before the locks of the session end')
     }
@@ -401,12 +427,18 @@ export class SessionLink {
       case 'dialTimeout':
         return 'dial' in phase ? phase.dial.timeOut() : undefined
       case 'silent':
+        codeProbe('client.leaves-silent-server')
         return this.leave(
           `did not respond for ${this.#times.leases.isEmpty ? 'two thirds' : 'a third'} of the session timeout`,
         )
       default:
         this.#keepAlive()
         if (phase.type !== 'dialing' || nowMs < this.#overtakeAtMs()) return this.#schedule()
+        if (isSimulated())
+          assertInvariant(
+            this.#parts.claim.resumable === undefined,
+            'only dials for a new session overlap',
+          )
         this.#race.add(phase.dial, phase.untilMs)
         this.dial()
     }

@@ -10,7 +10,8 @@
  *    application must not continue as if it held its locks (ZOOKEEPER-4508).
  * 4. A move to another server changes the state only if the application cannot otherwise learn that it may have missed events.
  */
-import { type MoveNotice, OpCode } from '@quorate/protocol'
+import { assertInvariant, type MoveNotice, OpCode } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { AuthSource, Credential } from '../auth/credential.ts'
 import { Credentials } from '../auth/credentials.ts'
 import { Call, type CallOptions, type Operation } from '../calls/call.ts'
@@ -38,6 +39,15 @@ import type {
 import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
 import { SessionTimes } from './session-times.ts'
 import { SessionTrace } from './session-trace.ts'
+
+const nextStatesByState: Readonly<Record<SessionState, readonly SessionState[]>> = {
+  idle: ['connecting', 'expired', 'closed'],
+  connecting: ['connected', 'idle', 'expired', 'closed'],
+  connected: ['disconnected', 'expired', 'closed'],
+  disconnected: ['connected', 'idle', 'expired', 'closed'],
+  expired: [],
+  closed: [],
+}
 
 export class Session implements Successor {
   readonly #world: World
@@ -370,6 +380,7 @@ export class Session implements Successor {
     // A new session whose login never completed has nothing to lose.
     if (this.#state === 'connecting') this.#claim.startOver()
     if (this.#claim.resumable !== undefined) {
+      codeProbe('client.expires-by-own-clock')
       this.#expire()
       return
     }
@@ -395,6 +406,7 @@ export class Session implements Successor {
     for (const call of unanswered)
       if (successor === undefined || !isRead(call)) call.fail(code, cause)
     this.#failWaiting(code)
+    if (isSimulated()) assertInvariant(this.#calls.size === 0, 'an ended session keeps no call')
     this.#pending.end()
     if (identity !== undefined && writes.length > 0)
       this.#listener.leftWrites({ identity, writes, timeoutMs: this.#times.timeoutMs, loss: cause })
@@ -407,6 +419,11 @@ export class Session implements Successor {
   }
 
   #enter(state: SessionState, change: Omit<StateChange, 'state'> = {}): void {
+    if (isSimulated()) {
+      const isNext = nextStatesByState[this.#state].includes(state)
+      assertInvariant(isNext, 'a session follows its life cycle', this.#state, state)
+      assertInvariant(this.#link.isIdle || state !== 'idle', 'an idle session does not dial')
+    }
     this.#state = state
     this.#link.stopSearch()
     this.#listener.stateChanged({ state, ...change })

@@ -4,7 +4,14 @@
  *
  * Each view receives a watch event once, with the path relative to its chroot, and passes it to the listeners that waited for it.
  */
-import { OpCode, type WatcherEvent, type WatcherType, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  OpCode,
+  type WatcherEvent,
+  type WatcherType,
+  type Zxid,
+} from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { Call, type CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import { Deadlines } from '../calls/deadlines.ts'
@@ -338,6 +345,11 @@ export class SharedSession {
   #renew(cause: unknown): void {
     const { identity, credentials, seen } = this.#session
     if (identity === undefined) return
+    if (isSimulated()) {
+      assertInvariant(this.#session.state === 'expired', 'only a lost session is replaced')
+      assertInvariant(!this.#isLeaving, 'a closed client starts no session')
+    }
+    codeProbe('client.session-is-renewed')
     const before = { credentials, seen, isRenewal: true }
     const session = this.#start({ ...this.#options, identity: undefined }, before)
     this.#session = session
@@ -376,6 +388,8 @@ export class SharedSession {
   }
 
   async #runHook(renewal: SessionRenewal, session: Session): Promise<void> {
+    if (isSimulated())
+      assertInvariant(this.#hookedSession === undefined, 'one onExpired call runs at a time')
     this.#hookedSession = session
     try {
       await this.#rebuild?.(renewal)

@@ -10,6 +10,7 @@
  * Local reads suffice, because a listing made after the waiter's own create shows every earlier node.
  */
 import { childPath, type Zxid } from '@quorate/client/core'
+import { assertInvariant, codeProbe, isSimulated } from '@quorate/client/internal-core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import {
   type CzxidByName,
@@ -77,6 +78,7 @@ export async function reachFront(zk: BytesClient, place: Place, limit: Limit): P
       // If the session was not renewed, the next create fails and ends the loop.
       const isPlaceLost = isLockLost(error) || isSessionOver(error)
       if (limit.isOver || !isPlaceLost) throw limit.errorOf(error)
+      codeProbe('lock.waiter-rejoins')
     }
   }
 }
@@ -147,6 +149,7 @@ class WaiterView {
       const message = `The lock node ${node.path} was deleted while waiting. Acquire the lock again.`
       throw new RecipeError('LockLost', { path: node.path, message })
     }
+    if (isSimulated()) assertInvariant(queue[own]?.name === node.name, 'a waiter is in its queue')
     const blocker = queue.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
     if (blocker === undefined) await node.confirm(limit)
     return blocker

@@ -19,6 +19,7 @@ import {
   type ZooKeeper,
   ZooKeeperError,
 } from '@quorate/client/core'
+import { codeProbe } from '@quorate/client/internal-core'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { checkWatched } from '../foundation/deletion-watches.ts'
 import { refusalOf } from '../foundation/outcome.ts'
@@ -138,6 +139,7 @@ export class GuardedWriter<C extends ClientCodec> {
   }
 
   #lostError({ path }: Guard, why: string, cause: unknown): RecipeError {
+    codeProbe('lock.guarded-write-refused')
     const message = `${path} is no longer held, so nothing was written: ${why}. Acquire the lock again before retrying.`
     return new RecipeError('LockLost', { path, message, cause })
   }

@@ -1,5 +1,6 @@
 /** A lock, lease or leadership, from when it is granted until it is released or lost. */
 import type { CallOptions, ClientCodec, ZooKeeper, Zxid } from '@quorate/client/core'
+import { assertInvariant, isSimulated } from '@quorate/client/internal-core'
 import type { Signal } from '../foundation/abort-source.ts'
 import { Limit } from '../foundation/limit.ts'
 import { type OwnNode, releasedError } from '../foundation/own-node.ts'
@@ -34,6 +35,10 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
     giveBack: () => Promise<void> = () => node.remove(),
     token: Zxid = node.czxid,
   ) {
+    if (isSimulated()) {
+      assertInvariant(!node.isRemoved, 'a released node is not granted')
+      assertInvariant(token <= node.czxid, 'a token is no newer than its node')
+    }
     this.token = token
     this.#node = node
     this.#giveBack = giveBack

@@ -6,6 +6,7 @@
  * WriteLock, `__rlock__` and `__lock__`.
  */
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
+import { codeProbe } from '@quorate/client/internal-core'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { parentOf } from '../foundation/container.ts'
 import { inheritanceMark } from '../foundation/creation-order.ts'
@@ -55,6 +56,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
     using limit = new Limit(this.#client.world.clock, options, { op: 'downgrade', path })
     const { name, prefixOf } = reading(layout)
     const place = path.slice(path.lastIndexOf(writing(layout).name) + writing(layout).name.length)
+    codeProbe('lock.downgrade-begins')
     const node = await OwnNode.create(
       this.#client,
       {

@@ -8,6 +8,7 @@
  *    Otherwise it rejoins the queue.
  */
 import type { ClientCodec, ZooKeeper } from '@quorate/client/core'
+import { assertInvariant, codeProbe, isSimulated } from '@quorate/client/internal-core'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
@@ -83,6 +84,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   async #recover(limit: Limit): Promise<void> {
     const attempt = this.#attempt!
     const lost = attempt.node!
+    codeProbe('lock.lost-node-is-sought')
     const found = await lost.find(limit)
     if (attempt !== this.#attempt || attempt.node !== lost) return
     if (found === undefined) return this.#forget(attempt)
@@ -92,6 +94,8 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   #begin(reach: (giveUp: AbortSource) => Promise<OwnNode | undefined>): Attempt {
+    if (isSimulated())
+      assertInvariant(this.#attempt === undefined, 'a reentrant mutex has one attempt at a time')
     const giveUp = abortSource()
     const attempt: Attempt = { giveUp, granted: reach(giveUp), node: undefined, sharerCount: 0 }
     this.#attempt = attempt
@@ -110,6 +114,8 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   async #share(attempt: Attempt, limit: Limit): Promise<HeldLock<C> | undefined> {
+    if (isSimulated())
+      assertInvariant(!attempt.giveUp.signal.aborted, 'no caller joins a cancelled attempt')
     attempt.sharerCount++
     try {
       const node = await limit.join(attempt.granted)
@@ -128,6 +134,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   async #leave(attempt: Attempt): Promise<void> {
+    if (isSimulated()) assertInvariant(attempt.sharerCount > 0, 'each acquisition is released once')
     attempt.sharerCount--
     if (attempt.sharerCount > 0) return
     this.#forget(attempt)
