@@ -176,6 +176,11 @@ export class Call implements Abortable, Bounded {
     this.#captured = request
   }
 
+  /** Whether a write that was never applied is sent again after a connection loss. */
+  get isResent(): boolean {
+    return this.#isResent
+  }
+
   get isCaptured(): boolean {
     return this.#captured !== undefined
   }

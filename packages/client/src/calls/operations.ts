@@ -394,3 +394,8 @@ function operation<R, T>(
 export function headerOnly(name: string, type: number): Operation<void> {
   return { name, type, path: undefined, isWrite: true, write() {}, read() {} }
 }
+
+/** Copies a caller's value for a later request. The `slice` of a Buffer would share its memory. */
+export function copyOf(data: Uint8Array | null): Uint8Array | null {
+  return data ? new Uint8Array(data) : null
+}

@@ -223,7 +223,10 @@ export class Connection implements FrameSink {
   /** Whether several of the application's calls are in flight, and all could be completed on a new connection. */
   get hasRepeatableBacklog(): boolean {
     const calls = [...this.#inFlightByXid.values()].filter(({ bytes }) => bytes > 0)
-    return calls.length > 1 && (this.reportsOutcomes || !calls.some((it) => it.operation.isWrite))
+    return (
+      calls.length > 1 &&
+      calls.every((it) => !it.operation.isWrite || (this.reportsOutcomes && it.isResent))
+    )
   }
 
   get lastSentAtMs(): number {

@@ -96,7 +96,7 @@ export class CreateCalls {
     const { chroot, shared } = this.#caller
     const { clock, random } = shared.world
     const [node, { data, ...flags }] = this.#arguments(path, value, options)
-    const wanted = { ...flags, data: data?.slice() ?? null }
+    const wanted = { ...flags, data: operations.copyOf(data) }
     const budget = new CallBudget(clock, this.#caller.limited(options))
     let guard = options.protected ? protectedPath(path, random) : undefined
     let parentsFailure: unknown

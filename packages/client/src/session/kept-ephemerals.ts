@@ -52,7 +52,7 @@ export class KeptEphemerals {
   /** Tracks the node once it is created. The data is copied now, as for any call. */
   keeping<T>(created: Promise<T>, path: NodePath, { data, acl }: KeptNode): Promise<T> {
     this.#isUsed = true
-    const entry = { path, data: data?.slice() ?? null, acl, writes: new Set<Promise<unknown>>() }
+    const entry = { path, data: operations.copyOf(data), acl, writes: new Set<Promise<unknown>>() }
     this.#creatingCount++
     const settled = (): void => void this.#creatingCount--
     created.then(settled, settled)
@@ -78,7 +78,7 @@ export class KeptEphemerals {
   ): Promise<T> {
     if (!this.#isUsed) return changed
     const ops = changes().map((op) =>
-      'data' in op ? { ...op, data: op.data?.slice() ?? null } : op,
+      'data' in op ? { ...op, data: operations.copyOf(op.data) } : op,
     )
     const followed = changed.then(
       (result) => {

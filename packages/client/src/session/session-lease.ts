@@ -140,12 +140,11 @@ export class SessionLeases {
     const leftMs = Math.max(0, this.#endMs - this.#clock.nowMs())
     if (!endsAll && leftMs > this.#timeoutMs * this.#noticeMax) return leftMs
     if (!endsAll) codeProbe('client.lease-runs-out')
-    const due = []
-    this.#noticeMax = 0
-    for (const lease of this.#open)
-      if (endsAll || leftMs <= this.#timeoutMs * lease.notice) due.push(lease)
-      else this.#noticeMax = Math.max(this.#noticeMax, lease.notice)
+    const due = [...this.#open].filter((it) => endsAll || leftMs <= this.#timeoutMs * it.notice)
     for (const lease of due) if (this.#open.delete(lease)) lease.ended(leftMs)
+    // If a listener throws, the notice stays, so that the other leases are still due at the next check.
+    this.#noticeMax = 0
+    for (const { notice } of this.#open) this.#noticeMax = Math.max(this.#noticeMax, notice)
     return leftMs
   }
 

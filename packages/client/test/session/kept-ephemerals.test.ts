@@ -70,6 +70,35 @@ function dataOf(op: MultiOp | { readonly data: Uint8Array | null } | undefined):
 }
 
 describe('a kept ephemeral node', () => {
+  it('comes back with the value that was written, although the caller reuses its Buffer', async () => {
+    const value = Buffer.from('old')
+    void zk.set('/k', value, { codec: 'bytes' })
+    void zk.create('/l', value, { codec: 'bytes', ephemeral: true, keep: true })
+    value.write('new')
+    await answerEach({ body: statBody }, { body: pathBody('/l') })
+    await renewed()
+    const creates = await world.sentRequests()
+    assert.deepEqual(
+      creates.map((one) => dataOf(one.body(createRequest))),
+      ['old', 'old'],
+    )
+  })
+
+  it('is created after its parents with the value that its Buffer had at the call', async () => {
+    const value = Buffer.from('old')
+    void zk.create('/p/l', value, {
+      codec: 'bytes',
+      ephemeral: true,
+      keep: true,
+      createParents: true,
+    })
+    value.write('new')
+    await answerEach({ err: ErrorCode.NoNode })
+    await answerEach({ body: pathBody('/p') })
+    const [create] = await world.sentRequests()
+    assert.equal(dataOf(create.body(createRequest)), 'old')
+  })
+
   it('does not come back when its deletion, lost with the session, is found to have been made', async () => {
     const deleted = settled(zk.delete('/k'))
     await renewed()

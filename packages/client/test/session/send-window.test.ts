@@ -100,6 +100,22 @@ describe('the send window', () => {
       assert.ok(lease.leftMs > (count === 1 ? 500 : 1_500))
     })
 
+  for (const [rule, resend] of [
+    ['reconnects for writes that it can resend', true],
+    ['never interrupts a write that it may not resend', false],
+  ] as const)
+    it(`that is too wide ${rule}`, async () => {
+      await leaseOn({ ...quorate, outcomes: { writesMax: 256, zxid: 1 } })
+      const link = world.lastLink
+      start(39, write(1))
+      start(1, () => zk.set('/a', '.', { resend }))
+      for (const { xid } of await world.sentRequests()) {
+        await world.advance(400)
+        if (!link.isClosed) await world.reply(xid, { err: ErrorCode.NoNode })
+      }
+      assert.equal(link.isClosed, resend)
+    })
+
   it('gives up the lease instead of interrupting writes whose outcomes would be unknown', async () => {
     const lease = await leaseOn()
     await serve(40, write(1), 400)

@@ -95,6 +95,15 @@ describe('a session lease', () => {
       assert.deepEqual(ends, [endMs])
     })
 
+  it('keeps its notice although the listener of another lease throws', async () => {
+    const { ends, open } = await leaseOn(quorate)
+    zk.sessionLease(() => assert.fail('a faulty listener'), 0.25)
+    open(0.25)
+    await assert.rejects(world.advance(5_000), /a faulty listener/)
+    await world.advance(5_000)
+    assert.deepEqual(ends, [5_001, 8_000])
+  })
+
   it('shrinks with the timeout', async () => {
     const { ends } = await leaseOn(quorate)
     await world.dropConnection(25)
