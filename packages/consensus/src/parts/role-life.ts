@@ -3,6 +3,7 @@
  * continuation is skipped, and the next role waits for it.
  */
 import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../engine/peer-link.ts'
 
@@ -42,6 +43,7 @@ export class RoleLife {
     assertInvariant(!this.#isOver, 'a role that has ended starts no disk operation')
     this.#operationCount++
     operation(() => {
+      if (isSimulated()) assertInvariant(this.#operationCount > 0, 'an operation completes once')
       this.#operationCount--
       if (!this.#isOver) then()
       else if (this.#operationCount === 0) this.#whenIdle?.()
@@ -68,10 +70,12 @@ export class RoleLife {
 
   /** Ends the role, and calls `idle` when no operation is in flight. */
   end(idle: () => void): void {
+    if (isSimulated()) assertInvariant(!this.#isOver, 'a role ends once')
     this.#isOver = true
     for (const timer of this.#timers) timer.cancel()
     this.#timers.clear()
     this.#whenIdle = idle
     if (this.#operationCount === 0) idle()
+    else codeProbe('consensus.next-role-waits-for-disk')
   }
 }

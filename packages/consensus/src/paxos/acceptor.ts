@@ -7,6 +7,7 @@
  * 3. Nothing is acknowledged in a ballot before that ballot is stored as accepted.
  */
 import { assertInvariant } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { DurableState } from '../replication/durable-state.ts'
 import type { DurablePrefix, Server } from '../replication/protocol.ts'
 
@@ -43,6 +44,7 @@ export class Acceptor {
       state.current.epoch,
     )
     if (this.#storedBallot === ballot) return true
+    if (durableZxid < startZxid) codeProbe('paxos.acceptance-waits-for-log')
     if (durableZxid < startZxid) return false
     state.update({ acceptedEpoch: ballot })
     state.whenDurable(() => {

@@ -22,6 +22,7 @@ export interface LogFetchParts {
 
 export class LogFetch implements ReceiverOwner {
   readonly isServing = false
+  readonly hasHeartbeats = false
   readonly #server: Server
   readonly #parts: LogFetchParts
   readonly #receiver: LogReceiver

@@ -6,6 +6,8 @@
  * 2. It needs promises from a majority of the configuration in that log.
  * 3. Adopted entries keep their bytes and their zxids.
  */
+import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { newClusterId } from '../engine/hard-state.ts'
 import type { EngineState } from '../engine/engine.ts'
 import type { Member, Membership } from '../quorum/membership.ts'
@@ -109,6 +111,8 @@ export class Proposer implements Activity {
     if (promise.lastZxid === this.#server.log.lastZxid) return this.#adopted()
     const { life, epoch: ballot, lost } = this.#parts
     const source = this.#memberById.get(sourceId)!
+    assertInvariant(this.#fetch === undefined, 'a proposer adopts one log', ballot)
+    codeProbe('paxos.log-fetch-begins')
     this.#fetch = new LogFetch(this.#server, {
       life,
       ballot,
@@ -122,7 +126,10 @@ export class Proposer implements Activity {
 
   /** The adopted log is durable, so this server's own acceptor accepts it. */
   #adopted(): void {
-    const { state, ports } = this.#server
+    const { state, ports, log } = this.#server
+    const { lastZxid } = this.#best.promise
+    assertInvariant(log.lastZxid === lastZxid, 'the best log is adopted whole', lastZxid)
+    if (isSimulated()) assertInvariant(log.syncs.durable === lastZxid, 'an adopted log is durable')
     const known = state.identity.isClusterFinal
       ? state.current.clusterId
       : this.#best.promise.clusterId

@@ -1,4 +1,5 @@
 /** A server that asks for votes in a new term (section 5.2 of the Raft paper). Its own vote is on disk before it asks. */
+import { assertInvariant } from '@quorate/protocol'
 import { newClusterId } from '../engine/hard-state.ts'
 import { Poll } from '../replication/election/poll.ts'
 import { candidacyLimitMs } from '../replication/election/timing.ts'
@@ -53,6 +54,7 @@ export class Candidate implements Activity {
 
   #count(voterId: number): void {
     const { state, ports, configurations } = this.#server
+    assertInvariant(state.current.epoch === this.#parts.epoch, 'votes count only in their term')
     this.#votes.add(voterId)
     if (!configurations.latest.quorums.isQuorum((id) => this.#votes.has(id))) return
     this.#poll?.close()

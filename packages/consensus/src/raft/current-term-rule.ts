@@ -5,6 +5,7 @@
  * So a new leader logs a no-op. Committing it commits everything before it, and starts the term.
  */
 import { makeZxid, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { noOpTxn } from '../parts/log/txn-bytes.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import { type CommitRule, majorityZxid } from '../replication/protocol.ts'
@@ -21,6 +22,8 @@ export class CurrentTermRule implements CommitRule {
 
   committedZxid(quorums: QuorumSystem, ackedBy: (serverId: number) => Zxid): Zxid {
     const replicatedZxid = majorityZxid(quorums, ackedBy)
+    if (replicatedZxid > 0 && replicatedZxid < this.startZxid)
+      codeProbe('raft.older-term-not-counted')
     return replicatedZxid >= this.startZxid ? replicatedZxid : -1
   }
 }

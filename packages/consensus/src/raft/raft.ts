@@ -24,5 +24,6 @@ function raftProtocol(server: Server): Protocol {
     beginLeading: (term) => new CurrentTermRule(server.log, term),
     // An entry carries its term, so a durable log is all that a follower has to remember.
     mayAcknowledge: () => true,
+    logSourceFor: () => undefined,
   }
 }

@@ -4,6 +4,7 @@
  * 1. A server votes for at most one candidate per term, and the vote is on disk before the answer is sent.
  * 2. It votes only for a candidate whose log is at least as up to date as its own.
  */
+import { codeProbe } from '@quorate/protocol/internal'
 import type { ServerState } from '../replication/network/messages.ts'
 import type { Server } from '../replication/protocol.ts'
 
@@ -16,6 +17,7 @@ export class Voter {
 
   /** A zxid is a term and a position in it, so comparing last zxids is the paper's test. */
   isUpToDate(candidate: ServerState): boolean {
+    if (candidate.lastZxid < this.#server.log.lastZxid) codeProbe('raft.shorter-log-refused')
     return candidate.lastZxid >= this.#server.log.lastZxid
   }
 

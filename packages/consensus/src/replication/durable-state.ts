@@ -3,11 +3,13 @@
  *
  * 1. A change takes effect in memory at once. Nothing that depends on it may be sent before {@link DurableState.whenDurable}.
  * 2. The epoch never decreases, and a final consensus ID never changes.
+ * 3. An epoch has one vote, and a member stays one.
  */
 import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, HardStateStore } from '../engine/engine-ports.ts'
-import type { HardState } from '../engine/hard-state.ts'
+import { epochLimit, type HardState } from '../engine/hard-state.ts'
 import type { Clock } from '../engine/peer-link.ts'
 import { candidacyLimitMs } from './election/timing.ts'
 import type { ClusterIdentity } from './network/messages.ts'
@@ -19,6 +21,7 @@ export class DurableState {
   readonly #voteMsMax: number
   #lastVote = { durationMs: 0, storedAtMs: -Infinity }
   #current: HardState
+  #storedEpoch = -1
   #isBlank: boolean
   /** A damaged server has given up its vote. That is stored only with the next update, since its data may yet turn up. */
   #isUnstored = false
@@ -69,6 +72,11 @@ export class DurableState {
     return !this.#isWriting
   }
 
+  /** The epoch that this process has made durable, or −1. A diskless server stores nothing, and no quorum counts it. */
+  get storedEpoch(): number {
+    return this.#isDiskless ? this.#current.epoch : this.#storedEpoch
+  }
+
   /** How long the last vote took to store. It is capped, because a single stall says little about the next write. */
   get voteMs(): number {
     return this.#lastVote.durationMs
@@ -98,6 +106,8 @@ export class DurableState {
 
   /** Stores a vote or a promise. The first one makes a blank server a founder of the ensemble. */
   vote(epoch: number, votedFor: number): void {
+    const isAdmitted = this.#isBlank || this.#current.standing !== 'joining'
+    assertInvariant(isAdmitted && !this.#isDiskless, 'only an admitted server with a disk votes')
     this.update({ epoch, votedFor, ...(this.#isBlank ? { standing: 'founding' } : {}) })
   }
 
@@ -107,12 +117,7 @@ export class DurableState {
     const isSame = ([key, value]: [string, unknown]): boolean =>
       before[key as keyof HardState] === value
     if (!this.#isUnstored && Object.entries(change).every(isSame)) return
-    assertInvariant(
-      next.epoch >= before.epoch,
-      'the epoch never decreases',
-      before.epoch,
-      next.epoch,
-    )
+    checkChange(before, next)
     assertInvariant(
       !this.identity.isClusterFinal || next.clusterId === before.clusterId,
       'a final consensus ID never changes',
@@ -142,8 +147,13 @@ export class DurableState {
   }
 
   #write(): void {
+    assertInvariant(!this.#isBlank && !this.#isUnstored, 'only a decided hard state is stored')
+    assertInvariant(!this.#isDiskless, 'a diskless server stores nothing')
+    if (isSimulated()) assertInvariant(!this.#isWriting, 'one hard state is written at a time')
+    const { epoch } = this.#current
     this.#isWriting = true
     this.#store.writeHardState(this.#current, () => {
+      this.#storedEpoch = epoch
       const due = this.#waiting
       const next = this.#waitingForNext
       this.#waiting = next ?? []
@@ -153,4 +163,16 @@ export class DurableState {
       for (const done of due) done()
     })
   }
+}
+
+function checkChange(before: HardState, next: HardState): void {
+  const { epoch, votedFor, acceptedEpoch, standing, clusterId } = next
+  assertInvariant(epoch >= before.epoch, 'the epoch never decreases', before.epoch, epoch)
+  assertInvariant(epoch < epochLimit, 'an epoch fits into a zxid', epoch)
+  const isFree = epoch > before.epoch || before.votedFor === -1
+  assertInvariant(isFree || votedFor === before.votedFor, 'an epoch has one vote', epoch)
+  if (acceptedEpoch !== before.acceptedEpoch)
+    assertInvariant(acceptedEpoch === epoch, 'only the promised ballot is accepted', epoch)
+  if (standing === 'member') assertInvariant(clusterId !== '', 'a member has a consensus ID')
+  else assertInvariant(before.standing !== 'member', 'a member stays one', standing)
 }

@@ -47,6 +47,11 @@ export interface Activity {
   end?(): void
 }
 
+/** An activity in which the server has a term. */
+export type RoleActivity = Required<
+  Omit<Activity, 'isCampaigning' | 'hasQueuedEntries' | 'learners'>
+>
+
 export interface CampaignParts {
   /** The campaigns that this server has lost since its last term. */
   readonly lostCount: number
@@ -97,7 +102,7 @@ export interface Protocol {
   /** Whether a follower may acknowledge the prefix. If not, `retry` is called when that may have changed. */
   mayAcknowledge(prefix: DurablePrefix, retry: () => void): boolean
   /** @returns how to send this server's log to a peer that asks for it, or undefined to refuse */
-  logSourceFor?(peerId: number, join: Join): ((parts: LogSourceParts) => Activity) | undefined
+  logSourceFor(peerId: number, join: Join): ((parts: LogSourceParts) => Activity) | undefined
 }
 
 /** The highest zxid that a majority of the voters has acknowledged, or −1. */

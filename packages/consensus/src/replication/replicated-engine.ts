@@ -6,6 +6,7 @@
  * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
  */
 import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
 import { EngineError } from '../engine/engine-error.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
@@ -51,7 +52,7 @@ const yieldSteps = 3
 /** Creates the next activity; undefined when the engine has stopped. */
 type NextActivity = (life: RoleLife) => Activity | undefined
 
-export class ReplicatedEngine implements Engine {
+export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
   readonly name: HardState['engine']
   isSettling = false
   readonly #server: Server
@@ -272,6 +273,7 @@ export class ReplicatedEngine implements Engine {
     const isTaken = candidate.epoch === epoch && votedFor !== -1 && votedFor !== from
     const isStale =
       candidate.epoch < epoch || candidate.epoch <= (this.#activity?.leader?.epoch ?? 0)
+    if (isTaken) codeProbe('replication.second-vote-refused')
     if (isTaken || isStale || !this.#eligibility.mayVoteFor(candidate))
       return answer({ isGranted: false, sender: this.#describe() })
     this.#decisionByServerId.set(from, () => {
@@ -282,7 +284,10 @@ export class ReplicatedEngine implements Engine {
         ...this.#describe(),
         epoch: Math.max(candidate.epoch, this.#server.state.current.epoch),
       }
-      this.#protocol.vote(from, candidate, (isGranted) => answer({ isGranted, sender }))
+      this.#protocol.vote(from, candidate, (isGranted) => {
+        assertInvariant(this.#server.state.storedEpoch >= sender.epoch, 'a vote is stored first')
+        answer({ isGranted, sender })
+      })
     })
     this.#interrupt(
       this.#search(yieldSteps),
@@ -300,7 +305,7 @@ export class ReplicatedEngine implements Engine {
     }
     const createSource =
       activity instanceof LeaderSearch
-        ? this.#protocol.logSourceFor?.(channel.peerId, join)
+        ? this.#protocol.logSourceFor(channel.peerId, join)
         : undefined
     if (createSource === undefined) return channel.close()
     const acceptsStoreFiles = includesStoreFiles(packet.zxid)
@@ -342,6 +347,7 @@ export class ReplicatedEngine implements Engine {
     return (life) => {
       if (!this.#eligibility.mayCampaign) return this.#search(0)(life)
       const epoch = this.#eligibility.nextEpoch
+      codeProbe('replication.campaign-begins')
       this.#announceCandidacy()
       return this.#protocol.campaign({
         life,
@@ -376,6 +382,8 @@ export class ReplicatedEngine implements Engine {
         current.epoch,
         epoch,
       )
+      assertInvariant(current.clusterId !== '', 'a leader has a consensus ID')
+      assertInvariant(this.#server.state.storedEpoch === epoch, 'a leader’s epoch is stored')
       return new Leader(this.#server, { ...this.#roleParts(life), epoch })
     }
   }
@@ -467,6 +475,12 @@ export class ReplicatedEngine implements Engine {
   }
 
   #settled(): void {
+    const { syncs, window, lastZxid } = this.#server.log
+    if (isSimulated() && this.#isRunning) {
+      assertInvariant(syncs.durable === lastZxid, 'the log is durable between roles', lastZxid)
+      assertInvariant(window.lastZxid === lastZxid, 'the window ends with the log', lastZxid)
+      assertInvariant(syncs.onDurable === undefined, 'a role that has ended awaits no fsync')
+    }
     const decisions = [...this.#decisionByServerId.values()]
     this.#decisionByServerId.clear()
     for (const decide of decisions) decide()

@@ -7,6 +7,7 @@
  * 3. The log is truncated or replaced only while no fsync is in flight.
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, LogStore } from '../engine/engine-ports.ts'
 import type { Proposal } from '../engine/terms.ts'
@@ -61,6 +62,8 @@ export class ReplicatedLog {
 
   /** Removes the entries after `zxid`, or none if the store cannot. */
   truncate(zxid: Zxid, done: () => void, progressed: () => void): void {
+    assertInvariant(zxid < this.lastZxid, 'a truncation removes something', zxid)
+    codeProbe('replication.truncation-begins')
     const truncated = (isDone: boolean): void => {
       if (isDone) {
         this.syncs.reset()

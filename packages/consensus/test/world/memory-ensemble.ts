@@ -10,6 +10,7 @@ import type {
   ZabOptions,
   ZabReport,
 } from '@quorate/consensus'
+import { setProbeListener } from '@quorate/protocol/internal'
 import { MemoryServer } from './memory-server.ts'
 import { MemoryHistory } from './memory-history.ts'
 import { MemoryNetwork } from './memory-network.ts'
@@ -74,6 +75,16 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
     this.delayMs = options.delayMs ?? (() => 1)
     this.diskDelayMs = options.diskDelayMs ?? this.delayMs
     this.splitAt = options.splitAt ?? (() => 0)
+  }
+
+  /** The engines check their costly invariants too, as they do in the simulator. */
+  override step(): boolean {
+    const previous = setProbeListener(() => {})
+    try {
+      return super.step()
+    } finally {
+      setProbeListener(previous)
+    }
   }
 
   add(id: number, membership: Membership, options: Partial<ZabOptions> = {}): MemoryServer {

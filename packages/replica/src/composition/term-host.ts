@@ -53,7 +53,7 @@ export interface TermHostParts {
   readonly isLooking: () => boolean
 }
 
-export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
+export class TermHost implements Required<ConsensusHost>, TermHooks, ServicePorts {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment

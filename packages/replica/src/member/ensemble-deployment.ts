@@ -101,30 +101,26 @@ export class EnsembleDeployment implements Deployment {
     const { options } = this.#terms
     const driver: ServerDriver = this.#terms.driver
     const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
-    return create(
-      consensus,
-      { ...engine, isDiskless: this.#isDiskless },
-      {
-        // A literal with a getter would be slow to read.
-        clock: new (class {
-          readonly after: ServerDriver['after'] = (delayMs, run) => driver.after(delayMs, run)
-          get nowMs(): number {
-            return driver.monotonicMs
-          }
-        })(),
-        log: history,
-        snapshots: this.#terms.digests?.guard(history) ?? history,
-        hardState: history,
-        memberships: peers.memberships,
-        host: this.#terms,
-        platform: options.platform,
-        isWellFormed: isWellFormedTxn,
-        dial: (port, serverId, listener, addresses) =>
-          peers.dial(port, serverId, listener, addresses),
-        report: (report) => driver.report(report),
-        random: options.random,
-      },
-    )
+    return create(consensus, { ...engine, isDiskless: this.#isDiskless }, {
+      // A literal with a getter would be slow to read.
+      clock: new (class {
+        readonly after: ServerDriver['after'] = (delayMs, run) => driver.after(delayMs, run)
+        get nowMs(): number {
+          return driver.monotonicMs
+        }
+      })(),
+      log: history,
+      snapshots: this.#terms.digests?.guard(history) ?? history,
+      hardState: history,
+      memberships: peers.memberships,
+      host: this.#terms,
+      platform: options.platform,
+      isWellFormed: isWellFormedTxn,
+      dial: (port, serverId, listener, addresses) =>
+        peers.dial(port, serverId, listener, addresses),
+      report: (report) => driver.report(report),
+      random: options.random,
+    } satisfies Required<EnginePorts>)
   }
 
   /**

@@ -64,7 +64,7 @@ interface Load {
   readonly refused?: (error: Error) => void
 }
 
-export class DiskHistory extends DeprecatedHistoryMembers implements MemberHistory {
+export class DiskHistory extends DeprecatedHistoryMembers implements Required<MemberHistory> {
   readonly changeJournal: ChangeJournal | undefined
   /** It is unsupported, and may change in any release. */
   readonly upkeep: FileUpkeep

@@ -36,7 +36,7 @@ export function surveyHistoryLog(
   whenRead(options.disk, survey, done)
 }
 
-export class FetchedLogReader implements ProposalReader {
+export class FetchedLogReader implements Required<ProposalReader> {
   zxid: Zxid
   bytes: Uint8Array = new Uint8Array(0)
   start = 0

@@ -67,7 +67,7 @@ export class HistoryImageGate {
   }
 }
 
-class OpenImage implements GatedImage {
+class OpenImage implements Required<Omit<GatedImage, 'waitsForDisk'>> {
   readonly #tree: Tree
   readonly #waiting: ReadonlySet<unknown>
   readonly #image: SnapshotImage

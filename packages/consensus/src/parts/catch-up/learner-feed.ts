@@ -7,7 +7,8 @@
  * 3. As long as the link accepts data, each event-loop iteration sends more than twice what was queued since the last one, so a learner
  *    catches up under any load.
  */
-import { PacketType, type Zxid } from '@quorate/protocol'
+import { assertInvariant, PacketType, type Zxid } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import { type TransferLimits, transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PacketChannel } from '../peers/packet-channel.ts'
@@ -135,6 +136,7 @@ export class LearnerFeed {
 
   /** Sends the bulk transfer before everything that was queued. */
   begin(bulk: BulkTransfer): void {
+    if (isSimulated()) assertInvariant(this.#bulk === undefined, 'one bulk transfer runs at a time')
     this.#isWaiting = false
     this.#bulk = bulk
     this.#sendSlices(1)
@@ -243,6 +245,8 @@ export class LearnerFeed {
     if (this.#queueStart * 2 < this.#queue.length) return
     this.#queue = this.#queue.slice(this.#queueStart)
     this.#queueStart = 0
+    if (isSimulated() && this.#queue.length === 0)
+      assertInvariant(this.#queuedBytes === 0, 'an empty queue has no bytes', this.#queuedBytes)
   }
 }
 

@@ -9,7 +9,15 @@
  * Compatibility: an Apache ZooKeeper follower applies a transaction only after its leader has committed it. A distant Quorate follower
  * may be first, so a plain read at the leader can miss an acknowledged write.
  */
-import { OpCode, PacketType, txnType, utf8Encode, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  OpCode,
+  PacketType,
+  txnType,
+  utf8Encode,
+  type Zxid,
+} from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { Proposal } from '../../engine/terms.ts'
 import { serverOfLearner } from '../peers/diskless-id.ts'
 import type { LeadingServer } from './leading-server.ts'
@@ -48,6 +56,7 @@ export class CommitOffers {
     })
     const isOver = (): boolean => bounds.every((it) => it() <= this.#server.window.lastDelivered)
     if (isOver()) return reached()
+    codeProbe('consensus.leader-awaits-early-commits')
     this.#waits.add({ isOver, reached })
     ping()
   }
@@ -66,6 +75,7 @@ export class CommitOffers {
       if (offered?.zxid === zxid || !this.#isQuorumWith(serverId)) continue
       if (offered === undefined) this.#report(serverId, Math.round(distance.shortestMs))
       this.#offersByServerId.set(serverId, { learner, zxid })
+      assertInvariant(zxid >= this.lastZxid, 'an offer is never withdrawn', zxid, this.lastZxid)
       this.lastZxid = zxid
       feed.send(PacketType.commitOffer, zxid)
     }

@@ -7,6 +7,7 @@
  * 3. It names a successor only when that voter has its whole log on disk, so no server is ahead of the successor.
  */
 import type { Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { DiskLag } from '../liveness/disk-lag.ts'
 import type { RoleEnd } from '../role-life.ts'
 import type { LeadingServer } from './leading-server.ts'
@@ -71,6 +72,7 @@ export class Handover {
   begin(end: RoleEnd, isSuccessor?: Begun['isSuccessor']): void {
     const { clock, host } = this.#server.ports
     const anyone = this.#parts.alwaysNamesSuccessor ? (): boolean => true : undefined
+    codeProbe('consensus.handover-begins')
     this.#begun ??= { sinceMs: clock.nowMs, end, isSuccessor: isSuccessor ?? anyone }
     host.requestTurnEnd()
   }

@@ -3,14 +3,17 @@
  * proposals, confirmations and reconfigurations, and leaves the messages to the engine's {@link Replicator}.
  */
 import {
+  assertInvariant,
   counterOf,
   encode,
+  epochOf,
   ErrorCode,
   makeZxid,
   revalidationReply,
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
@@ -32,7 +35,7 @@ export interface LeadingTermParts {
   readonly turnEnded: () => void
 }
 
-export class LeadingTerm implements LeaderTerm {
+export class LeadingTerm implements Required<Omit<LeaderTerm, 'allowsSlicedEnds'>> {
   readonly role = 'leading'
   readonly epoch: number
   readonly #server: LeadingServer
@@ -69,6 +72,10 @@ export class LeadingTerm implements LeaderTerm {
       return handover.begin({ code: 'ZXID_ROLLOVER', reason })
     }
     const membership = membershipText === undefined ? undefined : this.#planned
+    if (isSimulated()) {
+      assertInvariant(epochOf(proposal.zxid) === this.epoch, 'a leader proposes in its own epoch')
+      assertInvariant(membership?.text === membershipText, 'a reconfiguration is the planned one')
+    }
     this.#planned = undefined
     replicator.propose(proposal, membership)
     this.#server.ports.host.requestTurnEnd()
@@ -116,11 +123,12 @@ export class LeadingTerm implements LeaderTerm {
     if ('error' in plan) return plan.error
     const { membership } = plan
     if (grants.refusesChange(membership)) return ErrorCode.NewConfigNoQuorum
-    if (replicator.refusesChange?.(membership) === true) return ErrorCode.BadArguments
+    if (replicator.refusesChange(membership)) return ErrorCode.BadArguments
     // Without a quorum of the new configuration, neither this change nor any later write could be committed.
     const canVote = (id: number): boolean =>
-      replicator.isInSync(id) || replicator.isPromotable?.(id, this.epoch) === true
+      replicator.isInSync(id) || replicator.isPromotable(id, this.epoch)
     if (!membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum
+    codeProbe('consensus.reconfiguration-begins')
     this.#planned = membership
     return membership.text
   }

@@ -19,9 +19,9 @@ export interface Replicator {
   /** Whether the voter counts towards a commit now. The leader does. */
   isInSync(serverId: number): boolean
   /** Whether the server is not in sync as a voter, but would acknowledge a reconfiguration that makes it one. */
-  isPromotable?(serverId: number, epoch: number): boolean
+  isPromotable(serverId: number, epoch: number): boolean
   /** Whether the engine cannot move to this configuration. It reports the reason. */
-  refusesChange?(membership: Membership): boolean
+  refusesChange(membership: Membership): boolean
   propose(proposal: Proposal, membership: Membership | undefined): void
   /** Answers follow the commits of everything delivered so far. */
   answerSync(learner: Learner): void

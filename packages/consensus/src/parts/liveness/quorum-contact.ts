@@ -7,6 +7,7 @@
  * 4. A learner that does not support heartbeats is never silent here while it is connected. syncLimit and initLimit apply to it. One that
  *    does is held to the limit even before its first heartbeat, or it could keep an isolated leader in office.
  */
+import { codeProbe } from '@quorate/protocol/internal'
 import type { HeartbeatTiming } from './heartbeats.ts'
 
 /**
@@ -73,6 +74,7 @@ export class QuorumContact {
     const isHeard = (id: number): boolean =>
       id === ownId || (this.#heardByServerId.has(id) && !this.isSilent(id))
     if (beat <= this.#beatsMax || isQuorum(isHeard)) return undefined
+    codeProbe('consensus.isolated-leader-steps-down')
     return `received nothing from a quorum for ${timing.limitMs} ms`
   }
 

@@ -49,6 +49,7 @@ export class LogSync {
   #synced(upTo: Zxid): void {
     assertInvariant(this.#isSyncing, 'each fsync completes once', upTo)
     this.#isSyncing = false
+    assertInvariant(upTo > this.#durable, 'each fsync makes more durable', upTo, this.#durable)
     this.#durable = upTo
     this.onDurable?.(upTo)
     this.request()

@@ -2,7 +2,8 @@
  * The tail of the log: the transactions that were not delivered when the last role ended. It stays unapplied until this server leads or a
  * leader has compared their logs, so that truncating it leaves the state, and the clients that depend on it, untouched (ADR 56).
  */
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { assertInvariant, formatZxid, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { LogStore } from '../../engine/engine-ports.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 
@@ -26,11 +27,14 @@ export function truncateTail(
 ): void {
   applyTail(window, log, zxid)
   const isStateKept = window.lastDelivered === zxid
+  if (isStateKept) codeProbe('consensus.unapplied-tail-truncated')
+  else codeProbe('consensus.applied-tail-truncated')
   // A store may reload its whole log even if it then refuses the truncation.
   if (!isStateKept) applyTail(window, log)
   const truncated = (isDone: boolean): void => {
     if (isDone && isStateKept) window.dropOutstanding()
     else if (isDone) window.reset(log.recent, log.lastZxid)
+    assertInvariant(!isDone || window.head === undefined, 'a truncation leaves no tail', zxid)
     done(isDone)
   }
   log.truncate(zxid, truncated, progressed)

@@ -223,6 +223,7 @@ export class ProposalWindow {
       this.#floor = evicted.zxid
       this.#committedBytes -= evicted.bytes.length
     }
+    assertInvariant(this.#start <= this.#undelivered, 'only delivered proposals are evicted')
     // Compact only when more than half are evicted. Otherwise every eviction would copy all entries.
     if (this.#start * 2 > this.#proposals.length) {
       this.#proposals = this.#proposals.slice(this.#start)

@@ -229,6 +229,7 @@ export class PacketChannel implements PeerLinkListener {
   }
 
   #takeRaw(bytes: Uint8Array, start: number, end: number): number {
+    assertInvariant(!this.#isHeld && !this.#isOver, 'a held or closed channel hands out no bytes')
     const at = this.#owner.rawReceived(bytes, start, end)
     if (at === -1) return end
     this.#isRaw = false

@@ -2,6 +2,8 @@
  * A server without a leader. It polls the voters until one of them says that it leads, or until a majority would support this server
  * (Raft's pre-vote). Only then does it raise its epoch, so an isolated server neither wastes epochs nor deposes a leader on its return.
  */
+import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
@@ -84,6 +86,7 @@ export class LeaderSearch implements Activity {
   #beginRound(): void {
     const { options, configurations } = this.#server
     const { life, eligibility } = this.#parts
+    if (isSimulated()) assertInvariant(this.#poll?.isOpen !== true, 'one poll is open at a time')
     this.#supporters = new Set([options.serverId])
     this.#followers.clear()
     this.#ahead = undefined
@@ -93,6 +96,7 @@ export class LeaderSearch implements Activity {
       life,
       kind: eligibility.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
       limitMs: options.tickTimeMs,
+      lostCount: 0,
       answered: (from, answer) => this.#take(from, answer),
       ended: () => this.#endRound(),
     })

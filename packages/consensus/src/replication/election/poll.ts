@@ -1,4 +1,5 @@
 /** One question put to several servers. It ends when all have answered, shortly after the first refusal, or at its time limit. */
+import { assertInvariant } from '@quorate/protocol'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member, Membership } from '../../quorum/membership.ts'
 import { type Answer, type Question, QuestionKind } from '../network/messages.ts'
@@ -10,7 +11,7 @@ export interface PollParts {
   readonly kind: number
   readonly limitMs: number
   /** The campaigns that this server has lost in a row. Each doubles the wait after a refusal, because the voters' disks may be slow. */
-  readonly lostCount?: number
+  readonly lostCount: number
   readonly answered: (from: number, answer: Answer) => void
   /** Not called after {@link Poll.close}. */
   readonly ended: () => void
@@ -30,6 +31,8 @@ export class Poll {
     this.#server = server
     this.#parts = parts
     this.#question = { kind: parts.kind, sender: server.describe() }
+    const isStored = server.state.storedEpoch === this.#question.sender.epoch
+    assertInvariant(isStored || parts.kind !== QuestionKind.vote, 'a candidate’s vote is stored')
     this.#deadlineMs = server.ports.clock.nowMs + parts.limitMs
     this.#asked.add(server.options.serverId)
     parts.life.after(parts.limitMs, () => this.#end())
@@ -61,6 +64,7 @@ export class Poll {
     if (!this.#isOpen || life.isOver) return
     // After a process pause, answers precede the timer. Ignore late ones: `Admission` assumes that every candidacy ends on time.
     if (this.#server.ports.clock.nowMs > this.#deadlineMs) return this.#end()
+    assertInvariant(this.#awaitedCount > 0, 'each question is answered once', member.id)
     this.#awaitedCount--
     if (answer?.isGranted === false && !this.#wasRefused) this.#refused()
     if (answer === undefined) this.#askLater(member)
@@ -71,7 +75,7 @@ export class Poll {
   /** A refusal can come at once, but a vote has to reach the voter's disk first. */
   #refused(): void {
     const { options, state } = this.#server
-    const { life, kind, limitMs, lostCount = 0 } = this.#parts
+    const { life, kind, limitMs, lostCount } = this.#parts
     const waitMs = (Math.ceil(options.tickTimeMs / 4) + electionStepMs(options)) * 2 ** lostCount
     this.#wasRefused = true
     const diskMs = kind === QuestionKind.vote ? 2 * state.voteMs : 0

@@ -5,6 +5,7 @@
  * the first election of a new ensemble, which it recognises by a candidate without a consensus ID. Otherwise it waits until a leader
  * admits it (see leader/admission.ts).
  */
+import { codeProbe } from '@quorate/protocol/internal'
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { ClusterIdentity, ServerState } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'
@@ -67,6 +68,7 @@ export class VotingEligibility {
   mayVoteFor(candidate: ServerState): boolean {
     const { options, ports, state } = this.#server
     if (ports.clock.nowMs < this.#abstainsUntilMs) return false
+    if (this.mustJoin) codeProbe('replication.emptied-server-withholds-vote')
     if (options.isDiskless || this.mustJoin || !this.mayFollow(candidate)) return false
     return !state.isBlank || candidate.clusterId === ''
   }
@@ -100,6 +102,7 @@ export class VotingEligibility {
    * win the next election and stall that term too, so the others get a moment to elect a leader without it.
    */
   abstain(): void {
+    codeProbe('replication.deposed-leader-abstains')
     this.giveWay(abstentionSteps * electionStepMs(this.#server.options))
     this.#abstainsUntilMs = this.#givesWayUntilMs
   }

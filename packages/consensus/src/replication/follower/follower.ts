@@ -6,6 +6,7 @@
  * 3. The server starts to serve when everything that has been applied is committed.
  */
 import {
+  assertInvariant,
   beginQuorumPacket,
   endQuorumPacket,
   revalidationReply,
@@ -13,6 +14,7 @@ import {
   writeTouch,
   type Zxid,
 } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { EngineState } from '../../engine/engine.ts'
 import type { LearnerHost, Proposal } from '../../engine/terms.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
@@ -33,7 +35,7 @@ import {
 } from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
-import type { Activity, Protocol, Server } from '../protocol.ts'
+import type { Protocol, RoleActivity, Server } from '../protocol.ts'
 import { FollowingTerm } from './following-term.ts'
 import { LogReceiver, type ReceiverOwner } from './log-receiver.ts'
 
@@ -48,7 +50,7 @@ export interface FollowerParts {
   readonly ended: (end: RoleEnd) => void
 }
 
-export class Follower implements Activity, ReceiverOwner {
+export class Follower implements RoleActivity, ReceiverOwner {
   readonly leader: { readonly id: number; readonly epoch: number }
   hasHeartbeats = false
   readonly #backlog = new BacklogExchange()
@@ -141,6 +143,7 @@ export class Follower implements Activity, ReceiverOwner {
     if (life.isOver || durableZxid <= this.#ackedZxid) return
     const prefix = { epoch: this.leader.epoch, startZxid: this.#startZxid, durableZxid }
     if (!protocol.mayAcknowledge(prefix, this.#retryAcknowledging)) return
+    assertInvariant(this.#receiver.phase === 'streaming', 'only a matching log is acknowledged')
     this.#ackedZxid = durableZxid
     this.#receiver.send(Message.ack, durableZxid)
   }
@@ -257,6 +260,10 @@ export class Follower implements Activity, ReceiverOwner {
   #serve(channel: PeerChannel, features: number): void {
     const { termStarting, turnEnded } = this.#parts
     const { id: leaderId, epoch } = this.leader
+    const { state, log } = this.#server
+    assertInvariant(state.identity.isClusterFinal, 'a learner serves with a final consensus ID')
+    if (isSimulated())
+      assertInvariant(log.window.lastDelivered >= this.#startZxid, 'inherited entries are applied')
     this.hasHeartbeats = includesHeartbeats(features)
     this.#backlog.isEnabled = includesBacklogs(features)
     channel.send(Message.ready, features)

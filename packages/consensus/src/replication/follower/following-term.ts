@@ -21,7 +21,7 @@ export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' |
   readonly turnEnded: () => void
 }
 
-export class FollowingTerm implements LearnerTerm {
+export class FollowingTerm implements Required<Omit<LearnerTerm, 'hasChangedMaster'>> {
   readonly role: LearnerTerm['role']
   readonly epoch: number
   readonly leaderId: number

@@ -6,7 +6,15 @@
  * 2. Each entry directly follows the one before it, and has the zxid that its own header gives.
  * 3. While the disk works on something that later messages depend on, no message is processed.
  */
-import { encode, epochOf, InvariantError, long, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  encode,
+  epochOf,
+  InvariantError,
+  long,
+  type Zxid,
+} from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'
@@ -34,7 +42,7 @@ export interface ReceiverOwner {
   /** Whether this server serves clients. If so, it does not pause its leader's stream to wait for the disk. */
   readonly isServing: boolean
   /** Whether the sender and this server exchange heartbeats. */
-  readonly hasHeartbeats?: boolean
+  readonly hasHeartbeats: boolean
   /** The sender has accepted the connection. The owner continues by calling {@link LogReceiver.beginMatching}. */
   welcomed(welcome: Welcome, startZxid: Zxid): void
   /** The log matches the sender's, and more of it may be durable. */
@@ -52,7 +60,7 @@ export interface ReceiverParts {
   readonly owner: ReceiverOwner
 }
 
-export class LogReceiver implements ChannelHandler {
+export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
   phase: 'connecting' | 'welcomed' | 'matching' | 'installing' | 'streaming' = 'connecting'
   /** When the transfer last advanced. */
   progressedMs: number
@@ -76,7 +84,7 @@ export class LogReceiver implements ChannelHandler {
       clock: ports.clock,
       options,
       // The sender pings from the start. A large backlog may delay a ping, so any received bytes count as contact.
-      leader: () => (parts.owner.hasHeartbeats === true ? 'beating' : 'pinging-steadily'),
+      leader: () => (parts.owner.hasHeartbeats ? 'beating' : 'pinging-steadily'),
       receivedBytes: () => this.#channel?.packets.receivedBytes ?? 0,
       isInputPaused: () => this.#isBusy || this.#channel === undefined,
       timedOut: (limitMs) =>
@@ -101,7 +109,7 @@ export class LogReceiver implements ChannelHandler {
     }
     life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
     this.#silence.start(() => {
-      if (owner.hasHeartbeats === true) this.send(Message.heartbeat, 0)
+      if (owner.hasHeartbeats) this.send(Message.heartbeat, 0)
     })
     this.#dialling = channels.dial('quorum', source, this, (channel) => {
       this.#channel = channel
@@ -126,13 +134,16 @@ export class LogReceiver implements ChannelHandler {
   }
 
   beginMatching(): void {
+    const { log, ports, state } = this.#server
+    assertInvariant(this.phase === 'welcomed', 'logs are matched once', this.phase)
+    assertInvariant(state.storedEpoch === this.#parts.join.epoch, 'the epoch is stored first')
     this.phase = 'matching'
-    const { log, ports } = this.#server
     this.#sendPosition(ports.log.needsSnapshot === true ? -1 : log.lastZxid)
   }
 
   /** Processes no messages until the operation is done. */
   busy(operation: (done: () => void) => void, then?: () => void): void {
+    assertInvariant(!this.#isBusy, 'the receiver waits for one disk operation at a time')
     const { packets } = this.#channel!
     this.#isBusy = true
     packets.hold()
@@ -147,6 +158,7 @@ export class LogReceiver implements ChannelHandler {
   packetReceived(packet: ReceivedPacket): void {
     const { owner } = this.#parts
     const { type, zxid } = packet
+    assertInvariant(!this.#isBusy, 'no message is processed while the disk works', type)
     this.#silence.heard()
     if (this.phase === 'streaming') {
       if (type === Message.entry) return this.#append(packet)
@@ -230,11 +242,19 @@ export class LogReceiver implements ChannelHandler {
   }
 
   #streamBegan(): void {
+    const { syncs, window, lastZxid } = this.#server.log
+    if (isSimulated()) {
+      assertInvariant(syncs.durable === lastZxid, 'a stream continues a durable log', lastZxid)
+      assertInvariant(window.lastZxid === lastZxid, 'the window ends with the log', lastZxid)
+    }
     this.phase = 'streaming'
     this.#parts.owner.durable()
   }
 
   #beginSnapshot(zxid: Zxid): void {
+    // With such a state, this server could later win an epoch whose zxids precede its own.
+    if (epochOf(zxid) > this.#parts.join.epoch)
+      return this.#broken(`its snapshot at ${hex(zxid)} is newer than its epoch`)
     this.#report('SNAP', zxid)
     this.phase = 'installing'
     this.#snapshot = this.#server.ports.snapshots.receiveState(zxid)
@@ -254,6 +274,7 @@ export class LogReceiver implements ChannelHandler {
   }
 
   #install(snapshot: StateReceiver): void {
+    codeProbe('replication.snapshot-installation-begins')
     this.#snapshot = undefined
     let refusal: Error | undefined
     this.busy(

@@ -6,7 +6,8 @@
  * 3. A vote for a candidate that is still counting. Either every other voter confirms this leader, so that there is no such
  *    candidate, or the longest candidacy must have passed before the confirmation.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { candidacyLimitMs } from '../election/timing.ts'
 import { Message } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'
@@ -73,6 +74,9 @@ export class Admission {
         !this.#isConfirmed(peer, applicant)
       )
         continue
+      if (isSimulated())
+        assertInvariant(this.#reads.isConfirmed(applicant.round), 'a quorum confirms an admission')
+      codeProbe('replication.admission-begins')
       applicant.isInvited = true
       peer.feed.send(Message.admit, 0)
     }
@@ -84,6 +88,7 @@ export class Admission {
     if (this.#applicantByPeer.get(peer)?.isInvited !== true)
       return peer.channel.fail('it claims an admission that it was not given')
     this.#applicantByPeer.delete(peer)
+    assertInvariant(!peer.isCounted && !peer.join.isDiskless, 'only a joining server is admitted')
     peer.isCounted = true
     this.#server.ports.report({
       level: 'info',

@@ -7,6 +7,7 @@
  * 3. It steps down when a majority is no longer connected, or has stopped sending heartbeats (check-quorum).
  */
 import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import type { LeaderHost } from '../../engine/terms.ts'
 import { QueueLimit } from '../../parts/catch-up/queue-limit.ts'
@@ -39,7 +40,7 @@ export interface LeaderParts {
   readonly ended: (end: RoleEnd) => void
 }
 
-export class Leader implements Activity, PeerOwner {
+export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOwner {
   readonly state = 'leading'
   readonly leader: { readonly id: number; readonly epoch: number }
   host: LeaderHost | undefined
@@ -230,6 +231,9 @@ export class Leader implements Activity, PeerOwner {
     log.applyUpTo(startZxid)
     configurations.commitUpTo(startZxid)
     configurations.versionInitial()
+    assertInvariant(log.window.head === undefined, 'a term starts with the whole log applied')
+    if (isSimulated())
+      assertInvariant(!configurations.isChanging, 'a term starts with a committed configuration')
     this.#peers.sendCommit()
     this.#peers.broadcast(Message.established, 0, this.#committedConfiguration())
     if (offersHeartbeats(options))
@@ -260,6 +264,10 @@ export class Leader implements Activity, PeerOwner {
       committedZxid,
       log.lastZxid,
     )
+    if (isSimulated() && committedZxid >= window.head.zxid) {
+      const isStored = this.#replicator.isQuorum((id) => this.#ackedBy(id) >= committedZxid)
+      assertInvariant(isStored, 'a committed entry is on a quorum of disks', committedZxid)
+    }
     this.#isDelivering = true
     while (
       window.head !== undefined &&
@@ -267,6 +275,7 @@ export class Leader implements Activity, PeerOwner {
       !this.#parts.life.isOver
     ) {
       const entry = window.deliverNext()
+      assertInvariant(entry.zxid > this.#rule.startZxid, 'a host is delivered only its own entries')
       host.deliver(entry)
       if (entry.zxid !== configurations.latest.version) continue
       const before = configurations.committed
@@ -280,11 +289,10 @@ export class Leader implements Activity, PeerOwner {
 
   /** A peer may have applied entries that are not committed yet. It serves clients only once they are. */
   #tryServe(peer: Peer): void {
-    if (
-      peer.sender.matchedZxid > this.#server.log.window.lastDelivered ||
-      this.#admission.isImminent(peer)
-    )
-      return
+    if (peer.sender.matchedZxid > this.#server.log.window.lastDelivered)
+      return codeProbe('replication.learner-waits-for-commit')
+    if (this.#admission.isImminent(peer)) return
+    assertInvariant(peer.sender.matchedZxid >= 0, 'only a peer with a matching log serves')
     peer.phase = 'ready'
     peer.readyZxid = this.#server.log.window.lastDelivered
     peer.feed.endHandshake(Message.ready, peer.features)
@@ -332,6 +340,7 @@ export class Leader implements Activity, PeerOwner {
 
   #leaveIfReplaced(before: Membership): void {
     if (staysLeader(this.leader.id, before, this.#server.configurations.committed)) return
+    codeProbe('replication.removed-leader-steps-down')
     this.#handover.begin({
       code: 'LEADER_HANDED_OVER',
       reason: 'another server leads the new configuration',

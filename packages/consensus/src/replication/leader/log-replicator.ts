@@ -1,4 +1,5 @@
 /** Carries out the proposals and answers of a leader's term in Raft and Paxos. */
+import { assertInvariant } from '@quorate/protocol'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Replicator } from '../../parts/leading/replicator.ts'
 import type { Membership } from '../../quorum/membership.ts'
@@ -35,6 +36,11 @@ export class LogReplicator implements Replicator {
     )
   }
 
+  /** An observer acknowledges like a voter, so {@link isInSync} covers it. */
+  isPromotable(): boolean {
+    return false
+  }
+
   refusesChange(membership: Membership): boolean {
     const { configurations, channels, state } = this.#server
     const unsupported = unsupportedChange(configurations.committed, membership)
@@ -46,7 +52,10 @@ export class LogReplicator implements Replicator {
 
   propose({ zxid, bytes }: Proposal, membership: Membership | undefined): void {
     const { log, configurations } = this.#server
-    if (membership !== undefined) configurations.appended(membership)
+    if (membership !== undefined) {
+      assertInvariant(!configurations.isChanging, 'one reconfiguration is pending at a time', zxid)
+      configurations.appended(membership)
+    }
     this.#peers.broadcast(Message.entry, zxid, log.append(zxid, bytes, 0, bytes.length).bytes)
   }
 

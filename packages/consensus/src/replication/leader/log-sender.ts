@@ -7,7 +7,8 @@
  * A snapshot replaces the peer's whole log, so it is sent only if it covers every entry that the two logs share. Otherwise it would
  * erase entries that the peer has acknowledged.
  */
-import { long, type Zxid } from '@quorate/protocol'
+import { assertInvariant, long, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { ProposalReader } from '../../engine/engine-ports.ts'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
@@ -98,6 +99,7 @@ export class LogSender {
   }
 
   #sendFromDisk(peerLast: Zxid, reader: ProposalReader): void {
+    codeProbe('replication.log-transfer-begins')
     const last = this.#server.log.window.floor
     this.#report('diff-from-disk', peerLast, peerLast)
     this.feed.send(Message.append, peerLast)
@@ -108,6 +110,7 @@ export class LogSender {
 
   #sendSnapshot(peerLast: Zxid): void {
     this.#isMatching = false
+    codeProbe('replication.snapshot-transfer-begins')
     this.#report('snap', peerLast)
     this.#opening = openImageFor(this.#parts, this.#server.ports.snapshots, (image) => {
       if (this.#parts.channel.packets.isOver) return image.close()
@@ -122,6 +125,8 @@ export class LogSender {
   #stream(matchedZxid: Zxid, after: Zxid): void {
     const { window } = this.#server.log
     this.#isMatching = false
+    assertInvariant(this.matchedZxid === -1, 'a connection has one stream', matchedZxid)
+    if (isSimulated()) assertInvariant(after >= window.floor, 'a stream has no gap', after)
     this.matchedZxid = matchedZxid
     this.feed.sendWindow(window.after(after), ({ zxid, bytes }) =>
       this.feed.send(Message.entry, zxid, bytes),

@@ -1,5 +1,6 @@
 /** The followers and observers that are connected to this leader. Each server has one connection, its newest. */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LearnerStatus } from '../../engine/engine.ts'
 import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
@@ -46,12 +47,14 @@ export class Peers {
       mayReadDisk,
       acceptsStoreFiles,
     })
+    if (isSimulated()) assertInvariant(!this.get(peer.serverId), 'a server has one connection')
     this.all = [...this.all, peer]
     return peer
   }
 
   remove(peer: Peer, reason: string): void {
     const { serverId } = peer
+    assertInvariant(peer.isGone, 'a peer that has left is not heard any more', serverId)
     this.all = this.all.filter((other) => other !== peer)
     if (peer.feed.hadGap) this.#needingSnapshot.add(peer.channel.peerId)
     this.#server.ports.report({
@@ -71,6 +74,7 @@ export class Peers {
   sendCommit(): void {
     const { lastDelivered } = this.#server.log.window
     if (lastDelivered === this.#commitSent) return
+    assertInvariant(lastDelivered > this.#commitSent, 'commits advance', lastDelivered)
     this.#commitSent = lastDelivered
     this.broadcast(Message.commit, lastDelivered)
   }

@@ -4,7 +4,7 @@
  * Pings are numbered in rounds. A follower stops answering before it votes in a later epoch, so if a majority answers a round that was
  * sent after a read arrived, no other leader existed at that time. Reads that arrive while a round is in flight share the next one.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Server } from '../protocol.ts'
 import type { Peers } from './peers.ts'
 
@@ -59,6 +59,7 @@ export class ReadIndex {
       this.pingVoters()
       this.#advance()
     }
+    assertInvariant(this.#confirmedRound <= this.round, 'only a round that was sent is confirmed')
     const { lastDelivered } = this.#server.log.window
     const isDue = ({ round, after }: Read): boolean =>
       round <= this.#confirmedRound && after <= lastDelivered

@@ -79,6 +79,10 @@ export class Broadcast implements Replicator {
     return serverId === this.#parts.serverId
   }
 
+  refusesChange(): boolean {
+    return false
+  }
+
   isPromotable(serverId: number, epoch: number): boolean {
     for (const handler of this.#parts.handlers)
       if (handler.serverId === serverId && handler.isPromotableIn(epoch)) return true

@@ -135,7 +135,7 @@ class IncomingLink implements PeerLinkListener {
 }
 
 /** A link whose peer has stated its server ID. */
-class ClaimedLink implements PeerLink {
+class ClaimedLink implements Required<PeerLink> {
   readonly remoteAddress: string | undefined
   readonly #link: PeerLink
   readonly #serverId: number

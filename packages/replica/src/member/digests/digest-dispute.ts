@@ -178,7 +178,7 @@ export class DigestDispute {
   }
 
   /** The same store, but its snapshots for other servers wait while the tree is in doubt. */
-  guard(store: SnapshotStore): SnapshotStore {
+  guard(store: SnapshotStore): Required<SnapshotStore> {
     return {
       receiveState: (zxid) => store.receiveState(zxid),
       get acceptsStoreFiles() {
