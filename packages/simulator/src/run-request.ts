@@ -17,7 +17,7 @@ import {
 } from './simulation.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import type { TopologyOptions } from './topology.ts'
-import { featureBudget } from './workload/features.ts'
+import { featureBudget, featureNames } from './workload/features.ts'
 
 /** Undefined fields take their values from {@link defaultsOf}. */
 export interface RunRequest {
@@ -67,9 +67,34 @@ export function defaultsOf(request: RunRequest): Omit<SimulationOptions, 'seed'>
     ...simulationDefaults,
     ...featureBudget(request, simulationDefaults),
     ...((request.faultNames ?? request.workload) === undefined && { recoveryLoadMs: 2_000 }),
+    ...(hasBursts(request) && burstDefaults(request)),
     ...(autopilot === true && autopilotRunDefaults),
     ...(storage !== 'memory' && { faults: [...allFaults, ...storeFaults] }),
     ...(request.partitions === true && partitionRunDefaults(storage)),
+  }
+}
+
+/** One seed in so many is long and steadily loaded. The number shares no factor with the periods of drills and of Keeper's writes. */
+const steadyPeriod = 16
+
+/** A run that specifies its clients or their load, or has no faults, gets a steady load. */
+function hasBursts(request: RunRequest): boolean {
+  const { seed, loadPerSecond, clientCount, workload, realClientCount = 0 } = request
+  if (request.autopilot === true || request.partitions === true) return false
+  if ((loadPerSecond ?? clientCount ?? workload) !== undefined || realClientCount > 0) return false
+  if (featureNames(request).length > 0 || request.faultNames?.length === 0) return false
+  return seed % steadyPeriod !== 0
+}
+
+function burstDefaults(request: RunRequest): Partial<SimulationOptions> {
+  return {
+    ...featureBudget(request, { loadPerSecond: 12, durationMs: 12_000 }),
+    hasBursts: true,
+    clientCount: 5,
+    faultPauseMostMs: 400,
+    recoveryLoadMs: 0,
+    // The checkers of expiry, starvation and retention need up to 6.5 s.
+    calmMs: 7_000,
   }
 }
 

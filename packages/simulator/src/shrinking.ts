@@ -74,7 +74,12 @@ class Shrinking implements Shrunk {
     for (;;) {
       const clientCount = this.request.clientCount ?? defaultsOf(this.request).clientCount
       const loadPerSecond = this.request.loadPerSecond ?? defaultsOf(this.request).loadPerSecond
-      const smaller = { clientCount: clientCount >> 1, loadPerSecond: loadPerSecond >> 1 }
+      const durationMs = this.request.durationMs ?? defaultsOf(this.request).durationMs
+      const smaller = {
+        durationMs,
+        clientCount: clientCount >> 1,
+        loadPerSecond: loadPerSecond >> 1,
+      }
       if (clientCount < 2 || !(await this.#accepts(smaller))) return
     }
   }

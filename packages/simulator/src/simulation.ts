@@ -54,6 +54,7 @@ import {
 } from './workload/floods.ts'
 import { guestName, readerName } from './workload/guarded.ts'
 import { GuestRules } from './workload/guest-rules.ts'
+import { LoadBursts } from './workload/load-bursts.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
 import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
@@ -85,6 +86,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly tenantClientCount?: number | undefined
   /** Operations per virtual second from all clients together, provided that replies are prompt. */
   readonly loadPerSecond: number
+  /** Whether faults and transitions add bursts of requests. Extra clients then pause for longer. */
+  readonly hasBursts?: boolean
   /** The name of one workload, or undefined for all of them. */
   readonly workload: string | undefined
   readonly faults: readonly Fault[]
@@ -94,6 +97,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly livenessBoundMs: number
   /** From this long after the last fault, once every client has been served, only one continues the workload. By default all do. */
   readonly recoveryLoadMs?: number
+  /** The phase without faults ends after this long, once every client has been served. The default is `livenessBoundMs`. */
+  readonly calmMs?: number
   /** Whether each server draws internal thresholds and settings of its own whenever it starts. Default true. */
   readonly variesServers?: boolean
   readonly createDriver: DriverFactory
@@ -170,6 +175,7 @@ class Simulation extends Runner {
   readonly #clients: readonly ClientProcess[]
   readonly #nemesis: Nemesis
   readonly #overdue: OverdueClients
+  readonly #bursts: LoadBursts | undefined
 
   constructor(asked: SimulationOptions) {
     const options = { ...asked, ...drawFeatures(asked) }
@@ -196,7 +202,10 @@ class Simulation extends Runner {
     this.#resting = [...others.slice(1, restingEnd), ...tenants].filter(
       ({ host }) => !host.name.startsWith(readerName),
     )
-    const targets = faultTargets(this.#fleet, { world, network, clients: this.#clients })
+    const clients = this.#clients
+    const load = options.hasBursts === true ? new LoadBursts(world, clients) : undefined
+    if (load !== undefined) this.checkers.add([(this.#bursts = load)])
+    const targets = faultTargets(this.#fleet, { world, network, clients, load })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
     if (faults.some(({ name }) => name === 'clock.drift')) letClocksDrift(targets)
   }
@@ -241,15 +250,21 @@ class Simulation extends Runner {
   }
 
   *#runWithoutFaults(): Steps {
-    const { livenessBoundMs, recoveryLoadMs = livenessBoundMs } = this.#options
+    const { livenessBoundMs, calmMs = livenessBoundMs, recoveryLoadMs = calmMs } = this.#options
     const startUs = this.scheduler.nowUs
     const endUs = startUs + livenessBoundMs * usPerMs
-    yield* this.runUntil(endUs, () => this.#overdue.areAllServed)
+    const areAllServed = (): boolean => this.#overdue.areAllServed
+    // With only its light load, a client might send no write within the bound.
+    for (let atUs = (startUs + endUs) / 2; atUs < endUs; atUs += 100 * usPerMs) {
+      yield* this.runUntil(atUs, areAllServed)
+      if (!areAllServed()) this.#bursts?.burst(0, 100)
+    }
+    yield* this.runUntil(endUs, areAllServed)
     if (this.#fleet.endsLoadEarly === true) return
     yield* this.runUntil(startUs + recoveryLoadMs * usPerMs, () => false)
     // The checkers of expiry need the rest of the time, but not the load, which would be half the cost of a run.
     for (const client of this.#resting) client.isResting = true
-    yield* this.runUntil(endUs, () => false)
+    yield* this.runUntil(startUs + calmMs * usPerMs, () => false)
   }
 
   /** Waits until the servers converge. Also runs before the final restart, which would mask a server that its peers have lost track of. */
@@ -384,7 +399,7 @@ class Simulation extends Runner {
 
   #createPastClients(rules: GuestRules): readonly ClientProcess[] {
     const { world, network, turns } = this
-    const settings = { ...tenantSettings, thinkMostMs: 300, servers: this.#fleet.clientHosts }
+    const settings = this.#settingsOf({ ...tenantSettings, thinkMostMs: 300 })
     const shared = { cursors: [], seen: [] }
     this.checkers.add([rules])
     return [shared, { ...shared, login: rules.login }].map((plan) => {
@@ -401,9 +416,14 @@ class Simulation extends Runner {
   ): ClientProcess {
     const { world, network } = this
     const host = new Host(name, this.scheduler)
-    const settings = { ...own, servers: this.#fleet.clientHosts }
+    const settings = this.#settingsOf(own)
     network.addHost(host)
     return new SimulatedClient(host, { world, network, settings, workload })
+  }
+
+  #settingsOf(own: Omit<ClientSettings, 'servers'>): ClientSettings {
+    const thinkMostMs = own.thinkMostMs + (this.#options.hasBursts === true ? 400 : 0)
+    return { ...own, thinkMostMs, servers: this.#fleet.clientHosts }
   }
 
   /** By default, two or three of every twelve clients. */

@@ -48,7 +48,9 @@ export class LightClients {
   advance(nowMs: number): void {
     if (nowMs < this.#periodEndMs) return
     const hadHeavy = this.#hasHeavy
-    const heaviest = Math.max(...this.#costs)
+    let heaviest = 0
+    for (let slot = 0; slot < this.#costs.length; slot++)
+      if (this.#costs[slot]! > heaviest) heaviest = this.#costs[slot]!
     this.#hasHeavy = heaviest >= lightCostMax
     // Clients that are all being held back send little too, but none sends much less than the others.
     const costMax = (this.#costMax = Math.min(lightCostMax, heaviest / 8))

@@ -9,6 +9,8 @@ export interface ClientProcess {
   readonly isIdle: boolean
   /** Starts the process. A client that was killed restarts with no state. */
   start(): void
+  /** Starts the workload's next operation now, if the client is free to. */
+  prompt?(): void
   /** Stops the client from starting new operations. */
   stop(): void
   /** Kills the process without closing its session, which is left to expire. */

@@ -108,12 +108,13 @@ export class RealClient extends ApplicationProcess {
     const delayMs = this.random.chance(burstChance) ? 0 : this.random.below(thinkMostMs)
     this.later(delayMs, 'thinks', () => {
       if (this.isStopping) return
-      this.#ask()
+      this.prompt()
       this.#think()
     })
   }
 
-  #ask(): void {
+  prompt(): void {
+    if (this.isStopping) return
     const zk = this.zk
     const { settings } = this.parts
     if (zk === undefined || this.isResting || this.#openCount >= settings.depthMax) return

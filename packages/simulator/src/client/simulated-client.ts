@@ -133,6 +133,14 @@ export class SimulatedClient implements ClientProcess {
     this.#isStopping = true
   }
 
+  prompt(): void {
+    const link = this.#link
+    if (link?.session === undefined || this.#isStopping || this.#session === noSession) return
+    if (this.isResting || link.unanswered.length >= this.#settings.depthMax) return
+    const operation = this.#workload.next(this.host.name)
+    if (operation !== undefined) this.#ask(link, operation)
+  }
+
   /** Sends a request outside the workload. Returns its xid, or undefined if the client has no connected session. */
   ask(operation: Operation): number | undefined {
     const link = this.#link
@@ -335,10 +343,7 @@ export class SimulatedClient implements ClientProcess {
       this.#thinking = undefined
       const link = this.#link
       if (link?.session === undefined || this.#isStopping || this.#session === noSession) return
-      if (!this.isResting && link.unanswered.length < this.#settings.depthMax) {
-        const operation = this.#workload.next(this.host.name)
-        if (operation !== undefined) this.#ask(link, operation)
-      }
+      this.prompt()
       if (link.unanswered.length < this.#settings.depthMax) this.#think()
     })
   }

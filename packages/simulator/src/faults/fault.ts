@@ -15,6 +15,8 @@ export interface FaultTargets {
   /** Undefined for a standalone server. */
   readonly ensemble: Ensemble | undefined
   readonly clients: readonly ClientProcess[]
+  /** Adds requests during a period that starts in `inMs`. Undefined if the load is steady. */
+  readonly load?: { burst(inMs: number, forMs: number): void } | undefined
   /** The servers that lead a group of a partitioned ensemble, once for each group. */
   readonly groupLeaders?: Fleet['groupLeaders'] | undefined
 }
@@ -22,7 +24,7 @@ export interface FaultTargets {
 /** The servers are looked up for each fault, because machines may come and go. */
 export function faultTargets(
   fleet: Fleet,
-  others: Pick<FaultTargets, 'world' | 'network' | 'clients'>,
+  others: Pick<FaultTargets, 'world' | 'network' | 'clients' | 'load'>,
 ): FaultTargets {
   return {
     ...others,

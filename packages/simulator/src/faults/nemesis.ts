@@ -44,6 +44,10 @@ const fewKindsChance = 0.3
 const fewKinds = 5
 /** The probability that a fault starts even though a multi-step fault (`isDelicate`) is active. */
 const disturbanceChance = 0.25
+/** A burst of requests starts this long before a fault, so that the fault meets writes at every stage. */
+const leadMs = 10
+/** The bursts with which a lasting fault begins. */
+const burstsMs = [150, 700]
 
 export class Nemesis {
   readonly #targets: FaultTargets
@@ -74,6 +78,7 @@ export class Nemesis {
     if (this.#choices.length === 0) return
     const delayUs = this.#random.below(this.#pauseMsMax * usPerMs)
     const fault = this.#random.pick(this.#choices)
+    if (fault.isHarsh === true) this.#targets.load?.burst(delayUs / usPerMs - leadMs, 1.5 * leadMs)
     this.#next = this.#targets.world.scheduler.after(delayUs, name, `plans ${fault.name}`, () => {
       for (const other of this.#faults) other.accompany?.(this.#targets, this.#accompanyingRandom)
       const urgent = this.#faults.find(
@@ -108,6 +113,7 @@ export class Nemesis {
       if (this.#running.delete(fault)) endFault()
     }
     this.#running.set(fault, end)
+    for (const forMs of burstsMs) this.#targets.load?.burst(0, forMs)
     const { durationLeastMs = 1, durationMostMs } = fault
     const durationUs = this.#random.between(durationLeastMs, durationMostMs) * usPerMs
     this.#targets.world.scheduler.after(durationUs, name, `ends ${fault.name}`, end)

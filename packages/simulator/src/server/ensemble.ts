@@ -8,6 +8,7 @@
  */
 import type { ConsensusName, Membership } from '@quorate/consensus'
 import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
+import type { Operation } from '../client/operation.ts'
 import type { Network } from '../network/network.ts'
 import { groupLines, type ReconfigurationSettings } from '../workload/reconfigurations.ts'
 import type { World } from '../world.ts'
@@ -56,6 +57,7 @@ export class Ensemble implements EnsembleOperator {
   #membershipAtLoss: Membership | undefined
   /** When a client last requested a reconfiguration. */
   #changeAskedAtUs = -changeUsMax
+  readonly #askedAtUsByOpenChange = new Map<Operation | undefined, number>()
 
   constructor(world: World, network: Network, options: EnsembleOptions) {
     this.#world = world
@@ -111,7 +113,8 @@ export class Ensemble implements EnsembleOperator {
       servers,
       votersUsual: this.#options.voterCount,
       changesOneVoter: this.consensus !== 'zab',
-      mayChange: () => this.#mayChange(),
+      mayChange: (change) => this.#mayChange(change),
+      decided: (change) => void this.#askedAtUsByOpenChange.delete(change),
     }
   }
 
@@ -144,8 +147,7 @@ export class Ensemble implements EnsembleOperator {
 
   /** Whether the disk of this server may be lost now. */
   mayLoseDisk(server: EnsembleServer): boolean {
-    const sinceChangeUs = this.#world.scheduler.nowUs - this.#changeAskedAtUs
-    if (this.#isAnyDataLost || sinceChangeUs < changeUsMax) return false
+    if (this.#isAnyDataLost || this.#isChanging) return false
     if (this.#options.otherGroups?.mayLoseDisk(server) === false) return false
     const memberships = this.leader?.memberships ?? []
     return (
@@ -158,14 +160,26 @@ export class Ensemble implements EnsembleOperator {
     )
   }
 
+  /** Whether a recent reconfiguration is undecided, or has not reached every member. */
+  get #isChanging(): boolean {
+    const recentUs = this.#world.scheduler.nowUs - changeUsMax
+    if (this.#changeAskedAtUs <= recentUs) return false
+    if (Math.max(...this.#askedAtUsByOpenChange.values()) > recentUs) return true
+    const text = this.leader?.membership?.text
+    const isCurrent = ({ memberships }: EnsembleServer): boolean =>
+      memberships.length === 1 && memberships[0]!.text === text
+    return this.members?.every(isCurrent) !== true
+  }
+
   get #isAnyDataLost(): boolean {
     return this.servers.some(({ dataLostAtUs }) => dataLostAtUs !== undefined)
   }
 
   /** Forbids reconfiguration while a disk is lost: a membership that needs that server could never commit, and would block all writes. */
-  #mayChange(): boolean {
+  #mayChange(change: Operation | undefined): boolean {
     if (this.#isAnyDataLost) return false
     this.#changeAskedAtUs = this.#world.scheduler.nowUs
+    this.#askedAtUsByOpenChange.set(change, this.#changeAskedAtUs)
     return true
   }
 

@@ -25,7 +25,9 @@ export interface ReconfigurationSettings {
   /** Whether the engine accepts only changes of a single voter. */
   readonly changesOneVoter?: boolean
   /** Called before each change. It is false while a server's disk is lost, because the new membership might have no quorum. */
-  mayChange(): boolean
+  mayChange(change?: Operation): boolean
+  /** The leader has committed or rejected this change. */
+  decided?(change: Operation): void
 }
 
 /** A server's role, or undefined if it is not a member. */
@@ -33,6 +35,14 @@ type Part = 'participant' | 'observer' | undefined
 
 const configPath = '/zookeeper/config'
 const unsupportedChance = 0.2
+const decisions: ReadonlySet<number> = new Set([
+  ErrorCode.Ok,
+  ErrorCode.NoAuth,
+  ErrorCode.BadVersion,
+  ErrorCode.BadArguments,
+  ErrorCode.NewConfigNoQuorum,
+  ErrorCode.ReconfigInProgress,
+])
 
 export class Reconfigurations implements Workload {
   readonly #random: Prng
@@ -56,10 +66,12 @@ export class Reconfigurations implements Workload {
     }
     if (this.#parts.size === 0 || this.#random.chance(0.4))
       return { type: 'getData', path: configPath, watch: this.#random.chance(0.5) }
-    return this.#settings.mayChange() ? this.#change() : undefined
+    const change = this.#change()
+    return change !== undefined && this.#settings.mayChange(change) ? change : undefined
   }
 
   answered(operation: Operation, err: number, answer: Answer): void {
+    if (decisions.has(err)) this.#settings.decided?.(operation)
     const isConfig =
       operation.type === 'reconfig' ||
       (operation.type === 'getData' && operation.path === configPath)

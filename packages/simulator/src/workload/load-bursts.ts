@@ -1,0 +1,54 @@
+/**
+ * Adds bursts of requests to a light load. Requests are most of the cost of a run, and they find bugs mainly when they are in flight during
+ * a fault or a transition. Faults ask for their own bursts.
+ */
+import type { Checker } from '../checkers/checker.ts'
+import type { ClientProcess } from '../client/client-process.ts'
+import type { Observation } from '../history/observation.ts'
+import type { Prng } from '../prng.ts'
+import type { Scheduler } from '../scheduler.ts'
+import { usPerMs, type World } from '../world.ts'
+
+/** The most requests in a burst. Each run picks one. */
+const sizes = [6, 12, 24]
+const transitionChance = 0.3
+const transitionsMs = [5, 20, 80]
+
+export class LoadBursts implements Checker {
+  readonly name = 'load-bursts'
+  readonly reads: Checker['reads'] = ['syncPlanned', 'termStarted', 'membershipChanged']
+  readonly #scheduler: Scheduler
+  readonly #random: Prng
+  readonly #clients: readonly ClientProcess[]
+  readonly #sizeMax: number
+  /** Several servers report each transition, and one burst is enough. */
+  #transitionEndUs = 0
+
+  constructor(world: World, clients: readonly ClientProcess[]) {
+    this.#scheduler = world.scheduler
+    this.#random = world.random.fork('bursts')
+    this.#clients = clients.filter((client) => client.prompt !== undefined)
+    this.#sizeMax = this.#random.pick(sizes)
+  }
+
+  observe(_observation: Observation, atUs: number): undefined {
+    if (atUs < this.#transitionEndUs || !this.#random.chance(transitionChance)) return
+    const forMs = this.#random.pick(transitionsMs)
+    this.#transitionEndUs = atUs + forMs * usPerMs
+    this.burst(0, forMs)
+  }
+
+  /** Spreads some requests over a period that starts in `inMs`. A client may send several at once. */
+  burst(inMs: number, forMs: number): void {
+    const random = this.#random
+    let left = random.between(this.#sizeMax / 3, this.#sizeMax)
+    while (left > 0) {
+      const [client, count] = [random.pick(this.#clients), random.pick([1, 1, 2, 4])]
+      const delayUs = inMs * usPerMs + random.below(forMs * usPerMs)
+      this.#scheduler.after(delayUs, client.host.name, 'joins a burst', () => {
+        for (let at = 0; at < count && !client.host.isPaused; at++) client.prompt!()
+      })
+      left -= count
+    }
+  }
+}
