@@ -162,7 +162,7 @@ export interface EnginePorts {
   report(report: EngineReport<LogCode>): void
   /** Returns a number in [0, 1). Seeded in simulation; in production it must differ between processes. */
   random(): number
-  /** Whether the transaction `bytes[start, end)` can be parsed. Raft and Paxos ask before they log one from a peer. */
+  /** Whether the transaction `bytes[start, end)` can be parsed. An engine asks before it logs one from a peer. */
   readonly isWellFormed?: (bytes: Uint8Array, start: number, end: number) => boolean
 }
 

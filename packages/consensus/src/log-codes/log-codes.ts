@@ -247,7 +247,7 @@ const table = {
   LEADER_SILENT: { area: 'roles', level: 'warn', meaning: 'The leader or observer master timed out.', action: 'Check for pauses and network partitions.' },
   LEADER_UNREACHABLE: { area: 'roles', level: 'warn', meaning: 'The elected leader or observer master is unreachable.', action: 'Check that server and its port.' },
   LEADER_LEFT: { area: 'roles', level: 'warn', meaning: 'The elected server started a new election before this server had synchronised with it.' },
-  LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet, a malformed configuration or, with Raft or Paxos, a malformed transaction.', action: 'If it repeats, report a bug with the logs of both servers.' },
+  LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet, a malformed configuration or a malformed transaction.', action: 'If it repeats, report a bug with the logs of both servers.' },
   LEADER_WITHOUT_QUORUM: { area: 'roles', level: 'warn', meaning: 'This leader did not gain a quorum within `initLimit`, or has lost its quorum.', action: 'Check the other voters and the network. If synchronisation takes too long, raise `initLimit`.' },
   TRANSFER_STARTED: { area: 'roles', level: 'info', meaning: 'A transfer, drain or stop is moving the leadership of `group` to the server `to`. Group 0 is the ensemble or its root group.' },
   LEADER_HANDED_OVER: { area: 'roles', level: 'warn', meaning: 'This leader stepped down for a reconfiguration or a leadership transfer.' },

@@ -1,5 +1,6 @@
 /** Keeps the last seen membership consistent with the loaded history: it is that of the last reconfiguration, committed or not. */
 import { counterOf } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { membershipInNode } from '../quorum/parse-membership.ts'
 import type { ZabPorts } from './zab-ports.ts'
 
@@ -23,8 +24,10 @@ export function alignMembershipWithHistory({
     isOfTransaction &&
     lastSeen.version > committed.version &&
     lastSeen.version > history.lastZxid
-  )
+  ) {
+    codeProbe('zab.unlogged-membership-forgotten')
     memberships.setLastSeen(committed)
+  }
   const membership = membershipInNode(history.membershipText)
   const known = Math.max(committed.version, memberships.lastSeen.version)
   if (membership === undefined || counterOf(membership.version) === 0) return

@@ -6,7 +6,9 @@
  * 2. A proposed membership is ignored if its transaction is not in this server's history.
  */
 import { assertInvariant, type Notification, PeerCapability, PeerState } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../log-codes/log-codes.ts'
+import type { ElectionHost } from './election/election-ports.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState } from './election/vote.ts'
 import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
@@ -125,7 +127,7 @@ export class ZabEngine {
           grants.capability |
           dataCapability(ports) |
           (grants.isRefusingAny ? PeerCapability.needsGrants : 0),
-      },
+      } satisfies Required<ElectionHost>,
     })
   }
 
@@ -285,6 +287,7 @@ export class ZabEngine {
 
   #look(): void {
     if (this.#isStopped) return
+    if (isSimulated()) this.#assertBetweenRoles()
     this.#state = 'looking'
     const { lastZxid, currentEpoch, needsSnapshot = false } = this.#ports.history
     if (this.#options.reconfigEnabled && !needsSnapshot) alignMembershipWithHistory(this.#ports)
@@ -304,6 +307,15 @@ export class ZabEngine {
     if (isWaiting) this.#reportWaitingLater()
     else this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
     this.#election.start({ part, avoided, lastZxid, currentEpoch })
+  }
+
+  #assertBetweenRoles(): void {
+    const { lastZxid } = this.#ports.history
+    assertInvariant(this.#role === undefined && !this.#isSettling, 'the last role has settled')
+    assertInvariant(!this.#isServing && this.#transfer === undefined, 'the last term has ended')
+    assertInvariant(this.#logSync.onDurable === undefined, 'no old role waits for the log')
+    assertInvariant(this.#logSync.durable === lastZxid, 'the log is durable between roles')
+    assertInvariant(this.#window.lastZxid === lastZxid, 'the window ends where the log ends')
   }
 
   #reportWaitingLater(): void {
@@ -330,6 +342,12 @@ export class ZabEngine {
       this.#role === undefined && !this.#isSettling,
       'a role begins only after the last one has settled',
     )
+    if (isSimulated()) {
+      this.#assertBetweenRoles()
+      const isIntact = !this.#options.isDiskless && this.#ports.history.needsSnapshot !== true
+      assertInvariant(state !== 'leading' || isIntact, 'a leader has an intact disk')
+      assertInvariant(!this.#isStopped, 'a stopped engine begins no role')
+    }
     const hadData = dataCapability(this.#ports) === PeerCapability.hasData
     const parts: RoleParts = {
       options: this.#options,
@@ -340,6 +358,7 @@ export class ZabEngine {
       epochHeard: this.#epochHeard,
       ended: (end) => this.#ended(end),
       established: (epoch) => {
+        assertInvariant(!this.#isServing, 'a role has at most one term')
         this.#isServing = true
         this.#hasHeardOfGrants = false
         this.#transfer?.cancel()
@@ -403,6 +422,7 @@ export class ZabEngine {
   }
 
   #ended(end: RoleEnd): void {
+    if (isSimulated()) assertInvariant(this.#role !== undefined, 'a role ends once')
     this.#epochHeard = Math.max(this.#epochHeard, end.epochHeard ?? 0)
     this.#ports.report({
       level: 'warn',
@@ -491,6 +511,7 @@ export class ZabEngine {
     const isFollowing = !this.#options.isDiskless && isFollower(memberships.committed, serverId)
     const role = isFollowing ? 'following' : 'observing'
     const state = leader === serverId ? 'leading' : role
+    codeProbe('zab.succession-begins')
     this.#election.designate(state, vote)
     this.#begin(state, leader)
   }
@@ -516,6 +537,7 @@ export class ZabEngine {
       if (next === undefined) return
       membership = next
     }
+    codeProbe('zab.election-adopts-membership')
     memberships.setCommitted(membership)
     if (memberships.lastSeen.version < membership.version) memberships.setLastSeen(membership)
     host.membershipChanged(membership.text)

@@ -11,12 +11,12 @@ import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
 import { surveyLog } from '../parts/catch-up/log-or-snapshot.ts'
 import { ZabEngine } from './zab-engine.ts'
-import type { ZabHistory } from './zab-ports.ts'
+import type { ZabHistory, ZabPorts } from './zab-ports.ts'
 
 /** The address that a server outside the membership advertises. No peer connects back to it. */
 const unknownAddress = { host: '0.0.0.0', port: 0 }
 
-export class ZabMember implements Engine {
+export class ZabMember implements Required<Engine> {
   readonly name = 'zab'
   readonly #ports: EnginePorts
   readonly #elections: ElectionConnections
@@ -38,7 +38,8 @@ export class ZabMember implements Engine {
       dial: (serverId, listener) => ports.dial('quorum', serverId, listener, []),
       dialMaster: (serverId, listener) => ports.dial('observer-master', serverId, listener, []),
       report: (report) => ports.report(report as EngineReport<LogCode>),
-    })
+      isWellFormed: ports.isWellFormed,
+    } satisfies Required<ZabPorts>)
   }
 
   get state(): EngineState {
@@ -135,7 +136,7 @@ export class ZabMember implements Engine {
 }
 
 export function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
-  const history: ZabHistory = {
+  const history: Required<ZabHistory> = {
     get lastZxid() {
       return log.lastZxid
     },

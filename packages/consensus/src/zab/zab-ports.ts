@@ -2,6 +2,7 @@
 import type { Notification } from '@quorate/protocol'
 import { engineDefaults, type EngineOptions } from '../engine/engine-options.ts'
 import type {
+  EnginePorts,
   EngineReport,
   EpochStore,
   LogStore,
@@ -39,6 +40,8 @@ export interface ZabPorts<Code extends string = string> {
   /** Connects to a server's observer master port. */
   dialMaster(serverId: number, listener: DialListener): Dialling
   report(report: ZabReport<Code>): void
+  /** See {@link EnginePorts.isWellFormed}. */
+  readonly isWellFormed?: EnginePorts['isWellFormed']
 }
 
 /** The settings of `ZabEngine`, which does not own the election's connections. */

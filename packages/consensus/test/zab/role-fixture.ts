@@ -15,6 +15,7 @@ import {
   encodeAckEpoch,
   encodeLeaderInfo,
   encodeLearnerInfo,
+  isWellFormedTxn,
   JuteWriter,
   PacketType,
   type SessionId,
@@ -217,6 +218,7 @@ export class RoleFixture extends VirtualTime {
   #ports(membership: Membership, deliver: (proposal: Proposal) => void): RoleParts['ports'] {
     return {
       clock: this,
+      isWellFormed: isWellFormedTxn,
       history: this.history,
       memberships: new MemoryMemberships(membership),
       election: {

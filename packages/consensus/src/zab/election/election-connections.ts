@@ -12,6 +12,7 @@
  * 5. A limited number of servers outside the membership are accepted, because they may be about to join.
  */
 import {
+  assertInvariant,
   type ElectionHello,
   type ElectionRefusal,
   encodeElectionHello,
@@ -19,6 +20,7 @@ import {
   type Platform,
   purePlatform,
 } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type {
   Appointment,
@@ -266,6 +268,7 @@ export class ElectionConnections implements ElectionTransport {
   #establish(peer: Peer, link: ElectionLink): void {
     this.#drop(peer)
     this.#cancelAttempt(peer)
+    if (isSimulated()) assertInvariant(!peer.link && !peer.attempt, 'a peer has one connection')
     peer.link = link
     peer.unansweredCount = 0
     peer.waiting ??= peer.last

@@ -12,7 +12,8 @@
  * An election only picks a server to try. The discovery phase that follows guarantees that an epoch has at most one leader, and that this
  * leader has every committed transaction. The round is kept only in memory.
  */
-import { type Notification, notificationVersion, noVote } from '@quorate/protocol'
+import { assertInvariant, type Notification, notificationVersion, noVote } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../../engine/peer-link.ts'
 import { isFollower } from '../../quorum/membership.ts'
@@ -333,6 +334,11 @@ export class FastLeaderElection {
   #propose(candidate: Candidate): void {
     const { leader, zxid, peerEpoch } = candidate
     this.#proposal = { leader, zxid, peerEpoch }
+    if (isSimulated())
+      assertInvariant(
+        leader !== this.#serverId || this.#part === 'candidate',
+        'only a candidate proposes itself',
+      )
     this.#broadcastVote()
   }
 
@@ -412,6 +418,7 @@ export class FastLeaderElection {
     } else if (isBetter) {
       this.#propose(vote)
     }
+    if (isSimulated()) assertInvariant(vote.round === this.#round, 'votes count in their round')
     this.#votes.set(from, vote)
     this.#count()
   }
@@ -450,6 +457,7 @@ export class FastLeaderElection {
   }
 
   #enterRound(round: number): void {
+    if (isSimulated()) assertInvariant(round > this.#round, 'a new round is a later one')
     this.#round = round
     this.#votes.clear()
     this.#unreachable.clear()
@@ -522,6 +530,7 @@ export class FastLeaderElection {
   }
 
   #decide(vote: Vote): void {
+    if (isSimulated()) assertInvariant(this.isLooking, 'an election is decided once')
     this.#cancelTimer()
     this.#own = []
     this.#phase = 'decided'
@@ -549,6 +558,7 @@ export class FastLeaderElection {
   }
 
   #timedOut(): void {
+    if (isSimulated()) assertInvariant(this.#phase === 'waiting', 'only open votes are resent')
     this.#intervalMs = Math.min(2 * this.#intervalMs, this.#options.maxNotificationIntervalMs)
     this.#alternateReserveCandidacy()
     this.#fallBackIfDue()

@@ -7,7 +7,15 @@
  * 2. The snapshot is durable first, then the configuration, then currentEpoch, as in any synchronisation.
  * 3. Nothing is acknowledged or committed. The role ends afterwards, and the server votes with its new history.
  */
-import { formatZxid, makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  formatZxid,
+  makeZxid,
+  PacketType,
+  purePlatform,
+  type Zxid,
+} from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { parseMembership } from '../../quorum/parse-membership.ts'
@@ -68,6 +76,10 @@ export class HistoryFetch {
       message: `Fetching the history of server ${serverId} (epoch ${currentEpoch}, zxid 0x${formatZxid(lastZxid)}). It is ahead of this server, and there is no quorum without it.`,
       fields: { serverId, currentEpoch, lastZxid },
     })
+    const own = role.ports.history
+    const lead = currentEpoch - own.currentEpoch || lastZxid - own.lastZxid
+    if (isSimulated()) assertInvariant(lead > 0, 'only a later history is fetched')
+    assertInvariant(handler.fetch === undefined, 'a history is fetched once')
     handler.fetch = this
     handler.channel.limit(establishedLimits)
     handler.channel.send(PacketType.fetchHistory, -1)

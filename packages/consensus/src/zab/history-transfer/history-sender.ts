@@ -1,5 +1,6 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
-import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
+import { assertInvariant, makeZxid, PacketType, purePlatform } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/catch-up/learner-feed.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'
@@ -32,6 +33,7 @@ export class HistorySender {
     this.#feed = feed
     this.#opening = openImageFor(leader, history, (image) => {
       this.#hasBegun = true
+      if (isSimulated()) assertInvariant(window.head === undefined, 'the whole history is sent')
       feed.send(PacketType.snap, image.zxid)
       feed.awaitBulkTransfer()
       const lastSeen = purePlatform.utf8Encode(memberships.lastSeen.text)

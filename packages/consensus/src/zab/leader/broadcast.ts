@@ -12,6 +12,7 @@ import {
   PacketType,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { Learner, Proposal } from '../../engine/terms.ts'
 import type { Replicator } from '../../parts/leading/replicator.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
@@ -59,6 +60,7 @@ export class Broadcast implements Replicator {
       assertInvariant(this.#pending === undefined, 'one reconfiguration is pending at a time', zxid)
       this.#pending = { zxid, membership }
       ports.memberships.setLastSeen(membership)
+      codeProbe('zab.reconfiguration-begins')
     }
     for (const handler of handlers)
       if (handler.isFed && !handler.isObserver) handler.sendProposal(zxid, kept.bytes)
@@ -100,6 +102,7 @@ export class Broadcast implements Replicator {
     for (const handler of handlers) {
       if (!handler.isPromotableIn(epoch) || !quorums.isVoter(handler.serverId)) continue
       handler.isObserver = false
+      codeProbe('zab.observer-promoted')
       for (const { zxid, bytes } of window.outstanding()) handler.sendProposal(zxid, bytes)
     }
   }
@@ -168,6 +171,7 @@ export class Broadcast implements Replicator {
       'the leader commits the oldest outstanding proposal',
       zxid,
     )
+    if (isSimulated()) this.#assertDurable(zxid)
     window.deliverNext()
     const pending = this.#pending
     if (pending?.zxid === zxid) {
@@ -182,10 +186,24 @@ export class Broadcast implements Replicator {
     delivered(proposal)
   }
 
+  #assertDurable(zxid: Zxid): void {
+    const { serverId, handlers, logSync, ports, isOver } = this.#parts
+    const ids = logSync.durable >= zxid ? [serverId] : []
+    for (const it of handlers) if (it.isInSync && it.ackedZxid >= zxid) ids.push(it.serverId)
+    const { committed, lastSeen } = ports.memberships
+    const isAt = ({ quorums }: Membership): boolean => quorums.isQuorum((id) => ids.includes(id))
+    const isJoint = lastSeen.version > committed.version && lastSeen.version <= zxid
+    assertInvariant(isAt(committed), 'a quorum has each commit on disk')
+    assertInvariant(!isJoint || isAt(lastSeen), 'the pending quorum has each later commit')
+    assertInvariant(epochOf(zxid) === ports.history.currentEpoch, 'commits are in this epoch')
+    assertInvariant(!isOver(), 'a leader that has ended commits nothing')
+  }
+
   #activate(proposal: Proposal, membership: Membership): void {
     const { handlers, ports, delivered, reconfigured } = this.#parts
     const { zxid, bytes } = proposal
     const designated = this.#designatedLeader(membership, zxid)
+    if (isSimulated()) assertInvariant(membership.quorums.isVoter(designated), 'a voter leads next')
     const activation = encodeDesignatedLeader(designated)
     const activationWithTxn = new Uint8Array([...activation, ...bytes])
     for (const { isFed, isObserver, feed } of handlers) {

@@ -17,8 +17,8 @@ export interface DiscoveryParts {
   readonly acceptedEpoch: number
   readonly currentEpoch: number
   readonly lastZxid: Zxid
-  /** Whether a learner with this currentEpoch has lost its data. Default: false. */
-  readonly isEmptied?: (serverId: number, currentEpoch: number) => boolean
+  /** Whether a learner with this currentEpoch has lost its data. */
+  readonly isEmptied: (serverId: number, currentEpoch: number) => boolean
 }
 
 export class Discovery {
@@ -87,7 +87,7 @@ export class Discovery {
       learner.currentEpoch > currentEpoch ||
       (learner.currentEpoch === currentEpoch && learner.lastZxid > lastZxid)
     if (isAhead) return false
-    if (this.#parts.isEmptied?.(learner.serverId, learner.currentEpoch) === true)
+    if (this.#parts.isEmptied(learner.serverId, learner.currentEpoch))
       this.#emptied.add(learner.serverId)
     if (learner.lastZxid !== -1) this.#accepted.add(learner.serverId)
     return true

@@ -17,6 +17,7 @@ import {
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { LearnerView } from '../../engine/engine.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ForwardedRequest, LeaderHost } from '../../engine/terms.ts'
@@ -193,6 +194,7 @@ export class Leader implements HandlerOwner {
     const mayBegin = isElected || this.isFollowed
     if (mayBegin && (!hasWaited || this.#discovery.epoch !== undefined)) return
     const reason = `server ${serverId} voted for this server but started a new election before a quorum had connected`
+    codeProbe('zab.elector-left')
     this.#end('VOTER_LEFT', reason)
   }
 
@@ -241,6 +243,7 @@ export class Leader implements HandlerOwner {
     // Quorate holds an election instead, which moves all servers to a still later epoch.
     if (epoch !== undefined && acceptedEpoch > epoch && isVoter) {
       const reason = `server ${handler.serverId} has accepted epoch ${acceptedEpoch}, which is newer than this leader's epoch ${epoch}`
+      codeProbe('zab.leader-epoch-behind')
       return this.#end('EPOCH_BEHIND', reason, { epochHeard: acceptedEpoch })
     }
     this.#discovery.reported(handler.serverId, acceptedEpoch)
@@ -251,6 +254,7 @@ export class Leader implements HandlerOwner {
   epochAcknowledged(handler: LearnerHandler, currentEpoch: number): void {
     const { serverId, peerLastZxid: lastZxid } = handler
     if (!this.#discovery.accepted({ serverId, currentEpoch, lastZxid })) {
+      codeProbe('zab.learner-ahead-not-counted')
       if (!handler.sendsHistory || !this.#quorums.isVoter(serverId))
         return handler.dismiss('its history is ahead of the leader’s')
       return this.#votersAhead.add({ handler, currentEpoch, lastZxid }, this.nowMs)
@@ -406,6 +410,7 @@ export class Leader implements HandlerOwner {
     const source = this.#votersAhead.neededSource(this.#quorums, handlers, this.nowMs)
     if (source === undefined) return
     this.#isFetching = true
+    assertInvariant(this.#sync === undefined, 'no history is fetched in an agreed epoch')
     new HistoryFetch({
       role: this.#parts,
       life: this.#life,
@@ -443,6 +448,7 @@ export class Leader implements HandlerOwner {
       !this.#isFetching,
       'a leader that has fetched a history does not go on in that epoch',
     )
+    assertInvariant(this.#discovery.isAgreed && !this.#sync, 'an agreed epoch begins once')
     applyTail(this.#parts.window, ports.history)
     this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished, this.#offers)
     for (const handler of this.#learners.handlers)
@@ -470,6 +476,7 @@ export class Leader implements HandlerOwner {
       currentEpoch,
       this.#epoch,
     )
+    assertInvariant(this.#parts.window.head === undefined, 'a new leader has applied its log')
     this.#isEstablished = true
     established(this.#epoch)
     if (offersHeartbeats(options))
@@ -537,6 +544,7 @@ export class Leader implements HandlerOwner {
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
     if (this.#broadcast.isQuorum((serverId) => this.#broadcast.isInSync(serverId))) return
+    codeProbe('zab.leader-loses-quorum')
     const { givesWayMs } = this.#departures
     this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })
   }

@@ -7,7 +7,8 @@
  * 2. A request is confirmed before any later proposal is committed: the quorum that acknowledged that proposal proves as much as the pings
  *    would. An Apache ZooKeeper learner stops answering its clients if the COMMIT of a write overtakes the SYNC that it asked for first.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { LearnerHandler } from './learner-handler.ts'
 
 export interface ConfirmationParts {
@@ -56,6 +57,9 @@ export class LeadershipConfirmation {
     confirmBefore(this.#confirmed, zxid)
     if (this.#round !== undefined) confirmBefore(this.#round.questions, zxid)
     confirmBefore(this.#asked, zxid)
+    if (!isSimulated()) return
+    const oldest = this.#confirmed[0] ?? this.#round?.questions[0] ?? this.#asked[0]
+    assertInvariant((oldest?.lastProposed ?? zxid) >= zxid, 'no commit overtakes a confirmation')
   }
 
   /** Sends the next round of pings, if requests are waiting and no round is in flight. */
@@ -106,6 +110,7 @@ export class LeadershipConfirmation {
       // Retry in a new round. Otherwise pings to disconnected learners would block the requests forever.
       if ([...round.pings.values()].every(isDecided)) {
         this.#round = undefined
+        codeProbe('zab.confirmation-repeated')
         this.#asked = [...round.questions, ...this.#asked]
       }
       return

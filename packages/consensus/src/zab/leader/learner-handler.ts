@@ -7,6 +7,7 @@
  * 2. Pings are answered in order, so the number of answers identifies the last ping answered.
  */
 import {
+  assertInvariant,
   counterOf,
   decodeAckEpoch,
   decodeLearnerInfo,
@@ -24,6 +25,7 @@ import {
   sessionId,
   type Zxid,
 } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { TransferLimits } from '../../engine/transfer-limits.ts'
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
@@ -64,7 +66,7 @@ export interface HandlerOwner {
   newLeaderAcknowledged(handler: LearnerHandler, zxid: Zxid): void
   proposalsAcknowledged(handler: LearnerHandler): void
   pingAnswered(handler: LearnerHandler): void
-  backlogReported?(): void
+  backlogReported(): void
   requestForwarded(handler: LearnerHandler, request: ForwardedRequest): void
   revalidationAsked(handler: LearnerHandler, session: SessionId, timeoutMs: number): void
   sessionTouched(handler: LearnerHandler, session: SessionId, timeoutMs: number): void
@@ -84,11 +86,13 @@ export interface HandlerParts {
   readonly owner: HandlerOwner
   readonly accepts: AcceptedPeers
   readonly queueBytesMax: number
-  readonly transferLimits?: TransferLimits | undefined
+  readonly transferLimits: TransferLimits | undefined
 }
 
 /** Limits until the ACK of NEWLEADER. Those packets are short, and otherwise any peer could make this server buffer large ones. */
 const earlyLimits = { dataLengthMax: 1_024, authinfoCountMax: 0 }
+
+const phaseBefore = { 'has-epoch': 'awaits-epoch', syncing: 'awaits-sync', serving: 'in-sync' }
 
 export class LearnerHandler implements Learner, ChannelOwner {
   /** −1 until the learner has identified itself. */
@@ -129,6 +133,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   peerLastZxid: Zxid = -1
   /** The learner has applied everything up to here when it acknowledges NEWLEADER. */
   syncedTo: Zxid = -1
+  /** The last outstanding proposal that was queued for the learner. */
+  proposedZxid: Zxid = -1
   /** Cancels the wait for a snapshot. */
   cancelSnapshot: (() => void) | undefined
   distance: LinkDistance | undefined
@@ -213,11 +219,15 @@ export class LearnerHandler implements Learner, ChannelOwner {
   }
 
   sendProposal(zxid: Zxid, bytes: Uint8Array): void {
+    assertInvariant(!this.isObserver, 'observers are sent only committed transactions')
+    assertInvariant(zxid > this.proposedZxid, 'proposals are sent in order, each once')
+    this.proposedZxid = zxid
     this.feed.send(PacketType.proposal, zxid, bytes)
     this.watch.sent(zxid)
   }
 
   sendCommit(zxid: Zxid): void {
+    if (isSimulated()) assertInvariant(this.isFed, 'no commit precedes the synchronisation')
     if (this.#acceptsCumulativeCommits) this.feed.sendCumulativeCommit(zxid)
     else this.feed.send(PacketType.commit, zxid)
   }
@@ -257,7 +267,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   }
 
   /** Starts a phase in which the learner is expected to answer. */
-  beginPhase(phase: LearnerPhase): void {
+  beginPhase(phase: keyof typeof phaseBefore): void {
+    if (isSimulated()) assertInvariant(this.phase === phaseBefore[phase], 'no phase is skipped')
     this.phase = phase
     this.watch.heardMs = this.#owner.nowMs
   }
@@ -375,7 +386,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
         return
       case PacketType.backlog:
         this.backlog.received(zxid)
-        return this.#owner.backlogReported?.()
+        return this.#owner.backlogReported()
       case PacketType.ping:
         if (zxid !== unrequestedPing) this.pingsAnswered++
         if (this.distance?.answered(this.pingsAnswered, this.#owner.nowMs)) this.ping(zxid)

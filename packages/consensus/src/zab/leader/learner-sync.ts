@@ -1,5 +1,6 @@
 /** Executes a learner's synchronisation plan: sends the history that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
-import { makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
+import { assertInvariant, makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { LearnerHandler } from './learner-handler.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { OlderLog, StateImage } from '../../engine/engine-ports.ts'
@@ -23,7 +24,7 @@ export class LearnerSync {
     parts: RoleParts,
     epoch: number,
     isEstablished: () => boolean,
-    offers?: CommitOffers,
+    offers: CommitOffers | undefined,
   ) {
     this.#offers = offers
     this.#parts = parts
@@ -60,6 +61,7 @@ export class LearnerSync {
     })
     // The other plans can take the learner back to this server's last commit, which would erase what it has committed early.
     if (plan.kind !== 'diff' && this.#offers?.mayBeAhead(handler.serverId) === true) {
+      codeProbe('zab.sync-waits-for-early-commit')
       ports.clock.after(offerRecheckMs, () => {
         if (!handler.isGone) this.begin(handler)
       })
@@ -116,6 +118,7 @@ export class LearnerSync {
     if (reader === undefined) return this.#sendSnapshot(handler)
     if (plan.sendAfter < handler.peerLastZxid) handler.feed.send(PacketType.trunc, plan.sendAfter)
     else handler.feed.send(PacketType.diff, plan.zxid)
+    codeProbe('zab.log-transfer-begins')
     const last = window.floor
     handler.feed.awaitBulkTransfer()
     this.#sendRest(handler, last)
@@ -169,6 +172,12 @@ export class LearnerSync {
    */
   #sendRest(handler: LearnerHandler, after: Zxid): void {
     const { window, ports } = this.#parts
+    if (isSimulated()) {
+      const erasesOffer = after < handler.peerLastZxid && this.#offers?.mayBeAhead(handler.serverId)
+      assertInvariant(erasesOffer !== true, 'a synchronisation erases no early commit')
+      assertInvariant(after <= window.lastZxid, 'a learner keeps nothing that this server lacks')
+      assertInvariant(after >= window.floor, 'the window continues what the learner has')
+    }
     handler.feed.sendWindow(window.deliveredAfter(after), (it) => handler.feed.sendCommitted(it))
     handler.syncedTo = Math.max(after, window.lastDelivered)
     handler.beginPhase('syncing')

@@ -6,6 +6,7 @@
  * 2. A learner is served on one connection, its newest.
  */
 import {
+  assertInvariant,
   encodeLeaderInfo,
   learnerProtocolVersion,
   makeZxid,
@@ -13,6 +14,7 @@ import {
   PeerCapability,
   type Zxid,
 } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner-handler.ts'
 import { serverOfLearner } from '../../parts/peers/diskless-id.ts'
@@ -102,6 +104,11 @@ export class ServedLearners {
 
   /** Sends UPTODATE, once both the learner and this server are in sync. */
   serve(handler: LearnerHandler): void {
+    if (isSimulated())
+      assertInvariant(
+        handler.syncedTo <= this.#parts.window.lastDelivered,
+        'a learner serves only committed state',
+      )
     handler.beginPhase('serving')
     if ((handler.capabilities & PeerCapability.earlyCommits) !== 0)
       handler.distance = new LinkDistance(this.#parts.options.distantRoundTripMs)
@@ -145,6 +152,20 @@ export class ServedLearners {
     this.#dirty.clear()
     const { ports, window } = this.#parts
     this.#queueLimit.enforce(this.#handlers, ports.host, window.lastDelivered)
+    if (isSimulated()) for (const handler of this.#handlers) this.#assertServed(handler)
+  }
+
+  #assertServed(handler: LearnerHandler): void {
+    const { serverId, syncedTo, proposedZxid, ackedZxid, pingsSent, pingsAnswered } = handler
+    const { lastZxid } = this.#parts.window
+    assertInvariant(!handler.isGone, 'a learner that has left is forgotten')
+    if (!handler.isFed) return
+    const hasAll = handler.isObserver || Math.max(syncedTo, proposedZxid) >= lastZxid
+    assertInvariant(hasAll, 'a follower is sent every proposal in flight')
+    assertInvariant(ackedZxid <= lastZxid, 'a learner acknowledges only what was proposed')
+    assertInvariant(pingsAnswered <= pingsSent, 'each answer belongs to a counted ping')
+    for (const it of this.#handlers)
+      assertInvariant(it === handler || it.serverId !== serverId, 'a learner has one connection')
   }
 
   /** To be called when a handler has left. */
@@ -163,6 +184,7 @@ export class ServedLearners {
   /** Output that is already buffered is still sent. */
   dismissAll(reason: string): void {
     for (const handler of this.#handlers) handler.dismiss(reason)
+    if (isSimulated()) assertInvariant(this.#handlers.size === 0, 'no learner outlives the role')
   }
 
   get #nonMemberCount(): number {

@@ -12,6 +12,7 @@
  * last transaction that the learner keeps.
  */
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { ProposalWindow } from '../../parts/log/proposal-window.ts'
 
 /** What the leader sends first, and what after it. */
@@ -46,6 +47,7 @@ export function planSync(situation: SyncSituation): SyncPlan {
   const max = window.lastDelivered
   if (situation.isSnapshotForced || peer < 0) return snap
   const isOutstanding = peer > max && situation.mayKeepOutstanding === true && window.has(peer)
+  if (isOutstanding) codeProbe('zab.learner-keeps-outstanding')
   if (peer === max || isOutstanding) return { kind: 'diff', zxid: peer, sendAfter: peer }
   if (peer > max) return planTruncation(situation, max)
   if (forkZxid === window.floor) return { kind: 'trunc', zxid: forkZxid, sendAfter: forkZxid }

@@ -1,4 +1,6 @@
 /** A learner's connection to its leader or observer master: dialling, pausing for the disk, and noticing silence. */
+import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'
@@ -86,6 +88,7 @@ export class LeaderConnection {
   /** Processes no packets until the operation is done. */
   busy(operation: (done: () => void) => void, then?: () => void): void {
     const { channel } = this
+    if (isSimulated()) assertInvariant(!this.isBusy, 'a learner awaits one operation at a time')
     this.isBusy = true
     channel?.hold()
     this.#parts.life.run(operation, () => {
@@ -99,6 +102,11 @@ export class LeaderConnection {
   #connected(link: PeerLink): PeerLinkListener {
     const { role, isObserver, owner, opened } = this.#parts
     const channel = new PacketChannel(link, owner)
+    if (isSimulated())
+      assertInvariant(
+        !this.channel && !this.#parts.life.isOver,
+        'a learner has one connection, and none after its role',
+      )
     this.channel = channel
     opened()
     this.silence.heard()

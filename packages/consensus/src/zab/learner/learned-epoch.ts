@@ -4,6 +4,7 @@
  * 1. acceptedEpoch is on disk before ACKEPOCH.
  * 2. At NEWLEADER the history received so far is made durable, then currentEpoch, and then the ACK is sent (ZOOKEEPER-3911, 4643,
  *    4646, 4785).
+ * 3. A repair lasts beyond that ACK: the snapshot lacks the proposals in flight, which this server may have acknowledged (ADR 64).
  */
 import {
   assertInvariant,
@@ -13,6 +14,7 @@ import {
   makeZxid,
   PacketType,
 } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LeaderConnection } from './leader-connection.ts'
@@ -22,6 +24,7 @@ export class LearnedEpoch {
   readonly #parts: RoleParts
   readonly #connection: LeaderConnection
   readonly #state: LearnedState
+  readonly #wasDamaged: boolean
   #epoch = 0
   #capabilities = 0
 
@@ -29,6 +32,7 @@ export class LearnedEpoch {
     this.#parts = parts
     this.#connection = connection
     this.#state = state
+    this.#wasDamaged = parts.ports.history.needsSnapshot === true
   }
 
   /** 0 until the leader has sent it. */
@@ -61,6 +65,7 @@ export class LearnedEpoch {
     const accepted = history.acceptedEpoch
     // A server votes for an epoch only once, and never without a disk or with damaged data.
     const hasVote = !this.#parts.options.isDiskless && history.needsSnapshot !== true
+    if (!hasVote && this.#epoch > accepted) codeProbe('zab.epoch-vote-withheld')
     if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
     this.#connection.busy(
       (done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),
@@ -70,6 +75,7 @@ export class LearnedEpoch {
 
   /** Calls `acknowledged` once the ACK of NEWLEADER has been sent. */
   acceptHistory(acknowledged: () => void): void {
+    codeProbe('zab.history-acceptance-begins')
     const { logSync, ports } = this.#parts
     this.#connection.busy(
       (done) => logSync.flush(done),
@@ -89,6 +95,7 @@ export class LearnedEpoch {
       acceptedEpoch,
       this.#epoch,
     )
+    if (isSimulated()) assertInvariant(currentEpoch < this.#epoch, 'a vote is for a later epoch')
     // A zxid of −1 makes the leader send a snapshot.
     const zxid = this.#state.needsSnapshot ? -1 : lastZxid
     this.#connection.channel?.send(PacketType.ackEpoch, zxid, encodeAckEpoch(currentEpoch))
@@ -103,6 +110,13 @@ export class LearnedEpoch {
       logSync.durable,
       currentEpoch,
     )
+    if (isSimulated())
+      assertInvariant(epochOf(lastZxid) <= currentEpoch, 'no entry is of a later epoch')
+    if (isSimulated() && this.#wasDamaged)
+      assertInvariant(
+        ports.history.needsSnapshot === true,
+        'a repair awaits the proposals in flight',
+      )
     this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
     acknowledged()
   }

@@ -4,11 +4,13 @@
  *
  * 1. Each transaction must follow the previous one without a gap, or the connection is closed (ZOOKEEPER-4925).
  * 2. Commits are delivered in order, oldest outstanding proposal first.
- * 3. A packet's zxid must match the one in its transaction's header. Otherwise a restart would load a different history.
+ * 3. A packet's zxid must match the one in its transaction's header. Otherwise a restart would load a different history. The
+ *    transaction must also be well formed, or it would stop this server at every start.
  * 4. Between Quorate servers, an ACK or a COMMIT also covers all earlier transactions (PeerCapability.cumulative).
  * 5. A transaction is acknowledged only when it is durable, and only after NEWLEADER has been acknowledged (ZOOKEEPER-4685).
  */
 import { assertInvariant, epochOf, makeZxid, type Zxid } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
@@ -24,7 +26,7 @@ export interface LearnedHistoryOwner {
   sendAck(zxid: Zxid): void
   /**
    * The leader has sent something invalid.
-   * @param hasGap whether the leader skipped transactions that this server lacks
+   * @param hasGap whether transactions that this server lacks are missing or unusable
    */
   broken(code: LogCode, reason: string, hasGap?: boolean): void
 }
@@ -65,6 +67,8 @@ export class LearnedHistory {
         'PROPOSAL_MISLABELLED',
         `proposal ${hex(zxid)} contains ${own === undefined ? 'no transaction' : `transaction ${hex(own)}`}`,
       )
+    if (ports.isWellFormed?.(bytes, start, end) === false)
+      return this.#owner.broken('LEADER_BROKEN', `proposal ${hex(zxid)} is malformed`, true)
     const text = membershipTextIn(bytes, start, end)
     if (text !== undefined && !this.#acceptMembership(text)) return
     ports.history.append(window.push(zxid, bytes, start, end))
@@ -105,10 +109,14 @@ export class LearnedHistory {
 
   /** Delivers what the leader has offered and this server has acknowledged. */
   commitEarly(): void {
-    const { window } = this.#parts
+    const { window, logSync } = this.#parts
     const acked = this.#ackedZxid ?? -1
-    while (!this.#owner.life.isOver && isCommittedEarly(window.head, this.offeredZxid, acked))
-      this.commitOne(window.head!.zxid)
+    while (!this.#owner.life.isOver && isCommittedEarly(window.head, this.offeredZxid, acked)) {
+      const { zxid } = window.head!
+      assertInvariant(zxid <= this.offeredZxid, 'only an offered proposal is committed early')
+      assertInvariant(zxid <= logSync.durable, 'only a durable proposal is committed early')
+      this.commitOne(zxid)
+    }
   }
 
   /** Logs and delivers a transaction that is already committed, which is how observers receive them. */
@@ -119,6 +127,7 @@ export class LearnedHistory {
 
   /** The leader is accepted: from now on, its proposals after `zxid` are acknowledged as soon as they are durable. */
   acknowledgeFrom(zxid: Zxid): void {
+    assertInvariant(this.#ackedZxid === undefined, 'a leader is accepted once')
     this.#ackedZxid = zxid
     this.#acknowledge()
   }
@@ -171,6 +180,7 @@ export class LearnedHistory {
    * @throws Error, never a JuteError, so that the server stops
    */
   #deliver(proposal: Proposal): void {
+    if (isSimulated()) assertInvariant(!this.#owner.life.isOver, 'an ended role delivers nothing')
     try {
       this.#owner.deliver(proposal)
     } catch (cause) {

@@ -1,5 +1,6 @@
 /** Applies the membership that a learner receives from its leader, with NEWLEADER and with each committed reconfiguration. */
-import { counterOf } from '@quorate/protocol'
+import { assertInvariant, counterOf } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import { isFollower, type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { RoleParts } from '../role-parts.ts'
 
@@ -53,6 +54,8 @@ export class LearnedMembership {
   /** @returns whether this server keeps its role in the new membership */
   #activate(membership: Membership): boolean {
     const { ports, options, activated } = this.#parts.role
+    if (isSimulated())
+      assertInvariant(this.#isCommitted(membership), 'only a committed membership is activated')
     ports.memberships.setCommitted(membership)
     ports.host.membershipChanged(membership.text)
     activated(membership)

@@ -4,9 +4,10 @@
  * 1. The disk is changed first, and memory then matches it (ZOOKEEPER-3642, 5094). There is no intermediate state that the server could
  *    serve or vote with.
  * 2. If a truncation is impossible, the learner reconnects and asks for a snapshot (ZOOKEEPER-1549). It does the same after a DIFF with a
- *    gap, which an Apache leader with a gap in memory would send again and again (ZOOKEEPER-4352, 4925).
+ *    gap or a malformed transaction, which the leader would send again and again (ZOOKEEPER-4352, 4925).
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { truncateTail } from '../../parts/log/log-tail.ts'
@@ -25,7 +26,7 @@ export interface LearnedStateOwner {
   reconnect(): void
   broken(code: LogCode, reason: string): void
   /** Tells the leader that this server is still loading its state. */
-  keepAlive?(): void
+  keepAlive(): void
 }
 
 export class LearnedState {
@@ -51,6 +52,7 @@ export class LearnedState {
 
   /** Handles TRUNC. */
   truncate(zxid: Zxid): void {
+    codeProbe('zab.truncation-begins')
     const { window, ports } = this.#parts
     this.#owner.busy(
       (done) =>
@@ -60,6 +62,7 @@ export class LearnedState {
           zxid,
           (isDone) => {
             if (isDone) this.#logChanged()
+            else codeProbe('zab.truncation-refused')
             this.#needsSnapshot = !isDone
             done()
           },
@@ -91,6 +94,9 @@ export class LearnedState {
 
   /** Handles SNAP, which the snapshot stream follows. */
   begin(zxid: Zxid): void {
+    assertInvariant(this.#receiver === undefined, 'one snapshot is received at a time')
+    if (this.#parts.ports.history.needsSnapshot === true) codeProbe('zab.repair-begins')
+    else codeProbe('zab.snapshot-transfer-begins')
     this.#receiver = this.#parts.ports.history.receiveState(zxid)
   }
 
@@ -116,6 +122,7 @@ export class LearnedState {
 
   /** Discards an interrupted stream. */
   abort(): void {
+    if (this.#receiver !== undefined) codeProbe('zab.partial-snapshot-discarded')
     this.#receiver?.abort()
     this.#receiver = undefined
   }
@@ -146,7 +153,7 @@ export class LearnedState {
     const { ports, options } = this.#parts
     if (ports.clock.nowMs - this.#keptAliveAtMs < options.tickTimeMs / 2) return
     this.#keptAliveAtMs = ports.clock.nowMs
-    this.#owner.keepAlive?.()
+    this.#owner.keepAlive()
   }
 
   /** Resets the in-memory history from the reloaded state, even if the role has ended meanwhile. */

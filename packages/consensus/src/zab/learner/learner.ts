@@ -6,6 +6,7 @@
  * 2. If the history must be truncated or replaced, that happens before any other packet is processed ({@link LearnedState}).
  */
 import { makeZxid, PacketType, PeerCapability, purePlatform, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { transferLimitsOf } from '../../engine/transfer-limits.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
@@ -167,6 +168,7 @@ export class Learner implements ChannelOwner {
    */
   leaderLeft(): void {
     if (this.#connection.isAtMaster || (this.#hasEpoch && !this.#isEarlyInSync)) return
+    codeProbe('zab.elected-leader-left')
     this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)
   }
 
@@ -320,6 +322,9 @@ export class Learner implements ChannelOwner {
     // The leader is alive, but cannot open a snapshot yet.
     if (type === PacketType.ping) return
     if (this.#sender !== undefined) return this.#unexpected(type)
+    // A damaged history can be neither continued nor sent.
+    if (this.#parts.ports.history.needsSnapshot === true && type !== PacketType.snap)
+      return this.#unexpected(type)
     if (type === PacketType.fetchHistory) {
       const leader = { acceptsStoreFiles: this.#epoch.leaderHas(PeerCapability.storeFiles) }
       this.#sender = new HistorySender(this.#parts, this.#connection.channel!, leader)

@@ -33,7 +33,7 @@ import { isTakeoverFence } from '../../parts/log/takeover-fence.ts'
 import { receiptSession, unrequestedPing } from '../../parts/liveness/touch-reports.ts'
 
 export interface LearningTermParts extends Omit<
-  LearnerTerm,
+  Required<LearnerTerm>,
   'turnEnded' | 'forward' | 'sync' | 'revalidate' | 'reportTouches' | 'shareBacklog'
 > {
   /** False under Quorate 0.5.0 and earlier, which would count an unrequested ping as a confirmation of its leadership. */
@@ -43,7 +43,7 @@ export interface LearningTermParts extends Omit<
   readonly turnEnded: () => void
 }
 
-export class LearningTerm implements LearnerTerm {
+export class LearningTerm implements Required<LearnerTerm> {
   readonly role: LearnerTerm['role']
   readonly epoch: number
   readonly leaderId: number
@@ -68,12 +68,12 @@ export class LearningTerm implements LearnerTerm {
     this.role = parts.role
     this.epoch = parts.epoch
     this.leaderId = parts.leaderId
-    this.hasChangedMaster = parts.hasChangedMaster === true
+    this.hasChangedMaster = parts.hasChangedMaster
     this.hasConfirmedSync = parts.hasConfirmedSync
     this.fencesMoves = parts.fencesMoves
     this.isLeaderBefore35 = parts.isLeaderBefore35
-    this.hasKeeperWrites = parts.hasKeeperWrites === true
-    this.hasExpiryGrace = parts.hasExpiryGrace === true
+    this.hasKeeperWrites = parts.hasKeeperWrites
+    this.hasExpiryGrace = parts.hasExpiryGrace
   }
 
   turnEnded(): void {

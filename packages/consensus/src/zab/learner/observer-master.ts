@@ -8,6 +8,7 @@
  * 3. The follower serves only while it follows one leader. Its observers then look for another master, which may follow another leader.
  */
 import {
+  assertInvariant,
   counterOf,
   encodeDesignatedLeader,
   epochOf,
@@ -67,8 +68,9 @@ export class ObserverMaster implements HandlerOwner {
 
   /** This follower is in sync with its leader, and starts to serve the waiting observers. */
   begin(term: LearningTerm): void {
+    assertInvariant(this.#sync === undefined, 'an observer master serves in one term')
     this.#term = term
-    this.#sync = new LearnerSync(this.#parts, term.epoch, () => true)
+    this.#sync = new LearnerSync(this.#parts, term.epoch, () => true, undefined)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-epoch') this.#sendLeaderInfo(handler, term)
   }
@@ -137,6 +139,8 @@ export class ObserverMaster implements HandlerOwner {
   proposalsAcknowledged(): void {}
 
   pingAnswered(): void {}
+
+  backlogReported(): void {}
 
   requestForwarded(handler: LearnerHandler, request: ForwardedRequest): void {
     this.#term?.forwardFor(handler, request)

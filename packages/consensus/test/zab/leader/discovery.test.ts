@@ -6,6 +6,7 @@ import { Discovery } from '../../../src/zab/leader/discovery.ts'
 
 function discoveryOf(voterIds: readonly number[] = [1, 2, 3]): Discovery {
   return new Discovery({
+    isEmptied: () => false,
     serverId: 3,
     quorums: () => new MajorityQuorums(voterIds),
     acceptedEpoch: 4,

@@ -263,7 +263,13 @@ describe('a learner’s feed', () => {
   test('sends a ping after what is queued: before UPTODATE no learner answers', () => {
     const link = new SlowLink()
     const owner = { nowMs: 0, later: () => {}, outputAppeared: () => {} } as unknown as HandlerOwner
-    const handler = new LearnerHandler({ link, owner, accepts: 'learners', queueBytesMax: 1_000 })
+    const handler = new LearnerHandler({
+      link,
+      owner,
+      accepts: 'learners',
+      queueBytesMax: 1_000,
+      transferLimits: undefined,
+    })
     handler.phase = 'serving'
     handler.feed.awaitBulkTransfer()
     handler.feed.send(PacketType.upToDate, 0)

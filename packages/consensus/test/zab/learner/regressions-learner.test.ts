@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteError, makeZxid, PacketType, utf8Encode } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture, snapshotOf } from '../role-fixture.ts'
+import { acceptEpoch, RoleFixture, servingLearner, snapshotOf } from '../role-fixture.ts'
 import {
   diskAt11,
   inEpoch1,
@@ -319,6 +319,28 @@ test('a proposal whose transaction has another zxid than its packet, or is none,
     }
   }
 })
+
+for (const name of ['proposal', 'inform', 'informAndActivate'] as const) {
+  const prefix = new Uint8Array(name === 'informAndActivate' ? 8 : 0)
+  const truncated = Uint8Array.of(...prefix, ...txnOf(z21).bytes.subarray(0, -1))
+
+  test(`a malformed ${name} is not logged, and ends the term`, () => {
+    const { fixture, leader } = servingLearner(undefined, {}, name !== 'proposal')
+    leader.send(PacketType[name], z21, truncated)
+    assert.equal(fixture.end?.code, 'LEADER_BROKEN')
+    assert.deepEqual([fixture.history.lastZxid, fixture.delivered], [z11, []])
+  })
+
+  test(`a malformed ${name} in a DIFF is not logged, and the learner asks for a snapshot`, () => {
+    const { fixture, leader } = learnerOf([z11], name !== 'proposal')
+    leader.send(PacketType.diff, z21)
+    leader.send(PacketType[name], z21, truncated)
+    acceptEpoch(fixture, fixture.peers[1], z20)
+    assert.equal(fixture.peers[1].packets.at(-1), 'ACKEPOCH epoch -1')
+    assert.ok(leader.isClosed && fixture.reports.includes('LEADER_BROKEN'))
+    assert.equal(fixture.history.lastZxid, z11)
+  })
+}
 
 test('a leader that sends NEWLEADER without a membership is one of before 3.5', () => {
   for (const [data, isBefore35] of [
