@@ -21,7 +21,10 @@ export function environmentOf({ driver, options }: ServerReplicaParts): Environm
 }
 
 /** The same driver with a second observer of terms. */
-export function observingTerms(driver: ServerDriver, observer: TermObserver): ServerDriver {
+export function observingTerms(
+  driver: ServerDriver,
+  observer: TermObserver,
+): Required<ServerDriver> {
   return {
     termObserver: {
       termStarted(...term) {
@@ -35,6 +38,9 @@ export function observingTerms(driver: ServerDriver, observer: TermObserver): Se
     },
     get historyObserver() {
       return driver.historyObserver
+    },
+    get isShortOfSpace() {
+      return driver.isShortOfSpace === true
     },
     get monotonicMs() {
       return driver.monotonicMs
