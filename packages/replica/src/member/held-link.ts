@@ -11,9 +11,16 @@ const heldBytesMax = 16 * 1_048_576
 
 type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver<LogCode>, 'report'>
 
-export class HeldLink implements ClientLink {
+/** The handshake is over, and all output is copied. */
+type Unneeded = 'certificateName' | 'writeShared'
+
+export class HeldLink implements Required<Omit<ClientLink, Unneeded>> {
   readonly remoteAddress: string
   readonly remotePort: number
+  readonly isAgent: boolean | undefined
+  readonly isInProcess: boolean | undefined
+  readonly isEncrypted: boolean | undefined
+  readonly lane: ClientLink['lane']
   readonly #link: ClientLink
   readonly #driver: Driver
   #heldBytes = 0
@@ -22,6 +29,10 @@ export class HeldLink implements ClientLink {
   constructor(link: ClientLink, driver: Driver) {
     this.remoteAddress = link.remoteAddress
     this.remotePort = link.remotePort
+    this.isAgent = link.isAgent
+    this.isInProcess = link.isInProcess
+    this.isEncrypted = link.isEncrypted
+    this.lane = link.lane
     this.#link = link
     this.#driver = driver
   }
@@ -56,6 +67,10 @@ export class HeldLink implements ClientLink {
 
   close(ending?: 'asked'): void {
     this.#whenWritten(() => this.#link.close(ending))
+  }
+
+  destroy(): void {
+    this.#whenWritten(() => this.#link.destroy?.())
   }
 
   #disconnect(): void {

@@ -11,8 +11,8 @@ import { committedPath } from '../../../simulator/src/server/simulated-membershi
 import { create, exists, type TestClient } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 
-function established() {
-  const world = new MemberWorld(3, { reconfigEnabled: true })
+function established(replica = {}) {
+  const world = new MemberWorld(3, { reconfigEnabled: true, replica })
   const leader = world.establish()
   const [follower, third] = world.machines.filter((it) => it !== leader)
   return { world, leader, follower, third }
@@ -63,4 +63,14 @@ test('the output that waits after a held reconfig reply is bounded', () => {
   assert.ok(leader.reports.some(({ code }) => code === 'RECONFIG_REPLIES_EXCEEDED'))
   release()
   assert.deepEqual(client.takeReplies(), [])
+})
+
+test('a client that has reconfigured and then reads nothing has its output discarded', (t) => {
+  const { world, leader, third } = established({ queuedBytesMax: 1_000 })
+  const client = Object.assign(leader.connectedClient(), { destroy: t.mock.fn() })
+  remove(client, third)
+  world.run(100)
+  client.queuedBytes = 1_001
+  exists(client, '/')
+  assert.deepEqual([client.isClosed, client.destroy.mock.callCount()], [true, 1])
 })
