@@ -7,7 +7,15 @@
  */
 import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
-import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  OpCode,
+  Perms,
+  type Platform,
+  type SessionId,
+  type Zxid,
+} from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
 import { LoginDelays } from './access/login-delays.ts'
 import { Logins } from './access/logins.ts'
@@ -22,7 +30,7 @@ import { changeLimitDefaults } from './change-streams/serving/change-source.ts'
 import { ColdReads, type Load } from './cold/cold-reads.ts'
 import { ColdRequests } from './cold/cold-requests.ts'
 import { ClientInput, type InputHost } from './connection/client-input.ts'
-import { ClientConnection } from './connection/client-connection.ts'
+import { ClientConnection, type ConnectionHost } from './connection/client-connection.ts'
 import { ConnectHandler } from './connection/connect-handler.ts'
 import { backendOf } from './connection/replica-backend.ts'
 import { Handshakes } from './connection/handshakes.ts'
@@ -57,11 +65,11 @@ export interface ServicePorts extends ChangePorts {
   /** Requests one call of `turnEnded` after all available input has been handled. */
   requestTurnEnd(): void
   /** Advances the clock and calls `run` after `delayMs`. */
-  after?(delayMs: number, run: () => void): void
+  after(delayMs: number, run: () => void): void
   /** A transaction of this length has been applied. */
   txnApplied(lengthBytes: number): void
   /** The reply to a reconfiguration has been built, but not sent yet. */
-  reconfigAnswered?(connection: ClientConnection): void
+  reconfigAnswered(connection: ClientConnection): void
   report(report: ReplicaReport<LogCode>): void
   /** The store could not be read, and the server has to stop. */
   failed(error: Error): void
@@ -80,7 +88,13 @@ export interface ServiceParts {
 }
 
 export class ClientService
-  implements RouterHost, InputHost, AuthorityHost, WatchBudgetHost, HoldHost
+  implements
+    RouterHost,
+    InputHost,
+    AuthorityHost,
+    WatchBudgetHost,
+    HoldHost,
+    Required<Pick<ConnectionHost, 'eventHeld'>>
 {
   readonly tree: Tree
   readonly changeJournal: ChangeJournal | undefined
@@ -137,7 +151,7 @@ export class ClientService
     // Start from the clock, so that the cxids differ from those of fences that an earlier service still has in flight.
     this.#takeoverCount = this.wallMs
     this.#unanswered = parts.canHold ? new UnansweredRequests(options.thresholds) : undefined
-    const after = (delayMs: number, run: () => void): void => parts.ports.after?.(delayMs, run)
+    const after = (delayMs: number, run: () => void): void => parts.ports.after(delayMs, run)
     this.hold = new ConnectionHold({ host: this, tree, order: this.order, after })
     this.logins = new Logins(this, options, this.#stats.access)
     this.loginDelays = new LoginDelays(this, this.#stats.access.throttle, after)
@@ -203,6 +217,9 @@ export class ClientService
     this.authority.termEnded?.()
     this.front.flushAll()
     this.hold.begin(this.connections(), this.#unanswered!.take(), contactMs)
+    if (isSimulated())
+      for (const { flow } of this.connections())
+        assertInvariant(flow.isHeld || flow.isClosed, 'no connection is served between terms')
   }
 
   /** A transaction has been applied, in a term or between terms. */
@@ -401,7 +418,7 @@ export class ClientService
 
   after(delayMs: number, run: () => void): void {
     const endedTermCount = this.#endedTermCount
-    this.#ports.after?.(delayMs, () => {
+    this.#ports.after(delayMs, () => {
       if (this.#endedTermCount !== endedTermCount) return
       run()
       this.requestTurnEndIfNeeded()
@@ -422,6 +439,7 @@ export class ClientService
   }
 
   takeoverBegan(connection: ClientConnection): number {
+    codeProbe('session.takeover-begins')
     connection.takeoverCxid = takeoverFenceCxid(this.#options.serverId, this.#takeoverCount++)
     return connection.takeoverCxid
   }
@@ -452,6 +470,11 @@ export class ClientService
   }
 
   welcome(connection: ClientConnection, session: Session): void {
+    if (isSimulated())
+      assertInvariant(
+        !connection.isClosed && !session.isClosing,
+        'a handshake joins an open connection and a live session',
+      )
     const wasConnecting = connection.flow.phase === 'connecting'
     this.attach(connection, session)
     const handshake = { atMs: connection.establishedAtMs, isCommitted: !session.needsTakeoverFence }
@@ -473,6 +496,7 @@ export class ClientService
 
   release(connection: ClientConnection, reason: ReleaseReason): void {
     if (connection.isClosed) return
+    codeProbe('hold.connection-released')
     // A gateway counts only the lanes whose loss disconnects their client.
     if (connection.lane !== undefined) connection.lane.released?.(reason)
     else {
@@ -495,6 +519,7 @@ export class ClientService
   }
 
   resubmit(entry: UnansweredRequest): void {
+    codeProbe('hold.request-resubmitted')
     this.#stats.counters.requests_resubmitted++
     this.router.resubmit(entry)
   }
@@ -542,7 +567,7 @@ export class ClientService
 
   #writeAnswered(request: OrderedRequest): void {
     const { connection, type } = request
-    if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
+    if (type === OpCode.reconfig) this.#ports.reconfigAnswered(connection)
     this.requestAnswered(connection, request)
     if (connection.requests.deferred.length > 0) this.router.resume(connection)
     if (connection.isClosed) this.router.forget(connection)

@@ -48,7 +48,7 @@ export interface ReplicaDriverOptions {
   readonly failed: (error: Error) => void
 }
 
-export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConnection> {
+export class ReplicaDriver implements Required<ServerDriver>, ClientPortHandler<ClientConnection> {
   readonly replica: ServerReplica
   readonly historyObserver: HistoryObserver | undefined
   readonly termObserver: TermObserver | undefined

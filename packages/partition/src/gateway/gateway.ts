@@ -199,6 +199,7 @@ export class Gateway {
       backlogBegan: (connection) => connection.backlogBegan(),
       backlogEnded: (connection) => connection.drained(),
       backlogShrank: (connection) => connection.touch(),
+      holdOverflowed() {},
       drop: (connection, code, reason) => connection.drop(code, reason),
       touch({ sessionId }) {
         rootService?.()?.touch?.(sessionId)

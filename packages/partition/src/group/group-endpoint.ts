@@ -72,7 +72,7 @@ export class GroupEndpoint {
   }
 }
 
-class EndpointCore implements GroupMode, ChannelHost {
+class EndpointCore implements Required<GroupMode>, ChannelHost {
   readonly group: GroupId
   readonly isRoot: boolean
   readonly platform: Platform

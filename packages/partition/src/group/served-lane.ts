@@ -52,7 +52,7 @@ export interface LaneOutlet {
   forget(lane: number): void
 }
 
-export class ServedLane implements ClientLink, LanePort {
+export class ServedLane implements ClientLink, Required<LanePort> {
   readonly id: number
   readonly remoteAddress: string
   readonly remotePort: number

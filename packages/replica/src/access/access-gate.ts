@@ -10,6 +10,7 @@
  */
 import type { LogCode } from '@quorate/consensus'
 import {
+  assertInvariant,
   CreateMode,
   ErrorCode,
   EventType,
@@ -19,6 +20,7 @@ import {
   slash,
   utf8Encode,
 } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { isCreate } from '@quorate/tree'
 import { ancestorRequestOf, mayNameAncestor } from '@quorate/tree/internal'
 import type { AdmittedClient } from '../admission/admitted-client.ts'
@@ -85,6 +87,7 @@ export class AccessGate {
   forget(client: AdmittedClient): void {
     if (this.holders.delete(client)) this.#eventBytes -= client.held!.eventBytes
     client.held = undefined
+    assertInvariant(this.holders.size > 0 || this.#eventBytes === 0, 'held events have a holder')
   }
 
   /**
@@ -180,6 +183,7 @@ export class AccessGate {
     this.refresh()
     if (!this.isActive || this.#admits(client, rightToSee(type), { bytes, start, end })) return true
     if (client.isClosed) return false
+    codeProbe('access.event-held')
     const held = this.#heldOf(client)
     const { eventBytes, watchBytes } = held
     const spareBytes = this.#eventBytes < this.#watchBytesMax() / 8 ? withheldBytesMax : 0
@@ -196,6 +200,7 @@ export class AccessGate {
     this.refresh()
     const principal = this.#principalOf(client)
     if (principal === held.principal) return undefined
+    assertInvariant(this.holders.has(client), 'a client with held watches is listed')
     this.#eventBytes -= held.eventBytes
     const release = held.release(principal, this.#ports.clock.wallMs)
     this.#eventBytes += held.eventBytes

@@ -5,7 +5,8 @@
  * 2. The session that has lasted longest without a failure goes first. Every server knows a session's age, so a client keeps its place
  *    when it reconnects, and precedes workers that keep failing. Age gives no additional guesses.
  */
-import { OpCode, type SessionId, txnSession, txnType } from '@quorate/protocol'
+import { assertInvariant, OpCode, type SessionId, txnSession, txnType } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
@@ -44,6 +45,7 @@ export class LoginDelays {
       if (login.isWrong && isGlobal) this.#sinceMsBySession.set(sessionId, nowMs)
       return true
     }
+    if (isSimulated()) assertInvariant(!this.isWaiting(connection), 'a connection queues one login')
     const sinceMs = isGlobal ? (this.#sinceMsBySession.get(sessionId) ?? 0) : nowMs
     const proceed = (): void => {
       this.#cancelsByConnection.delete(connection)

@@ -5,7 +5,7 @@
  * 1. The policy changes between two transactions, so an event is judged by the rules that precede its change.
  * 2. A check costs the one hash that the client's scheme needs anyway.
  */
-import { ErrorCode, formatSessionId, secretTextsEqual } from '@quorate/protocol'
+import { assertInvariant, ErrorCode, formatSessionId, secretTextsEqual } from '@quorate/protocol'
 import { type Identity, superIdentity, type Tree } from '@quorate/tree'
 import { identityName, userScheme } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -208,6 +208,7 @@ export class Logins {
   }
 
   #drop(connection: ClientConnection, subjects: readonly string[]): void {
+    assertInvariant(!connection.isSuper, 'nothing revokes a superuser')
     const reason = `The identity ${JSON.stringify(subjects[0])} has been revoked, or its password is no longer valid`
     this.#host.drop(connection, 'ACCESS_REVOKED', reason)
   }

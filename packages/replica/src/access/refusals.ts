@@ -1,5 +1,5 @@
 /** Counts, in bounded memory, what grants have refused on one server, or would have refused in the mode `report`. */
-import { slash, utf8Decode } from '@quorate/protocol'
+import { assertInvariant, slash, utf8Decode } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { Frame } from '../front/request-view.ts'
 import { type AccessPolicy, checkedSchemes, type Principal, subjectOf } from './access-policy.ts'
@@ -92,6 +92,7 @@ export class Refusals {
       }
       if (entries.size === 0) this.#subjects.delete(subject)
     }
+    assertInvariant(refusals.length === this.#entryCount, 'every kept refusal is counted')
     return { refusals, omittedCount: this.#omittedCount }
   }
 
@@ -116,6 +117,7 @@ export class Refusals {
     else if (isGrantable(entry.path)) {
       subject.entries.set(key, entry)
       this.#entryCount++
+      assertInvariant(this.#entryCount <= entryCountMax, 'the kept refusals are bounded')
     }
   }
 }

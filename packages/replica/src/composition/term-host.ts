@@ -17,6 +17,7 @@ import type {
   Term,
 } from '@quorate/consensus'
 import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { Tree } from '@quorate/tree'
 import { ClientService, type ServicePorts } from '../client-service.ts'
 import type { Auditor } from '../audit/auditor.ts'
@@ -53,7 +54,9 @@ export interface TermHostParts {
   readonly isLooking: () => boolean
 }
 
-export class TermHost implements Required<ConsensusHost>, TermHooks, ServicePorts {
+export class TermHost
+  implements Required<ConsensusHost>, Required<TermHooks>, Required<ServicePorts>
+{
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
@@ -276,6 +279,7 @@ export class TermHost implements Required<ConsensusHost>, TermHooks, ServicePort
   /** The engine has applied a transaction that may not be committed. */
   appliedBetweenTerms(proposal: Proposal): void {
     if (this.#service === undefined) return
+    if (isSimulated()) assertInvariant(!this.isInTerm, 'a term applies only committed transactions')
     this.entered()
     this.#service?.applied(proposal)
     this.options.group?.applied()

@@ -32,9 +32,13 @@ export function backendOf(
   service: Service,
   options: ReplicaOptions,
   after: (delayMs: number, run: () => void) => void,
-): Backend<ClientConnection> {
+): Required<Backend<ClientConnection>> {
   const { watches } = service.tree
   const estimates = new ReadEstimates(service.tree)
+  // The session of a held connection still belongs to the tracker of an earlier term.
+  const touch = ({ session, flow }: ClientConnection): void => {
+    if (!flow.isHeld) service.authority.touch(session!)
+  }
   return {
     clock: service,
     tree: service.tree,
@@ -54,13 +58,14 @@ export function backendOf(
         yield { bytes, start: 0, end: bytes.length }
     },
     resume: (connection) => service.input.continueReading(connection),
+    backlogBegan() {},
     backlogEnded: (connection) => service.backlogEnded(connection),
-    backlogShrank: ({ session }) => service.authority.touch(session!),
+    backlogShrank: touch,
     holdOverflowed: (connection) => service.hold.release(connection, 'output'),
     drop: (connection, code, reason) => service.drop(connection, code, reason),
-    touch({ session, flow }) {
-      if (!flow.isHeld) service.authority.touch(session!)
-      return service.authority.confirmsTouches === true && !session!.isLocal
+    touch(connection) {
+      touch(connection)
+      return service.authority.confirmsTouches === true && !connection.session!.isLocal
     },
     isInTerm: ({ flow }) => !flow.isHeld,
     // The answer arrives during an event of the engine, in which no input may be processed.

@@ -56,15 +56,15 @@ export interface Backend<Connection>
   /** The connection's waiting request may be offered again. */
   resume(connection: Connection): void
   /** The client has left more than `queuedReplyBytesMax` unread, so no more of its requests may be executed. */
-  backlogBegan?(connection: Connection): void
+  backlogBegan(connection: Connection): void
   backlogEnded(connection: Connection): void
   /** The client reads its backlog. So it is alive, although its pings are not read before it has it all. */
   backlogShrank(connection: Connection): void
   /** A held connection has buffered more than `queuedReplyBytesMax`. */
-  holdOverflowed?(connection: Connection): void
+  holdOverflowed(connection: Connection): void
 }
 
-export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
+export class FrontEnd<Connection extends FrontConnection> implements Required<FrontHost> {
   readonly admission: Admission
   readonly gate: AccessGate
   readonly leases: SessionLeases<Connection>
@@ -314,7 +314,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
   outputGrew(connection: Connection): void {
     this.flush(connection)
     if (connection.bufferedBytes > this.#options.queuedReplyBytesMax)
-      this.#backend.holdOverflowed?.(connection)
+      this.#backend.holdOverflowed(connection)
   }
 
   /** It may drop any connection, including this one. */
@@ -398,7 +398,7 @@ export class FrontEnd<Connection extends FrontConnection> implements FrontHost {
     if (queuedBytes <= queuedReplyBytesMax) return flow.forgetLargeReplies()
     if (flow.isClosed || flow.isBacklogged) return
     flow.beginBacklog()
-    this.#backend.backlogBegan?.(connection)
+    this.#backend.backlogBegan(connection)
   }
 
   #dropSlow(connection: Connection, limit: string): void {

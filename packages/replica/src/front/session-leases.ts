@@ -11,6 +11,7 @@
  */
 import type { LogCode } from '@quorate/consensus'
 import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { ClientLink } from '../driver-port.ts'
 
 /** A leader in an ensemble adds this to every session's timeout. It covers the delay on the client's link, and clock drift. */
@@ -109,6 +110,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
   ): void {
     const { atMs, isCommitted } = handshake
     const { lease } = connection
+    if (isSimulated()) assertInvariant(lease.untilMs === Infinity, 'a lease begins once')
     lease.heardMs = -Infinity
     lease.handshakeMs = atMs
     lease.handshakeTerm = this.#term
@@ -134,6 +136,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
     const { nowMs } = this.#ports.clock
     if (lease.withheld === undefined && (nowMs <= lease.untilMs || this.#maySendLate(connection)))
       return link.write(bytes, 0, length)
+    codeProbe('lease.output-withheld')
     lease.withheld ??= []
     lease.withheld.push(new Uint8Array(bytes.subarray(0, length)))
     lease.withheldBytes += length
@@ -144,6 +147,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
   termEnded(): void {
     this.#term++
     for (const round of this.#rounds) {
+      codeProbe('lease.round-abandoned')
       for (const connection of round.keys()) {
         connection.lease.askedMs = connection.lease.confirmedMs
         this.#enlist(connection)
@@ -173,6 +177,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
   }
 
   #overdraw(connection: Connection): void {
+    codeProbe('lease.silent-client-served')
     if (connection.lease.overdrawnMs === undefined) this.#awaitClient(connection)
     connection.lease.overdrawnMs = this.#ports.clock.nowMs
   }
@@ -236,6 +241,7 @@ export class SessionLeases<Connection extends LeasedConnection> {
     this.#awaitAnswer(round, nowMs)
     this.#ports.confirmTouches((graceMs) => {
       if (!this.#rounds.delete(round)) return
+      if (isSimulated()) assertInvariant(nowMs >= this.#leaderMs, 'rounds are answered in order')
       this.#leaderMs = nowMs
       this.#slackMs = Math.floor(graceMs / 4)
       for (const [connection, heardMs] of round) this.#confirmed(connection, heardMs)
@@ -286,11 +292,18 @@ export class SessionLeases<Connection extends LeasedConnection> {
 
   #release(connection: Connection): void {
     const { lease, link } = connection
+    if (isSimulated())
+      assertInvariant(
+        lease.overdrawnMs !== undefined || this.#ports.clock.nowMs <= lease.untilMs,
+        'late output is followed by a confirmation or a disconnect',
+      )
     lease.release(link)
     if (link.queuedBytes <= this.#ports.queuedReplyBytesMax) this.#ports.drained(connection)
   }
 
   #extend(connection: Connection, confirmedMs: number): void {
+    if (isSimulated())
+      assertInvariant(confirmedMs <= this.#ports.clock.nowMs, 'only past activity is confirmed')
     connection.lease.confirmedMs = confirmedMs
     connection.lease.untilMs = this.#endOf(connection, confirmedMs)
   }
@@ -300,6 +313,8 @@ export class SessionLeases<Connection extends LeasedConnection> {
   }
 
   #drop(connection: Connection, code: LogCode, reason: string): void {
-    if (!connection.isClosed) this.#ports.drop(connection, code, reason)
+    if (connection.isClosed) return
+    codeProbe('lease.connection-closed')
+    this.#ports.drop(connection, code, reason)
   }
 }

@@ -11,7 +11,8 @@
  *    The lanes of a partitioned ensemble do not need this rule, because the log records the generation of their session.
  */
 import type { Proposal } from '@quorate/consensus'
-import { OpCode, readInt32, txnType, type Zxid } from '@quorate/protocol'
+import { assertInvariant, OpCode, readInt32, txnType, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { Tree } from '@quorate/tree'
 import type { Load } from '../cold/cold-reads.ts'
 import { Queue } from '../collections/queue.ts'
@@ -101,8 +102,10 @@ export class ConnectionHold {
     for (const connection of connections) {
       if (connection.isClosed || connection.flow.isHeld) continue
       if (connection.session === undefined) host.release(connection, 'handshake')
-      else if (connection.isSuperseded) host.release(connection, 'moved')
-      else {
+      else if (connection.isSuperseded) {
+        codeProbe('hold.superseded-released')
+        host.release(connection, 'moved')
+      } else {
         this.#hold(connection)
         const group = byTimeoutMs.get(connection.sessionTimeoutMs)
         if (group === undefined) byTimeoutMs.set(connection.sessionTimeoutMs, [connection])
@@ -168,11 +171,13 @@ export class ConnectionHold {
         this.release(connection, 'leader')
     }
     const waiting = [...this.#held.keys()].find((connection) => !this.#loads.has(connection))
-    if (waiting !== undefined)
+    if (waiting !== undefined) {
+      codeProbe('hold.barrier-begins')
       authority.barrier!(waiting.session!, () => {
         for (const [connection, held] of this.#held) this.#resume(connection, held)
         host.holdChanged()
       })
+    }
     host.holdChanged()
   }
 
@@ -212,6 +217,7 @@ export class ConnectionHold {
     this.#writingLanes.delete(connection.session!, connection)
     this.#loads.get(connection)?.release()
     this.#loads.delete(connection)
+    assertInvariant(this.#loads.size <= this.#held.size, 'only held connections wait for nodes')
     return true
   }
 
@@ -254,6 +260,8 @@ export class ConnectionHold {
   /** Writes the reply now, so that the reads which waited for it see the state of this moment. */
   #answer(held: HeldConnection, request: OrderedRequest, { zxid, bytes }: Proposal): void {
     const { tree, order } = this.#parts
+    assertInvariant(request.connection.flow.isHeld, 'an uncommitted result is withheld')
+    codeProbe('hold.inherited-write-answered')
     request.connection.wrote(request)
     if (request.settled !== undefined) {
       const txn = bytes.slice()
@@ -271,6 +279,10 @@ export class ConnectionHold {
   #resume(connection: ClientConnection, held: HeldConnection): void {
     const { host } = this.#parts
     if (connection.isClosed) return void this.forget(connection)
+    assertInvariant(
+      held.epochZxid <= host.authority.epochZxid,
+      'no older leader resumes a connection',
+    )
     const load = this.#loads.get(connection) ?? host.loadFor(held.writes)
     if (load !== undefined) this.#loads.set(connection, load)
     if (load?.isDone === false) return

@@ -1,5 +1,5 @@
 /** Keeps a copy of each ordered request until it is answered, so that it can be submitted again under the next leader. */
-import { JuteWriter, readInt32 } from '@quorate/protocol'
+import { assertInvariant, JuteWriter, readInt32 } from '@quorate/protocol'
 import { Queue } from '../collections/queue.ts'
 import { thresholdDefaults, type Thresholds } from '../front/thresholds.ts'
 import type { OrderedRequest } from '../requests/write.ts'
@@ -53,6 +53,7 @@ export class UnansweredRequests {
       if (isUnanswered(request))
         entries.push({ request, body: this.#bodies.bytes.slice(start, this.#start) })
     }
+    assertInvariant(this.#start === this.#bodies.position, 'each kept body belongs to a request')
     this.trim()
     return entries
   }

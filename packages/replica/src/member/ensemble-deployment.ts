@@ -40,7 +40,7 @@ export interface EnsembleParts {
 /** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
 const readOnlyDelayMsMin = 2_000
 
-export class EnsembleDeployment implements Deployment {
+export class EnsembleDeployment implements Required<Deployment> {
   readonly isStandalone = false
   readonly history: MemberHistory
   readonly snapshots: PeriodicSnapshots | undefined

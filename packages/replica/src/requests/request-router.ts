@@ -2,7 +2,16 @@
  * Dispatches a connection's requests in order, as reads, writes, syncs or authentication. A request that must not overtake a write of the
  * same connection is deferred until that write is answered.
  */
-import { ErrorCode, JuteError, JuteReader, OpCode, readInt32, Xid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  ErrorCode,
+  JuteError,
+  JuteReader,
+  OpCode,
+  readInt32,
+  Xid,
+} from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { LoginDelays } from '../access/login-delays.ts'
 import type { Logins } from '../access/logins.ts'
 import type { Auditor } from '../audit/auditor.ts'
@@ -165,6 +174,11 @@ export class RequestRouter {
     const { body } = entry
     const request = { ...entry.request, timeMs: this.#host.wallMs }
     const { connection, type, xid } = request
+    if (isSimulated())
+      assertInvariant(
+        request.ordinal > connection.requests.answeredCount && !this.#order.hasAnswer(request),
+        'only an unanswered request is submitted again',
+      )
     const reader = this.#reader.reset(body, 0, body.length)
     const refusal = refusalOf(connection)
     this.#unanswered?.add(request, body, 0, body.length)
@@ -281,6 +295,8 @@ export class RequestRouter {
 
   /** @throws JuteError if the record cannot be decoded */
   #submit(request: OrderedRequest, reader: JuteReader): void {
+    if (isSimulated())
+      assertInvariant(!request.connection.flow.isHeld, 'a held connection submits nothing')
     const err = this.#reads.keeper.writeError(request.type, reader, request.connection.capabilities)
     if (err === ErrorCode.Ok) this.#host.authority.write(request, reader)
     else this.#host.authority.fail(request, err)

@@ -29,6 +29,7 @@ import {
   txnType,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { isAgent, type Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { claimOf, isControl } from '../group/claim-identity.ts'
@@ -59,7 +60,9 @@ export interface LeaderParts extends AuthorityParts {
   readonly isStandalone: boolean
 }
 
-export class LeaderAuthority implements Authority, LeaderHost, PipelineListener {
+type Leading = Required<Omit<Authority, 'isDiskFull' | 'lacksKeeperWrites' | 'fencesEarlierLinks'>>
+
+export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineListener {
   readonly isReadOnly = false
   readonly preparesWrites = true
   readonly fencesMoves = true
@@ -282,6 +285,9 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   }
 
   ticked(): void {
+    const { inFlightCount, requestCount, requestBytes } = this.#pipeline
+    assertInvariant(requestCount <= inFlightCount, 'each counted request has a proposal in flight')
+    assertInvariant(requestCount > 0 || requestBytes === 0, 'answered requests hold no memory')
     this.#globals.ticked()
     this.#locals.ticked()
     this.#cleanup.ticked()
@@ -380,6 +386,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   }
 
   sessionMoved(connection: ClientConnection): void {
+    codeProbe('role.leader-closes-moved')
     this.#host.drop(
       connection,
       'SESSION_MOVED',
@@ -455,6 +462,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   #closeGlobal(write: Write, session: Session, owner: object, claim: LaneClaim | undefined): void {
     const err = this.#gate?.closeError(session.id, claim) ?? ownerError(session, owner)
     if (err !== ErrorCode.Ok) return this.#pipeline.submitError(write, err)
+    codeProbe('session.close-begins')
     this.#pipeline.closeSession(write)
     this.#sessions.setClosing(session)
   }
@@ -476,6 +484,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
 
   #clientError(request: OrderedRequest, reader: JuteReader): number {
     const { session, connection } = request
+    assertInvariant(!session.needsTakeoverFence, 'a takeover is logged before the first write')
     if (session.isLocal) return this.#localError(request, reader)
     return (
       this.#gate?.writeError(request, connection.lane?.claim, reader) ??

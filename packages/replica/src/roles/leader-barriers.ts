@@ -5,7 +5,7 @@
  * 2. A fence is a transaction that changes nothing. Once it is committed, no earlier write of its session can still be applied.
  */
 import type { LeaderTerm } from '@quorate/consensus'
-import { ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
+import { assertInvariant, ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
 import { endedFenceCxid, fenceCxid, type OrderedRequest } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { Session } from '../sessions/session-tracker.ts'
@@ -42,6 +42,7 @@ export class LeaderBarriers {
     this.#waitingCount++
     this.#term.confirmLeadership(() => {
       this.#waitingCount--
+      assertInvariant(this.#waitingCount >= 0, 'each barrier is confirmed once')
       confirmed(ErrorCode.Ok)
       // The confirmation arrives with the answer to a ping, which does not request a flush of the replies.
       this.#host.requestTurnEnd()
@@ -69,6 +70,7 @@ export class LeaderBarriers {
   fenceTakeover({ session, connection }: OrderedRequest): boolean {
     const err = globalError(session, connection)
     if (err !== ErrorCode.Ok) return err !== ErrorCode.SessionMoved
+    assertInvariant(session.owner === connection, 'only the owner of a session logs a takeover')
     this.#fence(this.#host.takeoverBegan(connection), session, () => {
       connection.takeoverCxid = undefined
     })

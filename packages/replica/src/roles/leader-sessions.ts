@@ -11,7 +11,8 @@
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import { OpCode, type SessionId } from '@quorate/protocol'
+import { assertInvariant, OpCode, type SessionId } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { ClientConnection } from '../connection/client-connection.ts'
 import type { GateParts } from '../group/leader-gate.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -78,6 +79,7 @@ export class LeaderSessions implements SessionExpiryHost {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) {
+      codeProbe('session.refusal-awaits-quorum')
       this.#term.confirmLeadership(() => this.#host.refuse(connection, id))
       return
     }
@@ -90,7 +92,13 @@ export class LeaderSessions implements SessionExpiryHost {
     const answer = (): void => {
       const isBehind = connection.awaitedZxid > this.#parts.tree.lastZxid
       if (isBehind || session.isClosing || session.owner !== connection) connection.close()
-      if (!connection.isClosed) this.#host.welcome(connection, session)
+      if (connection.isClosed) return
+      if (isSimulated())
+        assertInvariant(
+          timeoutMs <= this.#parts.tree.timeoutMsBySession.get(id)!,
+          'a timeout is logged before it is granted',
+        )
+      this.#host.welcome(connection, session)
     }
     if (mustWait) this.#term.confirmLeadership(answer)
     else this.#catchUp(session, answer)
@@ -140,6 +148,7 @@ export class LeaderSessions implements SessionExpiryHost {
   ticked(): void {
     this.#extendSessionsAfterPause(this.#host.nowMs)
     this.expiry.run(this.#host.nowMs)
+    if (isSimulated()) this.#assertTracking()
   }
 
   /** The session's closeSession is applied next. The end of a marked session was reported at its mark. */
@@ -156,6 +165,7 @@ export class LeaderSessions implements SessionExpiryHost {
   }
 
   expire(session: Session): void {
+    codeProbe('session.expiry-begins')
     reportExpiry(this.#host, session)
     session.isExpired = true
     const isClosable = this.#parts.mayExpire(session.id)
@@ -178,6 +188,7 @@ export class LeaderSessions implements SessionExpiryHost {
   #moveTo(owner: object, session: Session, timeoutMs: number): boolean {
     const { tree, pipeline } = this.#parts
     const { nowMs, wallMs } = this.#host
+    assertInvariant(!session.isClosing, 'a closing session gets no new owner')
     session.revalidatedTimeoutMs = owner instanceof ClientConnection ? undefined : timeoutMs
     session.longestTimeoutMs = Math.max(session.longestTimeoutMs, session.timeoutMs, timeoutMs)
     session.owner = owner
@@ -185,12 +196,24 @@ export class LeaderSessions implements SessionExpiryHost {
     this.#sessions.touch(session, nowMs, timeoutMs)
     // Another createSession may still be in flight, with any timeout, and the last one counts.
     const proposedMs = tree.timeoutMsBySession.get(session.id) ?? 0
-    if (timeoutMs > proposedMs)
-      pipeline.createSession(
-        serverWrite(OpCode.createSession, session, wallMs),
-        session.longestTimeoutMs,
-      )
-    return timeoutMs > proposedMs
+    if (timeoutMs <= proposedMs) return false
+    codeProbe('session.longer-timeout-waits')
+    const write = serverWrite(OpCode.createSession, session, wallMs)
+    pipeline.createSession(write, session.longestTimeoutMs)
+    return true
+  }
+
+  #assertTracking(): void {
+    const { tree, pipeline, options } = this.#parts
+    for (const id of tree.timeoutMsBySession.keys())
+      assertInvariant(this.#sessions.get(id) !== undefined, 'a leader tracks every session', id)
+    for (const { id, isClosing, isLocal, expiresAtMs } of this.#sessions.all()) {
+      assertInvariant(!isLocal, 'a session is either local or global', id)
+      assertInvariant(isClosing === (expiresAtMs === 0), 'exactly the live sessions can expire', id)
+      if (pipeline.inFlightCount > 0 || options.group !== undefined) continue
+      assertInvariant(tree.timeoutMsBySession.has(id), 'a tracked session is logged', id)
+      assertInvariant(isClosing === isEnding(tree, id), 'the end of a session is proposed', id)
+    }
   }
 
   /**
@@ -203,6 +226,7 @@ export class LeaderSessions implements SessionExpiryHost {
     const { options, isStandalone } = this.#parts
     const hasGateway = options.group !== undefined
     if (pausedMs <= options.tickTimeMs || (isStandalone && !hasGateway)) return
+    codeProbe('session.extended-after-pause')
     for (const session of this.#sessions.all()) {
       if (hasGateway || holderOf(session).kind !== 'here')
         this.#sessions.touch(session, nowMs, session.latestTimeoutMs)

@@ -13,6 +13,7 @@
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
 import {
+  assertInvariant,
   encode,
   ErrorCode,
   type JuteReader,
@@ -28,6 +29,7 @@ import {
   writeInt32,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { identitiesLength, RequestCheck, type Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { withClaim } from '../group/claim-identity.ts'
@@ -74,7 +76,9 @@ interface Forwarded {
 
 const noBytes = new Uint8Array(0)
 
-export class LearnerAuthority implements Authority, LearnerHost {
+type Unused = 'isDiskFull' | 'preparesWrites' | 'leaderTerm' | 'termEnded' | 'trackedSession'
+
+export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Required<LearnerHost> {
   readonly isReadOnly = false
   readonly canWritesPassBarriers = true
   readonly #host: AuthorityHost
@@ -184,8 +188,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
       else this.#term.revalidate(id, timeoutMs)
     }
     const last = this.#lastForwardedBySession.get(id)
-    if (last === undefined) ask()
-    else (last.questions ??= []).push(ask)
+    if (last === undefined) return ask()
+    codeProbe('role.revalidation-waits')
+    last.questions ??= []
+    last.questions.push(ask)
   }
 
   /** Does not revalidate the session, which would take it from a server that its client has moved to. */
@@ -334,6 +340,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   syncAnswered(): void {
+    if (isSimulated()) assertInvariant(this.#syncs.length > 0, 'each sync is answered once')
     this.#syncs.shift()?.()
     // The answer may arrive without any committed transaction, so nothing else would schedule the flush of the reply.
     this.#host.requestTurnEnd()
@@ -341,12 +348,14 @@ export class LearnerAuthority implements Authority, LearnerHost {
 
   revalidated(id: SessionId, isValid: boolean): void {
     if (id === receiptSession) {
+      if (isSimulated()) assertInvariant(this.#receipts.length > 0, 'each report has one receipt')
       const hasGrace = this.#term.hasExpiryGrace === true
       return this.#receipts.shift()?.(hasGrace ? expiryGraceMs(this.#options.tickTimeMs) : 0)
     }
     const asked = this.#revalidations.take(id)
     if (asked === undefined || asked.connection.isClosed) return
     if (!isValid) {
+      codeProbe('session.revalidation-refused')
       this.#host.refuse(asked.connection, id)
       return
     }
@@ -377,6 +386,14 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   ticked(): void {
+    assertInvariant(
+      this.inFlightCount > 0 || this.#forwardedBytes === 0,
+      'answered requests hold no memory',
+    )
+    assertInvariant(
+      this.#lastForwardedBySession.size <= this.#forwarded.length,
+      'a revalidation waits only for a request in flight',
+    )
     this.#locals.ticked()
   }
 
@@ -438,6 +455,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   #forwardCreateSession(session: Session, delivered: () => void): void {
+    assertInvariant(!session.isLocal, 'a local session is not logged')
     const body = new Uint8Array(4)
     writeInt32(body, 0, session.timeoutMs)
     const type = OpCode.createSession
@@ -446,6 +464,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   #await(forwarded: Forwarded): void {
+    assertInvariant(!forwarded.session.needsTakeoverFence, 'a takeover fence is forwarded first')
     this.#forwarded.push(forwarded)
     this.#lastForwardedBySession.set(forwarded.session.id, forwarded)
   }
@@ -477,6 +496,8 @@ export class LearnerAuthority implements Authority, LearnerHost {
   /** Upgrades a local session to a global one. Returns false if upgrades are disabled. */
   #upgrade(session: Session): boolean {
     if (!this.#options.localSessionsUpgradingEnabled) return false
+    assertInvariant(!session.isClosing, 'a closed session is not upgraded')
+    codeProbe('session.upgrade-begins')
     this.#locals.remove(session)
     session.isLocal = false
     this.touch(session)
@@ -485,6 +506,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   #dropMoved(connection: ClientConnection): void {
+    codeProbe('role.learner-closes-moved')
     this.#host.drop(
       connection,
       'SESSION_MOVED',

@@ -8,6 +8,7 @@
  * 2. Deletions are limited to `containerMaxPerMinute`, also across passes. After a delay, at most one tick's worth is made up.
  * 3. A pass reads one page at a time, and finishes that page's deletions before it reads the next.
  */
+import { assertInvariant } from '@quorate/protocol'
 import { absent, ttlOf, type Tree } from '@quorate/tree'
 import type { CleanableScan } from '../cold/cleanable-scan.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -68,6 +69,7 @@ export class NodeCleaner {
   }
 
   #startPass(nowMs: number): void {
+    assertInvariant(this.#scan === undefined && this.#queue.length === 0, 'passes do not overlap')
     const intervalMs = this.#options.containerCheckIntervalMs
     this.#nextDeleteAtMs = Math.max(this.#nextDeleteAtMs, this.#nextPassAtMs)
     this.#nextPassAtMs += intervalMs * (1 + Math.floor((nowMs - this.#nextPassAtMs) / intervalMs))
@@ -75,6 +77,7 @@ export class NodeCleaner {
   }
 
   #findDue(wallMs: number): void {
+    assertInvariant(this.#queue.length === 0, 'a page is finished before the next is read')
     this.#scan?.advance((node) => {
       if (this.#isDue(node, wallMs)) this.#queue.push(this.#tree.znodes.pathCopy(node))
     })

@@ -5,7 +5,7 @@
  * 2. A learner that sets `needsOrderedRevalidations` receives all of its answers in that order.
  */
 import type { Learner } from '@quorate/consensus'
-import type { SessionId } from '@quorate/protocol'
+import { assertInvariant, type SessionId } from '@quorate/protocol'
 import { Queue } from '../collections/queue.ts'
 
 interface Answer {
@@ -24,6 +24,11 @@ export class RevalidationAnswers {
     waiting.push(answer)
     this.#waitingByScope.set(scope, waiting)
     return () => {
+      assertInvariant(!answer.isReady, 'each revalidation is answered once')
+      assertInvariant(
+        this.#waitingByScope.get(scope) === waiting,
+        'a waiting answer keeps its place',
+      )
       answer.isReady = true
       while (waiting.first?.isReady === true) waiting.shift()!.send()
       if (waiting.length === 0) this.#waitingByScope.delete(scope)

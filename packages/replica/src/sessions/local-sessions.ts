@@ -2,7 +2,8 @@
  * The local sessions, which no transaction records. Only this server knows and expires them, and they end with its term unless their
  * connection is held. They are used with `localSessionsEnabled`, and for every session of a read-only server.
  */
-import type { SessionId } from '@quorate/protocol'
+import { assertInvariant, type SessionId } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import { reportExpiry, SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'
@@ -79,6 +80,7 @@ export class LocalSessions implements SessionExpiryHost {
   }
 
   expire(session: Session): void {
+    codeProbe('session.local-expired')
     reportExpiry(this.#host, session)
     this.#end(session, true)
     this.#host.connectionOf(session.id)?.close()
@@ -95,6 +97,7 @@ export class LocalSessions implements SessionExpiryHost {
   }
 
   #end(session: Session, isExpired: boolean): void {
+    assertInvariant(session.isLocal, 'only the log ends a global session')
     const { id, timeoutMs } = session
     if (this.has(id)) this.#host.sessionEnding({ id, timeoutMs, isLocal: true, isExpired })
     this.remove(session)

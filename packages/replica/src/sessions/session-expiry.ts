@@ -7,7 +7,8 @@
  *    follows the input.
  * 3. With a stored tree, a session ends only once its ephemerals are loaded. A heartbeat that arrives before then still counts.
  */
-import { formatSessionId } from '@quorate/protocol'
+import { assertInvariant, formatSessionId } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { ColdReads, Load } from '../cold/cold-reads.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import type { Session, SessionTracker } from './session-tracker.ts'
@@ -32,6 +33,11 @@ export interface SessionExpiryOptions {
 /** Logs and counts the expiry of a session. Call it before the session leaves its bucket. */
 export function reportExpiry(host: AuthorityHost, session: Session): void {
   const { latestTimeoutMs: timeoutMs, isLocal, isEndRequested } = session
+  if (isSimulated())
+    assertInvariant(
+      !session.isClosing && session.expiresAtMs <= host.nowMs,
+      'a session expires once, and not before its time',
+    )
   const sessionId = formatSessionId(session.id)
   const reason = isEndRequested
     ? 'an administrator has ended it'
@@ -80,6 +86,7 @@ export class SessionExpiry {
     this.#inFlightCost += cost
     return () => {
       this.#inFlightCost -= cost
+      assertInvariant(this.#inFlightCost >= 0, 'the close of a session is applied once')
       this.isUnfinished ||= this.#waitsForCommit
     }
   }

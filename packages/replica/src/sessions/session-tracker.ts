@@ -9,6 +9,7 @@
  * Times are in milliseconds on a monotonic clock.
  */
 import { assertInvariant, type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import { TransientMap } from '../collections/transient-map.ts'
 
 /** A session id in two halves, as transactions carry it. */
@@ -113,6 +114,7 @@ export class SessionTracker {
 
   /** Starts to track an existing `Session` object with its full timeout. */
   adopt(session: Session, nowMs: number): Session {
+    if (isSimulated()) assertInvariant(!this.get(session.id), 'a session is tracked once')
     this.#sessions.set(session.id, session)
     this.#moveToBucket(session, this.#bucketOf(nowMs + session.timeoutMs))
     return session
@@ -144,6 +146,8 @@ export class SessionTracker {
 
   #moveToBucket(session: Session, expiresAtMs: number): void {
     assertInvariant(!session.isClosing, 'a closing session is in no bucket', session.id)
+    if (isSimulated())
+      assertInvariant(this.get(session.id) === session, 'only tracked sessions expire')
     this.#leaveBucket(session)
     session.expiresAtMs = expiresAtMs
     const bucket = this.#sessionsByExpiry.get(expiresAtMs)
@@ -168,6 +172,7 @@ export class SessionTracker {
   expired(nowMs: number, countMax: number): Session[] {
     const expired: Session[] = []
     for (const [expiresAtMs, sessions] of this.#sessionsByExpiry) {
+      assertInvariant(sessions.size > 0, 'no empty bucket is kept')
       if (expiresAtMs > nowMs) continue
       for (const session of sessions) {
         if (expired.length === countMax) return expired

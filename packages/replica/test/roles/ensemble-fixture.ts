@@ -43,6 +43,8 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   isTurnEndWanted = false
   /** If false, messages to the leader are held. */
   isHeard = true
+  /** Whether it holds its connections between two terms. */
+  isSuspended = false
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
 
   constructor(world: TestEnsemble, serverId: number) {
@@ -76,7 +78,11 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   }
 
   deliver(proposal: Proposal): void {
-    if (proposal.zxid > this.tree.lastZxid) this.learner!.deliver(proposal)
+    if (proposal.zxid <= this.tree.lastZxid) return
+    if (this.isSuspended) this.tree.apply(proposal.bytes, 0, proposal.bytes.length)
+    else this.service.authority.deliver(proposal)
+    this.service.applied(proposal)
+    this.isTurnEndWanted = true
   }
 
   requestTurnEnd(): void {
@@ -99,6 +105,12 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
 
   txnApplied(): void {}
 
+  reconfigAnswered(): void {}
+
+  barrier(): boolean {
+    return false
+  }
+
   failed(error: Error): void {
     throw error
   }
@@ -110,11 +122,22 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   /** Ends the server's role, and drops its messages in flight. */
   stop(): void {
     this.service?.stop()
+    this.#timers = []
+    this.closed.length = 0
+    this.#leaveRole(false)
+  }
+
+  /** Like {@link stop}, but it holds its connections. */
+  suspend(contactMs = this.world.nowMs): void {
+    this.service.suspend(contactMs)
+    this.#leaveRole(true)
+  }
+
+  #leaveRole(isSuspended: boolean): void {
+    this.isSuspended = isSuspended
     this.leader = this.learner = undefined
     this.fromLeader = []
     this.toLeader = []
-    this.#timers = []
-    this.closed.length = 0
   }
 
   /** @returns whether there was anything to do */
@@ -123,7 +146,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     this.isTurnEndWanted = false
     for (const { connection } of this.closed.splice(0))
       if (this.service.has(connection)) this.service.disconnected(connection)
-    this.service.turnEnded()
+    if (!this.isSuspended) this.service.turnEnded()
     return true
   }
 }
@@ -235,6 +258,7 @@ export class TestEnsemble {
   isConfirming = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
+  readonly committed: Uint8Array[] = []
   readonly forwarded: ForwardedRequest[] = []
   readonly servers: readonly TestServer[]
   leading!: TestServer
@@ -251,7 +275,7 @@ export class TestEnsemble {
 
   /** Starts a term with this leader. All servers must have applied everything that was committed. */
   elect(leader: TestServer): void {
-    for (const server of this.servers) server.stop()
+    for (const server of this.servers) if (!server.isSuspended) server.stop()
     this.leading = leader
     this.#term = new TestLeaderTerm(this, ++this.#epoch)
     for (const server of this.servers) {
@@ -264,6 +288,24 @@ export class TestEnsemble {
       }
     }
     leader.leader!.expireOrphans()
+    for (const server of this.servers) server.service.hold.resume()
+    this.settle()
+  }
+
+  /** Ends the term. All servers hold their connections, and then apply this many of the uncommitted proposals. */
+  suspend(inheritedCount = Infinity): void {
+    for (const server of this.servers) if (!server.isSuspended) server.suspend()
+    this.#term.confirmations.length = 0
+    for (const proposal of this.#term.outstanding.splice(0).slice(0, inheritedCount))
+      for (const server of this.servers) server.deliver(proposal)
+    this.isCommitting = this.isConfirming = true
+  }
+
+  /** A suspended learner follows the same leader again. */
+  rejoin(server: TestServer, changes: Partial<LearnerTerm> = {}): void {
+    const term = { ...learnerTerm(server, this.#epoch, this.#options), ...changes }
+    server.learner = this.#serve(server, (parts) => new LearnerAuthority({ ...parts, term }))
+    server.service.hold.resume()
     this.settle()
   }
 
@@ -279,7 +321,7 @@ export class TestEnsemble {
       this.wallMs += ms
       for (const server of this.servers) {
         server.service.advanceClock(this.nowMs, this.wallMs)
-        server.service.ticked()
+        if (!server.isSuspended) server.service.ticked()
       }
       this.settle()
     }
@@ -336,7 +378,6 @@ export class TestEnsemble {
       for (const message of server.fromLeader.splice(0)) {
         isBusy = true
         message()
-        server.isTurnEndWanted = true
       }
     }
     return isBusy
@@ -345,10 +386,11 @@ export class TestEnsemble {
   #commit(): boolean {
     const delivered = this.#term.outstanding.splice(0)
     for (const proposal of delivered) {
-      this.leading.service.authority.deliver(proposal)
-      this.leading.isTurnEndWanted = true
+      this.leading.deliver(proposal)
+      this.committed.push(proposal.bytes)
       for (const server of this.servers)
-        if (server.learner !== undefined) server.fromLeader.push(() => server.deliver(proposal))
+        if (server.learner !== undefined || server.isSuspended)
+          server.fromLeader.push(() => server.deliver(proposal))
     }
     return delivered.length > 0
   }
@@ -360,7 +402,6 @@ export class TestEnsemble {
     )
     for (const one of due) {
       confirmations.splice(confirmations.indexOf(one), 1)
-      this.leading.isTurnEndWanted = true
       one.confirmed()
     }
     return due.length > 0
@@ -369,15 +410,16 @@ export class TestEnsemble {
   #serve<A extends Authority>(server: TestServer, create: (parts: AuthorityParts) => A): A {
     const { serverId, tree, sessionIds, stats } = server
     const options = { ...testOptions, serverId, ...this.#options }
-    const service = new ClientService({
-      options,
-      tree,
-      ports: server,
-      stats,
-      now: { monotonicMs: this.nowMs, wallMs: this.wallMs },
-      canHold: false,
-    })
-    server.service = service
-    return service.serve((host, order) => create({ host, order, tree, options, sessionIds }))
+    if (!server.isSuspended)
+      server.service = new ClientService({
+        options,
+        tree,
+        ports: server,
+        stats,
+        now: { monotonicMs: this.nowMs, wallMs: this.wallMs },
+        canHold: true,
+      })
+    server.isSuspended = false
+    return server.service.serve((host, order) => create({ host, order, tree, options, sessionIds }))
   }
 }

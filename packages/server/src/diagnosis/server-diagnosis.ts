@@ -47,7 +47,7 @@ const evidenceMsMin = 3_000
 /** The time that members get to connect to a new leader before they count as unreachable. */
 const joinMs = 1_000
 
-export class ServerDiagnosis implements ServiceObserver {
+export class ServerDiagnosis implements Required<Omit<ServiceObserver, 'sessionResumed'>> {
   readonly serverId: number
   slowRequestMs: number = Infinity
   /** On the monotonic clock. */

@@ -48,7 +48,7 @@ export interface ObservedHistoryOptions {
 }
 
 /** Feeds the proposal sizes and tree digests that the four-letter words report. */
-export class ObservedHistory implements HistoryObserver {
+export class ObservedHistory implements Required<Omit<HistoryObserver, 'tailTruncated'>> {
   readonly ignoresReplay = true
   readonly #options: ObservedHistoryOptions
 

@@ -18,8 +18,8 @@ export interface Job {
 
 export interface SchedulerPorts {
   requestTurnEnd(): void
-  /** See `TermHost.barrier`. Default: nothing is committed that this server lacks. */
-  barrier?(reached: () => void): boolean
+  /** See `TermHost.barrier`. */
+  barrier(reached: () => void): boolean
 }
 
 /** What a page costs besides its bytes, mostly for a write to a socket. */
@@ -191,6 +191,6 @@ export class ReadScheduler {
       }
       this.#ports.requestTurnEnd()
     }
-    if (this.#ports.barrier?.(reached) !== true) reached()
+    if (!this.#ports.barrier(reached)) reached()
   }
 }

@@ -43,7 +43,7 @@ const longestOpening = 4 + 8
 /** A connection with more unsent output than this is destroyed on close instead of flushed. */
 const unsentBytesMax = 16 * 1_048_576
 
-export class SocketLink<C> implements ClientLink, SocketListener {
+export class SocketLink<C> implements Required<Omit<ClientLink, 'lane'>>, SocketListener {
   readonly remoteAddress: string
   readonly remotePort: number
   /** When the socket was accepted, on the monotonic clock. */
