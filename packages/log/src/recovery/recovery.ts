@@ -17,6 +17,7 @@ import {
   purePlatform,
   type Zxid,
 } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { TreeLoader } from '@quorate/tree'
 import type { Decompressor } from '../snapshot/compression.ts'
 import {
@@ -203,7 +204,11 @@ class RecoveryRun {
     }
     this.#tails = this.#options.settlesLog === false ? [] : reader.tails
     const last = this.#tails.at(-1)
-    if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
+    assertInvariant(last?.kind !== 'damaged', 'recovery truncates no damaged log', last?.file)
+    if (last?.kind === 'torn') {
+      codeProbe('log.torn-tail-truncated')
+      this.#reports.push({ type: 'tailCut', ...last })
+    }
     return this.#recovery
   }
 
@@ -296,6 +301,7 @@ class RecoveryRun {
     } catch (error) {
       // A bug is not a damaged file, and no reason to fall back to an older snapshot.
       if (error instanceof InvariantError) throw error
+      codeProbe('log.snapshot-skipped')
       this.#failed.push(snapshot)
       if (!mayBeDamage(error)) this.#environmentError = error
       const { message } = asError(error)
@@ -334,6 +340,7 @@ class RecoveryRun {
     }
     const expected = Math.max(0, ...(this.#options.expectedZxids ?? []))
     if (zxid >= expected) return
+    codeProbe('log.ends-before-mark')
     throw new LogError(
       tail?.kind === 'torn' ? 'LOG_DAMAGED' : 'LOG_HOLE',
       `the intact history ends at zxid 0x${zxid.toString(16)}, but this server had stored 0x${expected.toString(16)}`,
@@ -347,6 +354,7 @@ class RecoveryRun {
     for (const sliceEnd = this.#replayedBytes + sliceBytes; this.#replayedBytes < sliceEnd;) {
       const before = reader.zxid
       if (!reader.next()) return false
+      assertInvariant(reader.zxid > before, 'the log is replayed in order', reader.zxid, before)
       this.#refuseGap(before, reader.zxid)
       if (reader.zxid !== before + 1 && before > 0) this.#epochEnds.push(before)
       target.replay(reader.zxid, reader.bytes, reader.start, reader.end)

@@ -51,6 +51,7 @@ export class LogFile {
   /** Writes `bytes[start, end)` after the last record and makes it durable. */
   append(bytes: Uint8Array, start: number, end: number, done: Done): void {
     if (this.#isZeroing() && this.#position + (end - start) > this.#zerosFrom) {
+      assertInvariant(this.#afterZeros === undefined, 'one write waits for the zeros', this.path)
       this.#afterZeros = () => this.append(bytes, start, end, done)
       return
     }
@@ -100,6 +101,7 @@ export class LogFile {
 
   /** Truncates the preallocated zeros and closes the file. The records must already be fsynced. */
   close(done: Done): void {
+    assertInvariant(!this.#isUnsynced, 'a log file is fsynced before it is closed', this.path)
     if (this.#isZeroing()) {
       this.#afterZeros = () => this.close(done)
       return

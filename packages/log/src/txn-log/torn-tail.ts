@@ -13,7 +13,15 @@
  * 4. Everything else is damage, and is rejected. An fsynced sector that turned into zeros looks like a torn write here. The durable mark
  *    (durable-mark.ts) tells them apart.
  */
-import { type Platform, readInt32, readUint32, txnHeaderLength, txnType } from '@quorate/protocol'
+import {
+  assertInvariant,
+  type Platform,
+  readInt32,
+  readUint32,
+  txnHeaderLength,
+  txnType,
+} from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { chunkBytesDefault } from '../disk/chunk-reader.ts'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import {
@@ -84,6 +92,8 @@ export function classifyTail(broken: BrokenRecord): LogTail {
     const corruption = isCorrupt && { corruptAfter: broken.lastZxid }
     return { ...tail, kind: 'torn', reason, isUnexplained: isTooLong || isCorrupt, ...corruption }
   }
+  codeProbe('log.record-follows-broken-one')
+  assertInvariant(offset < next && next < dataEnd, 'the next record is within the tail', next)
   const isUnexplained = isTooLong || isWritten(broken) || isBitFlipped(broken, next)
   const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(broken, next)

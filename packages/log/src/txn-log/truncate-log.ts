@@ -78,10 +78,13 @@ function dropSnapshots({ disk, dataDirectory, zxid }: TruncateLogOptions): Step 
   return (done) => removeFiles(disk, dataDirectory, newer, done)
 }
 
-function dropRecords({ disk, logDirectory }: TruncateLogOptions, cut: Cut): readonly Step[] {
+function dropRecords(options: TruncateLogOptions, cut: Cut): readonly Step[] {
+  const { disk, logDirectory } = options
   const logs = listLogs(disk, logDirectory)
   const keepsRecords = cut.offset > logHeaderLength
-  const first = logs.findIndex((log) => log.path === cut.file) + (keepsRecords ? 1 : 0)
+  const index = logs.findIndex((log) => log.path === cut.file)
+  if (index < 0) throw impossible(options, `${cut.file} has been removed`)
+  const first = index + (keepsRecords ? 1 : 0)
   const remove: Step = (done) =>
     removeFiles(disk, logDirectory, logs.slice(first).toReversed(), done)
   return keepsRecords ? [remove, (done) => cutFile(disk, cut, done)] : [remove]

@@ -7,6 +7,7 @@
  *    proves nothing about the earlier pages.
  */
 import { assertInvariant, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
@@ -171,6 +172,7 @@ export class TxnLog {
     if (batch === undefined) return this.#finishSync(done)
     this.#withFileFor(batch, (openError, file) => {
       if (file === undefined) return this.#fail(openError, done)
+      assertInvariant(batch.startsFile === (file.position === 0), 'a log file has one header')
       const offset = Math.max(file.position, logHeaderLength)
       file.append(batch.bytes, 0, batch.length, (error) => {
         if (error !== undefined) return this.#fail(error, done)
@@ -194,6 +196,7 @@ export class TxnLog {
   }
 
   #finishSync(done: Done): void {
+    assertInvariant(this.#isSyncing, 'each sync of the log ends once')
     const { fileSizeMax } = this.#options
     if (fileSizeMax > 0 && this.filePosition > fileSizeMax && !this.#hasNewFilePending())
       this.roll()
@@ -218,6 +221,7 @@ export class TxnLog {
   }
 
   #createFile(zxid: Zxid, ready: (error: Error | undefined, file?: LogFile) => void): void {
+    assertInvariant(this.#file === undefined, 'a log file is closed before the next is created')
     const name = logName(zxid)
     const path = `${this.#directory}/${name}`
     try {
@@ -242,6 +246,7 @@ export class TxnLog {
   }
 
   #fail(cause: Error | undefined, done: Done): void {
+    codeProbe('log.writes-stopped')
     this.#failure ??= new LogError(
       'LOG_FAILED',
       `cannot write the transaction log (${cause?.message ?? 'no log file is open'}). Writes have stopped. Fix the disk error and restart the server`,

@@ -10,6 +10,7 @@ import {
   rethrow,
   SnapshotWriter,
   truncateLog,
+  truncateLogTail,
   TxnLog,
   writeSnapshot,
 } from '@quorate/log'
@@ -348,6 +349,17 @@ test('a truncation that cannot end at its zxid touches nothing', () => {
   }
   assert.deepEqual(disk.list(data), before)
   assert.equal(recovered(disk).recovery.lastZxid, 0x2_0000_0001)
+})
+
+test('a truncation whose file is removed after the search keeps the other files', () => {
+  const [disk, searched] = [new MemoryDisk(), new MemoryDisk()]
+  for (const each of [disk, searched]) writeLog(each, [[1, 2]])
+  writeLog(searched, [[3, 4]])
+  const options = { disk, dataDirectory: data, logDirectory: data, zxid: 3 }
+  assert.throws(() => truncateLogTail(options, searched, rethrow), {
+    code: 'LOG_TRUNCATE_IMPOSSIBLE',
+  })
+  assert.deepEqual(readZxids(disk), [1, 2])
 })
 
 test('a log file whose truncation fails is closed', () => {

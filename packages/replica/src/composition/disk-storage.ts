@@ -25,6 +25,22 @@ export type HistorySettings = Pick<
 export type DiskStorage = HistorySettings &
   Pick<DiskHistoryOptions, 'disk' | 'backgroundDisk' | 'dataDirectory' | 'logDirectory'>
 
+/** A program may leave these out, but a replica must not. */
+type HistoryHooks = Required<
+  Pick<
+    DiskHistoryOptions,
+    | 'changeJournal'
+    | 'observer'
+    | 'after'
+    | 'applied'
+    | 'reported'
+    | 'report'
+    | 'imageOpening'
+    | 'storeFlushed'
+    | 'pauseLoad'
+  >
+>
+
 const codeByReportType: Record<RecoveryReport['type'], LogCode> = {
   tailCut: 'LOG_TAIL_CUT',
   snapshotFailed: 'SNAPSHOT_SKIPPED',
@@ -50,7 +66,7 @@ export function historyOptionsOf(
   storage: DiskStorage,
   terms: TermHost,
   changeJournal: ChangeJournal | undefined,
-): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
+): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> & HistoryHooks {
   const { driver, options } = terms
   const progress = new LoadProgressReporter((event) => driver.report(event))
   return {

@@ -31,6 +31,8 @@ import {
   type StoredFile,
   whenRead,
 } from '@quorate/log/internal'
+import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { ServerDriver } from '../composition/server-driver.ts'
 import { called, type Task } from './disk-task.ts'
 
@@ -101,6 +103,8 @@ export class DataDirectory {
       if (!(yield* this.#check(removal))) return
       for (const file of removal.files) {
         if (!isValid()) return
+        if (isSimulated())
+          assertInvariant(!removal.remaining?.includes(file), 'a checked snapshot stays')
         yield* this.#remove(file, removal)
       }
       this.#reportRemoved(removal)
@@ -126,6 +130,7 @@ export class DataDirectory {
       yield* called((done) => port.disk.syncNames(folderOf('snapshot', port.config.dataDir), done))
       if (!(yield* called<boolean>((done) => port.verify(base, done)))) failed.push(base)
     }
+    if (failed.length > 0) codeProbe('history.removal-finds-bad-snapshot')
     for (const { path } of failed) this.#unloadable.add(path)
     return failed.length === 0
   }

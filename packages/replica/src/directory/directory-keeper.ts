@@ -20,7 +20,8 @@ import {
   undoSourcesOf,
   type Volume,
 } from '@quorate/log/internal'
-import { InvariantError, type Zxid } from '@quorate/protocol'
+import { assertInvariant, InvariantError, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { ServerReplica } from '../composition/server-replica.ts'
 import { DataDirectory, type DirectoryPort } from './data-directory.ts'
 import { called, runTask, type Task } from './disk-task.ts'
@@ -148,6 +149,11 @@ export class DirectoryKeeper {
           this.#purged = { atMs: this.#parts.port.monotonicMs, settings: this.#settings }
         return measurement
       }
+      assertInvariant(
+        situation.data !== 'damaged',
+        'a damaged member keeps its files',
+        removal.reason,
+      )
       yield* this.#directory.carryOut(removal, () => this.#dataAt(revision) === situation.data)
     }
   }
@@ -158,6 +164,7 @@ export class DirectoryKeeper {
     const { copyFailure } = replica.upkeep!
     parts.ledger.withdraw()
     if (copyFailure === undefined || !parts.isDiskFull(copyFailure)) return
+    codeProbe('repair.copy-does-not-fit')
     const { logFreeBytes = Infinity, unitBytes } = yield* called(parts.measureVolumes)
     const roomBytes = roomUnits * unitBytes
     const lack =

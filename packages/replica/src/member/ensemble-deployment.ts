@@ -8,7 +8,7 @@ import {
   type EnginePorts,
   membershipInNode,
 } from '@quorate/consensus'
-import { isWellFormedTxn } from '@quorate/protocol'
+import { assertInvariant, isWellFormedTxn } from '@quorate/protocol'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
@@ -37,6 +37,8 @@ export interface EnsembleParts {
   ) => Engine
 }
 
+type MemberOption = 'keepsEpochFiles' | 'consensus' | 'awaitsLostState' | 'keepsCommitted'
+
 /** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
 const readOnlyDelayMsMin = 2_000
 
@@ -57,7 +59,7 @@ export class EnsembleDeployment implements Required<Deployment> {
     this.#parts = parts
     this.#survey = new DamageSurvey(terms, parts.peers.memberships)
     this.#isDiskless = isDiskless
-    const options: DiskHistoryOptions = {
+    const options: DiskHistoryOptions & Required<Pick<DiskHistoryOptions, MemberOption>> = {
       ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
@@ -160,6 +162,7 @@ export class EnsembleDeployment implements Required<Deployment> {
     if (engine.isSettling || this.history.needsSnapshot === true) return
     // Clients may have seen the end of the log on other servers.
     engine.applyLog?.()
+    assertInvariant(this.repair?.damage === undefined, 'a damaged member serves no reads')
     this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
   }
 

@@ -30,10 +30,11 @@ import {
 } from '@quorate/log'
 import { truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
-import type { SaveState } from './periodic-snapshots.ts'
+import type { SaveState, SnapshotSource } from './periodic-snapshots.ts'
 import type { Replayed } from './snapshot-schedule.ts'
 import { FileUpkeep } from './damage/file-upkeep.ts'
 import { HistoryGuard } from './damage/history-guard.ts'
@@ -64,7 +65,10 @@ interface Load {
   readonly refused?: (error: Error) => void
 }
 
-export class DiskHistory extends DeprecatedHistoryMembers implements Required<MemberHistory> {
+export class DiskHistory
+  extends DeprecatedHistoryMembers
+  implements Required<MemberHistory>, Required<SnapshotSource>
+{
   readonly changeJournal: ChangeJournal | undefined
   /** It is unsupported, and may change in any release. */
   readonly upkeep: FileUpkeep
@@ -237,6 +241,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
       zxid,
       this.#log.lastZxid,
     )
+    if (isSimulated()) assertInvariant(this.#tree !== this.#noTree, 'only a loaded tree changes')
     this.#tree.apply(bytes, 0, bytes.length)
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
     this.#options.applied?.(proposal)
@@ -267,6 +272,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
 
   /** A leader has sent everything that this server may have acknowledged, or the engine itself now withholds its vote until then. */
   endRepair(): void {
+    if (isSimulated()) assertInvariant(!this.#isStateLost, 'a repair ends with a state')
     this.#guard.endRepair((flushed) => this.sync(flushed))
   }
 
@@ -299,6 +305,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
   }
 
   #truncate(zxid: Zxid, finish: (isDone: boolean) => void, progressed?: () => void): void {
+    codeProbe('history.truncation-begins')
     const { epochEnds, committed } = this.#guard.mark
     const load: Load = { cause: 'truncated', progressed, expectedZxids: [...epochEnds, committed] }
     const unchanged = { ...load, expectedZxids: [...epochEnds, this.#log.lastZxid] }
@@ -385,6 +392,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
 
   /** Snapshots, the store and the change journal hold only what the tree has applied, so they carry on. */
   #truncateTail(zxid: Zxid, done: (isDone: boolean) => void): void {
+    codeProbe('history.unapplied-tail-truncated')
     truncateLogTail({ ...this.#directories, zxid }, this.backgroundFiles.disk, (error) => {
       if (error !== undefined && !isImpossible(error)) this.#fail(error)
       if (this.#hasFailed) return
@@ -455,6 +463,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
 
   /** Also waits for a purge, and for the last call of an aborted snapshot, which may be its rename. */
   #closeLog(closed: () => void): void {
+    // Another write may have failed while a received snapshot was being fsynced.
+    if (this.#hasFailed) return
     this.changeJournal?.leaveLog()
     this.#log.close(() =>
       whenDiskIdle(this.backgroundFiles.disk, () => {
@@ -521,6 +531,12 @@ export class DiskHistory extends DeprecatedHistoryMembers implements Required<Me
   }
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
+    assertInvariant(this.#tree === this.#noTree, 'the old tree is dropped before a load')
+    assertInvariant(this.upkeep.revision === undefined, 'a load outdates every check of the files')
+    if (isSimulated()) {
+      assertInvariant(tree.lastZxid === lastZxid, 'a loaded tree has the whole log', lastZxid)
+      assertInvariant((recent.at(-1)?.zxid ?? lastZxid) === lastZxid, 'recent entries end the log')
+    }
     this.#log.continueAt(lastZxid)
     this.#guard.mark.loaded(lastZxid)
     this.#tree = tree

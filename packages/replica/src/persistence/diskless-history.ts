@@ -16,6 +16,7 @@ import type {
 import { asError, recover, StateSpool, versionDirectory } from '@quorate/log'
 import { readDurableMark } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
@@ -77,6 +78,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     const mark = readDurableMark(disk, versionDirectory(dataDirectory))
     let expectedZxids: readonly Zxid[] = []
     if (!this.#attempt(() => (expectedZxids = examine(this.#options, mark, this.#files)))) return
+    codeProbe('history.starts-without-disk')
     const loader = new HistoryLoader(this.#options)
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
     recover({ ...options, expectedZxids }, (error, recovery) => {
@@ -102,6 +104,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
 
   apply(proposal: Proposal): void {
     const { zxid, bytes } = proposal
+    if (isSimulated()) assertInvariant(zxid <= this.#lastZxid, 'only appended entries are applied')
     this.#tree.apply(bytes, 0, bytes.length)
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
     this.#options.applied?.(proposal)

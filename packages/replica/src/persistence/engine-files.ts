@@ -2,6 +2,7 @@
 import { hardStateFileName } from '@quorate/consensus'
 import { type EpochName, listLogs, listSnapshots, LogError, versionDirectory } from '@quorate/log'
 import type { DurableMark, MarkedEpochs } from '@quorate/log/internal'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
@@ -53,6 +54,7 @@ export class EngineFiles {
       if (expected !== undefined) this.#compare(expected)
       this.#refuseLostDirectory()
     } catch (error) {
+      codeProbe('repair.promises-lost')
       this.isLost = true
       this.epochs.acceptedEpoch = Math.max(this.epochs.acceptedEpoch, expected?.epoch ?? 0)
       this.epochs.currentEpoch = 0

@@ -77,6 +77,7 @@ export class FetchedLogReader implements Required<ProposalReader> {
     assertInvariant(this.#hasNext !== undefined, 'a record is fetched before it is read', this.zxid)
     if (!this.#hasNext || !reader.next()) return false
     this.#hasNext = undefined
+    assertInvariant(reader.zxid > this.zxid, 'the log is read in order', reader.zxid, this.zxid)
     this.zxid = reader.zxid
     this.bytes = reader.bytes
     this.start = reader.start

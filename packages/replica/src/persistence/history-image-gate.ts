@@ -6,7 +6,8 @@
  */
 import type { Appointment, StateImage } from '@quorate/consensus'
 import { StateTail } from '@quorate/log'
-import type { JuteWriter, Zxid } from '@quorate/protocol'
+import { assertInvariant, type JuteWriter, type Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { DigestHalves, OutcomeImage, SnapshotImage, Tree } from '@quorate/tree'
 
 /** An image that can be written to a snapshot file or sent to a learner. */
@@ -19,10 +20,10 @@ export class HistoryImageGate {
   #tree: Tree | undefined
   #open: OpenImage | undefined
   readonly #waiting = new Set<{ readonly ready: Ready }>()
-  readonly #opening: (() => void) | undefined
+  readonly #opening: () => void
 
   /** @param opening called before an image is opened, and may still change the tree */
-  constructor(opening?: () => void) {
+  constructor(opening: () => void) {
     this.#opening = opening
   }
 
@@ -37,6 +38,7 @@ export class HistoryImageGate {
   }
 
   enterTree(tree: Tree): void {
+    assertInvariant(this.#tree === undefined && !this.isOpen, 'the previous tree has been left')
     this.#tree = tree
     this.#openNext()
   }
@@ -44,6 +46,7 @@ export class HistoryImageGate {
   /** Calls `ready` at once if no image is open, and otherwise when the earlier callers have closed theirs. */
   open(ready: Ready): Appointment {
     const place = { ready }
+    if (this.isOpen) codeProbe('history.image-awaited')
     this.#waiting.add(place)
     this.#openNext()
     return { cancel: () => void this.#waiting.delete(place) }
@@ -54,8 +57,9 @@ export class HistoryImageGate {
     const [next] = this.#waiting
     if (next === undefined) return
     this.#waiting.delete(next)
-    this.#opening?.()
+    this.#opening()
     const image = new OpenImage(this.#tree, this.#waiting, () => this.#closed(image))
+    assertInvariant(!this.isOpen, 'one image is open at a time', image.zxid)
     this.#open = image
     next.ready(image)
   }
@@ -67,7 +71,7 @@ export class HistoryImageGate {
   }
 }
 
-class OpenImage implements Required<Omit<GatedImage, 'waitsForDisk'>> {
+class OpenImage implements GatedImage, Required<Omit<StateImage, 'waitsForDisk'>> {
   readonly #tree: Tree
   readonly #waiting: ReadonlySet<unknown>
   readonly #image: SnapshotImage

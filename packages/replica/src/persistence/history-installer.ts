@@ -2,6 +2,7 @@
 import type { StateReceiver } from '@quorate/consensus'
 import { adoptReceivedState, type HistoryDirectories, type OpenStore } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
+import { codeProbe } from '@quorate/protocol/internal'
 import type { Tree } from '@quorate/tree'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
@@ -98,6 +99,7 @@ export class HistoryInstaller {
     const host = this.#host
     const { disk } = this.#options
     const { temporary: path, zxid } = state
+    codeProbe('history.installation-begins')
     host.leave(() =>
       // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
       host.keeper.loadReceived({ disk, path, zxid }, progressed, (tree) => {

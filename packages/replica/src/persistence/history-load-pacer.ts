@@ -6,7 +6,8 @@ import {
   type PausedLoad,
   readSnapshotInSlices,
 } from '@quorate/log'
-import type { Platform, Zxid } from '@quorate/protocol'
+import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import { Tree, type TreeOptions } from '@quorate/tree'
 
 export interface HistoryLoadOptions extends LoadPacing {
@@ -34,6 +35,7 @@ export class HistoryLoadPacer {
     const { pauseLoad, loadSliceBytes } = this.#options
     if (pauseLoad === undefined) return {}
     const pause = (load: PausedLoad): void => {
+      if (isSimulated()) assertInvariant(this.#paused === undefined, 'one load runs at a time')
       this.#paused = load
       progressed?.()
       const resume = (): void => {

@@ -19,7 +19,7 @@ import {
 } from '@quorate/log'
 import { indexAt } from '@quorate/log/internal'
 import { counterOf, type Platform, type Zxid } from '@quorate/protocol'
-import { ifReadable } from '@quorate/protocol/internal'
+import { codeProbe, ifReadable } from '@quorate/protocol/internal'
 
 export interface HistoryLogOptions {
   readonly disk: Disk
@@ -64,6 +64,7 @@ export function openHistoryLog(
   // A zxid with the counter 0 marks the start of an epoch and has no transaction. If the log has the epoch's first transaction, everything
   // before it is the history that the epoch's leader started with.
   if (counterOf(range.after) === 0 && !isEnd && reader.peek() === range.after + 1) return reader
+  codeProbe('history.log-does-not-continue')
   reader.close()
   return undefined
 }

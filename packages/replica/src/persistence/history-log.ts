@@ -14,6 +14,7 @@ import {
   versionDirectory,
 } from '@quorate/log'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 export interface HistoryLogOwner {
@@ -97,6 +98,8 @@ export class HistoryLog {
   exclusively(task: (release: () => void) => void): void {
     this.#tasks.push(() =>
       task(() => {
+        const isWritable = this.#hasFailed || this.#log.failure === undefined
+        assertInvariant(this.#isBusy && isWritable, 'a task ends once, and leaves the log open')
         this.#isBusy = false
         this.#proceed()
       }),
@@ -124,6 +127,7 @@ export class HistoryLog {
   /** Continues the closed log in a new file. Call it only within {@link exclusively}. */
   reopen(): void {
     this.#assertExclusive()
+    if (isSimulated()) assertInvariant(this.#log.filePosition === 0, 'one log file is open')
     this.#log = this.#newLog()
   }
 
@@ -137,6 +141,7 @@ export class HistoryLog {
 
   /** Like {@link continueAt}, when only the records after `lastZxid` have been removed. */
   truncated(lastZxid: Zxid): void {
+    assertInvariant(lastZxid < this.#lastZxid, 'a truncation shortens the log', lastZxid)
     this.#lastZxid = lastZxid
     this.#durableZxid = lastZxid
     this.#places.truncate(lastZxid)
@@ -166,16 +171,24 @@ export class HistoryLog {
   #proceed(): void {
     if (this.#hasFailed || this.#isSyncing || this.#isBusy) return
     const { membershipWrites } = this.#options
-    if (!membershipWrites.isIdle) return membershipWrites.whenIdle(() => this.#proceed())
+    if (!membershipWrites.isIdle) {
+      codeProbe('history.log-awaits-membership')
+      return membershipWrites.whenIdle(() => this.#proceed())
+    }
     if (this.#syncWaiters.length > 0) return this.#startSync()
     const task = this.#tasks.shift()
     if (task === undefined) return
+    assertInvariant(!this.#isBusy && !this.#isSyncing, 'a task has the log to itself')
     this.#isBusy = true
     task()
   }
 
   #startSync(): void {
     assertInvariant(this.#options.membershipWrites.isIdle, 'memberships are durable before the log')
+    assertInvariant(
+      !this.#isBusy && !this.#hasFailed,
+      'no fsync starts in a task or after a failure',
+    )
     const waiters = this.#syncWaiters
     const upTo = this.#lastZxid
     this.#syncWaiters = []
@@ -184,6 +197,8 @@ export class HistoryLog {
       this.#isSyncing = false
       if (this.#hasFailed) return this.#leave()
       if (error !== undefined) return this.#owner.failed(error)
+      assertInvariant(upTo >= this.#durableZxid, 'an fsync never lowers the durable zxid', upTo)
+      assertInvariant(upTo <= this.#lastZxid, 'the log is not truncated during an fsync', upTo)
       this.#durableZxid = upTo
       this.#options.observer?.synced(upTo)
       this.#owner.synced(() => {
@@ -203,6 +218,7 @@ export class HistoryLog {
   }
 
   #leave(): void {
+    assertInvariant(!this.#isSyncing && !this.#isClosing, 'a failed log is left when it is idle')
     this.#log.leave()
     this.#idle?.()
   }

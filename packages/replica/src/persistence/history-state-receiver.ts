@@ -7,6 +7,8 @@ import {
   type StateSpoolOptions,
   versionDirectory,
 } from '@quorate/log'
+import { assertInvariant } from '@quorate/protocol'
+import { isSimulated } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 /** One stream in one format. */
@@ -69,6 +71,7 @@ export class HistoryStateReceiver implements StateReceiver {
     if (this.#reception?.spool.isComplete !== true) {
       throw new LogError('STATE_STREAM_BAD', 'the snapshot from the leader is incomplete')
     }
+    if (isSimulated()) assertInvariant(!this.#isInstalling, 'a snapshot is installed once')
     this.#isInstalling = true
     this.#reception.install(done, progressed)
   }

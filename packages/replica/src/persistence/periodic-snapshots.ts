@@ -7,6 +7,7 @@
  */
 import type { Appointment } from '@quorate/consensus'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { SnapshotImage } from '@quorate/tree'
 import type { ServerDriver } from '../composition/server-driver.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -104,11 +105,13 @@ export class PeriodicSnapshots {
     this.#turn = this.#history.openImage((image) => {
       assertInvariant(this.#image === undefined, 'one snapshot is taken at a time', image.zxid)
       this.#turn = undefined
+      if (isSimulated()) assertInvariant(this.#isTaking, 'an aborted snapshot gets no image')
       this.#image = image
       for (const request of this.#waiting.splice(0)) {
         if (request.isCommitted()) this.#served.push(request)
         else request.ended(undefined)
       }
+      if (image.zxid > this.#history.durableZxid) codeProbe('history.snapshot-awaits-log')
       this.#history.roll()
       if (this.#isAppliedDurable) this.#write(image)
       else this.#history.sync(() => this.#write(image))
@@ -116,6 +119,7 @@ export class PeriodicSnapshots {
   }
 
   abort(): void {
+    if (this.#isTaking) codeProbe('history.snapshot-aborted')
     // The old tree stays in use for a while, and a new snapshot of it would preserve the transactions that are being discarded. The next
     // transaction schedules a snapshot again.
     this.#isDue = false

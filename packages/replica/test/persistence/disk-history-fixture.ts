@@ -72,7 +72,7 @@ export function stateOf(tree: Tree): string {
 /** What a leader with this tree sends after SNAP, including the signature. Only Quorate servers exchange the tail. */
 export function streamOf(tree: Tree, { hasTail = false } = {}): Uint8Array {
   const writer = new JuteWriter(1_024)
-  const gate = new HistoryImageGate()
+  const gate = new HistoryImageGate(() => {})
   gate.enterTree(tree)
   let image!: GatedImage
   gate.open((opened) => (image = opened))

@@ -8,6 +8,7 @@ import type { SnapshotImage, Tree } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import {
   folder,
+  holdSyncs,
   proposal,
   proposals,
   started,
@@ -239,6 +240,16 @@ test('the log is closed if a received snapshot cannot be stored, because an open
   assert.equal(member.replace(treeOf(proposals(2, [1]))), false)
   assert.equal(member.failures.length, 1)
   assert.equal(disk.openCount, 0)
+})
+
+test('a history that fails while a received snapshot is being fsynced does not install it', () => {
+  const disk = new MemoryDisk()
+  const member = started(disk)
+  const syncs = holdSyncs(disk)
+  member.replace(treeOf(proposals(2, [1])))
+  member.history.append(proposal(makeZxid(1, 7)))
+  syncs.shift()!()
+  assert.deepEqual([member.failures.length, member.history.lastZxid], [1, 0])
 })
 
 test('a failed fsync is reported once, and no callback runs afterwards', () => {

@@ -232,6 +232,16 @@ describe('a damaged store', () => {
     assert.ok(scanCount < checkingCount)
   })
 
+  it('ends a close that waits for a write, if a delayed acknowledgement finds the damage', () => {
+    const { machine, test } = filled()
+    machine.held = []
+    commit(test, all.slice(23, 26))
+    test.history.close(() => assert.fail('closed'))
+    machine.fault = failing('get', Infinity)
+    machine.release()
+    assert.deepEqual(test.failures.map(codeOf), ['STORE_FAILED'])
+  })
+
   it('fails the start if no checkpoint is intact, and changes nothing', () => {
     const { machine } = filled()
     machine.crash()

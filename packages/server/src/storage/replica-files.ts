@@ -42,7 +42,8 @@ export class ReplicaFiles {
   readonly snapshots: SnapshotKeeper
   readonly space: SpaceKeeper
   /** For the replica. */
-  readonly storage: DiskStorage
+  readonly storage: DiskStorage &
+    Required<Pick<DiskStorage, 'backgroundDisk' | 'store' | 'checkpointSaved' | 'journal'>>
   readonly #parts: ReplicaFilesOptions
   readonly #marker: LogMarkerWriter
   #check: FileCheck | undefined
@@ -64,7 +65,7 @@ export class ReplicaFiles {
       onDirectRefused: (path) => reports.directRefused(path),
       chooseSyncMode: parts.chooseSyncMode,
       onSynced: parts.synced,
-    })
+    } satisfies Required<Omit<Parameters<Machine['openDisk']>[0], 'hasBackground'>>)
     const keep = (path: string): void => {
       if (space.keeper?.journalSpan !== undefined) keepCheckpoint(config, path)
     }
@@ -89,7 +90,7 @@ export class ReplicaFiles {
   /** @param log receives the replica's reports */
   driverOptions(
     log: LogSink<LogCode>,
-  ): Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot' | 'space'> {
+  ): Required<Pick<ReplicaDriverOptions, 'log' | 'writeSnapshot' | 'abortSnapshot' | 'space'>> {
     const { snapshots, space } = this
     return {
       log,

@@ -36,7 +36,9 @@ export interface TreeStores {
   readonly files: MachineStores
 }
 
-function openRocksStores(options: RocksDirectoryOptions): MachineStores {
+function openRocksStores(
+  options: Required<Omit<RocksDirectoryOptions, 'isReadOnly'>>,
+): Required<MachineStores> {
   const directory = new RocksDirectory(options)
   return {
     directory,

@@ -7,7 +7,7 @@
  *
  * If the store cannot be read, each checkpoint is read in full, newest first, and the first intact one replaces it.
  */
-import { counterOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { assertInvariant, counterOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { type KeyValueStore, readTreeRecord, type TreeLoader } from '@quorate/tree'
 import { listSnapshots, versionDirectory } from '../../disk/data-directories.ts'
 import type { Done } from '../../disk/disk.ts'
@@ -312,6 +312,10 @@ class StoredRecoveryRun {
   }
 
   #finish(log: Recovery): void {
+    const isWhole =
+      this.#options.stopsAtCheckpoint === true || this.#open!.tree.lastZxid >= log.lastZxid
+    assertInvariant(isWhole, 'a recovered store has the whole log', log.lastZxid)
+    assertInvariant(this.#created === undefined, 'recovery leaves one store open')
     const clear = (cleared: Done): void => {
       clearStoreCheck(this.#options)
       cleared()

@@ -318,6 +318,7 @@ export class DigestDispute {
   }
 
   #settle(dispute: Dispute, { agreeingIds }: Tally): void {
+    assertInvariant(dispute.standing !== 'contradicted', 'a contradicted tree settles nothing')
     const { driver } = this.#parts
     dispute.deadline?.cancel()
     this.#settledAtMs = driver.monotonicMs
@@ -336,6 +337,7 @@ export class DigestDispute {
     answerById: ReadonlyMap<number, DigestAnswer>,
   ): void {
     const { serverId, replica, driver } = this.#parts
+    assertInvariant(!ids.includes(serverId), 'only other servers outvote a member')
     const reason = `its tree differs at zxid 0x${formatZxid(zxid)} from that of the majority, ${serversText(ids)}`
     const advice = dispute.mayRepair
       ? 'It repairs itself as soon as it can.'

@@ -15,7 +15,7 @@ import {
   writeFileAtomically,
 } from '@quorate/log'
 import { setAside } from '@quorate/log/internal'
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { HistoryLogOptions } from '../history-log-reader.ts'
 
@@ -64,6 +64,7 @@ export class FileUpkeep {
   }
 
   changeEnded(): void {
+    assertInvariant(this.#endedCount < this.#startedCount, 'only a started change ends')
     this.#endedCount++
   }
 

@@ -25,6 +25,8 @@ import {
   setAside,
   writeRepairNote,
 } from '@quorate/log/internal'
+import { assertInvariant } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 
 /** Why a member distrusts its own data. */
@@ -59,11 +61,13 @@ export class HistoryRepair {
     this.count = repairCountOf(names)
     this.#note = readRepairNote(disk, dataDirectory)
     if (this.#note === undefined) return
+    codeProbe('repair.resumed-after-restart')
     for (const name of names)
       if (/^snapshot\..*\.tmp$/.test(name)) disk.remove(`${dataDirectory}/${name}`)
   }
 
   begin(evidence: Error): void {
+    codeProbe('repair.wait-begins')
     const reason = evidence.message
     this.#note ??= { reason, number: this.count + 1, isSetAside: false }
     this.#isStoreLost = evidence instanceof StoreUnusableError
@@ -97,6 +101,11 @@ export class HistoryRepair {
     if (note === undefined) return done()
     const { disk } = this.#options
     const prepare: Step = (next) => {
+      codeProbe('repair.replacement-begins')
+      assertInvariant(
+        this.#storedNote?.number === note.number,
+        'the repair note precedes any change',
+      )
       disk.makeDirectory(this.#directories.logDirectory)
       const interrupted = pendingReceivedState(disk, this.#directories.dataDirectory)
       if (interrupted !== undefined) disk.remove(interrupted.path)
@@ -117,6 +126,8 @@ export class HistoryRepair {
     if (this.#note === undefined) return done()
     const disk = this.#options.backgroundDisk ?? this.#options.disk
     const { dataDirectory } = this.#directories
+    codeProbe('repair.end-begins')
+    if (isSimulated()) assertInvariant(this.#note.isSetAside, 'a repair keeps the damaged files')
     this.#note = undefined
     const steps: Step[] = [
       flush,

@@ -14,7 +14,8 @@ import {
   inBackground,
   type MarkedEpochs,
 } from '@quorate/log/internal'
-import { counterOf, type Zxid } from '@quorate/protocol'
+import { assertInvariant, counterOf, type Zxid } from '@quorate/protocol'
+import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 
 /** How far the mark may be behind after the end of the process, and after a power failure. */
@@ -101,6 +102,9 @@ export class MarkKeeper {
     // This history may not contain `zxid` itself.
     if (this.#durable > zxid) this.#durable = this.#committed
     while ((this.epochEnds.at(-1) ?? 0) > zxid) this.epochEnds.pop()
+    if (isSimulated())
+      assertInvariant(this.#durable <= zxid, 'the mark claims nothing that is removed')
+    if (this.#claimed.zxid > zxid) codeProbe('history.mark-lowered')
     if (this.#claimed.zxid > zxid) this.#write(true, done)
     else done()
   }
@@ -140,6 +144,7 @@ export class MarkKeeper {
     if (this.#writeTimer !== undefined || !this.#isActive) return
     const { after } = this.#options
     this.#writeTimer = after?.(markDelays.writeMs, () => {
+      if (isSimulated()) assertInvariant(this.#isActive, 'a suspended mark is not raised')
       this.#writeTimer = undefined
       // Writes must not pile up on a slow disk.
       if (this.#writes.isIdle) this.#write(false, () => {})
@@ -157,6 +162,10 @@ export class MarkKeeper {
     this.#writes.add((next) => {
       const { committed, epochEnds, peers } = this
       const mark = { ...this.#epochs, durable: this.#durable, committed, epochEnds, peers }
+      if (isSimulated()) {
+        const isAscending = epochEnds.every((zxid, at) => zxid > (epochEnds[at - 1] ?? 0))
+        assertInvariant(isAscending && epochEnds.length <= epochEndCountMax, 'epochs end in order')
+      }
       this.#claimed = {
         zxid: Math.max(this.#claimed.zxid, mark.durable),
         currentEpoch: Math.max(this.#claimed.currentEpoch, mark.currentEpoch),
@@ -174,6 +183,7 @@ export class MarkKeeper {
 
   #reportOutcome(error: Error | undefined): void {
     if (error !== undefined && !this.#isFailing) {
+      codeProbe('history.mark-not-written')
       const message = `Cannot write the file ${durableMarkName} in dataDir (${error.message}), so the loss of recent transactions could go unnoticed. Check the disk and the file's permissions.`
       this.#options.report?.({ level: 'error', code: 'MARK_NOT_WRITTEN', message })
     }

@@ -28,7 +28,7 @@ export interface FlusherHost {
   /** See `ChangeJournal.flush`. */
   flushJournal(done: () => void): void
   /** See `ChangeJournal.neededLogZxidBefore`. */
-  readonly keptZxid?: (snapshotZxid: Zxid) => Zxid
+  readonly keptZxid: (snapshotZxid: Zxid) => Zxid
   /** Whether the state is being sent to a peer, which then needs the log after it. */
   isTransferring(): boolean
   /** A flush has ended, so clean nodes can be evicted and another flush may start. */
@@ -122,6 +122,7 @@ export class StoreFlusher {
       : storage.isFull
     if (!isDue && !isCheckpoint) return
     const frozen = storage.freeze()
+    assertInvariant(isCommitted || !isCheckpoint, 'a checkpoint holds only committed transactions')
     this.#waiting = { frozen, isCheckpoint }
     this.#unflushedCount = 0
     this.#hasFlushedSinceTick = true
@@ -190,6 +191,7 @@ export class StoreFlusher {
   }
 
   #ended(checkpointZxid: Zxid | undefined): void {
+    assertInvariant(this.#isWriting, 'each write of the store ends once')
     this.#isWriting = this.#isCheckpointing = false
     for (const run of this.#afterWrite.splice(0)) run()
     this.#proceed()
@@ -199,6 +201,8 @@ export class StoreFlusher {
   #write({ frozen, isCheckpoint }: Flush): void {
     const { host, counters, location, open } = this.#parts
     const { zxid, bytes } = frozen
+    assertInvariant(!this.#isWriting, 'one write of the store is in flight')
+    assertInvariant(zxid >= this.#storage.storedZxid, 'a flush never takes the store back', zxid)
     const durableZxid = host.durableZxid()
     assertInvariant(zxid <= durableZxid, 'the store holds only durable transactions', zxid)
     this.#waiting = undefined

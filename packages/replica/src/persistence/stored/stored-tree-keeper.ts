@@ -20,7 +20,7 @@ import {
   truncateLog,
 } from '@quorate/log'
 import { adoptReceivedStore } from '@quorate/log/internal'
-import { formatZxid, type Zxid } from '@quorate/protocol'
+import { assertInvariant, formatZxid, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.ts'
@@ -95,6 +95,7 @@ export class StoredTreeKeeper implements TreeKeeper {
     { progressed, expectedZxids }: LoadRequest,
     done: (result: LoadedTree | Error) => void,
   ): void {
+    this.#assertClosed()
     const recent = new RecentProposals(this.#options)
     const observed = new ObservedReplay(this.#options.observer)
     const options = {
@@ -126,6 +127,7 @@ export class StoredTreeKeeper implements TreeKeeper {
     progressed: (() => void) | undefined,
     done: (result: Tree | Error) => void,
   ): void {
+    this.#assertClosed()
     const { platform, loadSliceBytes } = this.#options
     const pacing = this.#loads.pacing(progressed)
     const snapshot = { name: path, path, zxid, compression: 'none' } as const
@@ -173,6 +175,7 @@ export class StoredTreeKeeper implements TreeKeeper {
 
   /** Replaces the history with the store from {@link loadFiles}. The previous tree has been released. */
   adoptFiles(open: OpenStore, done: Done): void {
+    this.#assertClosed()
     this.#spool = undefined
     this.#open = open
     adoptReceivedStore(this.#options, open, (error) => {
@@ -188,6 +191,8 @@ export class StoredTreeKeeper implements TreeKeeper {
   release(done: () => void): void {
     if (this.flusher === undefined) return done()
     this.flusher.stop(() => {
+      // A delayed acknowledgement runs first, and may fail the history.
+      if (this.#isAbandoned) return
       this.#releasedZxid = this.#open!.storage.storedZxid
       this.#close()
       done()
@@ -196,6 +201,7 @@ export class StoredTreeKeeper implements TreeKeeper {
 
   /** The store is rolled back first, so that it is never ahead of the log. */
   truncate(zxid: Zxid, done: Done): void {
+    this.#assertClosed()
     const rollBack: Step = (next) => {
       if (this.#releasedZxid <= zxid) return next()
       const base = markedCheckpoints(this.#options).find((checkpoint) => checkpoint <= zxid)
@@ -216,6 +222,7 @@ export class StoredTreeKeeper implements TreeKeeper {
   }
 
   #startFlushing(open: OpenStore, unflushedCount: number): void {
+    assertInvariant(open === this.#open && !this.flusher, 'only the open store has a flusher')
     open.onReadError = (error) => this.#host.failed(storeFailed('read', error))
     this.flusher = new StoreFlusher({
       open,
@@ -233,6 +240,10 @@ export class StoredTreeKeeper implements TreeKeeper {
     const message = `Saved a checkpoint of the store at zxid 0x${formatZxid(zxid)}.`
     this.#options.report?.({ level: 'info', code: 'CHECKPOINT_SAVED', message, fields: { zxid } })
     this.#options.checkpointSaved?.()
+  }
+
+  #assertClosed(): void {
+    assertInvariant(this.#open === undefined, 'the store is closed before it is loaded or replaced')
   }
 
   #close(): void {

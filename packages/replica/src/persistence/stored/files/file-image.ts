@@ -1,6 +1,6 @@
 /** Writes the stream of file-stream.ts. It reads one piece ahead, and never waits for the disk. */
 import type { StateImage } from '@quorate/consensus'
-import type { JuteWriter, Platform, Zxid } from '@quorate/protocol'
+import { assertInvariant, type JuteWriter, type Platform, type Zxid } from '@quorate/protocol'
 import type { ExportedFiles, FilePiece, WriteBatch } from '@quorate/tree'
 import { fileStreamMark, FrameKind, writeFrame } from './file-stream.ts'
 
@@ -29,6 +29,11 @@ export class FileImage implements Required<Omit<StateImage, 'writeNextOfTail'>> 
   #isClosed = false
 
   constructor({ batches, ...parts }: FileImageParts) {
+    assertInvariant(
+      parts.storedZxid <= parts.zxid,
+      'the store is not ahead of its tree',
+      parts.zxid,
+    )
     this.zxid = parts.zxid
     this.#parts = parts
     this.#changes = batches.flatMap((batch) => [...batch.changes()]).toReversed()

@@ -17,7 +17,7 @@ import {
   type StoreLocation,
 } from '@quorate/log'
 import { readAll } from '@quorate/log/internal'
-import { formatZxid, InvariantError, type Zxid } from '@quorate/protocol'
+import { assertInvariant, formatZxid, InvariantError, type Zxid } from '@quorate/protocol'
 import {
   type FilePiece,
   type ImportedFiles,
@@ -132,6 +132,7 @@ export class FileSpool {
   }
 
   #openStore(done: Done): void {
+    assertInvariant(this.queuedBytes === 0, 'received files are written before they are opened')
     if (this.#files === undefined) refuse('it has no files')
     this.#files.open((error, store) => {
       this.#store = store
