@@ -1,5 +1,5 @@
 /**
- * Writes the generated parts of the documentation.
+ * Writes the generated parts of the documentation, and the simulator's list of code probes.
  *
  *     npm run generate               writes what has changed
  *     npm run generate -- --check    writes nothing, exits with 1 when something is stale

@@ -1,4 +1,4 @@
-/** Parts of a Markdown page that are made from the source, between two comments that say so. */
+/** Parts of a Markdown page or a source file that are made from the source, between two comments that say so. */
 
 /** Where a region stands, and what belongs in it. */
 export interface GeneratedRegion {
@@ -13,8 +13,10 @@ export interface GeneratedRegion {
  * @throws Error when the page has no such region
  */
 export function replaceRegion(text: string, name: string, content: string): string {
-  const opening = `<!-- generated: ${name} -->`
-  const closing = '<!-- end of the generated part -->'
+  const isSource = text.startsWith('/**')
+  const comment = (words: string): string => (isSource ? `// ${words}` : `<!-- ${words} -->`)
+  const opening = comment(`generated: ${name}`)
+  const closing = comment('end of the generated part')
   const start = text.indexOf(opening)
   const end = text.indexOf(closing, start)
   if (start < 0 || end < 0) {

@@ -1,4 +1,4 @@
-/** All parts of the documentation that are made from the source. */
+/** All parts of the repository that are made from the source. */
 import { renderDecisionIndex } from './generate-adr-index.ts'
 import { commandLineRegions } from './generate-command-line.ts'
 import { renderConfiguration } from './generate-configuration.ts'
@@ -8,6 +8,7 @@ import { renderImageVariables } from './generate-image-variables.ts'
 import { renderLogEvents } from './generate-log-events.ts'
 import { renderMetrics } from './generate-metrics.ts'
 import { renderPackages } from './generate-packages.ts'
+import { renderProbeNames } from './generate-probe-names.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 export const generatedRegions: readonly GeneratedRegion[] = [
@@ -20,4 +21,9 @@ export const generatedRegions: readonly GeneratedRegion[] = [
   { page: 'docs/reference/errors.md', name: 'error codes', render: renderErrors },
   { page: 'docs/reference/log-events.md', name: 'log codes', render: renderLogEvents },
   { page: 'docs/reference/metrics.md', name: 'metrics', render: renderMetrics },
+  {
+    page: 'packages/simulator/src/probes/probe-names.ts',
+    name: 'code probes',
+    render: renderProbeNames,
+  },
 ]

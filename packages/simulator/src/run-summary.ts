@@ -1,4 +1,6 @@
 /** Aggregates the results of many runs. */
+import type { ConsensusName } from '@quorate/consensus'
+import { describeCoverage } from './probes/probe-coverage.ts'
 import type { SimulationResult } from './simulation.ts'
 
 const msPerHour = 3_600_000
@@ -44,7 +46,8 @@ export class RunSummary {
     return `${this.#runCount} seeds, ${hours(this.#virtualMs)} simulated hours, ${this.#replyCount} operations, ${this.failedSeeds.length} failed`
   }
 
-  lines(): readonly string[] {
+  /** @param engine omits the code probes of the other engines */
+  lines(engine?: ConsensusName): readonly string[] {
     const syncs = syncKinds.map((kind) => `${kind} ${this.#count(`LEARNER_SYNC ${kind}`)}`)
     const failed = this.failedSeeds.map((seed) => ` ${seed}`).join('')
     const missed = [...this.#faultHits].filter(([, count]) => count === 0).map(([kind]) => kind)
@@ -65,6 +68,7 @@ export class RunSummary {
       ...this.#countsOf('DRILL', 'recovery drills'),
       `faults: ${describe(this.#faultHits)}`,
       ...(missed.length > 0 ? [`faults without effect: ${missed.join(', ')}`] : []),
+      ...(this.#runCount > 1 ? [describeCoverage(this.#reports, engine)] : []),
       `${this.#runCount} seeds, ${this.failedSeeds.length} failed${failed}`,
     ]
   }

@@ -57,6 +57,7 @@ export class Runner {
   readonly #outcomes = new Map<string, number>()
   readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
   protected isSettling = false
+  protected onProbe?: (probe: string, hostName: string) => void
   #violation: Violation | undefined
 
   constructor({ seed, storage, isJournalOff, hasKeeperApi, variesServers, trace }: RunnerOptions) {
@@ -204,6 +205,7 @@ export class Runner {
     if (violation !== undefined) return this.#thrown(violation)
     this.scheduler.note(this.scheduler.actor, 'reaches %', probe)
     add(this.#reports, `PROBE ${probe}`, 1)
+    this.onProbe?.(probe, this.scheduler.actor)
   }
 
   #thrown(error: unknown): void {

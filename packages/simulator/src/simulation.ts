@@ -57,6 +57,7 @@ import { GuestRules } from './workload/guest-rules.ts'
 import { LoadBursts } from './workload/load-bursts.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
+import { Reconfigurations } from './workload/reconfigurations.ts'
 import { AccessChanges, Tenants, tenantSettings } from './workload/tenants.ts'
 import type { Workload } from './workload/workload.ts'
 import { usPerMs } from './world.ts'
@@ -205,8 +206,10 @@ class Simulation extends Runner {
     const clients = this.#clients
     const load = options.hasBursts === true ? new LoadBursts(world, clients) : undefined
     if (load !== undefined) this.checkers.add([(this.#bursts = load)])
-    const targets = faultTargets(this.#fleet, { world, network, clients, load })
+    const reconfigurations = this.#createReconfigurations()
+    const targets = faultTargets(this.#fleet, { world, network, clients, load, reconfigurations })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
+    this.onProbe = (probe, hostName) => this.#nemesis.steering.reached(probe, hostName)
     if (faults.some(({ name }) => name === 'clock.drift')) letClocksDrift(targets)
   }
 
@@ -356,6 +359,23 @@ class Simulation extends Runner {
     const { clientHosts: servers, streamPlan } = this.#fleet
     const surroundings = { world, network, turns, servers, streamPlan }
     return [...clients, ...createApplications(surroundings, this.#options)]
+  }
+
+  /** Faults may change the membership in the runs in which the default workload does. */
+  #createReconfigurations(): Reconfigurations | undefined {
+    const { ensemble, workload = this.#options.workload } = this.#fleet
+    if (ensemble === undefined || workload !== undefined || this.#options.autopilot === true)
+      return undefined
+    const changes = new Reconfigurations(
+      this.world.random.fork('changes'),
+      ensemble.reconfiguration,
+    )
+    const observe: Checker['observe'] = (it): undefined => {
+      if (it.type === 'replied' && it.operation?.type === 'reconfig')
+        changes.answered(it.operation, it.err, it.answer)
+    }
+    this.checkers.add([{ name: 'reconfigurations', reads: ['replied'], observe }])
+    return changes
   }
 
   #createFloods(size: FloodSize): readonly ClientProcess[] {

@@ -22,7 +22,8 @@ export const simulateSyntax: Syntax<SeedRuns> = defineSyntax({
   usage: ['--seed N [--seeds K] [options]', '--seeds A..B [options]'],
   description: `Simulates an ensemble with its disks, network and clients in virtual time, injects
 faults, and checks the results. The seed determines the whole run, so it produces
-the same event log, and the same printed hash, on every machine.`,
+the same event log, and the same printed hash, on every machine. A run of several
+seeds lists the code probes (rare decisions of safety rules) that none reached.`,
   options: {
     seed: { value: 'N', read: count, help: 'the seed, or the first of several' },
     seeds: { value: 'K|A..B', help: 'run K seeds, starting at --seed, or all seeds from A to B' },

@@ -44,6 +44,7 @@ import { ReadState } from './read-state.ts'
 import { RealTimeOrder } from './real-time-order.ts'
 import { RecoveredState } from './consensus/recovered-state.ts'
 import { ReplyLeases } from './sessions/reply-leases.ts'
+import { RepairedLogs } from './consensus/repaired-logs.ts'
 import { ReplyOrder } from './reply-order.ts'
 import { ServerFailures } from './consensus/server-failures.ts'
 import { SessionLifetimes } from './sessions/session-lifetimes.ts'
@@ -132,7 +133,8 @@ export function durabilityCheckers(
   history: TxnHistory,
   consensus: ConsensusName,
 ): readonly Checker[] {
-  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
+  if (consensus === 'zab')
+    return [new CommitQuorum(history), new EpochsOnDisk(history), new RepairedLogs()]
   return [
     new SingleChangeQuorum(history, consensus),
     new HardStates(history, consensus),

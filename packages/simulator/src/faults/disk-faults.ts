@@ -1,6 +1,8 @@
 /** Disk faults in a running server. For the effects of a power failure, see process-faults.ts. */
 import { calmDisk } from '../disk/simulated-disk.ts'
 import { type DamageKind, damageKinds, logsEndingEpochs } from '../disk/file-damage.ts'
+import type { Ensemble } from '../server/ensemble.ts'
+import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault } from './fault.ts'
 import { fullVolume } from './full-volume.ts'
@@ -37,8 +39,19 @@ function ioErrors(name: string, chance: 'syncErrorChance' | 'writeErrorChance'):
   }
 }
 
+type LossKind = 'disk.lost' | DamageKind
+export const lossKinds: readonly LossKind[] = ['disk.lost', ...damageKinds]
+
+/** Returns false if the ensemble cannot spare the server's data now. */
+export function loseData(ensemble: Ensemble, server: EnsembleServer, kind: LossKind): boolean {
+  if (!ensemble.mayLoseDisk(server)) return false
+  if (kind !== 'disk.lost') server.damage(kind)
+  else if (ensemble.isKnownToHaveData(server)) server.loseDisk()
+  return true
+}
+
 /** Loses or corrupts the data of one server, and sometimes takes another down with it, so that its vote is wanted. */
-function dataLoss(name: 'disk.lost' | DamageKind): Fault {
+function dataLoss(name: LossKind): Fault {
   return {
     name,
     weight: 6,
@@ -48,10 +61,7 @@ function dataLoss(name: 'disk.lost' | DamageKind): Fault {
       if (ensemble === undefined) return undefined
       const server = random.pick(ensemble.servers)
       const other = random.chance(0.3) ? ensemble.leader : undefined
-      if (!ensemble.mayLoseDisk(server)) return undefined
-      if (name !== 'disk.lost') server.damage(name)
-      else if (ensemble.isKnownToHaveData(server)) server.loseDisk()
-      if (other !== server) other?.end(true)
+      if (loseData(ensemble, server, name) && other !== server) other?.end(true)
       return undefined
     },
     // Such a log is needed only until the next snapshot, so a fault at a random time would rarely hit one.
@@ -69,6 +79,5 @@ export const diskFaults: readonly Fault[] = [
   ioErrors('disk.sync-error', 'syncErrorChance'),
   ioErrors('disk.write-error', 'writeErrorChance'),
   fullVolume,
-  dataLoss('disk.lost'),
-  ...damageKinds.map((kind) => dataLoss(kind)),
+  ...lossKinds.map((kind) => dataLoss(kind)),
 ]

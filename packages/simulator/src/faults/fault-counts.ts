@@ -55,6 +55,7 @@ export const faultKinds = [
   'client.abandon-handshake',
   'client.return-late',
   'membership.change',
+  'steered.fault',
 ] as const
 
 export type FaultKind = (typeof faultKinds)[number]

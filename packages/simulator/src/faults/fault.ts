@@ -5,6 +5,7 @@ import type { Prng } from '../prng.ts'
 import type { Ensemble } from '../server/ensemble.ts'
 import type { Fleet } from '../server/fleet.ts'
 import type { Machine } from '../server/machine.ts'
+import type { Reconfigurations } from '../workload/reconfigurations.ts'
 import type { World } from '../world.ts'
 
 /** What faults act on. */
@@ -19,12 +20,14 @@ export interface FaultTargets {
   readonly load?: { burst(inMs: number, forMs: number): void } | undefined
   /** The servers that lead a group of a partitioned ensemble, once for each group. */
   readonly groupLeaders?: Fleet['groupLeaders'] | undefined
+  /** Given if a fault may ask clients to change the membership. */
+  readonly reconfigurations?: Reconfigurations | undefined
 }
 
 /** The servers are looked up for each fault, because machines may come and go. */
 export function faultTargets(
   fleet: Fleet,
-  others: Pick<FaultTargets, 'world' | 'network' | 'clients' | 'load'>,
+  others: Pick<FaultTargets, 'world' | 'network' | 'clients' | 'load' | 'reconfigurations'>,
 ): FaultTargets {
   return {
     ...others,

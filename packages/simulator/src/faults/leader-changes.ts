@@ -100,7 +100,7 @@ const moveUnnoticed: Fault = {
 export const leaderChangeFaults: readonly Fault[] = [electionStorm, rejoin, moveUnnoticed]
 
 /** Makes the leader hand over, or resets the links of all its learners. Returns false if there is no leader. */
-function deposeLeader(targets: FaultTargets, random: Prng): boolean {
+export function deposeLeader(targets: FaultTargets, random: Prng): boolean {
   const { leader, servers } = targets.ensemble ?? {}
   if (leader === undefined || servers === undefined) return false
   if (random.chance(0.6) && leader.transferLeadership(random.pick(servers))) return true

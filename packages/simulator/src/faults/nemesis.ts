@@ -1,5 +1,6 @@
 /** The fault injector. It starts faults at random times, ends each after a random duration, and ends all of them when stopped. */
 import type { Prng } from '../prng.ts'
+import { Steering, steeringFaults } from '../probes/steering.ts'
 import type { Appointment } from '../scheduler.ts'
 import { usPerMs } from '../world.ts'
 import { blockQuorumPort } from './block-quorum-port.ts'
@@ -33,6 +34,7 @@ export const allFaults: readonly Fault[] = [
   blockQuorumPort,
   ...leaderChangeFaults,
   ...sessionFaults,
+  ...steeringFaults,
 ]
 
 const name = 'nemesis'
@@ -50,6 +52,7 @@ const leadMs = 10
 const burstsMs = [150, 700]
 
 export class Nemesis {
+  readonly steering: Steering
   readonly #targets: FaultTargets
   readonly #random: Prng
   readonly #accompanyingRandom: Prng
@@ -72,9 +75,15 @@ export class Nemesis {
       Array.from({ length: fault.weight * random.pick(shares) }, () => fault),
     )
     this.#pauseMsMax = pauseMsMax
+    this.steering = new Steering(targets, faults, () => this.#mayDisturb())
   }
 
   start(): void {
+    this.steering.start()
+    this.#plan()
+  }
+
+  #plan(): void {
     if (this.#choices.length === 0) return
     const delayUs = this.#random.below(this.#pauseMsMax * usPerMs)
     const fault = this.#random.pick(this.#choices)
@@ -87,13 +96,14 @@ export class Nemesis {
       if (urgent !== undefined)
         this.#targets.world.scheduler.note(name, 'plans % instead', urgent.name)
       this.#begin(urgent ?? fault)
-      this.start()
+      this.#plan()
     })
   }
 
   /** Ends the active faults, and starts no more. */
   stop(): void {
     this.#next?.cancel()
+    this.steering.stop()
     for (const end of this.#running.values()) end()
     const { ensemble, servers } = this.#targets
     for (const server of ensemble?.servers ?? servers) {
@@ -106,7 +116,7 @@ export class Nemesis {
   #begin(fault: Fault): void {
     if (this.#running.has(fault) || (fault.isHarsh === true && !this.#mayBeHarsh())) return
     for (const active of this.#running.keys()) if (active.preempts !== undefined) return
-    if (this.#isDelicate() && !this.#random.chance(disturbanceChance)) return
+    if (!this.#mayDisturb()) return
     const endFault = fault.begin(this.#targets, this.#random)
     if (endFault === undefined) return
     const end = (): void => {
@@ -119,9 +129,11 @@ export class Nemesis {
     this.#targets.world.scheduler.after(durationUs, name, `ends ${fault.name}`, end)
   }
 
-  #isDelicate(): boolean {
-    for (const { isDelicate } of this.#running.keys()) if (isDelicate === true) return true
-    return false
+  #mayDisturb(): boolean {
+    for (const fault of this.#running.keys())
+      if (fault.isDelicate === true || fault.preempts !== undefined)
+        return this.#random.chance(disturbanceChance)
+    return true
   }
 
   /** Faults that take out servers usually wait for a leader, so that the ensemble gets to serve. Some do not, to hit elections too. */

@@ -67,4 +67,11 @@ export interface RoomSought extends Pick<
   readonly lackBytes: number
 }
 
-export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent
+/** A damaged voter trusts its files again. They are durable up to `zxid`. */
+export interface VoterRepaired {
+  readonly type: 'voterRepaired'
+  readonly server: string
+  readonly zxid: Zxid
+}
+
+export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent | VoterRepaired

@@ -73,7 +73,8 @@ class SeedRun {
       await this.#shrink(request, result)
     const seconds = (performance.now() - this.#startMs) / 1_000
     const rate = this.#summary.virtualMs / 1_000 / seconds
-    for (const line of this.#summary.lines()) this.#output.line(line)
+    const { consensus = 'zab' } = this.#runs.request
+    for (const line of this.#summary.lines(consensus)) this.#output.line(line)
     this.#output.line(
       `${seconds.toFixed(1)} s of real time, ${rate.toFixed(1)} simulated seconds per second`,
     )

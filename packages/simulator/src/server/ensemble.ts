@@ -49,6 +49,8 @@ export class Ensemble implements EnsembleOperator {
   readonly parse: MembershipParser
   readonly settings: EnsembleSettings
   readonly servers: readonly EnsembleServer[]
+  /** While set, clients request no reconfiguration, so that disks may be lost. */
+  isMembershipFrozen?: boolean
   readonly #options: EnsembleOptions
   readonly #world: World
   /** The group and weight lines of the first membership. */
@@ -177,7 +179,7 @@ export class Ensemble implements EnsembleOperator {
 
   /** Forbids reconfiguration while a disk is lost: a membership that needs that server could never commit, and would block all writes. */
   #mayChange(change: Operation | undefined): boolean {
-    if (this.#isAnyDataLost) return false
+    if (this.#isAnyDataLost || this.isMembershipFrozen === true) return false
     this.#changeAskedAtUs = this.#world.scheduler.nowUs
     this.#askedAtUsByOpenChange.set(change, this.#changeAskedAtUs)
     return true

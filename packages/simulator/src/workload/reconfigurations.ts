@@ -66,8 +66,18 @@ export class Reconfigurations implements Workload {
     }
     if (this.#parts.size === 0 || this.#random.chance(0.4))
       return { type: 'getData', path: configPath, watch: this.#random.chance(0.5) }
+    return this.#allowedChange()
+  }
+
+  #allowedChange(): Operation | undefined {
     const change = this.#change()
     return change !== undefined && this.#settings.mayChange(change) ? change : undefined
+  }
+
+  /** A random change of this membership, if one is allowed now. */
+  changeOf(text: string): Operation | undefined {
+    this.#read(text)
+    return this.#allowedChange()
   }
 
   answered(operation: Operation, err: number, answer: Answer): void {

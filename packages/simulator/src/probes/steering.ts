@@ -1,0 +1,150 @@
+/**
+ * Steers random faults towards rare states. It starts transitions, and it starts faults when the code reaches a probe.
+ *
+ * 1. A probe only schedules a fault, so no fault interrupts the code that reached the probe.
+ * 2. The chance of a fault grows with the time since the probe was last reached, so frequent probes do not crowd out rare ones.
+ * 3. Nothing starts outside the fault phase.
+ */
+import type { Fault, FaultTargets } from '../faults/fault.ts'
+import { later } from '../faults/leader-changes.ts'
+import type { Host } from '../host.ts'
+import type { Prng } from '../prng.ts'
+import { usPerMs } from '../world.ts'
+import { type AimedFault, aimedFaults } from './aimed-faults.ts'
+
+const marker = { weight: 0, durationMostMs: 0, begin: () => undefined }
+const steeredFault: Fault = { ...marker, name: 'steered.fault' }
+const steeredTransition: Fault = { ...marker, name: 'steered.transition' }
+/** Markers only. Each turns on its half of the steering. */
+export const steeringFaults: readonly Fault[] = [steeredFault, steeredTransition]
+
+/** The share of probes that a seed draws, besides those whose names end in `-begins`. */
+const drawnShare = 0.1
+/** The mean time between the faults at a probe that is reached all the time. A seed picks one for each probe. */
+const periodsMs = [3_000, 15_000, 60_000, 60_000]
+/** The longest pause between two transitions. Each seed picks one. */
+const transitionPausesMsMax = [400, 800, 800, 5_000]
+/** Reconfigurations rule out a loss of data for a while, so the two take turns. */
+const turnMs = 3_000
+const kinds = Object.keys(aimedFaults) as readonly AimedFault[]
+/** These leave proposals in flight. */
+const delays: readonly AimedFault[] = ['delay', 'slow disk', 'slow quorum', 'slow quorum']
+
+export class Steering {
+  readonly #targets: FaultTargets
+  readonly #faults: readonly Fault[]
+  readonly #mayDisturb: () => boolean
+  readonly #random: Prng
+  readonly #paceByProbe = new Map<string, { readonly periodMs: number; reachedAtUs: number }>()
+  readonly #ends = new Set<() => void>()
+  #isActive = false
+
+  /** @param mayDisturb whether the faults that are active allow another one */
+  constructor(targets: FaultTargets, faults: readonly Fault[], mayDisturb: () => boolean) {
+    this.#targets = targets
+    this.#faults = faults
+    this.#mayDisturb = mayDisturb
+    this.#random = targets.world.random.fork('steering')
+  }
+
+  start(): void {
+    this.#isActive = true
+    if (this.#faults.includes(steeredTransition)) this.#planTransition()
+  }
+
+  stop(): void {
+    this.#isActive = false
+    for (const end of this.#ends) end()
+  }
+
+  reached(probe: string, hostName: string): void {
+    if (!this.#isActive || !this.#faults.includes(steeredFault) || !this.#isDue(probe)) return
+    const { servers, clients, world } = this.#targets
+    const random = this.#random
+    const host = [...servers, ...clients].find((it) => it.host.name === hostName)?.host
+    if (host === undefined || !this.#mayDisturb()) return
+    const peer = this.#peerOf(host)
+    if (random.chance(0.5)) this.#targets.load?.burst(0, 20)
+    const next = (): void =>
+      this.#after(random.below(random.pick([1, 1, 10, 100])), () => {
+        world.faults.hit('steered.fault')
+        const kind = random.chance(0.2) ? 'crash' : random.pick(kinds)
+        this.#begin(kind, probe, random.chance(0.5) ? [host, peer] : [peer, host])
+        if (random.chance(0.35)) next()
+      })
+    const disk = servers.find((it) => it.host === host)?.disk
+    if (disk === undefined || random.chance(0.6)) return next()
+    const count = random.between(1, 10)
+    disk.interruptAfter(probe, { count, counts: () => true, goesOn: true }, next)
+  }
+
+  #isDue(probe: string): boolean {
+    let pace = this.#paceByProbe.get(probe)
+    if (pace === undefined) {
+      const random = this.#random.fork(probe)
+      const isDrawn = probe.endsWith('-begins') || random.chance(drawnShare)
+      pace = { periodMs: isDrawn ? random.pick(periodsMs) : Infinity, reachedAtUs: 0 }
+      this.#paceByProbe.set(probe, pace)
+    }
+    const { nowUs } = this.#targets.world.scheduler
+    const sinceMs = (nowUs - pace.reachedAtUs) / usPerMs
+    pace.reachedAtUs = nowUs
+    return pace.periodMs < Infinity && this.#random.chance(sinceMs / pace.periodMs)
+  }
+
+  #planTransition(): void {
+    const { ensemble, load, reconfigurations, world } = this.#targets
+    const random = this.#random
+    if (ensemble === undefined) return
+    const turn = Math.floor(world.scheduler.nowUs / usPerMs / turnMs)
+    const isForRepairs = random.fork(`turn ${turn}`).chance(0.5)
+    ensemble.isMembershipFrozen = isForRepairs && reconfigurations !== undefined
+    this.#after(random.below(random.fork('pause').pick(transitionPausesMsMax)), () => {
+      this.#planTransition()
+      const members = ensemble.members?.filter((it) => !isForRepairs || ensemble.mayLoseDisk(it))
+      if (members === undefined || members.length === 0 || !this.#mayDisturb()) return
+      const { host } = random.pick(members)
+      const link = [host, this.#peerOf(host)] as const
+      if (random.chance(0.4)) this.#begin(random.pick(delays), 'a transition', link)
+      const kind = isForRepairs ? 'data loss' : 'reconfiguration'
+      const leadMs = random.between(5, 60)
+      if (random.chance(0.7)) load?.burst(0, leadMs)
+      this.#after(leadMs, () => this.#begin(kind, 'a transition', link))
+    })
+  }
+
+  /** The leader of a learner, the server of a client, or the newest learner of a leader. Otherwise, and sometimes anyway, any server. */
+  #peerOf(host: Host): Host {
+    const { network, servers } = this.#targets
+    const near = network.connections.findLast(({ port, host: dialler, peer }) =>
+      dialler === host ? port !== 'election' : port === 'quorum' && peer!.host === host,
+    )
+    const linked = near?.host === host ? near.peer!.host : near?.host
+    const others = servers.map((it) => it.host).filter((it) => it !== host)
+    if (linked !== undefined && this.#random.chance(0.8)) return linked
+    return others.length === 0 ? host : this.#random.pick(others)
+  }
+
+  #begin(kind: AimedFault, cause: string, [host, peer]: readonly [Host, Host]): void {
+    const { servers, world } = this.#targets
+    const random = this.#random
+    const server = servers.find((it) => it.host === host) ?? servers.find((it) => it.host === peer)
+    if (server === undefined) return
+    world.scheduler.note('nemesis', 'aims % at % for %', kind, `${host.name} (${peer.name})`, cause)
+    const durationMs = random.between(20, random.pick([200, 800]))
+    const endFault = aimedFaults[kind]({ ...this.#targets, random, host, peer, server, durationMs })
+    if (endFault === undefined) return
+    const end = (): void => {
+      if (this.#ends.delete(end)) endFault()
+    }
+    this.#ends.add(end)
+    // Some outlast the timeout for a silent peer.
+    later(this.#targets, durationMs * random.pick([1, 1, 3]), `ends the ${kind}`, end)
+  }
+
+  #after(delayMs: number, run: () => void): void {
+    later(this.#targets, delayMs, 'steers', () => {
+      if (this.#isActive) run()
+    })
+  }
+}
