@@ -1,18 +1,31 @@
 /**
- * The speed of the simulator, in virtual seconds per second of CPU time, for three loaded voters under every checker.
+ * The speed of the simulator per second of CPU time: for default seeds, and for three loaded voters under every checker. The time includes
+ * the drills, and the counts do not.
  *
  * The first seeds are a warm-up, because most of their time is compilation. Seeds differ by a factor of five, as some servers take a
  * snapshot whenever they can, so many are needed.
  */
-import { runRequest, type RunRequest } from '@quorate/simulator'
+import { OpCode } from '@quorate/protocol'
+import {
+  type Checker,
+  runRequest,
+  type RunRequest,
+  type SimulationOptions,
+  standardCheckers,
+} from '@quorate/simulator'
 import { count, parseOptions, positive } from '../runner/options.ts'
 import { cpuUsSince } from '../runner/process-usage.ts'
 import { record } from '../runner/record.ts'
 import type { Figures } from '../runner/results.ts'
 
-const options = parseOptions({ seeds: count(40), seconds: positive(30), scenario: '', save: false })
+const options = parseOptions({
+  seeds: count(40),
+  'warm-up': count(30),
+  seconds: positive(30),
+  scenario: '',
+  save: false,
+})
 const warmUpCount = 10
-const firstWarmUpCount = 30
 /** The warm-up seeds end here, well above the measured ones. */
 const lastWarmUpSeed = 1_000
 const threeVoters = {
@@ -25,18 +38,39 @@ const threeVoters = {
   memberClientCount: 0,
 }
 const scenarios: Readonly<Record<string, Omit<RunRequest, 'seed'>>> = {
+  'default seeds': { topology: {} },
   'no faults': { ...threeVoters, faultNames: [] },
   // Just above what counts as a loaded run.
   'no faults, least load': { ...threeVoters, faultNames: [], loadPerSecond: 98 },
   'all faults': threeVoters,
 }
 
+/** Collects the reconfigurations that any server has applied. */
+function reconfigurationsInto(zxids: Set<number>): Checker {
+  return {
+    name: 'reconfigurations',
+    reads: ['applied'],
+    observe(it) {
+      if (it.type === 'applied' && !it.isReplay && it.txn.header.type === OpCode.reconfig)
+        zxids.add(it.zxid)
+      return undefined
+    },
+  }
+}
+
 async function measure(name: string, warmUps: number): Promise<Figures> {
   let [cpuSeconds, virtualSeconds, events, operations] = [0, 0, 0, 0]
+  let [elections, repairs, reconfigurations] = [0, 0, 0]
   for (let run = 1 - warmUps; run <= options.seeds; run++) {
     const seed = run > 0 ? run : lastWarmUpSeed + run
     const before = process.cpuUsage()
-    const result = await runRequest({ ...scenarios[name]!, seed })
+    const zxids = new Set<number>()
+    const createCheckers = (it: SimulationOptions): Checker[] => [
+      ...standardCheckers(it),
+      reconfigurationsInto(zxids),
+    ]
+    const request = { ...scenarios[name]!, seed, createCheckers }
+    const result = await runRequest(request)
     if (result.violation !== undefined)
       console.log(`${name}: seed ${seed} fails: ${result.violation.message}`)
     if (run <= 0) continue
@@ -44,8 +78,15 @@ async function measure(name: string, warmUps: number): Promise<Figures> {
     virtualSeconds += result.virtualMs / 1_000
     events += result.steps
     operations += result.replyCount
+    elections += result.leaderCount
+    repairs += result.reports.get('DATA_REPAIRED') ?? 0
+    reconfigurations += zxids.size
   }
   return {
+    electionsPerCpuSecond: elections / cpuSeconds,
+    repairsPerCpuSecond: repairs / cpuSeconds,
+    reconfigurationsPerCpuSecond: reconfigurations / cpuSeconds,
+    cpuSecondsPerSeed: cpuSeconds / options.seeds,
     virtualSecondsPerCpuSecond: virtualSeconds / cpuSeconds,
     operationsPerVirtualSecond: operations / virtualSeconds,
     operationsPerCpuSecond: operations / cpuSeconds,
@@ -60,5 +101,5 @@ if (names.length === 0)
   throw new Error(`--scenario must be one of "${Object.keys(scenarios).join('", "')}".`)
 await record(options, { folder: 'simulator' }, async (reporter) => {
   for (const [i, name] of names.entries())
-    reporter('simulator')(name, await measure(name, i === 0 ? firstWarmUpCount : warmUpCount))
+    reporter('simulator')(name, await measure(name, i === 0 ? options['warm-up'] : warmUpCount))
 })
