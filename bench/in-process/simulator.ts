@@ -20,7 +20,7 @@ import type { Figures } from '../runner/results.ts'
 
 const options = parseOptions({
   seeds: count(40),
-  'warm-up': count(30),
+  warmUp: count(30),
   seconds: positive(30),
   scenario: '',
   save: false,
@@ -101,5 +101,5 @@ if (names.length === 0)
   throw new Error(`--scenario must be one of "${Object.keys(scenarios).join('", "')}".`)
 await record(options, { folder: 'simulator' }, async (reporter) => {
   for (const [i, name] of names.entries())
-    reporter('simulator')(name, await measure(name, i === 0 ? options['warm-up'] : warmUpCount))
+    reporter('simulator')(name, await measure(name, i === 0 ? options.warmUp : warmUpCount))
 })

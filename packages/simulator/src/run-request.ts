@@ -9,6 +9,7 @@ import { allFaults } from './faults/nemesis.ts'
 import { storeFaults } from './faults/store-faults.ts'
 import { groupFaults } from './partitions/group-faults.ts'
 import { partitionRunDefaults } from './partitions/run-defaults.ts'
+import { Prng } from './prng.ts'
 import {
   simulateAsync,
   simulationDefaults,
@@ -86,15 +87,17 @@ function hasBursts(request: RunRequest): boolean {
   return seed % steadyPeriod !== 0
 }
 
-function burstDefaults(request: RunRequest): Partial<SimulationOptions> {
+function burstDefaults({ seed, durationMs }: RunRequest): Partial<SimulationOptions> {
   return {
-    ...featureBudget(request, { loadPerSecond: 12, durationMs: 12_000 }),
     hasBursts: true,
     clientCount: 5,
-    faultPauseMostMs: 400,
+    loadPerSecond: new Prng(`load of seed ${seed}`).pick([10, 10, 30, 120]),
+    faultPauseMostMs: 500,
+    // A budget of events makes seeds cost about the same, whatever their servers and clients.
+    stepsMax: durationMs === undefined ? 16_000 : Infinity,
     recoveryLoadMs: 0,
-    // The checkers of expiry, starvation and retention need up to 6.5 s.
-    calmMs: 7_000,
+    // The checkers of expiry, starvation and retention need up to 6.5 s without faults. Waiting for them adds half to the cost.
+    calmMs: seed % 3 === 1 ? 7_000 : 0,
   }
 }
 

@@ -154,6 +154,9 @@ export function simulate(
 /** The probabilities that a client sends its next request without a pause. Each run picks one. */
 const burstChances = [0, 0.3, 0.6]
 
+/** The interval at which lightly loaded clients try to get a reply after the faults. */
+const promptUs = 100 * usPerMs
+
 /** The time allowed for convergence. A wiped server takes the longest to rejoin. */
 const settleBoundMs = 30_000
 
@@ -176,7 +179,6 @@ class Simulation extends Runner {
   readonly #clients: readonly ClientProcess[]
   readonly #nemesis: Nemesis
   readonly #overdue: OverdueClients
-  readonly #bursts: LoadBursts | undefined
 
   constructor(asked: SimulationOptions) {
     const options = { ...asked, ...drawFeatures(asked) }
@@ -205,7 +207,7 @@ class Simulation extends Runner {
     )
     const clients = this.#clients
     const load = options.hasBursts === true ? new LoadBursts(world, clients) : undefined
-    if (load !== undefined) this.checkers.add([(this.#bursts = load)])
+    if (load !== undefined) this.checkers.add([load])
     const reconfigurations = this.#createReconfigurations()
     const targets = faultTargets(this.#fleet, { world, network, clients, load, reconfigurations })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
@@ -257,10 +259,14 @@ class Simulation extends Runner {
     const startUs = this.scheduler.nowUs
     const endUs = startUs + livenessBoundMs * usPerMs
     const areAllServed = (): boolean => this.#overdue.areAllServed
-    // With only its light load, a client might send no write within the bound.
-    for (let atUs = (startUs + endUs) / 2; atUs < endUs; atUs += 100 * usPerMs) {
+    for (let atUs = startUs; this.#options.hasBursts === true && atUs < endUs; atUs += promptUs) {
       yield* this.runUntil(atUs, areAllServed)
-      if (!areAllServed()) this.#bursts?.burst(0, 100)
+      if (areAllServed() || this.violation !== undefined) break
+      // With only its light load, a client might send no write within the bound.
+      for (const client of this.#clients)
+        if (!this.#overdue.isWaiting(client.host.name))
+          client.isResting = this.#resting.includes(client)
+        else if (client.isIdle) client.prompt?.()
     }
     yield* this.runUntil(endUs, areAllServed)
     if (this.#fleet.endsLoadEarly === true) return

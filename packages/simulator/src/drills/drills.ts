@@ -230,7 +230,7 @@ export const drills: readonly Drill[] = [
   {
     name: 'drill.busy-holders',
     voterCounts: [3],
-    period: 3,
+    period: 6,
     settings: { localSessions: 'none' },
     run: busyHolders,
   },

@@ -46,10 +46,12 @@ const fewKindsChance = 0.3
 const fewKinds = 5
 /** The probability that a fault starts even though a multi-step fault (`isDelicate`) is active. */
 const disturbanceChance = 0.25
+/** Runs with bursts plan faults so often that those which preempt would leave little time for the others. */
+const preemptionChance = 0.35
 /** A burst of requests starts this long before a fault, so that the fault meets writes at every stage. */
 const leadMs = 10
 /** The bursts with which a lasting fault begins. */
-const burstsMs = [150, 700]
+const burstsMs = { lasting: 150, multiStep: 700 }
 
 export class Nemesis {
   readonly steering: Steering
@@ -90,8 +92,12 @@ export class Nemesis {
     if (fault.isHarsh === true) this.#targets.load?.burst(delayUs / usPerMs - leadMs, 1.5 * leadMs)
     this.#next = this.#targets.world.scheduler.after(delayUs, name, `plans ${fault.name}`, () => {
       for (const other of this.#faults) other.accompany?.(this.#targets, this.#accompanyingRandom)
+      const mayPreempt = this.#targets.load === undefined || this.#random.chance(preemptionChance)
       const urgent = this.#faults.find(
-        (it) => !this.#running.has(it) && it.preempts?.(this.#targets, this.#accompanyingRandom),
+        (it) =>
+          mayPreempt &&
+          !this.#running.has(it) &&
+          it.preempts?.(this.#targets, this.#accompanyingRandom),
       )
       if (urgent !== undefined)
         this.#targets.world.scheduler.note(name, 'plans % instead', urgent.name)
@@ -123,7 +129,9 @@ export class Nemesis {
       if (this.#running.delete(fault)) endFault()
     }
     this.#running.set(fault, end)
-    for (const forMs of burstsMs) this.#targets.load?.burst(0, forMs)
+    this.#targets.load?.burst(0, burstsMs.lasting)
+    if (fault.isDelicate === true || fault.preempts !== undefined)
+      this.#targets.load?.burst(0, burstsMs.multiStep)
     const { durationLeastMs = 1, durationMostMs } = fault
     const durationUs = this.#random.between(durationLeastMs, durationMostMs) * usPerMs
     this.#targets.world.scheduler.after(durationUs, name, `ends ${fault.name}`, end)

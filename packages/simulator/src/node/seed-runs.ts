@@ -40,8 +40,11 @@ const shrunkMax = 3
 
 /** @returns the number of seeds that found a violation */
 export async function runSeeds(runs: SeedRuns, output: Output): Promise<number> {
-  // Only a child process can be stopped when it hangs.
-  const needsChild = output.needsEventLoop === true || runs.request.partitions === true
+  // Only a child process can be stopped when it hangs. Its garbage collector also suits a series of seeds better.
+  const needsChild =
+    output.needsEventLoop === true ||
+    runs.request.partitions === true ||
+    runs.lastSeed > runs.firstSeed + 1
   const isInProcess = runs.isTraced || (runs.jobs === 1 && !needsChild)
   const pool = createPool(isInProcess ? 0 : runs.jobs)
   try {

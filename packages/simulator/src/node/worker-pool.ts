@@ -7,7 +7,9 @@ const workerFiles = ['./seed-worker.ts', './seed-worker.js'] as const
 /** Each worker has about one core, so garbage collection is tuned to be single-threaded and infrequent. */
 const workerFlags = [
   '--single-threaded-gc',
+  '--min-semi-space-size=64',
   '--max-semi-space-size=64',
+  '--initial-old-space-size=256',
   ...['--disable-sigusr1'].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag)),
 ]
 

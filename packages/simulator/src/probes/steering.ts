@@ -24,6 +24,8 @@ const drawnShare = 0.1
 const periodsMs = [3_000, 15_000, 60_000, 60_000]
 /** The longest pause between two transitions. Each seed picks one. */
 const transitionPausesMsMax = [400, 800, 800, 5_000]
+/** The same for elections. Sessions expire only under a leader that lasts. */
+const electionPausesMsMax = [300, 800, 2_000, 20_000]
 /** Reconfigurations rule out a loss of data for a while, so the two take turns. */
 const turnMs = 3_000
 const kinds = Object.keys(aimedFaults) as readonly AimedFault[]
@@ -50,6 +52,8 @@ export class Steering {
   start(): void {
     this.#isActive = true
     if (this.#faults.includes(steeredTransition)) this.#planTransition()
+    if (this.#faults.includes(steeredTransition) && this.#targets.load !== undefined)
+      this.#planElection()
   }
 
   stop(): void {
@@ -99,7 +103,9 @@ export class Steering {
     const turn = Math.floor(world.scheduler.nowUs / usPerMs / turnMs)
     const isForRepairs = random.fork(`turn ${turn}`).chance(0.5)
     ensemble.isMembershipFrozen = isForRepairs && reconfigurations !== undefined
-    this.#after(random.below(random.fork('pause').pick(transitionPausesMsMax)), () => {
+    const pauseMsMax =
+      random.fork('pause').pick(transitionPausesMsMax) / (load === undefined ? 1 : 2)
+    this.#after(random.below(pauseMsMax), () => {
       this.#planTransition()
       const members = ensemble.members?.filter((it) => !isForRepairs || ensemble.mayLoseDisk(it))
       if (members === undefined || members.length === 0 || !this.#mayDisturb()) return
@@ -110,6 +116,19 @@ export class Steering {
       const leadMs = random.between(5, 60)
       if (random.chance(0.7)) load?.burst(0, leadMs)
       this.#after(leadMs, () => this.#begin(kind, 'a transition', link))
+    })
+  }
+
+  /** Most other elections follow a timeout, and waiting for one costs more than the election. */
+  #planElection(): void {
+    const random = this.#random
+    this.#after(random.below(random.fork('elections').pick(electionPausesMsMax)), () => {
+      this.#planElection()
+      const host = this.#targets.ensemble?.leader?.host
+      if (host === undefined || !this.#mayDisturb()) return
+      if (random.chance(0.5)) this.#targets.load!.burst(0, 15)
+      const kind = random.chance(0.25) ? 'crash' : 'handover'
+      this.#after(10, () => this.#begin(kind, 'an election', [host, this.#peerOf(host)]))
     })
   }
 

@@ -10,8 +10,8 @@ import type { Scheduler } from '../scheduler.ts'
 import { usPerMs, type World } from '../world.ts'
 
 /** The most requests in a burst. Each run picks one. */
-const sizes = [6, 12, 24]
-const transitionChance = 0.3
+const sizes = [6, 9, 18]
+const transitionChance = 0.15
 const transitionsMs = [5, 20, 80]
 
 export class LoadBursts implements Checker {

@@ -24,6 +24,10 @@ export class OverdueClients implements Checker {
     return this.#liveness.isSatisfied
   }
 
+  isWaiting(client: string): boolean {
+    return this.#liveness.isOverdue(client, Infinity)
+  }
+
   has(client: string): boolean {
     return this.#liveness.isOverdue(client, this.#scheduler.nowUs)
   }
