@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encodeAckEpoch, JuteWriter, PacketType, PeerCapability } from '@quorate/protocol'
+import { unrequestedPing } from '../../src/parts/liveness/touch-reports.ts'
 import { acceptEpoch, follow, introduce, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
 import { diskAt11, inEpoch1, textTransaction, txnOf, z11, z12, z20 } from '../world/transactions.ts'
 
@@ -36,7 +37,7 @@ describe('a leader', () => {
     fixture.run(300)
     for (const peer of peers) {
       assert.equal(fixture.isOver, false)
-      peer.listener?.closed('the peer closed the connection')
+      peer.hangUp()
       fixture.run(1)
     }
     assert.equal(fixture.end?.givesWay, true)
@@ -147,7 +148,7 @@ describe('a leader', () => {
     peer.send(PacketType.ack, z20)
     const pass = (bytesLeft: number): void => {
       peer.queuedBytes = bytesLeft
-      other.send(PacketType.ping, z11)
+      other.send(PacketType.ping, unrequestedPing)
       fixture.run(200)
     }
     for (let ms = 0; ms < 3 * syncMs; ms += 200) pass(2_000_000 - ms)

@@ -8,6 +8,7 @@ import {
   PacketType,
   writeQuorumPacket,
 } from '@quorate/protocol'
+import { unrequestedPing } from '../../src/parts/liveness/touch-reports.ts'
 import type { Leader } from '../../src/zab/leader/leader.ts'
 import { follow, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
 import { diskAt11 } from '../world/transactions.ts'
@@ -94,7 +95,7 @@ test('a peer that does not identify itself in time is disconnected, even if byte
   for (let tick = 0; tick < 6; tick++) {
     assert.equal(peer.isClosed, false)
     peer.sendRaw(Uint8Array.of(0))
-    follower.send(PacketType.ping, makeZxid(1, 1))
+    follower.send(PacketType.ping, unrequestedPing)
     fixture.run(200)
   }
   assert.deepEqual([peer.isClosed, follower.isClosed], [true, false])

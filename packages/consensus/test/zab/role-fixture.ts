@@ -1,4 +1,4 @@
-/** One role of the engine by itself, with a disk and peers that the test controls step by step. */
+/** One role or one engine by itself, with a disk and peers that the test controls step by step. */
 import assert from 'node:assert/strict'
 import {
   type Appointment,
@@ -6,9 +6,9 @@ import {
   type DialListener,
   type LeaderTerm,
   type LearnerTerm,
-  type Membership,
   type Proposal,
   zabDefaults,
+  ZabEngine,
   type ZabOptions,
 } from '@quorate/consensus'
 import {
@@ -18,10 +18,14 @@ import {
   isWellFormedTxn,
   JuteWriter,
   PacketType,
+  type Notification,
+  PeerState,
+  QuorumPacketSplitter,
   type SessionId,
   writeQuorumPacket,
   type Zxid,
 } from '@quorate/protocol'
+import { listenDuring } from '../../../simulator/src/probes/listening.ts'
 import { Leader } from '../../src/zab/leader/leader.ts'
 import { Learner } from '../../src/zab/learner/learner.ts'
 import { MasterRotation } from '../../src/zab/learner/master-rotation.ts'
@@ -41,7 +45,13 @@ export interface RoleFixtureOptions {
   readonly disk?: Partial<MemoryDisk>
   readonly options?: Partial<ZabOptions>
   readonly voters?: readonly number[]
+  readonly observers?: readonly number[]
+  /** Without it, the server is like one of an earlier release. */
+  readonly enforcesGrants?: () => boolean
 }
+
+/** Runs an event with the assertions that only the simulator checks. */
+const checked = (run: () => void): void => listenDuring(() => {}, run)
 
 /** The peer's end of a connection with the role. */
 export class ScriptedPeer extends FakeLink {
@@ -51,7 +61,23 @@ export class ScriptedPeer extends FakeLink {
 
   override write(bytes: Uint8Array, start: number, end: number): boolean {
     this.packets.push(...this.#trace.take(bytes.slice(start, end)))
-    return true
+    return super.write(bytes, start, end)
+  }
+
+  /** The packets of this type that the role has sent, heartbeats included. It must have sent no snapshot. */
+  sent(wanted: number): { zxid: Zxid; data: Uint8Array }[] {
+    const found: { zxid: Zxid; data: Uint8Array }[] = []
+    const all = Buffer.concat(this.written)
+    new QuorumPacketSplitter().push(all, 0, all.length, (type, zxid, bytes, start, end) => {
+      if (type === wanted) found.push({ zxid, data: bytes.subarray(start, end) })
+      return true
+    })
+    return found
+  }
+
+  hangUp(): void {
+    this.isClosed = true
+    this.listener?.closed('the peer has closed it')
   }
 
   send(type: number, zxid: Zxid, data: Uint8Array | null = null): void {
@@ -70,12 +96,21 @@ export class ScriptedPeer extends FakeLink {
   }
 
   sendRaw(bytes: Uint8Array): void {
-    this.listener?.received(bytes, 0, bytes.length)
+    checked(() => this.listener?.received(bytes, 0, bytes.length))
   }
 }
 
 export class RoleFixture extends VirtualTime {
-  readonly history: MemoryHistory
+  readonly history: MemoryHistory & { needsSnapshot?: boolean; peersWithData?: readonly number[] }
+  readonly memberships: MemoryMemberships
+  /** The calls to the host and to the election's transport that have no field of their own. */
+  readonly calls: string[] = []
+  /** What the engine has sent on the election port. */
+  readonly notifications: (Notification & { readonly to: number })[] = []
+  /** What has happened to the snapshots that the role sends. */
+  readonly images: ('opened' | 'closed')[] = []
+  engine!: ZabEngine
+  readonly #accepted: ScriptedPeer[] = []
   readonly window: ProposalWindow
   readonly logSync: LogSync
   /** Operations of the disk that wait to be completed. */
@@ -95,9 +130,19 @@ export class RoleFixture extends VirtualTime {
 
   constructor(fixture: RoleFixtureOptions = {}) {
     super()
-    const membership = membershipOf({ voters: fixture.voters ?? [1, 2, 3] })
+    this.memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3], ...fixture }))
     this.history = new MemoryHistory((what, run) => this.operations.push({ what, run }))
     this.history.plant(fixture.disk ?? {})
+    const openImage = this.history.openImage.bind(this.history)
+    this.history.openImage = (ready) =>
+      openImage((image) => {
+        this.images.push('opened')
+        const close = (): void => {
+          this.images.push('closed')
+          image.close()
+        }
+        ready({ ...image, close })
+      })
     const options: ZabOptions = { ...zabDefaults, tickTimeMs: 200, serverId: 1, ...fixture.options }
     this.window = new ProposalWindow(options.commitLogCount)
     this.window.reset(this.history.recent, this.history.lastZxid)
@@ -106,19 +151,22 @@ export class RoleFixture extends VirtualTime {
       this.history.apply(proposal)
       this.delivered.push(proposal.zxid)
     }
-    const ports = this.#ports(membership, deliver)
+    const ports = this.#ports(deliver)
+    Object.assign(ports.host, { enforcesGrants: fixture.enforcesGrants })
     this.#parts = {
       options,
       window: this.window,
       logSync: this.logSync,
       epochHeard: 0,
       ended: (end) => {
+        assert.equal(this.end, undefined, 'a role ends once')
         this.end = end
         this.#role?.end(() => {})
+        for (const peer of [...this.peers, ...this.#accepted]) assert.ok(peer.isClosed)
       },
       established: () => {},
       servedBy: (_epoch, peerId) => new Set([peerId]),
-      activated: () => {},
+      activated: () => this.calls.push('activated'),
       ports,
       grants: new GrantGate(ports, this.window),
     }
@@ -146,6 +194,29 @@ export class RoleFixture extends VirtualTime {
     return this.peers[0]
   }
 
+  get role(): Leader | Learner {
+    return this.#role!
+  }
+
+  startEngine(): this {
+    this.engine = new ZabEngine(this.#parts.options, this.#parts.ports)
+    this.engine.start()
+    return this
+  }
+
+  /** The engine receives a notification: by default, the sender's vote for itself with the engine's own history and round. */
+  notify(from: number, fields: Partial<Notification> = {}): void {
+    const { lastZxid: zxid, currentEpoch: peerEpoch } = this.history
+    const own = { ...this.notifications.at(-1)!, zxid, peerEpoch, capabilities: 0 }
+    this.engine.notificationReceived(from, {
+      ...own,
+      state: PeerState.looking,
+      leader: from,
+      ...fields,
+    })
+    this.endTurn()
+  }
+
   lead(): Leader {
     const leader = new Leader(this.#parts)
     this.#role = leader
@@ -155,8 +226,9 @@ export class RoleFixture extends VirtualTime {
   }
 
   /** A learner connects to the leader. */
-  connect(leader: Leader): ScriptedPeer {
+  connect(leader: Leader | ZabEngine): ScriptedPeer {
     const peer = new ScriptedPeer()
+    this.#accepted.push(peer)
     peer.listener = leader.accept(peer, 'learners')
     return peer
   }
@@ -172,6 +244,7 @@ export class RoleFixture extends VirtualTime {
     const peer = new ScriptedPeer()
     if (this.#role instanceof Learner) peer.listener = this.#role.accept(peer)
     if (peer.listener === undefined) throw new Error('no follower serves observers')
+    this.#accepted.push(peer)
     return peer
   }
 
@@ -186,7 +259,8 @@ export class RoleFixture extends VirtualTime {
   endTurn(): void {
     while (this.#isTurnEndDue) {
       this.#isTurnEndDue = false
-      this.#role?.turnEnded()
+      checked(() => this.#role?.turnEnded())
+      this.engine?.turnEnded()
     }
   }
 
@@ -194,7 +268,7 @@ export class RoleFixture extends VirtualTime {
   complete(): string {
     const operation = this.operations.shift()
     if (operation === undefined) throw new Error('no operation of the disk is in flight')
-    operation.run()
+    checked(() => operation.run())
     this.endTurn()
     return operation.what
   }
@@ -210,22 +284,22 @@ export class RoleFixture extends VirtualTime {
   /** Each timer is an event-loop iteration of its own. */
   override after(delayMs: number, run: () => void): Appointment {
     return super.after(delayMs, () => {
-      run()
+      checked(run)
       this.endTurn()
     })
   }
 
-  #ports(membership: Membership, deliver: (proposal: Proposal) => void): RoleParts['ports'] {
+  #ports(deliver: (proposal: Proposal) => void): RoleParts['ports'] {
     return {
       clock: this,
       isWellFormed: isWellFormedTxn,
       history: this.history,
-      memberships: new MemoryMemberships(membership),
+      memberships: this.memberships,
       election: {
         hasDelivered: true,
-        send: () => {},
+        send: (to, notification) => this.notifications.push({ ...notification, to }),
         connectAll: () => {},
-        restart: () => {},
+        restart: () => this.calls.push('restart'),
       },
       host: {
         leadingStarted: (term) => {
@@ -233,11 +307,11 @@ export class RoleFixture extends VirtualTime {
           this.term = term
           return {
             deliver,
-            requestForwarded: () => {},
+            requestForwarded: () => this.calls.push('requestForwarded'),
             syncAsked: () => {},
             revalidationAsked: () => {},
             sessionTouched: () => {},
-            learnerLeft: () => {},
+            learnerLeft: () => this.calls.push('learnerLeft'),
           }
         },
         learningStarted: (term) => {
@@ -245,14 +319,15 @@ export class RoleFixture extends VirtualTime {
           this.learnerTerm = term
           return {
             deliver,
-            syncAnswered: () => {},
+            syncAnswered: () => this.calls.push('syncAnswered'),
             revalidated: () => {},
             sessionMoved: (session) => this.moved.push(session),
             takeTouches: () => {},
           }
         },
-        termEnded: () => {},
-        membershipChanged: () => {},
+        termEnded: () => this.calls.push('termEnded'),
+        membershipChanged: () => this.calls.push('membershipChanged'),
+        leaderUnreachable: () => this.calls.push('leaderUnreachable'),
         requestTurnEnd: () => {
           this.#isTurnEndDue = true
         },
@@ -319,6 +394,7 @@ export interface ScriptedLearner {
   readonly id: number
   readonly lastZxid: Zxid
   readonly epoch: number
+  readonly isObserver?: boolean
   /** Set for a Quorate server. */
   readonly capabilities?: number | undefined
 }
@@ -335,20 +411,37 @@ export function introduce(
     configVersion: 0,
     capabilities: learner.capabilities,
   })
-  peer.send(PacketType.followerInfo, learner.epoch * 2 ** 32, info)
+  peer.send(
+    learner.isObserver ? PacketType.observerInfo : PacketType.followerInfo,
+    learner.epoch * 2 ** 32,
+    info,
+  )
   fixture.endTurn()
 }
 
 /** As a follower: FOLLOWERINFO, and ACKEPOCH once the leader has its epoch. */
 export function follow(
   fixture: RoleFixture,
-  leader: Leader,
+  leader: Leader | ZabEngine,
   learner: ScriptedLearner,
 ): ScriptedPeer {
   const peer = fixture.connect(leader)
   introduce(fixture, peer, learner)
   fixture.completeAll()
   peer.send(PacketType.ackEpoch, learner.lastZxid, encodeAckEpoch(learner.epoch))
+  fixture.completeAll()
+  return peer
+}
+
+/** A learner that has 1:1 joins the leader of epoch 2, and acknowledges NEWLEADER. */
+export function join(
+  fixture: RoleFixture,
+  leader: Leader | ZabEngine,
+  id: number,
+  learner: Partial<ScriptedLearner> = {},
+): ScriptedPeer {
+  const peer = follow(fixture, leader, { id, lastZxid: z11, epoch: 1, ...learner })
+  peer.send(PacketType.ack, z20)
   fixture.completeAll()
   return peer
 }

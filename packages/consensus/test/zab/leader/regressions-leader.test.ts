@@ -201,7 +201,7 @@ test('a connection that closes before its peer has identified itself removes no 
   })
   const leader = fixture.lead()
   const peer = follow(fixture, leader, { id: 2, lastZxid: 0, epoch: 0 })
-  fixture.connect(leader).listener?.closed('broken')
+  fixture.connect(leader).hangUp()
   peer.send(PacketType.ack, z20)
   fixture.endTurn()
   assert.ok(fixture.isServing)

@@ -16,7 +16,7 @@ function reject(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
   fixture.learn()
   for (let i = 0; !fixture.isOver && i < 100; i++) {
     fixture.run(keptMs)
-    fixture.peers.at(-1)!.listener!.closed('the peer closed the connection')
+    fixture.peers.at(-1)!.hangUp()
     // Until it comes again, if it does.
     if (!fixture.isOver) fixture.run(100)
   }

@@ -104,7 +104,7 @@ test('an answer for an observer that has left goes to no other server', () => {
     observer.sendRaw(request)
     fixture.endTurn()
   }
-  gone.listener?.closed('broken')
+  gone.hangUp()
   leader.send(PacketType.sync, 0)
   fixture.endTurn()
   assert.deepEqual(there.packets, [])
@@ -171,7 +171,7 @@ test('an observer tries the next master when one rejects it, and finally the lea
   const fixture = new RoleFixture({ disk: inEpoch1, options: observerOptions })
   fixture.learn(true)
   for (let count = 0; count < 16; count++) {
-    fixture.peers.at(-1)!.listener?.closed('closed by the peer')
+    fixture.peers.at(-1)!.hangUp()
     fixture.run(100)
   }
   assert.deepEqual(fixture.dialled.slice(0, 3), ['master 1', 'master 2', 'master 1'])
@@ -182,7 +182,7 @@ test('a master that keeps an observer waiting until its leader is lost is follow
   const fixture = new RoleFixture({ disk: inEpoch1, options: observerOptions })
   const master = fixture.learn(true)
   fixture.run(1_000)
-  master.listener?.closed('closed by the peer')
+  master.hangUp()
   fixture.run(100)
   assert.deepEqual(fixture.dialled, ['master 1', 'leader 3'])
 })
@@ -193,7 +193,7 @@ function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
   const fixture = new RoleFixture({ disk, options: observerOptions })
   fixture.learn(true)
   for (let count = 0; count < 15; count++) {
-    fixture.peers.at(-1)!.listener?.closed('closed by the peer')
+    fixture.peers.at(-1)!.hangUp()
     fixture.run(100)
   }
   const leader = fixture.peers.at(-1)!
@@ -244,7 +244,7 @@ test('it stays with its leader while no master serves it, or only one that follo
   for (const answer of ['closes', 'of another epoch', 'is silent'] as const) {
     untilDialled(fixture, leader)
     const master = fixture.peers.at(-1)!
-    if (answer === 'closes') master.listener?.closed('closed by the peer')
+    if (answer === 'closes') master.hangUp()
     else if (answer === 'of another epoch') master.send(PacketType.leaderInfo, z30, leaderInfo)
     else
       while (!master.isClosed) {
@@ -280,7 +280,7 @@ test('the leader itself may be of such an epoch: an accepted epoch binds votes, 
 test('a follower that loses its leader disconnects its observers', () => {
   const { fixture, leader } = servingLearner(undefined, options)
   const observer = observerInSync(fixture)
-  leader.listener?.closed('broken')
+  leader.hangUp()
   assert.equal(fixture.end?.code, 'LEADER_LOST')
   assert.ok(observer.isClosed)
 })

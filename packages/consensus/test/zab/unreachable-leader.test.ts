@@ -32,7 +32,7 @@ for (const failure of failures) {
         assert.ok(world.hasReported('LEADER_AVOIDED'))
         assert.ok(!world.hasReported('HISTORY_FETCHED'))
         const zxid = world.leader.submit('a')
-        world.run(60_000)
+        world.run(30 * tickTimeMs)
         for (const { delivered } of servers) assert.equal(delivered.at(-1)?.zxid, zxid)
       }
   })

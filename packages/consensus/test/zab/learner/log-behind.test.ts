@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PacketType } from '@quorate/protocol'
+import { transferLimitsOf } from '../../../src/engine/transfer-limits.ts'
 import {
   acceptEpoch,
   follow,
@@ -9,23 +10,27 @@ import {
   type ScriptedPeer,
   serveLearner,
 } from '../role-fixture.ts'
-import { diskAt11, textTransaction, txnOf, z11, z20 } from '../../world/transactions.ts'
+import { diskAt11, txnOf, z11, z20 } from '../../world/transactions.ts'
 
-const megabyte = 'x'.repeat(1_000_000)
+const { length } = txnOf(z20).bytes
+const options = {
+  learnerQueueBytesMax: 11 * length,
+  transferLimits: { ...transferLimitsOf({}), unwrittenLogBytesMax: 8 * length },
+}
 
 function observer(): { readonly fixture: RoleFixture; readonly leader: ScriptedPeer } {
-  const fixture = new RoleFixture({ disk: diskAt11, options: { learnerQueueBytesMax: 12_000_000 } })
+  const fixture = new RoleFixture({ disk: diskAt11, options })
   const leader = fixture.learn(true)
   acceptEpoch(fixture, leader, z20)
   return { fixture, leader }
 }
 
 function inform(fixture: RoleFixture, leader: ScriptedPeer, counter: number): void {
-  leader.send(PacketType.inform, z20 + counter, textTransaction(z20 + counter, megabyte))
+  leader.send(PacketType.inform, z20 + counter, txnOf(z20 + counter).bytes)
   fixture.endTurn()
 }
 
-test('a learner that catches up takes no more while megabytes wait for its disk', () => {
+test('a learner that catches up takes no more while too much waits for its disk', () => {
   const { fixture, leader } = observer()
   leader.send(PacketType.diff, z11)
   for (let counter = 1; counter <= 30; counter++) inform(fixture, leader, counter)

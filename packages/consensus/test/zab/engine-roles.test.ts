@@ -1,0 +1,290 @@
+/** How server 1 votes, and what it does between its roles, among scripted peers. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  encodeDesignatedLeader,
+  noVote,
+  PacketType,
+  PeerCapability,
+  PeerState,
+} from '@quorate/protocol'
+import { membershipOf } from '../world/memberships.ts'
+import {
+  diskAt11,
+  inEpoch1,
+  reconfigTxn,
+  txnOf,
+  z11,
+  z12,
+  z13,
+  z20,
+  z21,
+} from '../world/transactions.ts'
+import {
+  acceptEpoch,
+  follow,
+  introduce,
+  join,
+  RoleFixture,
+  type RoleFixtureOptions,
+  serveLearner,
+} from './role-fixture.ts'
+
+const { hasData, needsRepair, grants, needsGrants } = PeerCapability
+
+const started = (options: RoleFixtureOptions = {}) =>
+  new RoleFixture({ disk: diskAt11, ...options }).startEngine()
+const voteOf = (fixture: RoleFixture) => fixture.notifications.at(-1)!
+
+function elect(fixture: RoleFixture, leader: number, capabilities = 0): void {
+  for (const id of [2, 3])
+    fixture.notify(id, {
+      leader,
+      capabilities,
+      state: id === leader ? PeerState.leading : PeerState.following,
+    })
+}
+
+function following(fixture = started()) {
+  elect(fixture, 3)
+  const leader = fixture.peers.at(-1)!
+  acceptEpoch(fixture, leader, z20)
+  serveLearner(fixture, leader)
+  return { fixture, leader, engine: fixture.engine }
+}
+
+function remembering(peersWithData: readonly number[], options: RoleFixtureOptions = {}) {
+  const fixture = new RoleFixture({ disk: diskAt11, ...options })
+  const setPeersWithData = (ids: number[]) => (fixture.history.peersWithData = ids)
+  Object.assign(fixture.history, { peersWithData, setPeersWithData })
+  return fixture.startEngine()
+}
+
+test('a damaged voter hides its vote, and then follows in order to get the proposals in flight', () => {
+  const fixture = new RoleFixture({ disk: inEpoch1, options: { reconfigEnabled: true } })
+  fixture.history.needsSnapshot = true
+  fixture.memberships.lastSeen = membershipOf({ voters: [1, 2, 3], version: z12 })
+  fixture.startEngine().notify(2)
+  for (const it of fixture.notifications)
+    assert.deepEqual([it.leader, it.capabilities], [noVote, needsRepair])
+  elect(fixture, 3)
+  assert.match(fixture.peers[0].packets[0], /^FOLLOWERINFO/)
+  assert.equal(fixture.memberships.lastSeen.version, z12)
+})
+
+test('beside a damaged voter, an empty server votes only for a server with data', () => {
+  for (const [history, expected] of [
+    [{}, noVote],
+    [{ peerEpoch: 1 }, 3],
+    [{ zxid: 5 }, 3],
+  ] as const) {
+    const fixture = started({ disk: {}, voters: [1, 2, 3, 4, 5] })
+    fixture.notify(9, { capabilities: needsRepair })
+    assert.equal(voteOf(fixture).leader, 1)
+    fixture.notify(2, { leader: noVote, capabilities: needsRepair })
+    fixture.notify(3, history)
+    assert.equal(voteOf(fixture).leader, expected)
+    fixture.notify(2, { leader: noVote })
+    assert.equal(voteOf(fixture).leader, 1)
+  }
+  for (const disk of [inEpoch1, { log: [txnOf(5)] }]) {
+    const fixture = started({ disk })
+    fixture.notify(2, { leader: noVote, capabilities: needsRepair })
+    assert.equal(voteOf(fixture).leader, 1)
+  }
+})
+
+test('a server remembers each member that has had data, for as long as it is a member', () => {
+  const fixture = remembering([8], { options: { reconfigEnabled: true } })
+  for (const id of [2, 2, 9]) fixture.notify(id, { leader: noVote, capabilities: hasData })
+  assert.deepEqual([fixture.history.peersWithData, voteOf(fixture).capabilities], [[8, 2], hasData])
+  const { leader } = following(fixture)
+  assert.deepEqual(fixture.history.peersWithData, [2])
+  leader.send(
+    PacketType.proposal,
+    z21,
+    reconfigTxn(z21, membershipOf({ voters: [1, 3], version: z21 }).text),
+  )
+  leader.send(PacketType.commitAndActivate, z21, encodeDesignatedLeader(3))
+  assert.deepEqual([fixture.history.peersWithData, fixture.calls.at(-1)], [[], 'restart'])
+})
+
+test('a server announces its data only after its first synchronisation', () => {
+  for (const currentEpoch of [0, 1]) {
+    const { fixture } = following(remembering([], { disk: { ...diskAt11, currentEpoch } }))
+    fixture.notifications.length = 0
+    fixture.run(200)
+    assert.deepEqual(
+      fixture.notifications.map((it) => it.capabilities),
+      currentEpoch === 0 ? [hasData, hasData] : [],
+    )
+  }
+})
+
+test('an emptied voter gets no vote', () => {
+  const fixture = remembering([2], { disk: {} })
+  fixture.notify(2)
+  assert.equal(voteOf(fixture).leader, 1)
+})
+
+for (const lastZxid of [z11, z12])
+  test(`an emptied voter counts only with all others, of which the last is ${lastZxid > z11 ? 'ahead' : 'emptied too'}`, () => {
+    const fixture = remembering([2, 3])
+    elect(fixture, 1)
+    const emptied = { id: 2, lastZxid: 0, epoch: 0 }
+    follow(fixture, fixture.engine, emptied)
+    fixture.run(100)
+    assert.deepEqual([fixture.history.currentEpoch, fixture.reports], [1, ['VOTER_EMPTIED']])
+    const ahead = { lastZxid, epoch: 1, capabilities: PeerCapability.sendsHistory }
+    follow(fixture, fixture.engine, { ...(lastZxid > z11 ? ahead : emptied), id: 3 })
+    fixture.run(100)
+    assert.deepEqual(
+      [fixture.history.currentEpoch, fixture.engine.state],
+      lastZxid > z11 ? [1, 'looking'] : [2, 'leading'],
+    )
+  })
+
+test('a vote for a server that cannot enforce grants is withdrawn when a longer log needs them', () => {
+  for (const [zxid, capabilities, expected] of [
+    [z12, needsGrants, 1],
+    [z11, needsGrants, 3],
+    [z12, 0, 3],
+  ]) {
+    const fixture = started({ voters: [1, 2, 3, 4, 5], enforcesGrants: () => false })
+    fixture.notify(3)
+    fixture.notify(2, { leader: noVote, zxid, capabilities: capabilities | grants })
+    assert.equal(voteOf(fixture).leader, expected)
+  }
+})
+
+test('the tail of the log is applied on request only between roles', () => {
+  const { fixture, leader, engine } = following()
+  leader.propose(z21)
+  engine.applyLog()
+  leader.hangUp()
+  engine.applyLog()
+  fixture.completeAll()
+  assert.deepEqual(fixture.history.appliedZxids, [z11])
+  engine.applyLog()
+  assert.deepEqual(fixture.history.appliedZxids, [z11, z21])
+})
+
+test('an offered membership is adopted only during an election, and only if it is newer', () => {
+  const { fixture, leader, engine } = following()
+  const offer = (version: number) =>
+    engine.offerMembership(membershipOf({ voters: [1, 4], version }))
+  offer(z11)
+  leader.hangUp()
+  offer(0)
+  assert.deepEqual(fixture.calls.splice(0), ['termEnded'])
+  offer(z11)
+  assert.deepEqual(
+    [fixture.calls, voteOf(fixture).to, fixture.memberships.lastSeen.version],
+    [['membershipChanged', 'restart'], 4, z11],
+  )
+  fixture.memberships.lastSeen = membershipOf({ voters: [1, 4], version: z13 })
+  offer(z12)
+  assert.equal(fixture.memberships.lastSeen.version, z13)
+})
+
+const situations: Record<string, (fixture: RoleFixture) => unknown> = {
+  looks: () => {},
+  follows: following,
+  leads: (it) => [elect(it, 1), join(it, it.engine, 2)],
+  'gives way': (it) => [following(it).engine.giveWay(), it.peers[0].hangUp()],
+  'has heard of a newer leader': (it) => [
+    following(it).leader.hangUp(),
+    it.notify(2, { state: PeerState.following, peerEpoch: 3 }),
+  ],
+  'joins a successor': (it) => following(it).leader.send(PacketType.stepDown, 2),
+  'flushes its log for a successor': (it) => [
+    following(it).leader.propose(z21),
+    it.peers[0].send(PacketType.stepDown, 2),
+  ],
+}
+for (const [name, enter] of Object.entries(situations))
+  test(`an engine that stops while it ${name} leaves no timer or connection`, (t) => {
+    const fixture = remembering([], {
+      disk: { ...diskAt11, currentEpoch: name === 'follows' ? 0 : 1 },
+    })
+    enter(fixture)
+    const done = t.mock.fn()
+    fixture.engine.stop(done)
+    fixture.completeAll()
+    fixture.notify(2, { state: PeerState.following, peerEpoch: 3 })
+    assert.deepEqual(
+      [done.mock.callCount(), fixture.step(), fixture.calls.includes('restart')],
+      [1, false, true],
+    )
+    assert.ok(fixture.peers.every((it) => it.isClosed))
+  })
+
+test('a follower waits 900 ms for the epoch of a successor, from when that last said that it leads', () => {
+  for (const [senderId, expectedMs] of [
+    [2, 1_500],
+    [3, 900],
+  ]) {
+    const { fixture, leader, engine } = following()
+    leader.send(PacketType.stepDown, 2)
+    fixture.run(700)
+    fixture.notify(senderId, { state: PeerState.leading })
+    fixture.runUntil(() => engine.state === 'looking')
+    assert.equal(fixture.nowMs, expectedMs)
+  }
+})
+
+test('a successor with a quorum announces itself ten times while its disk is slow, and one without gives up', () => {
+  for (const hasQuorum of [true, false]) {
+    const { fixture, leader, engine } = following(started({ options: { initLimit: 50 } }))
+    leader.send(PacketType.stepDown, 1)
+    if (hasQuorum) introduce(fixture, fixture.connect(engine), { id: 2, lastZxid: z11, epoch: 2 })
+    fixture.run(5_000)
+    const { length } = fixture.notifications.filter((it) => it.state === PeerState.leading)
+    assert.deepEqual([length, engine.state], hasQuorum ? [20, 'leading'] : [0, 'looking'])
+  }
+})
+
+test('a server without an intact disk does not lead when it is named', () => {
+  for (const isDiskless of [true, false]) {
+    const { fixture, leader, engine } = following(started({ options: { isDiskless } }))
+    fixture.history.needsSnapshot = !isDiskless
+    leader.send(PacketType.stepDown, 1)
+    assert.equal(engine.state, 'looking')
+  }
+})
+
+test('a leader yields to the leader of a later epoch only until it has an epoch itself', () => {
+  for (const [hasEpoch, peerEpoch, expected] of [
+    [false, 2, 'looking'],
+    [false, 1, 'leading'],
+    [true, 3, 'leading'],
+  ] as const) {
+    const fixture = started()
+    elect(fixture, 1)
+    if (hasEpoch) join(fixture, fixture.engine, 2)
+    fixture.notify(3, { state: PeerState.leading, peerEpoch })
+    assert.equal(fixture.engine.state, expected)
+  }
+})
+
+test('a new leader announces itself to the voters that are absent after a second', () => {
+  const fixture = started({ options: { tickTimeMs: 2_000 } })
+  elect(fixture, 1)
+  join(fixture, fixture.engine, 2)
+  fixture.notifications.length = 0
+  fixture.run(1_000)
+  assert.deepEqual(
+    fixture.notifications.map((it) => [it.to, it.peerEpoch]),
+    [[3, 2]],
+  )
+})
+
+test('the host learns of a newer leader that others follow and this server cannot reach', () => {
+  for (const state of [PeerState.following, PeerState.observing]) {
+    const { fixture, leader } = following()
+    leader.hangUp()
+    fixture.notify(2, { state, leader: 3, peerEpoch: 3 })
+    fixture.run(200)
+    assert.equal(fixture.calls.includes('leaderUnreachable'), state === PeerState.following)
+  }
+})

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { listSnapshots } from '@quorate/log'
+import type { MemberHistory } from '../../src/persistence/member-history.ts'
+import { create } from '../replica-fixture.ts'
+import { MemberWorld, write } from './member-world.ts'
+
+test('a Zab repair ends only when the member has the proposals in flight, which it may have acknowledged', () => {
+  const world = new MemberWorld(3, { engine: { silentLeaderLimit: 0, syncLimit: 20 } })
+  const leader = world.establish()
+  const [damaged, other] = world.machines.filter((it) => it !== leader)
+  write(leader, '/committed', 1)
+  const client = leader.connectedClient()
+  world.run(300)
+  world.block(other, leader)
+  const heal = world.block(damaged, leader)
+  assert.throws(() => create(client, '/in-flight'), /did not come/)
+  const logged = () => (damaged.member['terms'].deployment.history as MemberHistory).lastZxid
+  const inFlight = logged()
+  damaged.crash()
+  for (const { path } of listSnapshots(damaged.disk, '/data/version-2'))
+    damaged.disk.uninstall(path)
+  heal()
+  damaged.start()
+  while (damaged.member.damage === undefined && world.nowMs < 3_000) world.scheduler.runNext()
+  assert.ok(damaged.member.damage && leader.member.lastZxid < inFlight)
+  while (damaged.member.damage !== undefined && world.nowMs < 3_000) world.scheduler.runNext()
+  assert.deepEqual([damaged.member.damage, logged()], [undefined, inFlight])
+})
