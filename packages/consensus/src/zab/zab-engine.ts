@@ -475,7 +475,7 @@ export class ZabEngine {
 
   #lookAfter(delayMs: number): void {
     if (delayMs === 0) this.#look()
-    else this.#ports.clock.after(delayMs, () => this.#look())
+    else this.#retryTimer = this.#ports.clock.after(delayMs, () => this.#look())
   }
 
   /** Ends the role, and calls `done` when the log is durable. */

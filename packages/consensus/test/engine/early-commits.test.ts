@@ -167,7 +167,7 @@ for (const engine of consensusNames) {
     assert.equal(roundTripsOf(), 1)
   })
 
-  test(`${engine}: a snapshot does not erase an early commit whose acknowledgement was lost`, () => {
+  test(`${engine}: a snapshot does not erase an early commit whose acknowledgement was lost`, (t) => {
     const { world, leader, follower, other } = start(engine, {
       options: { forceSnapshotSync: true },
     })
@@ -177,7 +177,7 @@ for (const engine of consensusNames) {
     world.runUntil(() => follower.delivered.length === 1, 50)
     world.disconnect(follower.id, leader.id)
     world.release(follower.id, leader.id)
-    const receiveState = test.mock.method(follower.history, 'receiveState')
+    const receiveState = t.mock.method(follower.history, 'receiveState')
     world.run(3_000)
     assert.equal(receiveState.mock.callCount(), 0)
     other.releaseDisk()

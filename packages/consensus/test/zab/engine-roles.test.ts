@@ -1,14 +1,18 @@
 /** How server 1 votes, and what it does between its roles, among scripted peers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { engineDefaults, createEngine, type LeaderTerm, type EnginePorts } from '@quorate/consensus'
 import {
   encodeDesignatedLeader,
   noVote,
   PacketType,
   PeerCapability,
   PeerState,
+  isWellFormedTxn,
 } from '@quorate/protocol'
+import { ZabShadow } from '../../src/zab/zab-shadow.ts'
 import { membershipOf } from '../world/memberships.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import {
   diskAt11,
   inEpoch1,
@@ -19,6 +23,7 @@ import {
   z13,
   z20,
   z21,
+  z22,
 } from '../world/transactions.ts'
 import {
   acceptEpoch,
@@ -27,6 +32,7 @@ import {
   join,
   RoleFixture,
   type RoleFixtureOptions,
+  ScriptedPeer,
   serveLearner,
 } from './role-fixture.ts'
 
@@ -287,4 +293,100 @@ test('the host learns of a newer leader that others follow and this server canno
     fixture.run(200)
     assert.equal(fixture.calls.includes('leaderUnreachable'), state === PeerState.following)
   }
+})
+
+test('an observer that has lost its leader looks for another after its delay, unless it stops', () => {
+  for (const stops of [false, true]) {
+    const { fixture, leader, engine } = following(
+      started({ voters: [2, 3], observers: [1], options: { observerElectionDelayMs: 1_000 } }),
+    )
+    assert.equal(engine.observerMasterId, 3)
+    leader.hangUp()
+    if (stops) engine.stop(() => {})
+    fixture.step()
+    assert.deepEqual([fixture.nowMs, voteOf(fixture).electionEpoch], stops ? [0, 1] : [618, 2])
+  }
+})
+
+test('a voter without a disk observes a successor, and waits for it as after an election', () => {
+  const { fixture, leader, engine } = following(started({ options: { isDiskless: true } }))
+  leader.send(PacketType.stepDown, 2)
+  fixture.run(1_000)
+  assert.deepEqual([engine.state, engine.leaderId], ['observing', 2])
+})
+
+test('a leader that begins no epoch loses this server’s vote, unless it may have crashed', () => {
+  for (const hasCrashed of [false, true]) {
+    const fixture = started()
+    elect(fixture, 3)
+    if (hasCrashed) fixture.engine.voterDisconnected(3)
+    fixture.runUntil(() => fixture.engine.state === 'looking')
+    fixture.notify(3)
+    assert.equal(voteOf(fixture).leader, hasCrashed ? 3 : 1)
+    following(fixture).leader.hangUp()
+    fixture.notify(3)
+    assert.equal(voteOf(fixture).leader, 3)
+  }
+})
+
+test('while grants are enforced, a server that cannot enforce them neither casts nor gets a vote', () => {
+  const fixture = started({ enforcesGrants: () => true })
+  fixture.notify(3, { leader: 2 })
+  fixture.notify(2, { leader: 3, capabilities: grants })
+  assert.equal(voteOf(fixture).leader, 1)
+  fixture.notify(2, { capabilities: grants })
+  assert.equal(voteOf(fixture).leader, 2)
+})
+
+function enginePorts({ ports, history }: RoleFixture): EnginePorts {
+  const stores = { log: history, snapshots: history, hardState: history }
+  return {
+    ...ports,
+    ...stores,
+    random: () => 0,
+    isWellFormed: isWellFormedTxn,
+    dial: (_port, id, listener) => ports.dial(id, listener),
+  }
+}
+
+test('a member that gives way proposes nobody, and a stopped one accepts no connection', () => {
+  const fixture = new RoleFixture({ disk: diskAt11, voters: [1] })
+  const member = createEngine('zab', { ...engineDefaults, serverId: 1 }, enginePorts(fixture))
+  fixture.ports.dial = () => ({ cancel: () => fixture.calls.push('cancelled') })
+  member.giveWay!()
+  member.start()
+  member.offerMembership!(membershipOf({ voters: [1, 2], version: z11 }))
+  member.stop(() => fixture.calls.push('stopped'))
+  const peer = new ScriptedPeer()
+  member.accept('election', peer)
+  assert.deepEqual(
+    [fixture.calls, peer.isClosed, fixture.step()],
+    [['membershipChanged', 'cancelled', 'stopped'], true, false],
+  )
+})
+
+test('a shadow logs what its leader commits, and leaves it at a malformed transaction', () => {
+  const fixture = new RoleFixture({ disk: diskAt11 })
+  const shadow = new ZabShadow({ ...engineDefaults, serverId: 9 }, enginePorts(fixture))
+  shadow.observe(3)
+  const [leader] = fixture.peers
+  acceptEpoch(fixture, leader, z20)
+  serveLearner(fixture, leader)
+  leader.sendCommitted(z11)
+  leader.send(PacketType.inform, z21, txnOf(z21).bytes)
+  shadow.turnEnded()
+  assert.deepEqual(fixture.completeAll(), ['syncs the log to 2:1'])
+  leader.send(PacketType.inform, z22, txnOf(z22).bytes.subarray(0, -1))
+  assert.ok(leader.isClosed)
+  shadow.stop(() => fixture.calls.push('stopped'))
+  assert.deepEqual([fixture.calls, fixture.history.lastZxid], [['termEnded', 'stopped'], z21])
+})
+
+test('the followers of createEngine log no malformed proposal', () => {
+  const world = new MemoryEnsemble({ consensus: 'zab' })
+  world.addAll([1, 2], membershipOf({ voters: [1, 2] }))
+  world.serve()
+  ;(world.leader!.term as LeaderTerm).submit({ zxid: z11, bytes: txnOf(z11).bytes.subarray(0, -1) })
+  world.runUntil(() => world.hasReported('LEADER_BROKEN'), 10)
+  assert.equal(world.server(1).history.lastZxid, 0)
 })

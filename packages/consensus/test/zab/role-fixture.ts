@@ -194,6 +194,10 @@ export class RoleFixture extends VirtualTime {
     return this.peers[0]
   }
 
+  get ports(): RoleParts['ports'] {
+    return this.#parts.ports
+  }
+
   get role(): Leader | Learner {
     return this.#role!
   }

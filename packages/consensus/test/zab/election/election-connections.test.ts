@@ -460,3 +460,60 @@ test('ZOOKEEPER-2186 and 4247: no bytes on the port throw or disturb another con
     { numRuns: 300 },
   )
 })
+
+function greet(wire: Wire, id: number, hex: string): WireLink {
+  const link = wire.connect(id)
+  writeHex(link, hex)
+  wire.settle()
+  return link
+}
+
+test('a server outside the membership is dialled only in answer to its call', () => {
+  for (const id of [0, 1, 9]) {
+    const wire = wireOf([1, 2], [2])
+    greet(wire, 2, helloOf(id)).close()
+    for (const link of wire.openDials(2, id)) link.close()
+    wire.settle()
+    wire.port(2).connections.send(id, vote(2))
+    wire.port(2).connections.connectAll()
+    assert.equal(wire.dials.length, id < 2 ? 1 : 0)
+  }
+})
+
+test('a replaced, refused or restarted connection leaves no link, dial or timer', () => {
+  const wire = wireOf([1, 2], [1, 2, 3])
+  const { connections, reports, lost } = wire.port(2)
+  const links = [
+    helloOf(3),
+    `${helloOf(3)}ffffffff`,
+    'ffffffffffff0000000000000000000300000000',
+  ].map((hex) => greet(wire, 2, hex))
+  assert.deepEqual([links.some((it) => it.isOpen), lost, reports.length], [false, [3], 3])
+  wire.connect(2).close()
+  wire.settle()
+  assert.equal(wire.step(), false)
+  wire.connect(2)
+  connections.send(1, vote(2))
+  connections.restart()
+  wire.settle()
+  assert.deepEqual([wire.step(), wire.dials[0].link!.listener], [false, undefined])
+})
+
+test('a connection is presumed dead at the fourth unanswered notification, if the first is old enough', () => {
+  for (const [id, count, ageMs, isOpen] of [
+    [2, 3, 5_000, false],
+    [2, 2, 5_000, true],
+    [2, 3, 4_999, true],
+    [-1, 3, 5_000, true],
+  ] as const) {
+    const wire = wireOf([1], [1, 2])
+    const { connections } = wire.port(1)
+    const link = greet(wire, 1, helloOf(id < 0 ? undefined : id))
+    for (let i = 0; i < count; i++) connections.send(id, vote(1))
+    wire.run(ageMs)
+    connections.connectAll()
+    connections.send(id, vote(1))
+    wire.settle()
+    assert.equal(link.isOpen, isOpen)
+  }
+})

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PacketType, PeerCapability, utf8Encode } from '@quorate/protocol'
 import { membershipOf } from '../../world/memberships.ts'
-import { diskAt11, z11, z12, z13, z20, z30 } from '../../world/transactions.ts'
+import { diskAt11, txnOf, z11, z12, z13, z20, z30 } from '../../world/transactions.ts'
 import { acceptEpoch, follow, introduce, RoleFixture, snapshotOf } from '../role-fixture.ts'
 
 const ahead = { id: 2, lastZxid: z12, epoch: 2, capabilities: PeerCapability.sendsHistory }
@@ -129,6 +129,9 @@ for (const [name, learners, sourceAt] of [
 function sending() {
   const fixture = new RoleFixture({ disk: diskAt11 })
   fixture.history.isImageLate = true
+  // The last role has left this transaction undelivered.
+  const { bytes } = txnOf(z12)
+  fixture.history.append(fixture.window.push(z12, bytes, 0, bytes.length))
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20, PeerCapability.heartbeats)
   leader.packets.length = 0
@@ -148,8 +151,8 @@ test('a learner pings until its snapshot is open, and sends it as the link drain
   assert.deepEqual(leader.packets, [
     'PING',
     'PING',
-    'SNAP 1:1',
-    '(the state: 1 transactions)',
+    'SNAP 1:2',
+    '(the state: 2 transactions)',
     'NEWLEADER 1:0 version 0:0',
   ])
   leader.hangUp()

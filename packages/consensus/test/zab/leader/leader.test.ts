@@ -4,7 +4,18 @@ import { test } from 'node:test'
 import { encodeAckEpoch, encodeLearnerInfo, PacketType, PeerCapability } from '@quorate/protocol'
 import { unrequestedPing } from '../../../src/parts/liveness/touch-reports.ts'
 import { serverLine } from '../../world/memberships.ts'
-import { diskAt11, txnOf, z11, z20, z21, z22, z30 } from '../../world/transactions.ts'
+import {
+  diskAt11,
+  reconfigTxn,
+  txnOf,
+  z11,
+  z12,
+  z20,
+  z21,
+  z22,
+  z23,
+  z30,
+} from '../../world/transactions.ts'
 import {
   follow,
   join,
@@ -194,3 +205,140 @@ for (const isOpen of [false, true])
     fixture.completeAll()
     assert.deepEqual(fixture.images, isOpen ? ['opened', 'closed'] : [])
   })
+
+test('a confirmation precedes the commit of a later proposal, whether its pings are unsent, unanswered or answered', () => {
+  for (const stage of [0, 1, 2]) {
+    const { fixture, peer, term, submit } = leading()
+    const seen: number[] = []
+    submit(z21)
+    if (stage === 0) term.confirmQuorum!(() => {})
+    fixture.endTurn()
+    term.confirmLeadership(() => seen.push(...fixture.delivered))
+    submit(z22)
+    if (stage === 2) peer.send(PacketType.ping, z21)
+    submit(z23, peer)
+    assert.deepEqual(seen, [z21])
+  }
+})
+
+test('a learner gets no transaction before its synchronisation, and keeps no pending reconfiguration', () => {
+  const { fixture, leader, peer, term, submit } = leading({ options: { reconfigEnabled: true } })
+  const early = fixture.connect(leader)
+  submit(z21, peer)
+  const text = term.planReconfiguration({
+    joining: undefined,
+    leaving: '3',
+    newMembers: undefined,
+    currentVersion: -1,
+    newVersion: z22,
+  }) as string
+  term.submit({ zxid: z22, bytes: reconfigTxn(z22, text) }, text)
+  assert.equal(join(fixture, leader, 3, { lastZxid: z22, capabilities: 0 }).packets[1], 'TRUNC 2:1')
+  fixture.calls.length = 0
+  submit(z23, peer)
+  assert.deepEqual(
+    [early.packets, fixture.calls, [...leader.learners()].length],
+    [[], ['membershipChanged', 'activated'], 2],
+  )
+})
+
+test('a log that has diverged before the window is truncated there', () => {
+  for (const commitLogCount of [1, 2]) {
+    const { fixture, leader, peer, submit } = leading({ options: { commitLogCount } })
+    for (const zxid of [z21, z22]) submit(zxid, peer)
+    assert.equal(
+      join(fixture, leader, 3, { lastZxid: z12, capabilities: 0 }).packets[1],
+      'TRUNC 1:1',
+    )
+  }
+})
+
+test('a learner gets a snapshot only after the log on disk has turned out to have a gap', () => {
+  const { fixture, leader, peer, submit } = leading({ options: { commitLogCount: 1 } })
+  for (const zxid of [z21, z22]) submit(zxid, peer)
+  const sync = () => join(fixture, leader, 3).packets[1]
+  assert.deepEqual([sync(), sync()], ['DIFF 2:2', 'DIFF 2:2'])
+  const reader = fixture.history.readAfter(z11)!
+  fixture.history.readAfter = () => ({ ...reader, next: () => false })
+  assert.deepEqual([sync(), sync()], ['DIFF 2:2', 'SNAP 2:2'])
+})
+
+test('a leader that is short of memory dismisses a learner with a backlog, unless the quorum needs it', () => {
+  for (const [id, hasOther, isDismissed] of [
+    [3, true, true],
+    [3, false, false],
+    [9, false, true],
+  ] as const) {
+    const { fixture, leader, peer, submit } = leading()
+    Object.assign(fixture.ports.host, { backlogBytesMax: 1_000 })
+    const slow = join(fixture, leader, id)
+    submit(z21, peer)
+    if (!hasOther) peer.hangUp()
+    slow.queuedBytes = 2_000
+    leader.turnEnded()
+    assert.equal(slow.isClosed, isDismissed)
+  }
+})
+
+test('a learner that cannot enforce grants is not admitted while they are enforced', () => {
+  const { fixture, leader, peer } = leading({ enforcesGrants: () => true }, PeerCapability.grants)
+  assert.deepEqual([peer.isClosed, join(fixture, leader, 3).packets], [false, []])
+})
+
+test('writes slow down while a follower that the quorum needs reports a backlog', () => {
+  const { peer, term } = leading({}, PeerCapability.backlogs)
+  peer.send(PacketType.backlog, 1)
+  assert.equal(term.shareBacklog!(false), true)
+})
+
+test('a leader gives up a handover after a tick, and a lost quorum after 100 ms', () => {
+  for (const isHandover of [true, false]) {
+    const { fixture, leader, peer, submit } = leading(
+      { options: { tickTimeMs: 2_000 } },
+      followsSuccessor,
+    )
+    fixture.run(2_000)
+    submit(z21)
+    if (isHandover) leader.transfer()
+    else peer.hangUp()
+    fixture.runUntil(() => fixture.isOver)
+    assert.equal(fixture.nowMs, isHandover ? 4_000 : 2_100)
+  }
+})
+
+test('each stored epoch gives a quorum another initLimit, and a connected quorum outweighs a lost elector', () => {
+  const fixture = new RoleFixture({ disk: diskAt11 })
+  const leader = fixture.lead()
+  const peer = fixture.connect(leader)
+  peer.send(...hello)
+  leader.voterLeft(2, false)
+  for (const answer of [() => peer.send(...ackEpoch), () => peer.send(PacketType.ack, z20)]) {
+    fixture.run(900)
+    fixture.completeAll()
+    fixture.run(1_150)
+    answer()
+  }
+  assert.ok(fixture.isServing)
+})
+
+test('a leader does not blame its links for learners that leave early in their synchronisation, or before it', () => {
+  for (const hasBegun of [true, false]) {
+    const fixture = new RoleFixture({ disk: diskAt11 })
+    const leader = fixture.lead()
+    const peers = [2, 3].map((id) =>
+      follow(fixture, leader, { id, ...at11, lastZxid: hasBegun ? z11 : -1 }),
+    )
+    fixture.run(hasBegun ? 200 : 300)
+    for (const peer of peers) peer.hangUp()
+    fixture.run(1)
+    assert.equal(fixture.isOver, false)
+  }
+})
+
+test('a longer log of an earlier epoch is not ahead of the leader', () => {
+  const fixture = new RoleFixture({ disk: { ...diskAt11, currentEpoch: 2, acceptedEpoch: 2 } })
+  assert.equal(
+    follow(fixture, fixture.lead(), { id: 2, lastZxid: z12, epoch: 1 }).packets[1],
+    'TRUNC 1:1',
+  )
+})

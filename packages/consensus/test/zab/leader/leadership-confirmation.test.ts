@@ -66,6 +66,15 @@ describe('the confirmation of a leadership', () => {
     assert.deepEqual(confirmed, ['a'])
   })
 
+  test('begins a new round when too few have answered and the others have gone', () => {
+    ask('a')
+    confirmation.turnEnded()
+    for (const handler of handlers.splice(1)) handler.isGone = true
+    answer(0)
+    confirmation.ticked()
+    assert.equal(handlers[0].pingsSent, 2)
+  })
+
   test('does not take answers to pings that were sent before the question', () => {
     for (const handler of handlers) handler.ping()
     ask('a')

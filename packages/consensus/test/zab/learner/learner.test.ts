@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   decodeLearnerInfo,
+  encodeAckEpoch,
   encodeDesignatedLeader,
   PacketType,
   PeerCapability,
@@ -193,3 +194,43 @@ for (const failure of ['push', 'install', 'abort'] as const)
     assert.equal(fixture.end?.code, failure === 'abort' ? 'LEADER_LOST' : 'SNAP_UNREADABLE')
     assert.deepEqual([mock.callCount(), fixture.window.head?.zxid], [1, z12])
   })
+
+test('a learner that finds grants enforced in its new history leaves a leader that cannot enforce them', () => {
+  const fixture: RoleFixture = new RoleFixture({
+    disk: diskAt11,
+    enforcesGrants: () => fixture.history.lastZxid > z11,
+  })
+  const leader = fixture.learn()
+  acceptEpoch(fixture, leader, z20)
+  leader.send(PacketType.diff, z12)
+  leader.sendCommitted(z12)
+  leader.send(PacketType.newLeader, z20)
+  assert.deepEqual([fixture.end?.code, fixture.operations], ['LEADER_LOST', []])
+})
+
+test('a truncated reconfiguration is forgotten before the next packet', () => {
+  const fixture = new RoleFixture({
+    disk: { log: [z11, z12].map(txnOf) },
+    options: { reconfigEnabled: true },
+  })
+  fixture.memberships.lastSeen = membershipOf({ voters: [1], version: z12 })
+  acceptEpoch(fixture, fixture.learn(), z20)
+  fixture.peers[0].send(PacketType.trunc, z11)
+  fixture.completeAll()
+  assert.equal(fixture.memberships.lastSeen.version, 0)
+})
+
+test('a learner without a disk does not vote for an epoch', () => {
+  const { leader } = servingLearner(0, { isDiskless: true }, true)
+  assert.deepEqual([...leader.sent(PacketType.ackEpoch)[0].data], [...encodeAckEpoch(-1)])
+})
+
+test('a learner cancels the dial of a master that it passes over, and its last dial when its role ends', () => {
+  const fixture = new RoleFixture({ options: { hasObserverMasters: true } })
+  fixture.ports.dialMaster = () => ({ cancel: () => fixture.calls.push(`at ${fixture.nowMs}`) })
+  fixture.learn(true)
+  fixture.leaderLeft()
+  fixture.run(1_300)
+  fixture.role.end(() => {})
+  assert.deepEqual(fixture.calls, ['at 1250', 'at 1300'])
+})

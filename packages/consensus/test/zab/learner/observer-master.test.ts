@@ -9,9 +9,12 @@ import {
   OpCode,
   PacketType,
   PeerCapability,
+  revalidationReply,
   revalidationRequest,
   type SessionId,
   sessionId,
+  txn,
+  type TxnBody,
   writeRequestPacket,
   type Zxid,
 } from '@quorate/protocol'
@@ -311,4 +314,72 @@ test('an observer that its leader needs is not kept for long by a follower that 
   for (const server of servers) server.start()
   // Before initLimit is over, which is 10 ticks.
   world.runUntil(() => world.leader?.id === 2, 1_000)
+})
+
+test('only an Apache observer may close a session that has moved, and its location ends with it', () => {
+  for (const capabilities of [undefined, 0]) {
+    const { fixture, leader } = servingLearner(undefined, options)
+    const observer = observerInSync(fixture, 4, capabilities)
+    const [session, type] = [7n as SessionId, OpCode.closeSession]
+    const isForwarded = () => {
+      const writer = new JuteWriter(64)
+      writeRequestPacket(writer, { session, cxid: 1, type, body: new Uint8Array(0) }, [])
+      observer.sendRaw(writer.copy())
+      fixture.endTurn()
+      return leader.packets.at(-1)!.endsWith(`type ${type}`)
+    }
+    const commit = (zxid: Zxid, body: TxnBody) => {
+      const header = { clientId: session, cxid: 1, zxid, time: 0, type: body.type }
+      leader.send(PacketType.inform, zxid, encode(txn, { header, body, digest: undefined }))
+    }
+    fixture.learnerTerm!.revalidate(session, 1_000)
+    leader.send(PacketType.revalidate, -1, encode(revalidationReply, { session, isValid: true }))
+    commit(z21, { type: OpCode.delete, path: '/a' })
+    assert.equal(isForwarded(), capabilities === undefined)
+    commit(z21 + 1, { type: OpCode.closeSession, paths2Delete: [] })
+    assert.ok(isForwarded())
+    leader.send(PacketType.sync, 0)
+    fixture.endTurn()
+    assert.deepEqual(observer.sent(PacketType.sync), [])
+  }
+})
+
+test('an observer waits for its master only if it has delivered more of the present epoch', () => {
+  for (const lastZxid of [z11 + 1, z20, z21]) {
+    const { fixture, leader } = servingLearner(undefined, options)
+    const observer = introduce(fixture, PacketType.observerInfo, lastZxid)
+    assert.equal(observer.packets.length === 1, lastZxid === z21)
+    observer.send(PacketType.ack, z30)
+    leader.sendCommitted(z21)
+    assert.ok(observer.isClosed)
+  }
+})
+
+test('a master sends the heartbeats that it offers, also while it is busy, and does not blame an observer for its own stall', () => {
+  for (const silentLeaderLimit of [-1, 0]) {
+    const { fixture } = servingLearner(undefined, { ...options, silentLeaderLimit })
+    const observer = observerInSync(fixture, 4, PeerCapability.heartbeats)
+    fixture.run(100)
+    fixture.role.keepAlive()
+    assert.equal(observer.sent(PacketType.heartbeat).length, silentLeaderLimit < 0 ? 2 : 0)
+    fixture.stall(2_000)
+    assert.equal(observer.isClosed, false)
+  }
+})
+
+test('a master that has its epoch keeps observers waiting until it serves, and then admits only valid ones', () => {
+  const fixture = new RoleFixture({ disk: diskAt11, options })
+  const leader = fixture.learn()
+  const [silent, observer] = [fixture.connectObserver(), fixture.connectObserver()]
+  fixture.run(300)
+  acceptEpoch(fixture, leader, z20)
+  const info = { serverId: 4, protocolVersion: 0x10000, configVersion: 0, capabilities: 0 }
+  observer.send(PacketType.observerInfo, z20, encodeLearnerInfo(info))
+  fixture.run(1_200)
+  serveLearner(fixture, leader)
+  assert.deepEqual(
+    [silent.isClosed, silent.packets, observer.packets],
+    [false, [], ['LEADERINFO 2:0']],
+  )
+  assert.deepEqual(introduce(fixture, PacketType.observerInfo, z11, 1).packets, [])
 })
