@@ -117,7 +117,7 @@ export class DurableState {
     const isSame = ([key, value]: [string, unknown]): boolean =>
       before[key as keyof HardState] === value
     if (!this.#isUnstored && Object.entries(change).every(isSame)) return
-    checkChange(before, next)
+    assertValidChange(before, next)
     assertInvariant(
       !this.identity.isClusterFinal || next.clusterId === before.clusterId,
       'a final consensus ID never changes',
@@ -165,7 +165,7 @@ export class DurableState {
   }
 }
 
-function checkChange(before: HardState, next: HardState): void {
+function assertValidChange(before: HardState, next: HardState): void {
   const { epoch, votedFor, acceptedEpoch, standing, clusterId } = next
   assertInvariant(epoch >= before.epoch, 'the epoch never decreases', before.epoch, epoch)
   assertInvariant(epoch < epochLimit, 'an epoch fits into a zxid', epoch)

@@ -1,8 +1,8 @@
-/** Renders one direction of a Raft or Paxos connection as text, in the words of each protocol. Snapshots are not supported. */
+/** Renders one direction of a Raft or Paxos connection as text, in the words of each protocol. */
 import { type ConsensusName, replicationWire } from '@quorate/consensus'
 import { long, QuorumPacketSplitter } from '@quorate/protocol'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
-import { zxidText } from '../world/memory-history.ts'
+import { signature, zxidText } from '../world/memory-history.ts'
 
 const { answerCodec, dataOf, Message, questionCodec, QuestionKind } = replicationWire
 
@@ -12,6 +12,7 @@ export class MessageTrace {
   readonly #splitter = new QuorumPacketSplitter()
   readonly #isRaft: boolean
   readonly #arePingsShown: () => boolean
+  #isInSnapshot = false
 
   constructor(consensus: ConsensusName, arePingsShown: () => boolean) {
     this.#isRaft = consensus === 'raft'
@@ -20,14 +21,28 @@ export class MessageTrace {
 
   take(chunk: Uint8Array): string[] {
     const texts: string[] = []
-    this.#splitter.push(chunk, 0, chunk.length, (type, zxid, bytes, start, end, authinfo) => {
-      texts.push(this.#textOf({ type, zxid, bytes, start, end, authinfo }))
-      return true
-    })
+    for (let at = 0; at < chunk.length;) {
+      if (this.#isInSnapshot) {
+        const signatureAt = Buffer.from(chunk).indexOf(signature, at)
+        if (signatureAt < 0) break
+        at = signatureAt + signature.length
+        this.#isInSnapshot = false
+      }
+      at = this.#splitter.push(
+        chunk,
+        at,
+        chunk.length,
+        (type, zxid, bytes, start, end, authinfo) => {
+          texts.push(this.textOf({ type, zxid, bytes, start, end, authinfo }))
+          this.#isInSnapshot = type === Message.snapshot
+          return !this.#isInSnapshot
+        },
+      )
+    }
     return texts.filter((text) => text !== '')
   }
 
-  #textOf(packet: ReceivedPacket): string {
+  protected textOf(packet: ReceivedPacket): string {
     const { type, zxid } = packet
     switch (type) {
       case Message.question:
@@ -43,6 +58,8 @@ export class MessageTrace {
         return `position ${zxidText(zxid)}${hint === zxid ? '' : `, try ${zxidText(hint)}`}`
       }
       case Message.match:
+      case Message.snapshot:
+      case Message.commitOffer:
       case Message.commit:
         return `${nameByType.get(type)} ${zxidText(zxid)}`
       case Message.append:

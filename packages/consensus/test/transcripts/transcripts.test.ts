@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import type { TranscriptPlayer } from './transcript.ts'
 import { ElectionTranscript } from './election-transcript.ts'
 import { EnsembleTranscript } from './ensemble-transcript.ts'
+import { RuleTranscript } from './rule-transcript.ts'
 
 const isRewriting = process.env['REWRITE'] === '1'
 
@@ -14,6 +15,7 @@ const players: Readonly<Record<string, () => TranscriptPlayer>> = {
   election: () => new ElectionTranscript(),
   paxos: () => new EnsembleTranscript('paxos'),
   raft: () => new EnsembleTranscript('raft'),
+  rules: () => new RuleTranscript(),
   zab: () => new EnsembleTranscript(),
 }
 

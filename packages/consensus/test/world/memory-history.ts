@@ -26,7 +26,7 @@ export interface MemoryDisk {
   acceptedEpoch: number
 }
 
-const signature = 'BenWasHere'
+export const signature = 'BenWasHere'
 
 export class MemoryHistory implements ZabHistory {
   currentEpoch = 0
@@ -53,6 +53,8 @@ export class MemoryHistory implements ZabHistory {
   isImageLate = false
   /** The receiver of the last snapshot that began to arrive. */
   receiver: MemoryReceiver | undefined
+  /** The snapshots and log readers that have not been closed. */
+  readonly opened = new Set<object>()
   readonly #complete: Completion
   /** The change of the log that has not completed yet. */
   #inFlight: string | undefined
@@ -210,8 +212,9 @@ export class MemoryHistory implements ZabHistory {
         reader.end = record.bytes.length
         return true
       },
-      close() {},
+      close: (): void => void this.opened.delete(reader),
     }
+    this.opened.add(reader)
     return reader
   }
 
@@ -232,6 +235,7 @@ export class MemoryHistory implements ZabHistory {
 
   #image(): StateImage {
     const applied = [...this.applied]
+    this.opened.add(applied)
     let at = 0
     return {
       zxid: this.applied.at(-1)?.zxid ?? this.snapshotZxid,
@@ -247,7 +251,7 @@ export class MemoryHistory implements ZabHistory {
         this.tailCount++
         return false
       },
-      close() {},
+      close: () => void this.opened.delete(applied),
     }
   }
 
@@ -272,6 +276,7 @@ export function zxidText(zxid: Zxid): string {
 }
 
 export class MemoryReceiver implements StateReceiver {
+  isOpen = true
   queuedBytes = 0
   onDrained: (() => void) | undefined
   readonly #install: (snapshot: readonly Proposal[], done: () => void) => void
@@ -290,10 +295,13 @@ export class MemoryReceiver implements StateReceiver {
   }
 
   install(done: () => void): void {
+    this.isOpen = false
     this.#install(this.#snapshot, done)
   }
 
-  abort(): void {}
+  abort(): void {
+    this.isOpen = false
+  }
 
   /** The length of the stream, or −1 when it is not all there. */
   #parse(bytes: Uint8Array): number {

@@ -7,6 +7,7 @@ import {
   type Engine,
   engineDefaults,
   type EngineName,
+  type EnginePorts,
   type LeaderHost,
   type LeaderTerm,
   type LearnerHost,
@@ -217,6 +218,11 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
 
   // Links and disk.
 
+  dial: EnginePorts['dial'] = (port, serverId, listener) =>
+    port === 'quorum'
+      ? this.#dialQuorumPort(serverId, listener)
+      : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link))
+
   breakLinks(peer: number): void {
     for (const link of this.#links) if (link.peerId === peer) link.break()
   }
@@ -263,10 +269,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
         hardState: history,
         memberships: this,
         host: this,
-        dial: (port, serverId, listener) =>
-          port === 'quorum'
-            ? this.#dialQuorumPort(serverId, listener)
-            : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link)),
+        dial: this.dial,
         report: (report) => this.#report(report),
         random: () => world.random(id),
         isWellFormed: isWellFormedTxn,

@@ -5,6 +5,7 @@
  * the first election of a new ensemble, which it recognises by a candidate without a consensus ID. Otherwise it waits until a leader
  * admits it (see leader/admission.ts).
  */
+import { epochOf } from '@quorate/protocol'
 import { codeProbe } from '@quorate/protocol/internal'
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { ClusterIdentity, ServerState } from '../network/messages.ts'
@@ -29,9 +30,10 @@ export class VotingEligibility {
     this.#server = server
   }
 
-  /** The epoch of this server's next campaign. */
+  /** The epoch of this server's next campaign. The log can be newer than the hard state if only `dataDir` was restored from a backup. */
   get nextEpoch(): number {
-    return Math.max(this.#epochHeard, this.#server.state.current.epoch) + 1
+    const { state, log } = this.#server
+    return Math.max(this.#epochHeard, state.current.epoch, epochOf(log.lastZxid)) + 1
   }
 
   /** This server has not served in its epoch, so a candidate may still be about to lead it. */
