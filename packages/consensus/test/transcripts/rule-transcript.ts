@@ -21,8 +21,8 @@ import { serverLine } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { zxidText } from '../world/memory-history.ts'
 import type { MemoryServer } from '../world/memory-server.ts'
-import { txnOf } from '../world/transactions.ts'
-import { fieldsIn, ScriptedPeer } from './scripted-peer.ts'
+import { textTransaction, txnOf } from '../world/transactions.ts'
+import { fieldsIn, idsIn, ScriptedPeer } from './scripted-peer.ts'
 import { type Command, TranscriptPlayer, zxidIn, zxidsIn } from './transcript.ts'
 
 const routineCodes = new Set(['LEARNER_SYNC', 'SYNCHRONISING', 'LEARNER_LEFT', 'HISTORY_FETCHING'])
@@ -65,7 +65,10 @@ class Scene {
     observer: {
       completed: (_, what) => this.#print(what.replaceAll(/ \(member\)|,| the log/g, '')),
       hostCalled: (_, what) => this.#print(what),
-      delivered: (_, { zxid }) => this.#print(`delivers ${zxidText(zxid)}`),
+      delivered: (_, { zxid }) => {
+        this.#print(`delivers ${zxidText(zxid)}`)
+        if (this.#onDelivery.length > 0) this.#act(this.#onDelivery.splice(0))
+      },
       termStarted: (_, term) => this.#print((this.#term = term).role),
       termEnded: () => this.#print('term ends'),
       membershipChanged: (_, text) =>
@@ -78,6 +81,7 @@ class Scene {
   #term: Term | undefined
   #effects: { text: string; readonly to: number[]; readonly atMs: number }[] = []
   #hidden: RegExp | undefined
+  #onDelivery: string[] = []
 
   readonly #actions: Readonly<Record<string, (words: readonly string[]) => unknown>> = {
     raft: (words) => this.#start('raft', words),
@@ -120,7 +124,10 @@ class Scene {
     keepAlive: () => this.#server.member!.keepAlive!(),
     transfer: ([id]) =>
       this.#print(`${this.#server.member!.transferLeadership(id ? Number(id) : undefined)}`),
-    submit: ([zxid]) => this.#leading.submit(txnOf(zxid ? zxidIn(zxid) : this.#leading.nextZxid())),
+    submit: ([bytes = '1']) => {
+      const zxid = this.#leading.nextZxid()
+      this.#leading.submit({ zxid, bytes: textTransaction(zxid, 'x'.repeat(Number(bytes))) })
+    },
     add: ([id]) => this.#reconfigure({ joining: serverLine(Number(id)) }),
     remove: ([leaving]) => this.#reconfigure({ leaving }),
     replace: ([newMembers]) =>
@@ -137,6 +144,18 @@ class Scene {
       this.#server.touch(7n, 9)
       this.#learning.reportTouches!()
     },
+    sync: () => this.#learning.sync(request),
+    onDelivery: (words) => this.#onDelivery.push(...words),
+    refuseState: () =>
+      Object.assign(this.#server.history.receiver!, {
+        isOpen: false,
+        install: (done: (refusal: Error) => void) => done(new Error('unusable')),
+      }),
+    tearLog: () => {
+      const { history } = this.#server
+      const read = history.readAfter.bind(history)
+      history.readAfter = (after) => Object.assign(read(after)!, { next: () => false })
+    },
     show: (keys) => this.#show(keys),
   }
 
@@ -145,9 +164,7 @@ class Scene {
     const sinceMs = this.#world.nowMs
     this.#effects = []
     for (const step of steps) {
-      for (const [first, ...words] of step.split(' & ').map((it) => it.split(' ')))
-        if (first in this.#actions) this.#actions[first](words)
-        else for (const id of zxidsIn(first.replaceAll(/\d+/g, '0:$&'))) this.#peer(id).act(words)
+      for (const action of step.split(' & ')) this.#act(action.split(' '))
       this.#world.run(0)
     }
     const texts = this.#effects.map(({ text, to, atMs }, at) => {
@@ -177,6 +194,11 @@ class Scene {
 
   get #learning(): LearnerTerm {
     return this.#term as LearnerTerm
+  }
+
+  #act([first, ...words]: readonly string[]): void {
+    if (first in this.#actions) this.#actions[first](words)
+    else for (const id of idsIn(first)) this.#peer(id).act(words)
   }
 
   #start(engine: 'raft' | 'paxos', words: readonly string[]): void {
@@ -212,7 +234,12 @@ class Scene {
       acceptedEpoch,
     }
     if (words.includes('blank')) history.wipe()
-    Object.assign(history, { needsSnapshot: words.includes('damaged'), isImageLate: true })
+    Object.assign(history, {
+      needsSnapshot: words.includes('damaged'),
+      isImageLate: true,
+      surveyAfter: (_: number, ready: (log: object) => void) =>
+        server.after(0, () => ready(history)),
+    })
     server.consensus = engine
     server.enforcesGrants = () => false
     server.leaderUnreachable = () => this.#print('leader unreachable')
@@ -232,11 +259,12 @@ class Scene {
   }
 
   #show(keys: readonly string[]): void {
-    const { member, history, lastSeen, contactMs } = this.#server
+    const { member, history, lastSeen, contactMs, isTurnEndDue } = this.#server
     const status = member!.status()
     const values: Record<string, unknown> = {
       ...status,
       contactMs,
+      isTurnEndDue,
       applied: zxidText(history.appliedZxids.at(-1) ?? -1),
       latest: zxidText(lastSeen.version),
       heard: [...status.lastContactMsByServerId.keys()],

@@ -9,6 +9,7 @@ import {
   encode,
   JuteWriter,
   long,
+  OpCode,
   PeerCapability,
   revalidationReply,
   revalidationRequest,
@@ -16,6 +17,7 @@ import {
   string,
   writeQuorumPacket,
 } from '@quorate/protocol'
+import { zxidIn as headerZxidIn } from '../../src/parts/log/txn-bytes.ts'
 import { greetingByEngine } from '../../src/parts/peers/engine-greeting.ts'
 import type { ReceivedPacket } from '../../src/parts/peers/packet-channel.ts'
 import { FakeLink } from '../world/fake-link.ts'
@@ -37,12 +39,17 @@ const {
   welcomeCodec,
 } = replicationWire
 
+/** Parses `2,10-12`. */
+export function idsIn(text: string): readonly number[] {
+  return zxidsIn(text.replaceAll(/\d+/g, '0:$&'))
+}
+
 /** The fields of any message. `config=1,2/3@2:1` has the voters 1 and 2, the observer 3 and the version 2:1. */
 export function fieldsIn(words: readonly string[], epoch: number) {
   const values = valuesIn(words)
   const number = (key: string, usual: number): number => Number(values.get(key) ?? usual)
   const [members, version = '1:0'] = (values.get('config') ?? '1,2,3').split('@')
-  const [voters, observers] = members.split('/').map((ids) => ids.split(',').map(Number))
+  const [voters, observers] = members.split('/').map((ids) => idsIn(ids))
   const clusterId = (values.get('id') ?? 'a').repeat(16)
   return {
     values,
@@ -78,6 +85,8 @@ class DetailedTrace extends MessageTrace {
     if (type === Message.ping && start >= 0 && end > start) return `${text} with touches`
     if (type === Message.answer && dataOf(answerCodec, packet).sender.isCampaigning)
       return `${text} (campaigning)`
+    if (type === Message.entry && headerZxidIn(packet.bytes, start, end) !== zxid)
+      return 'a corrupt entry'
     if (type === Message.heartbeat) return zxid === 0 ? 'heartbeat' : 'busy'
     if (type === Message.backlog) return `backlog ${zxid}`
     return type === Message.alive ? 'alive' : text
@@ -146,7 +155,10 @@ export class ScriptedPeer {
       send(
         Message.question,
         1,
-        encode(questionCodec, { kind: QuestionKind[words[0] as 'vote'], sender: fields }),
+        encode(questionCodec, {
+          kind: QuestionKind[words[0] as 'vote'] ?? Number(words[0]),
+          sender: fields,
+        }),
       )
     else if (isAnswer)
       send(
@@ -181,6 +193,7 @@ export class ScriptedPeer {
     if (kind === 'position') return encode(long, other('try'))
     if (kind === 'established') return encode(string, membership)
     if (kind === 'request') return new Uint8Array(16 + fields.number('bytes', 0))
+    if (kind === 'syncRequest') return new Uint8Array(16).with(15, OpCode.sync)
     if (kind === 'session') return encode(revalidationRequest, touch)
     if (kind === 'verdict') return encode(revalidationReply, touch)
     if (kind !== 'entry') return null

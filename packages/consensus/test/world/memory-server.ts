@@ -58,10 +58,10 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   isDiskHeld = false
   /** Added to each disk operation. */
   slowDiskMs = 0
+  isTurnEndDue = false
   readonly #world: MemoryEnsemble
   readonly #options: ZabOptions
   readonly #links = new Set<MemoryLink>()
-  #isTurnEndDue = false
   #operations: Operation[] = []
   #touched: { readonly session: bigint; readonly timeoutMs: number }[] = []
 
@@ -105,7 +105,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     this.term = undefined
     this.engine = undefined
     this.member = undefined
-    this.#isTurnEndDue = false
+    this.isTurnEndDue = false
     this.#operations = []
     this.#touched = []
     for (const link of this.#links) link.abandon()
@@ -207,10 +207,10 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
   }
 
   requestTurnEnd(): void {
-    if (this.#isTurnEndDue) return
-    this.#isTurnEndDue = true
+    if (this.isTurnEndDue) return
+    this.isTurnEndDue = true
     this.after(0, () => {
-      this.#isTurnEndDue = false
+      this.isTurnEndDue = false
       this.engine?.turnEnded()
       this.member?.turnEnded()
     })

@@ -1,0 +1,172 @@
+/** The policies that all engines share, each at its boundaries. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { disklessIdOf, engineDefaults, isNoOp } from '@quorate/consensus'
+import { OpCode, PacketType, PeerCapability, txnHeaderLength } from '@quorate/protocol'
+import { maySendLog } from '../../src/parts/catch-up/log-or-snapshot.ts'
+import { LearnerWatch } from '../../src/parts/leading/learner-watch.ts'
+import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
+import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
+import { isTakeoverFence, takeoverFenceCxid } from '../../src/parts/log/takeover-fence.ts'
+import { directlyFollows, noOpTxn, zxidIn } from '../../src/parts/log/txn-bytes.ts'
+import { serverOfLearner } from '../../src/parts/peers/diskless-id.ts'
+import { engineOfGreeting } from '../../src/parts/peers/engine-greeting.ts'
+import { GrantGate } from '../../src/parts/peers/grant-gate.ts'
+import { isUnconditionalClose } from '../../src/parts/peers/unconditional-close.ts'
+import { ReportLimiter } from '../../src/parts/report-limiter.ts'
+import { RoleLife } from '../../src/parts/role-life.ts'
+import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
+import { z11, z13, z21 } from '../world/transactions.ts'
+import { VirtualTime } from '../world/virtual-time.ts'
+
+test('the log is sent if it is durable, and short in transactions or beside the snapshot', () => {
+  const window = new ProposalWindow(1)
+  window.reset([], 1_000)
+  const sends = (
+    after: number,
+    logBytes: number,
+    { factor = 0.5, durable = 1_000 } = {},
+  ): boolean => {
+    const log = { sizesAfter: () => ({ snapshotBytes: 100, logBytes }) }
+    return maySendLog(
+      { options: { snapshotSizeFactor: factor, commitLogCount: 1 }, log, window, durable },
+      after,
+    )
+  }
+  assert.deepEqual(
+    [sends(600, 2 ** 28), sends(599, 50), sends(1, 51, { factor: 0 })],
+    [true, true, true],
+  )
+  assert.deepEqual([sends(600, 2 ** 28 + 1), sends(599, 51), sends(0, 0)], [false, false, false])
+  assert.ok(!sends(600, 0, { durable: 999 }) && !sends(600, 0, { factor: -1 }))
+})
+
+test('a link is long after five slow round trips that span 100 times the threshold', () => {
+  const verdicts = [4, 5, 1_000].map((roundTripMs) => {
+    const distance = new LinkDistance(5)
+    for (let count = 1; ; count++) {
+      distance.pinged(count, 0)
+      assert.equal(distance.answered(count - 1, 0), false)
+      if (!distance.answered(count, roundTripMs)) return `${distance.isLong} after ${count}`
+    }
+  })
+  assert.deepEqual(verdicts, ['false after 1', 'true after 100', 'true after 5'])
+})
+
+test('a learner is dismissed when the limit of its phase has passed since its last progress', () => {
+  const usual = {
+    phase: 'serving',
+    isGone: false,
+    isWaiting: false,
+    acknowledges: true,
+    ackedZxid: 0,
+    feed: { isOverfull: false },
+  }
+  /** The learner is sent the zxids 2 and 3. `at100` runs after 100 ms. */
+  const dismissal = (
+    fields: Partial<typeof usual>,
+    at100?: (watch: LearnerWatch, learner: typeof usual) => void,
+  ): number => {
+    const clock = { nowMs: 0 }
+    const learner = { ...usual, ...fields, dismiss: (): void => void (learner.isGone = true) }
+    const watch = new LearnerWatch(learner, clock)
+    for (const zxid of [2, 3]) watch.sent(zxid)
+    for (let nowMs = 1; !learner.isGone && nowMs <= 999; nowMs++) {
+      clock.nowMs = nowMs
+      if (clock.nowMs === 100) at100?.(watch, learner)
+      watch.ticked({ ...engineDefaults, tickTimeMs: 40 }, 3)
+    }
+    return clock.nowMs
+  }
+  const acknowledging = (zxid: number): number =>
+    dismissal({ isWaiting: true }, (watch, learner) => {
+      learner.ackedZxid = zxid
+      watch.acknowledged()
+    })
+  assert.deepEqual([1, 2, 3].map(acknowledging), [201, 301, 999])
+  assert.equal(dismissal({ phase: 'syncing', ackedZxid: 3 }), 401)
+  assert.equal(dismissal({ phase: 'syncing', isWaiting: true }), 201)
+  assert.equal(dismissal({ isWaiting: true, acknowledges: false }), 999)
+  assert.equal(dismissal({ feed: { isOverfull: true } }), 1)
+  assert.equal(
+    dismissal({}, (watch) => watch.progressed()),
+    301,
+  )
+})
+
+test('a role that has ended waits for all of its operations, and continues none', () => {
+  const clock = new VirtualTime()
+  const life = new RoleLife(clock)
+  const pending: (() => void)[] = []
+  const leftWhenIdle: number[] = []
+  for (let count = 0; count < 2; count++) life.run((done) => pending.push(done), assert.fail)
+  life.end(() => leftWhenIdle.push(pending.length))
+  life.after(1, assert.fail)
+  clock.run(1)
+  while (pending.length > 0) pending.pop()!()
+  assert.deepEqual(leftWhenIdle, [0])
+})
+
+test('a code logs sixteen different messages in thirty seconds', () => {
+  const clock = new VirtualTime()
+  let count = 0
+  const limiter = new ReportLimiter({ clock, report: () => count++ })
+  const counts = [0, 29_999, 1].map((durationMs) => {
+    clock.run(durationMs)
+    for (let at = 0; at < 40; at++)
+      limiter.report({ level: 'warn', code: 'PEER_REFUSED', message: `${at >> 1}` })
+    return count
+  })
+  assert.deepEqual(counts, [16, 16, 32])
+})
+
+test('a server that cannot enforce grants is not added or promoted while it is remembered', () => {
+  const clock = new VirtualTime()
+  let isEnforced = false
+  const host = { enforcesGrants: () => isEnforced } as never
+  const memberships = new MemoryMemberships(membershipOf({ voters: [1, 2], observers: [3] }))
+  const gate = new GrantGate({ clock, host, memberships, report() {} }, new ProposalWindow(1))
+  const refuses = (voters: number[], ...observers: number[]): boolean =>
+    gate.refusesChange(membershipOf({ voters, observers }))
+  for (const id of [2, 3, disklessIdOf(4)]) gate.refuses(id, {})
+  assert.ok(!gate.isRefusingAny && !refuses([1, 3]))
+  isEnforced = true
+  clock.run(70_000)
+  assert.ok(gate.isRefusingAny && refuses([1, 3]) && refuses([1], 4) && !refuses([1, 2], 3))
+  clock.run(1)
+  assert.ok(!refuses([1, 3]))
+  for (const id of [2, 3, 4]) gate.refuses(id, { capabilities: PeerCapability.grants })
+  assert.ok(!gate.isRefusingAny)
+  for (let id = 0; id <= 1_024; id++) gate.refuses(id, {})
+  assert.deepEqual([gate.isUnable(1_023), gate.isUnable(1_024)], [false, true])
+})
+
+test('a no-op is a whole header of an error transaction of session 0', () => {
+  const header = noOpTxn(z11).slice(0, txnHeaderLength)
+  assert.ok(isNoOp(header) && !isNoOp(header.subarray(0, -1)))
+  for (const at of [0, 7, txnHeaderLength - 1]) assert.ok(!isNoOp(header.with(at, 1)))
+  assert.deepEqual(
+    [0, 1].map((cut) => zxidIn(header, 0, header.length - cut)),
+    [z11, undefined],
+  )
+})
+
+test('only a later epoch starts the counter again', () => {
+  assert.ok(directlyFollows(z21, z13) && !directlyFollows(z11, z13) && !directlyFollows(z11, z21))
+})
+
+const isMarked = (type: number, length: number): boolean =>
+  isUnconditionalClose({ type, body: new Uint8Array(length) } as never)
+
+test('the marks in IDs, cxids, greetings and requests are recognised at their limits', () => {
+  assert.equal(serverOfLearner(disklessIdOf(0)), 0)
+  const last = takeoverFenceCxid(255, 0x1f_ffff)
+  assert.ok(isTakeoverFence(last) && !isTakeoverFence(last + 1))
+  const greetings = [PacketType.followerInfo, PacketType.observerInfo, -1, 0]
+  assert.deepEqual(greetings.map(engineOfGreeting), ['zab', 'zab', 'zab', undefined])
+  assert.ok(
+    isMarked(OpCode.closeSession, 1) &&
+      !isMarked(OpCode.closeSession, 0) &&
+      !isMarked(OpCode.create, 1),
+  )
+})
