@@ -294,10 +294,11 @@ export class LeaderAuthority implements Leading, Required<LeaderHost>, PipelineL
   }
 
   turnEnded(): void {
+    this.#locals.turnEnded()
+    if (!this.#globals.expiry.isUnfinished) return
+    this.#globals.expiry.resume(this.#host.nowMs)
     // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
-    const isExpiring = this.#globals.expiry.isUnfinished
-    if (isExpiring) this.#globals.expiry.resume(this.#host.nowMs)
-    if (this.#locals.turnEnded() || isExpiring) this.#host.requestTurnEnd()
+    this.#host.requestTurnEnd()
   }
 
   // Calls from the engine.

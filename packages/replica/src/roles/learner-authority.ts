@@ -398,7 +398,7 @@ export class LearnerAuthority implements Required<Omit<Authority, Unused>>, Requ
   }
 
   turnEnded(): void {
-    if (this.#locals.turnEnded()) this.#host.requestTurnEnd()
+    this.#locals.turnEnded()
   }
 
   /** @returns whether the request creates an ephemeral node */

@@ -87,7 +87,7 @@ export abstract class WritelessAuthority implements Authority {
   }
 
   turnEnded(): void {
-    if (this.locals.turnEnded()) this.host.requestTurnEnd()
+    this.locals.turnEnded()
   }
 
   /** A global session cannot be closed now. Without its client, it expires once the server can log again. */

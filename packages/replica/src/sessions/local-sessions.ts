@@ -88,12 +88,12 @@ export class LocalSessions implements SessionExpiryHost {
 
   ticked(): void {
     this.#expiry.run(this.#host.nowMs)
+    if (this.#expiry.isUnfinished) this.#host.requestTurnEnd()
   }
 
-  /** @returns whether more sessions may have to be expired in the next event-loop iteration */
-  turnEnded(): boolean {
+  turnEnded(): void {
     if (this.#expiry.isUnfinished) this.#expiry.resume(this.#host.nowMs)
-    return this.#expiry.isUnfinished
+    if (this.#expiry.isUnfinished) this.#host.requestTurnEnd()
   }
 
   #end(session: Session, isExpired: boolean): void {
