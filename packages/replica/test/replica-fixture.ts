@@ -19,12 +19,14 @@ import {
   JuteWriter,
   OpCode,
   openAcl,
+  outcomesRequest,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   replyHeader,
   type ReplyHeader,
   type SessionId,
+  sessionPassword,
   setAclRequest,
   setDataRequest,
   utf8Encode,
@@ -390,6 +392,26 @@ export function setAcl(client: TestClient, path: string, acl: readonly Acl[], ve
 
 export function sendSync(client: TestClient, path = '/'): number {
   return client.send(OpCode.sync, pathRecord, { path })
+}
+
+export function sendClose(client: TestClient): number {
+  return client.send(OpCode.closeSession, noRecord, {})
+}
+
+export function sendOutcomesQuery(client: TestClient, ended?: SessionId): number {
+  const questions = [{ xid: 99, after: 0 }]
+  const proof = ended === undefined ? {} : { ended: { id: ended, passwd: sessionPassword(ended) } }
+  return client.send(OpCode.outcomes, outcomesRequest, { questions, ...proof })
+}
+
+/** Asks whether the root exists. */
+export function sendLinearizableRead(client: TestClient): number {
+  const read = Uint8Array.of(0, 0, 0, OpCode.exists, 0, 0, 0, 1, 0x2f, 0)
+  return client.send(
+    OpCode.linearizableRead,
+    { ...noRecord, encode: (out) => out.writeBytes(read) },
+    {},
+  )
 }
 
 export function closeSession(client: TestClient): Reply {

@@ -3,13 +3,16 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import {
+  Capability,
   CreateMode,
   digestId,
   ErrorCode,
+  multiRequest,
   OpCode,
   pathRecord,
   pathWatchRequest,
   Perms,
+  reconfigRequest,
   utf8Encode,
 } from '@quorate/protocol'
 import { ipIdentity } from '@quorate/tree'
@@ -22,6 +25,7 @@ import {
   noRules,
   parseAccess,
 } from '../../src/access/access-rules.ts'
+import { forgottenPath } from '../../src/access/forgotten-paths.ts'
 import { Right } from '../../src/access/grant-tree.ts'
 import { Refusals } from '../../src/access/refusals.ts'
 import type { AuditEvent } from '../../src/audit/audit-event.ts'
@@ -30,7 +34,9 @@ import {
   create,
   exists,
   remove,
+  setAcl,
   setData,
+  takeEvents,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
@@ -270,4 +276,120 @@ test('the report stays small, counts every refusal, and forgets what has been gr
   ])
   const granted = new AccessPolicy({ ...noRules, grants: [grant('ip:10.0.0.0/8', '/apps')] }, 2)
   assert.deepEqual(refusals.report(granted, 0), { refusals: [], omittedCount: 0 })
+})
+
+const ancestorAcl = (levels: number) => [
+  { perms: 0, id: { scheme: 'ancestor', id: `${levels}:1` } },
+]
+const deletes = (...paths: string[]) =>
+  paths.map((path) => ({ type: OpCode.delete, path, version: -1 }))
+const noChange = { joiningServers: null, leavingServers: null, newMembers: null, curConfigId: -1 }
+// prettier-ignore
+const requests: [string, (client: TestClient) => { err: number }, ...missing: string[]][] = [
+  ['a sync of any path', (it) => it.ask(OpCode.sync, pathRecord, { path: '/other' })],
+  ['a list of ephemerals', (it) => it.ask(OpCode.getEphemerals, pathRecord, { path: '/' })],
+  ['a reconfiguration', (it) => it.ask(OpCode.reconfig, reconfigRequest, noChange), 'write /zookeeper/config'],
+  ['a multi', (it) => it.ask(OpCode.multi, multiRequest, deletes('/x', '/y', '/apps/orders/a')), 'write /x', 'write /y'],
+  ['an empty container above the grant', (it) => create(it, '/apps', { data: new Uint8Array(0), flags: CreateMode.container })],
+  ['an empty value above the grant', (it) => setData(it, '/apps', ''), 'write /apps'],
+  ['a sequential child of the root', (it) => create(it, '/s', { flags: CreateMode.persistentSequential }), 'write /'],
+  ['a copy of a readable ACL', (it) => create(it, '/apps/orders/a', { acl: ancestorAcl(1) })],
+  ['a create with another ACL’s copy', (it) => create(it, '/apps/orders/a', { acl: ancestorAcl(2) }), 'read /apps'],
+  ['a setACL with another ACL’s copy', (it) => setAcl(it, '/apps/orders/a', ancestorAcl(2)), 'read /apps'],
+  ['an invalid request for a copy', (it) => create(it, '/apps/orders/a', { acl: ancestorAcl(9) })],
+]
+for (const [name, send, ...missing] of requests)
+  test(`${name} ${missing.length > 0 ? 'is reported, and refused if grants are enforced' : 'is granted'}`, () => {
+    const { world, login, change } = scene(orders)
+    const client = login('orders:first')
+    for (const [mode, count] of [
+      ['enforce', 1],
+      ['off', 0],
+      ['report', 2],
+    ] as const) {
+      change({ mode })
+      assert.equal(send(client).err === NoAuth, mode === 'enforce' && missing.length > 0)
+      const { refusals } = world.replica.inspection.admission.refusals()
+      assert.deepEqual(
+        refusals.map(({ need, path }) => `${need} ${path}`),
+        missing.slice(0, count),
+      )
+    }
+  })
+
+test('no grant allows the deletion of the whole tree', () => {
+  const client = scene({ mode: 'enforce', grants: [grant('everyone', '/')] }).world.client()
+  client.connect({ capabilities: Capability.subtreeDeletes })
+  const isRefused = (path: string) =>
+    client.ask(OpCode.deleteSubtree, pathRecord, { path }).err === NoAuth
+  assert.deepEqual(['/', '/a'].map(isRefused), [true, false])
+  assert.equal(create(client, 'relative').err, ErrorCode.BadArguments)
+})
+
+for (const mode of ['off', 'report', 'enforce'] as const)
+  test(`in the mode ${mode}, events and results without a grant follow the mode`, () => {
+    const { world, root, login, change } = scene({ ...orders, mode: 'off' })
+    const client = login('orders:first')
+    for (const it of [client, root]) exists(it, '/other', true)
+    change({ mode })
+    const { body } = create(login('root:secret'), '/other')
+    const { admission, access } = world.replica.inspection
+    const { gate, admitted } = client.connection
+    assert.deepEqual(
+      [takeEvents(root).length, takeEvents(client).length],
+      [1, Number(mode !== 'enforce')],
+    )
+    assert.equal(admission.refusals().refusals.length, Number(mode !== 'off'))
+    assert.equal(gate!.maySeeOutcome(admitted, body), mode !== 'enforce')
+    assert.equal(access.recordingSinceMs, mode === 'off' ? undefined : world.wallMs)
+  })
+
+test('a revoked user’s session is listed while it lives, wherever it has logged in', () => {
+  const { world, connect, login, change } = scene({ users: [user('orders'), user('other')] })
+  const [left, refused] = [login('orders:first'), connect()]
+  authenticate(connect(), 'other:wrong')
+  change({ revocations: ['user:orders'] })
+  authenticate(refused, 'orders:first')
+  const { access } = world.replica.inspection
+  world.advance(1_000)
+  assert.deepEqual(
+    [...access.revokedSessions],
+    [left, refused].map((it) => [it.connection.sessionId, ['user:orders']]),
+  )
+  world.advance(20_000)
+  world.advance(0)
+  assert.equal(access.revokedSessions.size, 0)
+})
+
+test('a revoked certificate gets no session, and the deletion of the rules ends all logins', () => {
+  const { world, root, login } = scene({ ...orders, revocations: ['x509:CN=a'] })
+  const [client, certified] = [
+    login('orders:first'),
+    Object.assign(world.client(), { certificateName: 'CN=a' }),
+  ]
+  certified.sendConnect()
+  assert.deepEqual([certified.isClosed, world.tree.timeoutMsBySession.size], [true, 2])
+  remove(root, accessPath)
+  assert.ok(client.isClosed)
+})
+
+test('a server follows the list of forgotten paths, and logs each unreadable version once', () => {
+  const { world, root } = scene({})
+  const { zxid } = create(root, forgottenPath)
+  create(root, '/'.padEnd(forgottenPath.length, 'x'))
+  assert.partialDeepStrictEqual(
+    { ...world.replica.inspection.access },
+    { forgotten: 'unreadable', forgottenZxid: zxid },
+  )
+  assert.deepEqual(
+    world.reports.map(({ code }) => code),
+    ['ACCESS_CHANGED', 'FORGOTTEN_UNREADABLE'],
+  )
+})
+
+test('not even a superuser reads the value of the rules, unlike that of a similar path', () => {
+  const { root } = scene({})
+  const similar = '/'.padEnd(accessPath.length, 'x')
+  create(root, similar)
+  assert.deepEqual([get(root, accessPath), get(root, similar)], [NoAuth, Ok])
 })

@@ -5,6 +5,7 @@ import * as fc from 'fast-check'
 import {
   addForgotten,
   forgets,
+  forgottenBoundsOf,
   type ForgottenPath,
   parseForgotten,
 } from '../../src/access/forgotten-paths.ts'
@@ -26,6 +27,7 @@ test('a damaged list or a later version is not mistaken for an empty list', () =
   for (const text of [
     '{',
     'null',
+    '{"version":1,"paths":[{"path":"a","zxids":{},"timeMs":1}]}',
     '{"version":2,"paths":[]}',
     '{"version":1,"paths":[{"path":"/a"}]}',
   ])
@@ -45,7 +47,7 @@ test('an entry replaces the earlier ones in its subtree, and no others', () => {
 test('a full list merges its expired entries, and otherwise takes no more', () => {
   const full = [entry('/a', 1), entry('/b', 2), entry('/c', 3)]
   const add = (expiredMs: number) =>
-    addForgotten(full, entry('/d', 4), { bytesMax: 160, expiredMs })
+    addForgotten(full, entry('/d', 4), { bytesMax: 145, expiredMs })
   assert.equal(add(0), undefined)
   assert.deepEqual(parseForgotten(add(3)!), [
     { ...entry('/', 2), timeMs: 0 },
@@ -73,4 +75,13 @@ test('no addition makes a forgotten value readable again', () => {
           )
     }),
   )
+})
+
+test('a request is bounded by the entries above and below its path, from its zxid on', () => {
+  const list = [entry('/', 4), entry('/a', 5), entry('/a/b/c', 6), entry('/other', 7)]
+  const zxidsOf = (...args: Parameters<typeof forgottenBoundsOf>) =>
+    forgottenBoundsOf(...args).map(({ zxid }) => zxid)
+  assert.deepEqual(zxidsOf(list, '/a/b', 0, 5), [5, 6])
+  assert.deepEqual(zxidsOf('unreadable', '/a'), [Number.MAX_SAFE_INTEGER])
+  assert.deepEqual([...zxidsOf(list, '/zookeeper/quota'), ...zxidsOf(undefined, '/')], [])
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { superIdentity } from '@quorate/tree'
 import { AccessPolicy, userIdentity } from '../../src/access/access-policy.ts'
 import {
   accessCountsMax,
@@ -126,9 +127,9 @@ for (const group of [0, 1])
     let rules: AccessRules = { ...noRules, users: [user('a'), user('b')] }
     const edit = (at: number, change: Partial<AccessRules>) =>
       (rules = edited(rules, change, { 0: at, 1: 100 + at }))
-    const seen = (name: string, path: string) => {
+    const seen = (name: string, path: string, times = [5, 15, 25, 35, 45, 55]) => {
       const bounds = pastBoundsOf(new AccessPolicy(rules, 1), loginOf(name), '/x', group)
-      return [5, 15, 25, 35, 45, 55].filter(
+      return times.filter(
         (at) => !isBeforeGrant(bounds, { zxid: 100 * group + at, timeMs: at }, path),
       )
     }
@@ -140,6 +141,42 @@ for (const group of [0, 1])
     assert.deepEqual(seen('a', '/x/other'), [25, 45, 55])
     assert.deepEqual(seen('a', '/x/own'), [25, 35, 45, 55])
     assert.deepEqual(seen('b', '/x'), [])
+    assert.deepEqual(seen('a', '/x/other', [20, 21, 30, 31, 40, 41]), [21, 30, 41])
+    assert.deepEqual(seen('a', ''), [45, 55])
     edit(50, { mode: 'report' })
     assert.deepEqual(seen('b', '/x'), [5, 55])
   })
+
+test('a start binds neither a superuser nor the membership, and a silent group by its time', () => {
+  let rules: AccessRules = { ...noRules, mode: 'enforce', users: [user('a')] }
+  const grants = [grant('user:a', '/x'), grant('everyone', '/open')]
+  rules = edited(rules, { grants }, { 0: 10, 1: -1, 2: 0 })
+  rules = edited(rules, { grants: [] }, { 0: 20, 1: 20, 2: 20 })
+  rules = edited(rules, { grants: [grant('user:a', '/')] }, { 0: 30, 1: -1, 2: 30, 3: 30 })
+  rules = edited(rules, {}, { 0: 40, 1: 40 })
+  assert.equal(rules.starts!.cuts.length, 3)
+  const policy = new AccessPolicy(rules, 1)
+  const seen = (identities: ReturnType<typeof loginOf>, path: string, group: number) =>
+    [15, 30, 31]
+      .filter(
+        (at) =>
+          !isBeforeGrant(
+            pastBoundsOf(policy, identities, path, group),
+            { zxid: at, timeMs: at },
+            path,
+          ),
+      )
+      .join()
+  assert.deepEqual(
+    [0, 1, 2, 3].map((group) => seen(loginOf('a'), '/x', group)),
+    ['15,31', '31', '15,31', '31'],
+  )
+  assert.deepEqual(
+    [
+      seen(loginOf('a'), '/open', 0),
+      seen([superIdentity], '/x', 0),
+      seen([], '/zookeeper/config', 0),
+    ],
+    ['31', '15,30,31', '15,30,31'],
+  )
+})

@@ -182,3 +182,56 @@ test('a confirmation counts only while the session cannot have expired', async (
     assert.deepEqual([sent, state.code], expected)
   }
 })
+
+// A number is a wait in ms. The result is the output, the unanswered rounds, and why the connection was closed.
+// prettier-ignore
+const timelines: [rule: string, steps: string, sent: number, rounds: number, code?: string][] = [
+  ['activity within a twelfth of the timeout shares a round', '500 ping 499 ping 1 confirm 5000', 2, 0],
+  ['a replaced timer starts no round', '1000 confirm 3200 ping 0 confirm 500 ping 999', 2, 0],
+  ['a closed connection needs no round', 'close 1000', 0, 0],
+  ['nothing is asked between terms', 'leave 3000', 0, 0],
+  ['activity between terms is confirmed in the next', 'leave 1000 enter 1000', 0, 1],
+  ['only withheld output hurries the next term', 'leave 1000 enter 999', 0, 0],
+  ['only withheld output hurries a repeated round', '1000 leave enter confirm 999', 0, 0],
+  ['a round in flight covers late output', '1000 confirm 1000 ping 1000 3125 write 0', 1, 1],
+  ['late output does not wait for a round that is too old', '1000 confirm 1000 ping 1000 3126 write 0', 1, 2],
+  ['a confirmation releases output until its last moment', '1000 confirm 1000 ping 3000 write 1125 confirm', 2, 0],
+  ['a stale confirmation is repeated', '1000 confirm 1000 ping 3000 write 1126 confirm 0', 1, 1],
+  ['a client that waits for output counts as active', '1000 confirm 1000 ping 3000 write 1126 confirm 0 confirm', 2, 0],
+  ['a stale confirmation without output is not repeated', '4500 confirm 2000', 0, 0],
+  ['a closed connection gets no withheld output', '1000 confirm 5000 ping 0 close confirm', 0, 0],
+  ['a closed connection gets no late event', '1000 confirm 5000 write close 0', 0, 0],
+  ['a closed connection is not closed again', '1000 close 9000', 0, 1],
+  ['a late event waits between terms', '1000 confirm 5000 leave write 100', 0, 0],
+  ['a late event follows the next confirmation', '1000 confirm 5000 leave write 100 enter 20 confirm', 1, 0],
+  ['a ping at the time of a late event covers it', '1000 confirm 5000 write 0 ping 0 confirm 4125 write 20000', 3, 0],
+  ['a client that falls silent again has a new deadline', '1000 confirm 5000 write 0 ping 0 confirm 5000 write 6249', 3, 0],
+  ['a client that misses its new deadline is disconnected', '1000 confirm 5000 write 0 ping 0 confirm 5000 write 6250', 3, 0, 'CLIENT_OVERDUE'],
+]
+for (const [rule, steps, sentCount, roundCount, code = ''] of timelines)
+  test(rule, async () => {
+    const { clock, connection, sent, rounds, state, leases, ...events } = fixture()
+    const actions: Record<string, (byte: number) => unknown> = {
+      ...events,
+      close: () => (connection.isClosed = true),
+      enter: () => (state.isInTerm = true),
+      leave: () => (leases.termEnded(), (state.isInTerm = false)),
+    }
+    for (const step of steps.split(' '))
+      await (step in actions ? actions[step](0) : clock.advance(+step))
+    assert.deepEqual([sent.length, rounds.length, state.code], [sentCount, roundCount, code])
+  })
+
+test('a shared body keeps its place in withheld output, and a backlog outlasts the release', async () => {
+  const { clock, connection, sent, state, write, confirm } = fixture({ isCommitted: false })
+  const link = Object.assign(connection.link, {
+    queuedBytes: 1,
+    writeShared: (it: Uint8Array) => sent.push(it[0]),
+  })
+  write(1)
+  connection.lease.writeShared(link, Uint8Array.of(2))
+  await clock.advance(0)
+  confirm()
+  connection.lease.writeShared(link, Uint8Array.of(3))
+  assert.deepEqual([sent, state.drainCount], [[1, 2, 3], 0])
+})

@@ -1,40 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode, JuteReader, OpCode, type SessionId } from '@quorate/protocol'
-import type { LanePort } from '@quorate/replica'
-import { ReplicaGroupService } from '../../src/group/replica-group-service.ts'
-import { create, exists, sendCreate, TestClient } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
-import { testGroupMode } from './test-group-mode.ts'
-
-const id = 0x42n as SessionId
-const identities = [{ scheme: 'digest', id: 'ann:hash' }]
+import { CreateMode, ErrorCode, JuteReader, OpCode } from '@quorate/protocol'
+import { create, exists, sendCreate } from '../replica-fixture.ts'
+import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { id, identities, openLane, serviceOf, testGroupMode } from './test-group-mode.ts'
 
 function dataGroup() {
   const admitted: unknown[] = []
   return { world: new TestEnsemble({ group: testGroupMode(admitted) }), admitted }
-}
-
-function serviceOf({ service, tree, sessionIds }: TestServer): ReplicaGroupService {
-  const unusedId = sessionIds.next(() => false)
-  const history = { openImage: () => assert.fail('no image is needed') }
-  return new ReplicaGroupService({ service, tree, history, isRoot: false, unusedId, entered() {} })
-}
-
-function openLane(server: TestServer, generation: number): TestClient {
-  const lane: LanePort & { refusal: number } = {
-    claim: { generation, token: 'a lane' },
-    refusal: ErrorCode.Ok,
-    admitRead: () => lane.refusal,
-    isVisible: () => true,
-    hiddenBelow: () => 0,
-    writeFailed: (err) => void (lane.refusal = err),
-    identified() {},
-  }
-  const client = Object.assign(new TestClient(server, '127.0.0.1'), { lane })
-  const session = { id, timeoutMs: 4_000, capabilities: undefined, identities }
-  client.connection = serviceOf(server).resume(client, session)!
-  return client
 }
 
 test('the gate sees the claim of a forwarded write, and the preparer only its identities', () => {

@@ -1,5 +1,12 @@
-import { ErrorCode } from '@quorate/protocol'
-import type { GroupMode } from '@quorate/replica'
+import assert from 'node:assert/strict'
+import { ErrorCode, type SessionId } from '@quorate/protocol'
+import type { GroupMode, LanePort } from '@quorate/replica'
+import { ReplicaGroupService } from '../../src/group/replica-group-service.ts'
+import { TestClient } from '../replica-fixture.ts'
+import type { TestServer } from '../roles/ensemble-fixture.ts'
+
+export const id = 0x42n as SessionId
+export const identities = [{ scheme: 'digest', id: 'ann:hash' }]
 
 /** A data group whose rules record each write, refuse generation 0, and answer a command with its first byte. */
 export function testGroupMode(admitted: unknown[] = []): GroupMode {
@@ -22,4 +29,26 @@ export function testGroupMode(admitted: unknown[] = []): GroupMode {
     turnEnding() {},
     turnEnded() {},
   }
+}
+
+export function serviceOf({ service, tree, sessionIds }: TestServer): ReplicaGroupService {
+  const unusedId = sessionIds.next(() => false)
+  const history = { openImage: () => assert.fail('no image is needed') }
+  return new ReplicaGroupService({ service, tree, history, isRoot: false, unusedId, entered() {} })
+}
+
+export function openLane(server: TestServer, generation: number): TestClient {
+  const lane: LanePort & { refusal: number } = {
+    claim: { generation, token: 'a lane' },
+    refusal: ErrorCode.Ok,
+    admitRead: () => lane.refusal,
+    isVisible: () => true,
+    hiddenBelow: () => 0,
+    writeFailed: (err) => void (lane.refusal = err),
+    identified() {},
+  }
+  const client = Object.assign(new TestClient(server, '127.0.0.1'), { lane })
+  const session = { id, timeoutMs: 4_000, capabilities: undefined, identities }
+  client.connection = serviceOf(server).resume(client, session)!
+  return client
 }

@@ -2,6 +2,7 @@
  * A leader and its learners without a consensus engine, for tests of the roles. Messages between two servers keep their order, and a
  * test can hold back messages, commits and leadership confirmations.
  */
+import assert from 'node:assert/strict'
 import type {
   ForwardedRequest,
   Learner,
@@ -11,7 +12,14 @@ import type {
   ReconfigurationRequest,
 } from '@quorate/consensus'
 import { receiptSession } from '@quorate/consensus/internal'
-import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quorate/protocol'
+import {
+  type ConnectRequest,
+  makeZxid,
+  type SessionId,
+  sessionPassword,
+  type Zxid,
+} from '@quorate/protocol'
+import { setProbeListener } from '@quorate/protocol/internal'
 import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import { lend } from '../../../simulator/src/network/lend.ts'
@@ -34,6 +42,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   readonly sessionIds: SessionIds
   readonly stats = new ReplicaStats()
   readonly world: TestEnsemble
+  appliedBytes = 0
   service!: ClientService
   leader: LeaderAuthority | undefined
   learner: LearnerAuthority | undefined
@@ -41,6 +50,8 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   fromLeader: (() => void)[] = []
   toLeader: (() => void)[] = []
   isTurnEndWanted = false
+  /** An engine sends proposals and requests only at the end of an event-loop iteration. */
+  hasUnsent = false
   /** If false, messages to the leader are held. */
   isHeard = true
   /** Whether it holds its connections between two terms. */
@@ -64,6 +75,16 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     const client = this.client()
     const { timeOut } = client.connect(options)
     if (timeOut === 0) throw new Error('the session was refused')
+    return client
+  }
+
+  /** Sends the handshake of another connection of the client's session. */
+  reconnect(
+    { connection: { sessionId } }: TestClient,
+    options: Partial<ConnectRequest> = {},
+  ): TestClient {
+    const client = this.client()
+    client.sendConnect({ sessionId, passwd: sessionPassword(sessionId), ...options })
     return client
   }
 
@@ -103,7 +124,9 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
     return true
   }
 
-  txnApplied(): void {}
+  txnApplied(lengthBytes: number): void {
+    this.appliedBytes += lengthBytes
+  }
 
   reconfigAnswered(): void {}
 
@@ -144,9 +167,11 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   endTurn(): boolean {
     if (!this.isTurnEndWanted && this.closed.length === 0) return false
     this.isTurnEndWanted = false
+    this.service.hold.resumeLoaded()
     for (const { connection } of this.closed.splice(0))
       if (this.service.has(connection)) this.service.disconnected(connection)
     if (!this.isSuspended) this.service.turnEnded()
+    this.hasUnsent = false
     return true
   }
 }
@@ -176,6 +201,7 @@ class TestLeaderTerm implements LeaderTerm {
   submit({ zxid, bytes }: Proposal, membership?: string): void {
     if (zxid !== this.nextZxid()) throw new Error(`${zxid} was submitted after ${this.lastZxid}`)
     this.lastZxid = zxid
+    this.#world.leading.hasUnsent = true
     this.outstanding.push({ zxid, bytes: bytes.slice() })
     if (membership !== undefined) this.#world.memberships.push(membership)
   }
@@ -184,6 +210,7 @@ class TestLeaderTerm implements LeaderTerm {
 
   confirmLeadership(confirmed: () => void): void {
     this.confirmations.push({ after: this.lastZxid, confirmed })
+    this.#world.leading.requestTurnEnd()
   }
 
   confirmQuorum(confirmed: () => void): void {
@@ -233,6 +260,7 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
     forward(request) {
       const copy = { ...request, body: request.body.slice() }
       world.forwarded.push(copy)
+      server.hasUnsent = true
       send((leader) => leader.requestForwarded(server, copy))
     },
     sync: () => send((leader) => leader.syncAsked(server)),
@@ -256,6 +284,8 @@ export class TestEnsemble {
   isLeaderHeard = true
   /** If false, no quorum answers the leader: confirmations of its leadership and of sessions are held. */
   isConfirming = true
+  /** If true, the assertions of the simulator are on. */
+  arePeersCorrect = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
   readonly committed: Uint8Array[] = []
@@ -321,7 +351,7 @@ export class TestEnsemble {
       this.wallMs += ms
       for (const server of this.servers) {
         server.service.advanceClock(this.nowMs, this.wallMs)
-        if (!server.isSuspended) server.service.ticked()
+        if (!server.isSuspended) this.#checked(() => server.service.ticked())
       }
       this.settle()
     }
@@ -342,8 +372,11 @@ export class TestEnsemble {
   settle(): void {
     if (this.#isSettling) return
     this.#isSettling = true
-    while (this.#step() || this.servers.some((server) => server.runTimer()));
+    this.#checked(() => {
+      while (this.#step() || this.servers.some((server) => server.runTimer()));
+    })
     this.#isSettling = false
+    assert.ok(!this.servers.some((it) => it.hasUnsent), 'no end of the iteration was requested')
   }
 
   /** Commits only what has been submitted so far, while `isCommitting` is false. */
@@ -359,6 +392,15 @@ export class TestEnsemble {
     for (const proposal of this.#term.outstanding)
       follower.fromLeader.push(() => follower.deliver(proposal))
     this.settle()
+  }
+
+  #checked(run: () => void): void {
+    const previous = setProbeListener(this.arePeersCorrect ? () => {} : undefined)
+    try {
+      run()
+    } finally {
+      setProbeListener(previous)
+    }
   }
 
   #step(): boolean {

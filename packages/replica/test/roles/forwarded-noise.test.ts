@@ -16,6 +16,7 @@ for (const localSessionsEnabled of [false, true])
     }
     for (let run = 0; run < 40; run++) {
       const world = new TestEnsemble({ localSessionsEnabled, reconfigEnabled: true })
+      world.arePeersCorrect = false
       const [{ leader }, peer] = world.servers
       const known = world.servers.map((server) => server.connectedClient().connection.sessionId)
       const sessions = [...known, 0n, 5n, -1n] as SessionId[]

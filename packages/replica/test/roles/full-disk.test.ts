@@ -2,9 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
+  Capability,
+  decode,
   ErrorCode,
   multiRequest,
   OpCode,
+  outcomesResponse,
+  OutcomeState,
   pathRecord,
   sessionPassword,
   type SessionId,
@@ -13,11 +17,15 @@ import {
   closeSession,
   create,
   exists,
+  ping,
   remove,
+  sendLinearizableRead,
+  sendOutcomesQuery,
   setData,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
+import { TestEnsemble } from './ensemble-fixture.ts'
 
 const { NotReadOnly } = ErrorCode
 
@@ -79,4 +87,40 @@ test('on a full disk, a global session cannot be closed, and its nodes stay', ()
   const fresh = server.connectedClient()
   assert.equal(closeSession(fresh).err, ErrorCode.Ok)
   assert.ok(fresh.isClosed)
+})
+
+for (const isDiskFull of [true, false])
+  test(`a ${isDiskFull ? 'full' : 'read-only'} server answers barriers at once, and promises only what it knows`, () => {
+    const { server: full, sessionId } = fullServer()
+    const world = new TestEnsemble()
+    world.isolate(world.servers[1])
+    const server = isDiskFull ? full : world.servers[1]
+    const [client, closed] = [server.client(), server.client()]
+    for (const it of [client, closed]) it.connect({ readOnly: true })
+    client.connection.capabilities = Capability.outcomes | Capability.linearizableReads
+    assert.deepEqual([closeSession(closed).err, closed.isClosed], [ErrorCode.Ok, true])
+    sendLinearizableRead(client)
+    sendOutcomesQuery(client)
+    assert.deepEqual(client.takeErrors(), Array(2).fill(isDiskFull ? ErrorCode.Ok : NotReadOnly))
+    for (const id of [sessionId, client.connection.sessionId, closed.connection.sessionId])
+      sendOutcomesQuery(client, id)
+    const states = client.takeReplies().map(({ body }) => decode(outcomesResponse, body)[0].state)
+    assert.deepEqual(
+      states.map((it) => it === OutcomeState.neverApplied),
+      [false, false, isDiskFull],
+    )
+  })
+
+test('on a full disk, a new session lives while it pings and can reconnect, unlike an unknown one', () => {
+  const { server } = fullServer()
+  const client = comeBack(server, server.connectedClient().connection.sessionId)
+  for (let count = 0; count < 8; count++) {
+    server.advance(2_000)
+    ping(client)
+  }
+  const sessionId = 7n as SessionId
+  assert.equal(
+    server.client().connect({ sessionId, passwd: sessionPassword(sessionId) }).timeOut,
+    0,
+  )
 })

@@ -1,0 +1,232 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { CreateMode, ErrorCode, OpCode, reconfigRequest, txnType } from '@quorate/protocol'
+import type { LeaderRules, ServiceObserver, SessionEnding } from '@quorate/replica'
+import { agentIdentity } from '@quorate/tree'
+import { testGroupMode } from '../group/test-group-mode.ts'
+import {
+  closeSession,
+  create,
+  exists,
+  ping,
+  sendClose,
+  sendCreate,
+  type TestClient,
+} from '../replica-fixture.ts'
+import { TestEnsemble } from './ensemble-fixture.ts'
+
+const ephemeral = { flags: CreateMode.ephemeral }
+const change = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }
+const reconfigure = (client: TestClient) => client.send(OpCode.reconfig, reconfigRequest, change)
+
+function observed(localSessionsEnabled = false) {
+  const endings: SessionEnding[] = []
+  const observer: ServiceObserver = {
+    slowRequestMs: Infinity,
+    requestSlow() {},
+    sessionConnected() {},
+    sessionDisconnected() {},
+    sessionEnding: (it) => endings.push(it),
+  }
+  return { world: new TestEnsemble({ observer, localSessionsEnabled }), endings }
+}
+
+for (const [at, role] of ['leader', 'learner'].entries()) {
+  for (const isLocal of [false, true])
+    for (const end of ['closes', 'expires', 'is ended'])
+      test(`a ${isLocal ? 'local' : 'global'} session of a ${role} that ${end} is reported once`, () => {
+        const { world, endings } = observed(isLocal)
+        const client = world.servers[at].connectedClient()
+        const { service, stats } = world.servers[isLocal ? at : 0]
+        const endSession = () => service.authority.endSession!(client.connection.sessionId)
+        world.isCommitting = false
+        sendCreate(client, '/a')
+        if (end === 'closes') for (const _ of [1, 2]) sendClose(client)
+        if (end === 'is ended') assert.ok(endSession())
+        world.advance(1_000, end === 'expires' ? 12 : 1)
+        assert.equal(endSession(), !isLocal)
+        world.commitOnce()
+        const holders = isLocal ? [undefined] : [['here', 'learner'][at], undefined, undefined]
+        assert.deepEqual(
+          endings.map((it) => [it.isLocal, it.isExpired, it.holder?.kind]),
+          holders.map((it) => [isLocal, end !== 'closes', it]),
+        )
+        assert.deepEqual(
+          [client.isClosed, endSession(), stats.counters.stale_sessions_expired],
+          [true, false, Number(end === 'expires')],
+        )
+        for (const { appliedBytes } of world.servers)
+          assert.equal(appliedBytes, Buffer.concat(world.committed).length)
+      })
+
+  test(`a local session of a ${role} reconnects with a new timeout, which cannot undo its end`, () => {
+    const world = new TestEnsemble({ localSessionsEnabled: true })
+    const server = world.servers[at]
+    const [short, ended] = [server.connectedClient(), server.connectedClient()]
+    server.service.authority.endSession!(ended.connection.sessionId)
+    const clients = [short, ended].map((it) => server.reconnect(it, { timeOut: 4_000 }))
+    world.advance(1_000, 5)
+    assert.deepEqual(
+      clients.map((it) => it.isClosed),
+      [false, true],
+    )
+    world.advance(1_000)
+    assert.ok(clients[0].isClosed)
+  })
+
+  test(`a local session of a ${role} writes nothing after its close`, () => {
+    const world = new TestEnsemble({ localSessionsEnabled: true })
+    const client = world.servers[at].connectedClient()
+    world.isCommitting = false
+    sendCreate(client, '/a')
+    sendClose(client)
+    sendCreate(client, '/late')
+    world.commitOnce()
+    assert.equal(exists(world.leading.connectedClient(), '/late').err, ErrorCode.NoNode)
+  })
+
+  for (const cause of ['is closed', 'moves on', 'is ended'])
+    test(`a ${role} grants no longer timeout if the connection ${cause} during the wait`, () => {
+      const world = new TestEnsemble()
+      const first = world.servers[2].connectedClient()
+      world.isCommitting = false
+      const client = world.servers[at].reconnect(first, { timeOut: 20_000 })
+      if (cause === 'is closed') client.connection.close()
+      else if (cause === 'moves on') world.servers[1].reconnect(first)
+      else world.leading.leader!.endSession(first.connection.sessionId)
+      world.advance(0)
+      world.commitOnce()
+      assert.deepEqual([client.isClosed, client.connection.session], [true, undefined])
+    })
+
+  test(`a ${role} gives no session to a connection that has closed`, () => {
+    const world = new TestEnsemble()
+    const client = world.servers[at].client()
+    world.isCommitting = false
+    client.sendConnect()
+    client.connection.close()
+    world.commitOnce()
+    assert.equal(client.connection.session, undefined)
+  })
+
+  for (const state of ['live', 'local', 'closing', 'moved'])
+    test(`only a live session reconfigures through a ${role}: ${state}`, () => {
+      const world = new TestEnsemble({ localSessionsEnabled: state === 'local' })
+      const client = world.servers[at].connectedClient()
+      client.connection.addIdentity(agentIdentity)
+      world.plan = () => 'members'
+      world.isCommitting = false
+      if (state === 'closing') sendClose(client)
+      if (state === 'moved') world.servers[2].reconnect(client)
+      reconfigure(client)
+      world.commitOnce()
+      const isLive = ['live', 'local'].includes(state)
+      assert.deepEqual([world.memberships.length, client.isClosed], [Number(isLive), !isLive])
+    })
+
+  test(`a group's rules can refuse the reconfiguration, close and expiry of a ${role}'s session`, (t) => {
+    const mode = testGroupMode()
+    const rules = {
+      admit: () => -601,
+      admitClose: () => -602,
+      applied: t.mock.fn(),
+    } satisfies Partial<LeaderRules>
+    const world = new TestEnsemble({
+      group: {
+        ...mode,
+        isRoot: true,
+        leadingStarted: (it) => ({ ...mode.leadingStarted(it), ...rules }),
+      },
+    })
+    const client = world.servers[at].connectedClient()
+    reconfigure(client)
+    sendClose(client)
+    assert.deepEqual(client.takeErrors(), [-601, -602])
+    const isTracked = () =>
+      world.leading.leader!.trackedSession(client.connection.sessionId) !== undefined
+    world.advance(60_000)
+    assert.ok(isTracked(), 'a gateway passes pings on only after the tick that follows a pause')
+    world.advance(2_000, 8)
+    assert.deepEqual(
+      [isTracked(), world.committed.length, rules.applied.mock.callCount()],
+      [false, 3, 3],
+    )
+  })
+
+  test(`a session of a ${role} stays alive while the server does not read its pings`, () => {
+    for (const localSessionsEnabled of [false, true]) {
+      const world = new TestEnsemble({ localSessionsEnabled })
+      const [client, ended] = [0, 1].map(() => world.servers[at].connectedClient())
+      world.servers[at].client()
+      for (const it of [client, ended]) it.connection.flow.throttle()
+      for (const { service } of world.servers)
+        service.authority.endSession!(ended.connection.sessionId)
+      for (let count = 0; count < 30; count++) {
+        world.advance(500)
+        assert.ok(world.ping().size === 0 || !localSessionsEnabled)
+      }
+      assert.deepEqual([client.isClosed, ended.isClosed], [false, true])
+    }
+  })
+}
+
+for (const [at, role] of ['leader', 'learner', 'read-only server'].entries())
+  test(`a ${role} expires any number of local sessions within one tick`, () => {
+    const world = new TestEnsemble({ localSessionsEnabled: true })
+    world.isolate(world.servers[2])
+    const server = world.servers[at]
+    for (let count = 0; count < 260; count++)
+      server.connectedClient({ readOnly: true }).connection.close()
+    world.settle()
+    world.advance(12_000)
+    assert.equal(server.service.authority.sessionCount, 0)
+  })
+
+test('a session that no client has used since the election has no holder', () => {
+  const { world, endings } = observed()
+  world.leading.connectedClient()
+  world.elect(world.leading)
+  world.advance(2_000, 6)
+  assert.deepEqual(endings[0].holder, { kind: 'nobody' })
+})
+
+test('an Apache learner can close a session that has moved', () => {
+  const world = new TestEnsemble()
+  const client = world.servers[2].connectedClient()
+  const request = {
+    session: client.connection.sessionId,
+    cxid: 1,
+    type: OpCode.closeSession,
+    identities: [],
+  }
+  world.leading.leader!.requestForwarded(world.servers[1], { ...request, body: Uint8Array.of(1) })
+  world.settle()
+  assert.ok(client.isClosed)
+})
+
+test('a learner that connects again keeps its sessions', () => {
+  const world = new TestEnsemble()
+  const client = world.servers[1].connectedClient()
+  const request = {
+    session: client.connection.sessionId,
+    cxid: 1,
+    type: OpCode.closeSession,
+    identities: [],
+  }
+  world.leading.leader!.requestForwarded({ serverId: 2 }, { ...request, body: new Uint8Array(0) })
+  world.settle()
+  assert.equal(txnType(world.committed.at(-1)!), OpCode.closeSession)
+})
+
+test('a learner reports an upgraded session at once, and a closed one no more', () => {
+  const world = new TestEnsemble({
+    localSessionsEnabled: true,
+    localSessionsUpgradingEnabled: true,
+  })
+  const client = world.servers[1].connectedClient()
+  create(client, '/e', ephemeral)
+  assert.equal(world.ping().size, 1)
+  ping(client)
+  closeSession(client)
+  assert.equal(world.ping().size, 0)
+})
