@@ -73,7 +73,11 @@ test('an ACL hides the hashes of its name only from a client with the old passwo
 
 function refusalsOf(
   paths: readonly string[],
-  { right = Right.probe as Right, identities = [sasl('s')], into = new Refusals() } = {},
+  {
+    right = Right.probe,
+    identities = [sasl('s')],
+    into = new Refusals(),
+  }: { right?: Right; identities?: Identity[]; into?: Refusals } = {},
 ) {
   for (const identity of identities) {
     const principal = new Principal(noPolicy, [identity], 0)

@@ -29,6 +29,7 @@ import { forgottenPath } from '../../src/access/forgotten-paths.ts'
 import { Right } from '../../src/access/grant-tree.ts'
 import { Refusals } from '../../src/access/refusals.ts'
 import type { AuditEvent } from '../../src/audit/audit-event.ts'
+import { operationOf } from '../../src/front/operations.ts'
 import {
   authenticate,
   create,
@@ -165,7 +166,7 @@ test('a rotation keeps the ACLs of both passwords, and ends the connections of t
 
 test('a revocation closes all connections in any mode, but not those of a superuser', () => {
   const { root, connect, login, change } = scene({ users: [user('orders')] })
-  const clients = Array.from({ length: 600 }, () => login('orders:first'))
+  const clients = Array.from({ length: 1_100 }, () => login('orders:first'))
   change({ users: [], revocations: ['user:orders', 'user:root'] })
   assert.ok(clients.every((it) => it.isClosed))
   assert.equal(authenticate(connect(), 'orders:first'), AuthFailed)
@@ -293,6 +294,7 @@ const requests: [string, (client: TestClient) => { err: number }, ...missing: st
   ['an empty container above the grant', (it) => create(it, '/apps', { data: new Uint8Array(0), flags: CreateMode.container })],
   ['an empty value above the grant', (it) => setData(it, '/apps', ''), 'write /apps'],
   ['a sequential child of the root', (it) => create(it, '/s', { flags: CreateMode.persistentSequential }), 'write /'],
+  ['a sequential sibling of the grant', (it) => create(it, '/apps/orders', { flags: CreateMode.persistentSequential }), 'write /apps'],
   ['a copy of a readable ACL', (it) => create(it, '/apps/orders/a', { acl: ancestorAcl(1) })],
   ['a create with another ACL’s copy', (it) => create(it, '/apps/orders/a', { acl: ancestorAcl(2) }), 'read /apps'],
   ['a setACL with another ACL’s copy', (it) => setAcl(it, '/apps/orders/a', ancestorAcl(2)), 'read /apps'],
@@ -310,6 +312,8 @@ for (const [name, send, ...missing] of requests)
       change({ mode })
       assert.equal(send(client).err === NoAuth, mode === 'enforce' && missing.length > 0)
       const { refusals } = world.replica.inspection.admission.refusals()
+      change({})
+      assert.deepEqual(world.replica.inspection.admission.refusals().refusals, refusals)
       assert.deepEqual(
         refusals.map(({ need, path }) => `${need} ${path}`),
         missing.slice(0, count),
@@ -317,12 +321,73 @@ for (const [name, send, ...missing] of requests)
     }
   })
 
+function frameOf(client: TestClient, type: number, path: string) {
+  const bytes = client.frame(type, pathWatchRequest, { path, watch: false })
+  return { bytes, start: 4, end: bytes.length }
+}
+
+function verdictOf(client: TestClient, type: number, path: string, missingBytes = 0): number {
+  const { gate, admitted } = client.connection
+  const { bytes, start, end } = frameOf(client, type, path)
+  return gate!.judge(admitted, operationOf(type), bytes, start, end - missingBytes)
+}
+
+test('a request is judged by its own bytes, and by the layout of its type', () => {
+  const client = scene(orders).login('orders:first')
+  const { gate, admitted } = client.connection
+  assert.equal(verdictOf(client, OpCode.getData, '/apps/orders/a/b', 2), ErrorCode.MarshallingError)
+  assert.equal(verdictOf(client, OpCode.reconfig, '/apps/orders/a'), NoAuth)
+  const asked = [
+    [OpCode.sync, '/x'],
+    [OpCode.sync, '/apps'],
+    [OpCode.exists, '/x'],
+    [OpCode.ping, '/x'],
+  ] as const
+  assert.deepEqual(
+    asked.map(([type, path]) => gate!.isForeign(admitted, frameOf(client, type, path))),
+    [true, false, false, false],
+  )
+})
+
+test('an ended login is refused in any mode, and is closed when a gateway hands it over', () => {
+  for (const rules of ['off', 'report', ''] as const) {
+    const { world, root, connect } = scene({})
+    setData(
+      root,
+      accessPath,
+      rules && formatAccess({ ...noRules, mode: rules, revocations: ['sasl:a'] }),
+    )
+    const client = connect()
+    client.connection.addIdentity({ scheme: rules ? 'sasl' : 'user', id: 'a' })
+    assert.equal(get(client, '/'), rules ? NoAuth : Ok)
+    world.replica['terms'].service!.logins.adopted(client.connection)
+    world.endTurn()
+    assert.ok(client.isClosed)
+  }
+})
+
+test('a password ends on time after a restart, and without an administrator', () => {
+  const { world: before, change } = scene({})
+  change({ users: [user('a', { passwords: [password('a', 'first', before.wallMs + 1_000)] })] })
+  const world = new TestReplica({}, before.tree)
+  const client = world.connectedClient()
+  authenticate(client, 'a:first')
+  world.advance(1_000)
+  assert.ok(client.isClosed)
+})
+
 test('no grant allows the deletion of the whole tree', () => {
-  const client = scene({ mode: 'enforce', grants: [grant('everyone', '/')] }).world.client()
+  const { world, root } = scene({ mode: 'enforce', grants: [grant('everyone', '/')] })
+  assert.equal(verdictOf(root, OpCode.deleteSubtree, '/'), Ok)
+  const client = world.client()
   client.connect({ capabilities: Capability.subtreeDeletes })
   const isRefused = (path: string) =>
     client.ask(OpCode.deleteSubtree, pathRecord, { path }).err === NoAuth
   assert.deepEqual(['/', '/a'].map(isRefused), [true, false])
+  assert.equal(
+    create(client, 'relative', { flags: CreateMode.persistentSequential }).err,
+    ErrorCode.BadArguments,
+  )
   assert.equal(create(client, 'relative').err, ErrorCode.BadArguments)
 })
 
@@ -390,6 +455,6 @@ test('a server follows the list of forgotten paths, and logs each unreadable ver
 test('not even a superuser reads the value of the rules, unlike that of a similar path', () => {
   const { root } = scene({})
   const similar = '/'.padEnd(accessPath.length, 'x')
-  create(root, similar)
+  create(root, similar, { acl: accessAcl })
   assert.deepEqual([get(root, accessPath), get(root, similar)], [NoAuth, Ok])
 })

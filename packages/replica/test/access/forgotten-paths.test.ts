@@ -27,6 +27,7 @@ test('a damaged list or a later version is not mistaken for an empty list', () =
   for (const text of [
     '{',
     'null',
+    '{"version":1,"paths":[{"path":"/a","zxids":{"0":"1"},"timeMs":1}]}',
     '{"version":1,"paths":[{"path":"a","zxids":{},"timeMs":1}]}',
     '{"version":2,"paths":[]}',
     '{"version":1,"paths":[{"path":"/a"}]}',
@@ -77,10 +78,11 @@ test('no addition makes a forgotten value readable again', () => {
   )
 })
 
+const zxidsOf = (...args: Parameters<typeof forgottenBoundsOf>) =>
+  forgottenBoundsOf(...args).map(({ zxid }) => zxid)
+
 test('a request is bounded by the entries above and below its path, from its zxid on', () => {
   const list = [entry('/', 4), entry('/a', 5), entry('/a/b/c', 6), entry('/other', 7)]
-  const zxidsOf = (...args: Parameters<typeof forgottenBoundsOf>) =>
-    forgottenBoundsOf(...args).map(({ zxid }) => zxid)
   assert.deepEqual(zxidsOf(list, '/a/b', 0, 5), [5, 6])
   assert.deepEqual(zxidsOf('unreadable', '/a'), [Number.MAX_SAFE_INTEGER])
   assert.deepEqual([...zxidsOf(list, '/zookeeper/quota'), ...zxidsOf(undefined, '/')], [])

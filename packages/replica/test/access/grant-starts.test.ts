@@ -80,6 +80,7 @@ test('grants of earlier releases have no start, even after an edit', () => {
   const later = edited(rules, { grants: [...rules.grants, grant('user:orders', '/new')] }, { 0: 9 })
   assert.equal(boundOf(later, 'orders', '/orders/db'), undefined)
   assert.equal(boundOf(later, 'orders', '/new')?.zxid, 9)
+  assert.deepEqual(later.starts!.cuts, [])
 })
 
 test('version 1 of the starts is read, and a later version is refused', () => {

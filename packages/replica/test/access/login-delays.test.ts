@@ -82,8 +82,22 @@ test('an older session goes first, until it fails', () => {
   assert.deepEqual(errors(young), [Ok, Ok])
 })
 
-test('a repeated wrong password and other names do not wait', () => {
+test('a repeated wrong password, other names and clients in the process do not wait', () => {
   const { world, login } = scene()
   for (const password of '0101') assert.deepEqual(errors(login(password)), [Ok, NoAuth])
   assert.equal(authenticate(world.connectedClient(), 'other:any'), Ok)
+  const inProcess = Object.assign(world.connectedClient(), { isInProcess: true })
+  assert.deepEqual(errors(login('right', inProcess)), [Ok, Ok])
+})
+
+test('a session keeps its age through its writes and correct logins', () => {
+  const { world, login } = scene()
+  const [old, young] = [1, 1].map((ms) => (world.runTimers(ms), world.connectedClient()))
+  login('right', old)
+  world.runTimers(loginIntervalMs)
+  for (const client of [young, old]) create(client, '/a')
+  login('guess')
+  for (const [at, client] of [young, old].entries()) login(`guess ${at}`, client)
+  world.runTimers(loginIntervalMs)
+  assert.deepEqual([errors(old), errors(young)], [[Ok, Ok], []])
 })

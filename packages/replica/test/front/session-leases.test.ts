@@ -235,3 +235,14 @@ test('a shared body keeps its place in withheld output, and a backlog outlasts t
   connection.lease.writeShared(link, Uint8Array.of(3))
   assert.deepEqual([sent, state.drainCount], [[1, 2, 3], 0])
 })
+
+test('an answer from an ended term does not vouch for a reconnect', async () => {
+  const { clock, connection, sent, leases, confirm } = fixture()
+  await clock.advance(1_000)
+  leases.termEnded()
+  confirm()
+  const next = { ...connection, lease: new SessionLease() }
+  leases.begin(next, { atMs: 1_000, isCommitted: false })
+  leases.write(next, Uint8Array.of(1), 1)
+  assert.deepEqual(sent, [])
+})

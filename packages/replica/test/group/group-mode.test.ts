@@ -66,3 +66,13 @@ test('the new leader of a data group keeps the ephemerals of sessions that it do
   world.advance(60_000, 60)
   assert.equal(follower.tree.ephemeralCount, 1)
 })
+
+test('a group reconfigures and reaches a barrier through any member', () => {
+  for (const server of dataGroup().world.servers) {
+    const results: unknown[] = []
+    serviceOf(server).reconfigure({ leaving: '3' }, (err) => results.push(err))
+    serviceOf(server).barrier(() => results.push('reached'))
+    server.world.settle()
+    assert.deepEqual(results, [ErrorCode.NewConfigNoQuorum, 'reached'])
+  }
+})

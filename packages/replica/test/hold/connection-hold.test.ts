@@ -121,6 +121,7 @@ const causes: [cause: string, reason: string, places: number[], ...steps: ((it: 
   ['its inherited write came after a move', 'moved', [0, 1], move, stall, write],
   ['its inherited fence came after a move', 'moved', [1], reconnect, move, stall, (it) => sendSync(it.client)],
   ['its session has expired', 'session', [0, 1], stall, endSession, write],
+  ['its session ends during the election', 'session', [1], stall, endSession, suspend, (it) => assert.ok(it.client.isClosed)],
   ['its session has another timeout', 'session', [1], (it) => move(it, 20_000)],
   ['it has no session yet', 'handshake', [0, 1], (it) => (it.client = it.server.client())],
   ['no leader is reachable', 'unreachable', [1], suspend, (it) => it.server.service.hold.releaseAll('unreachable'), (it) => assert.equal(releases(it.server).length, 1)],
@@ -287,6 +288,12 @@ for (const generations of [
       world.suspend()
       world.elect(world.leading)
       assert.deepEqual([stale.isClosed, kept.takeErrors()], [true, [Ok, Ok]])
+      const later = openLane(world.servers[at], 1)
+      world.isCommitting = false
+      sendCreate(later, '/later')
+      world.suspend()
+      world.elect(world.leading)
+      assert.deepEqual(later.takeErrors(), [Ok])
     }
   })
 
@@ -305,4 +312,48 @@ test('a held client may read its backlog before the new term has taken over its 
   client.drain()
   assert.equal(client.takeReplies().length, 1)
   ping(client)
+})
+
+test('a later epoch resumes a connection at once, whatever the previous owner tried meanwhile', () => {
+  const { world, client } = scene(2)
+  const server = world.servers[1]
+  const [moved, closed] = [server.reconnect(client), server.connectedClient()]
+  world.isCommitting = false
+  sendCreate(client, '/refused')
+  closed.connection.close()
+  world.suspend()
+  world.isConfirming = false
+  world.elect(world.leading)
+  moved.takeFrames()
+  ping(moved)
+})
+
+test('nothing that follows an inherited close is submitted again', () => {
+  const { world, client } = scene(1)
+  world.isCommitting = false
+  const xid = sendClose(client)
+  sendClose(client)
+  sendCreate(client, '/late')
+  world.suspend(2)
+  world.elect(world.leading)
+  assert.deepEqual([client.takeXids(), world.committed.length], [[xid], 1])
+})
+
+test('a session that a former leader had decided to expire lives on if that was not committed', () => {
+  const it = scene(0)
+  stall(it)
+  endSession(it)
+  it.world.suspend(0)
+  it.world.elect(it.world.servers[1])
+  ping(it.client)
+})
+
+test('a lane resumes without a takeover fence, and reports activity when it does', () => {
+  const world = new TestEnsemble({ group: testGroupMode() })
+  const lanes = world.servers.map((it) => openLane(it, 1))
+  world.suspend()
+  world.elect(world.leading)
+  assert.equal(world.ping().size, 1)
+  for (const lane of lanes) sendSync(lane)
+  assert.deepEqual([lanes.flatMap((it) => it.takeErrors()), world.committed], [[Ok, Ok, Ok], []])
 })

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTtlRequest, OpCode, txnType } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
-import { createDefaults, TestReplica } from '../replica-fixture.ts'
+import { createAll, numbered } from '../cold/held-store.ts'
+import { testGroupMode } from '../group/test-group-mode.ts'
+import { create, createDefaults, remove, setData, TestReplica } from '../replica-fixture.ts'
 
 /** The times of the deletions of TTL nodes that expire at once, in ms since the start. Ticks come once a second. */
 function deletionTimes(
@@ -49,4 +51,50 @@ test('a high rate is reached between two ticks', () => {
   const options = { containerCheckIntervalMs: 100, containerMaxPerMinute: 120_000 }
   const run = { createdAtMs: [0, 0, 0, 0, 0], untilMs: 200 }
   assert.deepEqual(deletionTimes(options, run), [100, 101, 101, 102, 102])
+})
+
+test('a pass proposes only the nodes that are still due at their turn', () => {
+  const world = new TestReplica({
+    containerCheckIntervalMs: 100,
+    containerMaxNeverUsedIntervalMs: 100,
+    containerMaxPerMinute: 6_000,
+  })
+  const client = world.connectedClient()
+  createAll(client, ['/first', '/parent', '/deleted', '/replaced', '/second'], { flags: 4 })
+  for (const path of ['/ttl-parent', '/ttl-changed'])
+    client.ask(OpCode.createTTL, createTtlRequest, { ...createDefaults, path, flags: 5, ttl: 100 })
+  const proposedIn = (ms: number): number => {
+    world.txns.length = 0
+    for (let count = 0; count < ms; count++) world.runTimers(1)
+    return world.txns.length
+  }
+  assert.deepEqual([proposedIn(199), proposedIn(1)], [0, 1])
+  for (const path of ['/deleted', '/replaced']) assert.equal(remove(client, path).err, 0)
+  for (const path of ['/parent/a', '/ttl-parent/a', '/replaced']) create(client, path)
+  setData(client, '/ttl-changed', '')
+  assert.deepEqual([proposedIn(10), proposedIn(80)], [1, 0])
+})
+
+test('one call deletes at most 1,000 nodes, and none that a group has frozen', () => {
+  const before = new TestReplica()
+  createAll(before.connectedClient(), numbered('/c', 1_001), { flags: 4 })
+  const mode = testGroupMode()
+  const frozen: typeof mode = {
+    ...mode,
+    leadingStarted: (it) => ({ ...mode.leadingStarted(it), mayClean: () => false }),
+  }
+  const counts = [frozen, undefined].map((group) => {
+    const world = new TestReplica(
+      {
+        group,
+        containerCheckIntervalMs: 100,
+        containerMaxNeverUsedIntervalMs: 1,
+        containerMaxPerMinute: 1e9,
+      },
+      before.tree,
+    )
+    world.advance(1_000)
+    return world.txns.length
+  })
+  assert.deepEqual(counts, [0, 1_000])
 })

@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CreateMode, ErrorCode, OpCode, reconfigRequest, txnType } from '@quorate/protocol'
+import {
+  Capability,
+  CreateMode,
+  ErrorCode,
+  OpCode,
+  reconfigRequest,
+  sessionPassword,
+  txnType,
+} from '@quorate/protocol'
 import type { LeaderRules, ServiceObserver, SessionEnding } from '@quorate/replica'
 import { agentIdentity } from '@quorate/tree'
+import { SessionIds } from '../../src/sessions/session-ids.ts'
 import { testGroupMode } from '../group/test-group-mode.ts'
 import {
   closeSession,
@@ -11,7 +20,10 @@ import {
   ping,
   sendClose,
   sendCreate,
+  sendOutcomesQuery,
+  sendSync,
   type TestClient,
+  TestReplica,
 } from '../replica-fixture.ts'
 import { TestEnsemble } from './ensemble-fixture.ts'
 
@@ -98,6 +110,44 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
       world.commitOnce()
       assert.deepEqual([client.isClosed, client.connection.session], [true, undefined])
     })
+
+  test(`a ${role} closes a connection as asked after its reply, and is then idle`, (t) => {
+    const world = new TestEnsemble()
+    const server = world.servers[at]
+    const client = server.reconnect(server.connectedClient())
+    const close = t.mock.method(client, 'close')
+    sendSync(client)
+    closeSession(client)
+    server.service.ticked()
+    assert.deepEqual(
+      [close.mock.calls.map((it) => it.arguments), server.isTurnEndWanted],
+      [[['asked']], false],
+    )
+  })
+
+  test(`a ${role} that restarts at the same time of day reuses no live session's ID`, () => {
+    const world = new TestEnsemble()
+    const server = world.servers[at]
+    const { sessionId } = server.connectedClient().connection
+    Object.assign(server, {
+      sessionIds: new SessionIds({ serverId: server.serverId, wallMs: world.wallMs }),
+    })
+    world.elect(world.leading)
+    assert.notEqual(server.connectedClient().connection.sessionId, sessionId)
+  })
+
+  test(`an upgraded session of a ${role} lives while it pings`, () => {
+    const world = new TestEnsemble({
+      localSessionsEnabled: true,
+      localSessionsUpgradingEnabled: true,
+    })
+    const client = world.servers[at].connectedClient()
+    for (let count = 0; count < 16; count++) {
+      if (count === 8) create(client, '/e', ephemeral)
+      world.advance(2_000)
+      ping(client)
+    }
+  })
 
   test(`a ${role} gives no session to a connection that has closed`, () => {
     const world = new TestEnsemble()
@@ -229,4 +279,75 @@ test('a learner reports an upgraded session at once, and a closed one no more', 
   ping(client)
   closeSession(client)
   assert.equal(world.ping().size, 0)
+})
+
+test('a leader proposes no fence for a session that is closing', () => {
+  const world = new TestEnsemble()
+  const client = world.leading.connectedClient({ capabilities: Capability.outcomes })
+  world.isCommitting = false
+  sendClose(client)
+  sendOutcomesQuery(client)
+  world.commitOnce()
+  assert.equal(txnType(world.committed.at(-1)!), OpCode.closeSession)
+})
+
+test('a leader refuses forwarded requests that are not writes', () => {
+  const world = new TestEnsemble()
+  const session = world.servers[1].connectedClient().connection.sessionId
+  for (const type of [OpCode.sync, OpCode.deleteContainer, OpCode.check]) {
+    world.leading.leader!.requestForwarded(world.servers[1], {
+      session,
+      cxid: 1,
+      type,
+      body: new Uint8Array(8),
+      identities: [],
+    })
+    world.settle()
+    assert.equal(world.leading.tree.result.err, ErrorCode.Unimplemented)
+  }
+})
+
+test('a leader tells a learner of no session that has ended while the answer waited', (t) => {
+  const world = new TestEnsemble()
+  const client = world.leading.connectedClient()
+  const answers = t.mock.method(world.servers[1].learner!, 'revalidated')
+  world.isConfirming = false
+  world.servers[1].reconnect(client, { timeOut: 20_000 })
+  world.leading.leader!.endSession(client.connection.sessionId)
+  world.advance(0)
+  world.isConfirming = true
+  world.settle()
+  assert.equal(answers.mock.calls[0].arguments[1], false)
+})
+
+test('a handshake restarts the timeout, even if its learner then falls silent', () => {
+  const world = new TestEnsemble()
+  const client = world.leading.connectedClient()
+  world.advance(2_000, 4)
+  world.isLeaderHeard = false
+  world.servers[1].reconnect(client)
+  world.advance(2_000, 5)
+  assert.equal(world.leading.tree.timeoutMsBySession.size, 1)
+})
+
+test('a shorter timeout does not replace one that another server or process has granted', () => {
+  const world = new TestEnsemble()
+  const client = world.servers[1].connectedClient()
+  world.leading.reconnect(client, { timeOut: 4_000 })
+  world.advance(2_000, 5)
+  const { sessionId } = client.connection
+  const standalone = new TestReplica({}, world.leading.tree)
+  standalone.client().connect({ sessionId, passwd: sessionPassword(sessionId), timeOut: 4_000 })
+  standalone.advance(10_000)
+  assert.ok(standalone.tree.timeoutMsBySession.has(sessionId))
+})
+
+test('a read-only server resumes its own sessions, and refuses those that have ended', () => {
+  const world = new TestEnsemble()
+  const server = world.servers[1]
+  world.isolate(server)
+  const client = server.reconnect(server.connectedClient({ readOnly: true }), { readOnly: true })
+  assert.equal(closeSession(client).err, ErrorCode.Ok)
+  const refused = server.reconnect(client, { readOnly: true })
+  assert.deepEqual([refused.isClosed, refused.takeFrames().length], [true, 1])
 })

@@ -113,4 +113,28 @@ test('a server whose disk is full refuses a marked session', () => {
   mark()
   const client = new TestReplica({}, world.leading.tree, { isDiskless: true }).client()
   assert.equal(client.connect({ sessionId: id, passwd: sessionPassword(id) }).timeOut, 0)
+  assert.ok(client.isClosed)
+})
+
+test('the end of a marked session is reported at its mark, and not again', (t) => {
+  const sessionEnding = t.mock.fn()
+  const { world, mark } = slicedEnd({
+    observer: {
+      slowRequestMs: Infinity,
+      requestSlow() {},
+      sessionConnected() {},
+      sessionDisconnected() {},
+      sessionEnding,
+    },
+  })
+  mark()
+  world.elect(world.servers[2])
+  assert.equal(sessionEnding.mock.callCount(), 2)
+})
+
+test('a held connection is released at the mark', () => {
+  const { world, owner, mark } = slicedEnd()
+  world.suspend()
+  mark()
+  assert.ok(owner.isClosed)
 })

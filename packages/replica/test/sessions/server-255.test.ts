@@ -113,6 +113,9 @@ test('an ephemeral that got children as a TTL node stays until they are deleted'
   const world = serverOf(recovered())
   const client = world.connectedClient()
   world.advance(1_000)
+  const { lastZxid } = world.tree
+  world.advance(1_000)
+  assert.equal(world.tree.lastZxid, lastZxid)
   assert.equal(remove(client, '/parent/child').err, ErrorCode.Ok)
   world.advance(1_000)
   assert.equal(exists(client, '/parent').err, ErrorCode.NoNode)
@@ -134,6 +137,8 @@ test('a new leader reports TTL nodes that resemble ephemerals of server 255, and
     ['/suspect', 600_001 * 65_536 + 3],
     ['/year', 365 * 86_400_000],
     ['/short', 1_234],
+    ['/round', 8_000 * 65_536],
+    ['/many-sessions', 600_001 * 65_536 + 4_096],
   ] as const)
     client.ask(OpCode.createTTL, createTtlRequest, { ...createDefaults, path, flags: 5, ttl })
   world.elect(world.servers[1])
@@ -141,5 +146,5 @@ test('a new leader reports TTL nodes that resemble ephemerals of server 255, and
     world.leading.reports.map(({ code, fields }) => [code, fields]),
     [['TTL_NODES_SUSPECT', { count: 1, paths: ['/suspect'] }]],
   )
-  assert.equal(world.leading.tree.ttlNodes.size, 3)
+  assert.equal(world.leading.tree.ttlNodes.size, 5)
 })

@@ -167,3 +167,41 @@ test('held events are logged at intervals', () => {
   for (let count = 0; count < 3; count++) world.advance(1_000)
   assert.equal(world.reports.filter(({ code }) => code === 'WATCH_EVENTS_HELD').length, 1)
 })
+
+// prettier-ignore
+const refusedWatches: [string, paths: string[], granted: string, isClosed: boolean, watch?: boolean][] = [
+  ['is above the new grant', ['/b'], '/b/c', true],
+  ['sets no watch', ['/b'], '/b', false, false],
+  ['is the 32nd', pathsBelow('/b', 33), '/b/31', true],
+  ['is the 33rd', pathsBelow('/b', 33), '/b/32', false],
+  ['has a path of 1,024 bytes', ['/b/'.padEnd(1_024, 'x')], '/b', true],
+  ['has a longer path', ['/b/'.padEnd(1_025, 'x')], '/b', false],
+]
+for (const [name, paths, granted, isClosed, watch = true] of refusedWatches)
+  test(`a refused exists that ${name} is ${isClosed ? 'remembered' : 'forgotten'}, and no event is owed`, () => {
+    const { world, allow } = scene()
+    const { sessionId, passwd } = world.client().connect()
+    const client = world.client()
+    client.connect({ sessionId, passwd })
+    logIn(client)
+    for (const path of paths) assert.ok(exists(client, path, watch).zxid > 0)
+    world.advance(0)
+    allow(granted)
+    assert.equal(client.isClosed, isClosed)
+    assert.ok(!world.reports.some(({ code }) => code === 'WATCH_EVENTS_HELD'))
+  })
+
+test('restored watches without a grant are logged once a login is overdue, and then every minute', () => {
+  const { world, connect, zxid } = scene()
+  const clients = [connect(), connect('app:first')].map((it) =>
+    restore(it, { relativeZxid: zxid, dataWatches: ['/'], childWatches: ['/a'] }),
+  )
+  const logged: unknown[] = []
+  for (let seconds = 5; seconds <= 105; seconds += 5) {
+    world.advance(5_000)
+    for (const client of clients) client.send(OpCode.ping, noRecord, {})
+    for (const { code, fields } of world.reports.splice(0))
+      if (code === 'WATCH_EVENTS_HELD') logged.push(`${seconds} s: ${String(fields!['count'])}`)
+  }
+  assert.deepEqual(logged, ['45 s: 1', '105 s: 1'])
+})
