@@ -127,3 +127,18 @@ test('lock-leftovers: nothing stands in a line in the end that stood there when 
   const restless = [...txns(create('a')), ended, ...seconds(3), newLeader, ...seconds(3)]
   assert.equal(judged(lockLeftovers, [...restless, settled(line, 3)]), undefined)
 })
+
+test('lock-leftovers: only time under a leader counts towards the expiry of sessions', () => {
+  const server = 'server1'
+  const servingFor = (count: number): Observation[] => [
+    ...txns(create('a')),
+    { type: 'faultsEnded', clients: [] },
+    { type: 'termStarted', server, role: 'leading', epoch: 2, lastZxid: 3 },
+    ...seconds(count),
+    { type: 'serverEnded', server, losesPower: true, losesDisk: false },
+    ...seconds(3),
+    settled(pathOf('_c_1-lock-0000000003'), 3),
+  ]
+  assert.equal(judged(lockLeftovers, servingFor(2)), undefined)
+  assert.match(judged(lockLeftovers, servingFor(4))!, /is left over/)
+})

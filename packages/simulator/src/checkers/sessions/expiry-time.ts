@@ -8,7 +8,16 @@ const expiryUsMax = 4_000_000
  * because each new leader restarts all session timeouts.
  */
 export class ExpiryTime {
-  static readonly reads: readonly ['faultsEnded', 'termStarted'] = ['faultsEnded', 'termStarted']
+  static readonly reads: readonly Observation['type'][] = [
+    'faultsEnded',
+    'termStarted',
+    'recovered',
+    'termEnded',
+    'serverEnded',
+  ]
+  /** The latest leader, or the standalone server. */
+  #leader: string | undefined
+  /** Infinity once that server has stopped serving. */
   #leaderSinceUs = 0
   /** The longest time for which one leader has served since the last fault. */
   #longestTermUs = 0
@@ -17,8 +26,15 @@ export class ExpiryTime {
     const { type } = observation
     if (type === 'faultsEnded') this.#longestTermUs = 0
     else this.#longestTermUs = Math.max(this.#longestTermUs, nowUs - this.#leaderSinceUs)
-    if (type === 'faultsEnded' || (type === 'termStarted' && observation.role === 'leading'))
+    if (type === 'faultsEnded') this.#leaderSinceUs = Math.max(this.#leaderSinceUs, nowUs)
+    else if (type === 'recovered' || (type === 'termStarted' && observation.role === 'leading')) {
+      this.#leader = observation.server
       this.#leaderSinceUs = nowUs
+    } else if (
+      (type === 'termEnded' || type === 'serverEnded') &&
+      observation.server === this.#leader
+    )
+      this.#leaderSinceUs = Infinity
   }
 
   get isOver(): boolean {
