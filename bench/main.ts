@@ -44,7 +44,12 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     script: 'in-process/simulator.ts',
     summary: 'the speed of the simulator',
     // The flags of the workers of `quorate simulate --jobs`.
-    nodeFlags: ['--single-threaded-gc', '--max-semi-space-size=64'],
+    nodeFlags: [
+      '--single-threaded-gc',
+      '--min-semi-space-size=64',
+      '--max-semi-space-size=64',
+      '--initial-old-space-size=256',
+    ],
   },
 }
 const defaultName = 'standalone'

@@ -75,8 +75,16 @@ export function defaultsOf(request: RunRequest): Omit<SimulationOptions, 'seed'>
   }
 }
 
-/** One seed in so many is long and steadily loaded. The number shares no factor with the periods of drills and of Keeper's writes. */
+/** One seed in so many is long and steadily loaded. It costs as much as three others. */
 const steadyPeriod = 16
+
+/** The load between bursts. Each seed picks one. */
+const steadyLoads = [
+  { clientCount: 4, loadPerSecond: 10 },
+  { clientCount: 6, loadPerSecond: 15 },
+  { clientCount: 8, loadPerSecond: 40 },
+  { clientCount: 12, loadPerSecond: 150 },
+]
 
 /** A run that specifies its clients or their load, or has no faults, gets a steady load. */
 function hasBursts(request: RunRequest): boolean {
@@ -84,20 +92,19 @@ function hasBursts(request: RunRequest): boolean {
   if (request.autopilot === true || request.partitions === true) return false
   if ((loadPerSecond ?? clientCount ?? workload) !== undefined || realClientCount > 0) return false
   if (featureNames(request).length > 0 || request.faultNames?.length === 0) return false
-  return seed % steadyPeriod !== 0
+  return seed % steadyPeriod !== 1
 }
 
 function burstDefaults({ seed, durationMs }: RunRequest): Partial<SimulationOptions> {
   return {
     hasBursts: true,
-    clientCount: 5,
-    loadPerSecond: new Prng(`load of seed ${seed}`).pick([10, 10, 30, 120]),
+    ...new Prng(`load of seed ${seed}`).pick(steadyLoads),
     faultPauseMostMs: 500,
     // A budget of events makes seeds cost about the same, whatever their servers and clients.
     stepsMax: durationMs === undefined ? 16_000 : Infinity,
     recoveryLoadMs: 0,
     // The checkers of expiry, starvation and retention need up to 6.5 s without faults. Waiting for them adds half to the cost.
-    calmMs: seed % 3 === 1 ? 7_000 : 0,
+    calmMs: seed % 3 === 2 ? 7_000 : 0,
   }
 }
 

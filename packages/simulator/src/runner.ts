@@ -26,6 +26,7 @@ export interface RunnerOptions {
   readonly isJournalOff?: boolean | undefined
   readonly hasKeeperApi?: boolean | undefined
   readonly variesServers?: boolean | undefined
+  readonly hasBursts?: boolean | undefined
   readonly trace?: LineSink | undefined
 }
 
@@ -60,7 +61,8 @@ export class Runner {
   protected onProbe?: (probe: string, hostName: string) => void
   #violation: Violation | undefined
 
-  constructor({ seed, storage, isJournalOff, hasKeeperApi, variesServers, trace }: RunnerOptions) {
+  constructor(options: RunnerOptions) {
+    const { seed, storage, isJournalOff, hasKeeperApi, variesServers, hasBursts, trace } = options
     this.#seed = seed
     this.log = new EventLog(trace)
     this.scheduler = new Scheduler(this.log)
@@ -72,6 +74,7 @@ export class Runner {
       isJournalOff,
       hasKeeperApi,
       variesServers,
+      hasBursts,
       isSettling: () => this.isSettling,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),

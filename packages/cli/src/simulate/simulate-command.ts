@@ -69,7 +69,11 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
       choices: workloadNames,
       help: `run only this workload: ${workloadNames.join(', ')}`,
     },
-    clients: { value: 'N', read: positive, help: 'number of client sessions (default 12)' },
+    clients: {
+      value: 'N',
+      read: positive,
+      help: 'number of client sessions (default: 4 to 12, set by the seed)',
+    },
     'real-clients': {
       value: 'N',
       read: count,
@@ -104,12 +108,12 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
     load: {
       value: 'N',
       read: positive,
-      help: 'operations per virtual second (default 150, or less if the seed adds extra clients)',
+      help: 'operations per virtual second (default: up to 150, and bursts around faults)',
     },
     'duration-ms': {
       value: 'N',
       read: count,
-      help: 'virtual time during which faults occur (default 20000, or 8000 if the seed adds data or member clients)',
+      help: 'virtual time during which faults occur (default: up to 20000)',
     },
     steps: { value: 'N', read: count, help: 'maximum number of events during that time' },
     jobs: { value: 'N', read: positive, default: '1', help: 'number of processes that run seeds' },

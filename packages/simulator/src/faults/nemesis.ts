@@ -47,7 +47,7 @@ const fewKinds = 5
 /** The probability that a fault starts even though a multi-step fault (`isDelicate`) is active. */
 const disturbanceChance = 0.25
 /** Runs with bursts plan faults so often that those which preempt would leave little time for the others. */
-const preemptionChance = 0.35
+const preemptionChance = 0.5
 /** A burst of requests starts this long before a fault, so that the fault meets writes at every stage. */
 const leadMs = 10
 /** The bursts with which a lasting fault begins. */

@@ -15,7 +15,7 @@ import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'
 import { Machine, type MachineParts } from './machine.ts'
-import { drawTuning, tuned } from './server-tuning.ts'
+import { drawTuning, scaled, tuned } from './server-tuning.ts'
 import { sessionReporter } from './session-reporter.ts'
 import {
   type LoadCause,
@@ -490,7 +490,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     return {
       ...options,
       consensus,
-      replica: { ...options.replica, observer },
+      replica: {
+        ...options.replica,
+        snapCount: scaled(world, options.replica.snapCount),
+        observer,
+      },
       history: {
         ...options.history,
         ...this.directory.configure(options.replica.snapCount),

@@ -71,6 +71,11 @@ export function drawRetention(random: Prng, snapCount: number): RetentionSetting
   }
 }
 
+/** Lowers a number of transactions, so that a run with bursts reaches it about as often as a steady run. */
+export function scaled({ hasBursts }: World, txnCount: number): number {
+  return hasBursts === true ? Math.max(4, Math.ceil(txnCount / 6)) : txnCount
+}
+
 export function tuned(options: EnsembleMemberOptions, tuning: ServerTuning): EnsembleMemberOptions {
   const { replica, zab, history } = options
   const places = new LogPlaces(tuning.indexDistanceBytes)

@@ -4,20 +4,22 @@
  */
 import type { Checker } from '../checkers/checker.ts'
 import type { ClientProcess } from '../client/client-process.ts'
-import type { Observation } from '../history/observation.ts'
+import { isWrite } from '../client/operation.ts'
+import { SimulatedClient } from '../client/simulated-client.ts'
+import type { Observation, Replied } from '../history/observation.ts'
 import type { Prng } from '../prng.ts'
-import type { Scheduler } from '../scheduler.ts'
 import { usPerMs, type World } from '../world.ts'
 
 /** The most requests in a burst. Each run picks one. */
 const sizes = [6, 9, 18]
 const transitionChance = 0.15
+const syncChance = 0.3
 const transitionsMs = [5, 20, 80]
 
 export class LoadBursts implements Checker {
   readonly name = 'load-bursts'
-  readonly reads: Checker['reads'] = ['syncPlanned', 'termStarted', 'membershipChanged']
-  readonly #scheduler: Scheduler
+  readonly reads: Checker['reads'] = ['syncPlanned', 'termStarted', 'membershipChanged', 'replied']
+  readonly #world: World
   readonly #random: Prng
   readonly #clients: readonly ClientProcess[]
   readonly #sizeMax: number
@@ -25,13 +27,14 @@ export class LoadBursts implements Checker {
   #transitionEndUs = 0
 
   constructor(world: World, clients: readonly ClientProcess[]) {
-    this.#scheduler = world.scheduler
+    this.#world = world
     this.#random = world.random.fork('bursts')
     this.#clients = clients.filter((client) => client.prompt !== undefined)
     this.#sizeMax = this.#random.pick(sizes)
   }
 
-  observe(_observation: Observation, atUs: number): undefined {
+  observe(observation: Observation, atUs: number): undefined {
+    if (observation.type === 'replied') return this.#syncAfter(observation)
     if (atUs < this.#transitionEndUs || !this.#random.chance(transitionChance)) return
     const forMs = this.#random.pick(transitionsMs)
     this.#transitionEndUs = atUs + forMs * usPerMs
@@ -45,10 +48,20 @@ export class LoadBursts implements Checker {
     while (left > 0) {
       const [client, count] = [random.pick(this.#clients), random.pick([1, 1, 2, 4])]
       const delayUs = inMs * usPerMs + random.below(forMs * usPerMs)
-      this.#scheduler.after(delayUs, client.host.name, 'joins a burst', () => {
+      this.#world.scheduler.after(delayUs, client.host.name, 'joins a burst', () => {
         for (let at = 0; at < count && !client.host.isPaused; at++) client.prompt!()
       })
       left -= count
     }
+  }
+
+  /** A server shows that it lags only if it is asked just after another has answered a write, which a light load rarely does. */
+  #syncAfter({ operation }: Replied): undefined {
+    if (operation === undefined || !isWrite(operation) || !this.#random.chance(syncChance)) return
+    const client = this.#random.pick(this.#clients)
+    if (!(client instanceof SimulatedClient) || this.#world.isSettling?.() === true) return
+    client.host.after(0, 'timer', 'is prompted', () => {
+      if (client.isIdle && !client.isResting) client.ask({ type: 'sync', path: '/' })
+    })
   }
 }
