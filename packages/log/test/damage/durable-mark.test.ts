@@ -57,6 +57,23 @@ test('only committed transactions are expected once another program has changed 
   assert.equal(expectedZxidsOf(mark, { ...epochs, epoch: 3 }).at(-1), mark.committed)
 })
 
+test('the start of an epoch is expected only at the end, and nothing after the end', () => {
+  const [end, start] = [mark.epochEnds[0], 0x2_0000_0000]
+  const expected = (fields: Partial<typeof mark>) => [
+    ...new Set(expectedZxidsOf({ ...mark, ...fields }, epochs)),
+  ]
+  assert.deepEqual(expected({ committed: start }), [end, mark.durable])
+  assert.deepEqual(expected({ committed: 0, durable: start }), [end, start])
+  assert.deepEqual(expected({ committed: 0, engine: 'raft' }), [])
+})
+
+test('a repair note with an invalid field starts a new repair', () => {
+  for (const fields of [{ reason: 1 }, { number: 0 }, { number: 1.5 }]) {
+    const bytes = Buffer.from(JSON.stringify({ reason: 'a', number: 3, ...fields }))
+    assert.equal(readRepairNote(diskWith('repair.json', bytes), '/d')?.number, 1)
+  }
+})
+
 test('a repair note of version 1 is read, and any part of one still counts', () => {
   const bytes = fixture('repair.json')
   const note = { reason: 'the log is damaged', number: 3, isSetAside: true }

@@ -4,6 +4,7 @@ import {
   findPurgeable,
   MemoryDisk,
   purge,
+  readSnapshotInSlices,
   recover,
   type Recovery,
   type RecoveryOptions,
@@ -14,6 +15,8 @@ import {
   TxnLog,
   writeSnapshot,
 } from '@quorate/log'
+import { markerBytes, recoverReadOnly } from '@quorate/log/internal'
+import { InvariantError } from '@quorate/protocol'
 import { listLogs } from '../../src/disk/data-directories.ts'
 import { createTxn, fixture, range, readZxids, writeLog } from '../log-builder.ts'
 import { RecordingTree } from '../recording-tree.ts'
@@ -195,6 +198,98 @@ test('ZOOKEEPER-2325, 3056: snapshots that all fail, logs without snapshots and 
   assert.deepEqual(recovered(logOnly, { trustsEmptySnapshot: true }).replayed, [1, 2])
 })
 
+test('a damaged snapshot at the start of an epoch is skipped only if the log goes beyond it', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 0, 0x1_0000_0000)
+  disk.flip(`${data}/snapshot.100000000`, 100, 1)
+  writeLog(disk, [[1, 2]])
+  assert.throws(() => recovered(disk), { code: 'SNAPSHOT_NONE_USABLE' })
+  writeLog(disk, [[0x1_0000_0001]])
+  assert.deepEqual(recovered(disk).recovery.epochEnds, [2])
+})
+
+test('a corrupt record is refused even if it is the only one in its file', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 0)
+  writeLog(disk, [[0x1_0000_0001]])
+  assert.equal(recovered(disk).recovery.epochEnds, undefined)
+  disk.flip(`${data}/log.100000001`, 70, 1)
+  assert.throws(() => recovered(disk), { code: 'LOG_DAMAGED' })
+})
+
+test('a bug or a failure of the machine is not mistaken for a damaged snapshot', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 0)
+  const failing = (error: Error) => () =>
+    recovered(disk, { target: { newLoader: () => assert.fail(error), replay() {} } })
+  const cause = Object.assign(new Error('no memory'), { code: 'ENOMEM' })
+  assert.throws(failing(new InvariantError('test')), InvariantError)
+  assert.throws(failing(cause), { cause })
+  assert.throws(failing(new Error('damage')), (error: Error) => error.cause === undefined)
+})
+
+test('a marker of another format is refused, unless a guarded server finds one bit flipped', () => {
+  const disk = new MemoryDisk()
+  putSnapshots(disk, 0)
+  writeLog(disk, [[1]])
+  const withFormat = (format: number, expectedZxids?: number[]): Recovery => {
+    disk.install(`${data}/snapshot.1`, markerBytes(1).with(7, format))
+    return recovered(disk, { acceptsMarkers: true, expectedZxids }).recovery
+  }
+  assert.throws(() => withFormat(3), { code: 'STORE_REQUIRED' })
+  assert.throws(() => withFormat(4, []), { code: 'STORE_REQUIRED' })
+  assert.match(withFormat(3, []).reports[0].reason, /data format 3/)
+  assert.equal(withFormat(2).isMarker, true)
+  const read: number[] = []
+  const target = { newLoader: () => new RecordingTree(), replay() {} }
+  const { isMarker, snapshotZxid } = recoverReadOnly(
+    { disk, dataDirectory: '/log', logDirectory: '/log', target },
+    (options) => {
+      read.push(options.snapshot.zxid)
+      return readSnapshotInSlices({
+        ...options,
+        snapshot: { ...options.snapshot, zxid: 0, path: `${data}/snapshot.0` },
+      })
+    },
+  )
+  assert.deepEqual([isMarker, snapshotZxid, read], [true, 1, [1]])
+})
+
+test('a truncation is refused if its snapshot or any later record cannot be read', () => {
+  const damages: [(disk: MemoryDisk) => void, RegExp][] = [
+    [(disk) => disk.install(`${data}/snapshot.0`, new Uint8Array(9)), /no snapshot/],
+    [(disk) => writeLog(disk, [[4, 6]]), /^[^,]*, because records are missing/],
+    [(disk) => writeLog(disk, [[6]]), /cannot be read/],
+  ]
+  for (const [damage, message] of damages) {
+    const disk = new MemoryDisk()
+    putSnapshots(disk, 0)
+    writeLog(disk, [[1, 2, 3]])
+    damage(disk)
+    assert.throws(
+      () => truncateLog({ disk, dataDirectory: data, logDirectory: data, zxid: 1 }, rethrow),
+      { code: 'LOG_TRUNCATE_IMPOSSIBLE', message },
+    )
+    assert.equal(disk.openCount, 0)
+  }
+})
+
+test('a truncation tells a gap in the log from a failure of the disk', () => {
+  for (const truncate of [
+    truncateLog,
+    (options, done) => truncateLogTail(options, options.disk, done),
+  ] satisfies (typeof truncateLog)[]) {
+    const disk = new MemoryDisk()
+    putSnapshots(disk, 0)
+    writeLog(disk, [[3]])
+    const run = () => truncate({ disk, dataDirectory: data, logDirectory: data, zxid: 1 }, rethrow)
+    assert.throws(run, { code: 'LOG_TRUNCATE_IMPOSSIBLE' })
+    const open = disk.openForRead.bind(disk)
+    disk.openForRead = (path) => open(path.replace('log.3', 'none'))
+    assert.throws(run, { code: 'ENOENT' })
+  }
+})
+
 test('files in the other of two directories are refused', () => {
   const logInData = new MemoryDisk()
   logInData.install('/data/version-2/log.1', fixture('log.1.from-3.9.6'))
@@ -298,6 +393,7 @@ test('a truncation takes the history back to its zxid, newer snapshots included'
     writeLog(disk, [range(4, 6)])
     writeLog(disk, [range(7, 9)])
     truncateLog({ disk, dataDirectory: data, logDirectory: data, zxid }, rethrow)
+    assert.equal(listLogs(disk, data).length, Math.ceil(zxid / 3))
     disk.crash()
     const { recovery } = recovered(disk)
     assert.equal(recovery.lastZxid, zxid)
@@ -397,6 +493,7 @@ function putSnapshots(disk: MemoryDisk, ...zxids: readonly number[]): void {
 function recovered(disk: MemoryDisk, options: Partial<RecoveryOptions> = {}): Outcome {
   const replayed: number[] = []
   let tree: RecordingTree | undefined
+  const { openCount } = disk
   let outcome: Recovery | undefined
   const target = {
     newLoader: () => (tree = new RecordingTree()),
@@ -405,6 +502,7 @@ function recovered(disk: MemoryDisk, options: Partial<RecoveryOptions> = {}): Ou
   recover(
     { disk, dataDirectory: '/log', logDirectory: '/log', target, ...options },
     (error, recovery) => {
+      assert.equal(disk.openCount, openCount, 'recovery closes its files')
       rethrow(error)
       outcome = recovery
     },

@@ -104,6 +104,8 @@ export function historyOptions(disk: Disk): DiskHistoryOptions {
     treeOptions,
     platform: purePlatform,
     recentCountMax: 500,
+    // Preallocation is slow in memory.
+    logOptions: { preallocateBytes: 0 },
     failed: assert.ifError,
     abortSnapshot() {},
   }
@@ -210,7 +212,8 @@ export function holdSyncs(disk: Disk, isHeld = (_path: string): boolean => true)
   const openForWrite = disk.openForWrite.bind(disk)
   disk.openForWrite = (path, options) => {
     const file = openForWrite(path, options)
-    const hold = (done: Done): void => void syncs.push(() => file.sync(done))
+    const hold = (done: Done): void =>
+      void syncs.push(() => handOver((synced) => file.sync(synced), done))
     return { ...file, sync: (done) => (isHeld(path) ? hold(done) : file.sync(done)) }
   }
   return syncs

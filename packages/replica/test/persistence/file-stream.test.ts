@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes, JuteWriter, purePlatform as platform } from '@quorate/protocol'
-import { type FilePiece, WriteBatch } from '@quorate/tree'
+import { type FilePiece, keyLengthMax, WriteBatch } from '@quorate/tree'
 import * as fc from 'fast-check'
 import { FileImage } from '../../src/persistence/stored/files/file-image.ts'
-import { FileStreamParser } from '../../src/persistence/stored/files/file-stream.ts'
+import {
+  FileStreamParser,
+  FrameKind,
+  writeFrame,
+} from '../../src/persistence/stored/files/file-stream.ts'
 
 const seeded = { seed: 1, numRuns: 200 }
 const isMalformed = { code: 'STATE_STREAM_BAD' }
@@ -127,4 +131,40 @@ test('another format, or a read error of the sender, ends the copy with its reas
   const code = 'STORE_COPY_FAILED'
   assert.throws(() => parse(streamOf([], { format: 'next' })), { code, message: /"next"/ })
   assert.throws(() => parse(streamOf([piece('a', 2), new Error('EIO')])), { code, message: /EIO/ })
+})
+
+test('a stream has one head, known frames, valid keys, all its files and one end', () => {
+  const frame = (kind: number, ...ints: number[]): Uint8Array => {
+    const writer = new JuteWriter()
+    writeFrame(writer, platform, kind, () => ints.forEach((it) => writer.writeInt(it)))
+    return writer.copy()
+  }
+  const empty = streamOf([])
+  const head = empty.subarray(0, 26)
+  const withKey = (length: number): Uint8Array => {
+    const batch = new WriteBatch()
+    batch.delete(new Uint8Array(length))
+    return streamOf([], { batch })
+  }
+  for (const [parts, message] of [
+    [[empty.with(0, 1)], /first byte/],
+    [[head.subarray(0, 1), frame(FrameKind.end, 0)], /its head/],
+    [[head, head.subarray(1)], /its head/],
+    [[head, frame(9)], /unknown kind/],
+    [[head, new Uint8Array(8)], /has 0 bytes/],
+    [[head, Uint8Array.of(8, 0, 0, 1, 0, 0, 0, 0)], /expected 1 to/],
+    [[head, frame(FrameKind.end)], /malformed/],
+    [[head, frame(FrameKind.end, 1)], /files are missing/],
+    [[head, frame(FrameKind.changes, -1, -1)], /a key/],
+    [[withKey(0)], /a key/],
+    [[withKey(keyLengthMax + 1)], /a key/],
+    [[streamOf([piece('a'), piece('b', 2), piece('a', 2, 1)])], /do not continue/],
+    [[streamOf([piece('a', 2), piece('a', 2)])], /do not continue/],
+  ] as const)
+    assert.throws(() => parse(concatBytes(parts)), { ...isMalformed, message })
+  assert.equal(parse(withKey(keyLengthMax)).changes.length, 1)
+  assert.equal(parse(concatBytes([head, Uint8Array.of(8, 0, 0, 0, 0, 0, 0, 0)])).end, -1)
+  const parser = new FileStreamParser({ platform, format: 'test', pieceReceived() {} })
+  parser.push(empty, 0, empty.length)
+  assert.throws(() => parser.push(empty, 0, 1), /already ended/)
 })

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Disk, MemoryDisk, SnapshotWriter, writeSnapshot } from '@quorate/log'
 import { makeZxid } from '@quorate/protocol'
-import { replicaDefaults } from '@quorate/replica'
+import { replicaDefaults, type ReplicaOptions } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import { PeriodicSnapshots } from '../../src/persistence/periodic-snapshots.ts'
 import { folder, holdSyncs, proposals, started, type TestHistory } from './disk-history-fixture.ts'
+import { StoredMachine } from './stored-fixture.ts'
 
 /** A disk on which the fsyncs of the log can be delayed. */
 class SlowLog extends MemoryDisk {
@@ -66,7 +67,8 @@ test('a snapshot is not written before the log has all of its transactions', () 
 })
 
 test('a snapshot is written as soon as the log has caught up', () => {
-  const { slow } = lagging()
+  const { slow, snapshots } = lagging()
+  assert.equal(snapshots.state, 'awaiting-log')
   slow.catchUp()
   assert.ok(slow.list(folder).includes('snapshot.100000004'))
 })
@@ -102,4 +104,80 @@ test('a snapshot that becomes due during a history change does not bring back dr
     slow.list(folder).filter((name) => name.startsWith('snapshot.')),
     ['snapshot.0'],
   )
+})
+
+/** Snapshots whose writes end when the test says so. */
+function manual(options: Partial<ReplicaOptions> = {}, member = started(new MemoryDisk())) {
+  const writes: (() => void)[] = []
+  const driver = {
+    writeSnapshot: (image: SnapshotImage, ended: () => void) =>
+      writes.push(() => (image.close(), ended())),
+    abortSnapshot: () => void writes.splice(0),
+  }
+  const snapshots = new PeriodicSnapshots(
+    { ...replicaDefaults, random: () => 0, ...options },
+    driver,
+    member.history,
+  )
+  const ends: unknown[] = []
+  const request = (isCommitted = true): void =>
+    snapshots.request({ isCommitted: () => isCommitted, ended: (zxid) => ends.push(zxid) })
+  return { member, snapshots, writes, ends, request }
+}
+
+test('a snapshot is due beyond half of either limit, and a replayed log counts', () => {
+  const logged = proposals(1, [1, 2])
+  const { length } = logged[0].bytes
+  for (const limits of [
+    { snapCount: 6, snapSizeLimitBytes: 0 },
+    { snapSizeLimitBytes: 6 * length },
+  ]) {
+    const disk = new MemoryDisk()
+    started(disk).log(logged)
+    const { snapshots, writes } = manual(limits, started(disk))
+    snapshots.started()
+    const taken = range(3, 12).filter(() => {
+      snapshots.txnApplied(length)
+      snapshots.takeDue()
+      return writes.splice(0).map((end) => end()).length > 0
+    })
+    assert.deepEqual(taken, [4, 8, 12])
+  }
+})
+
+test('a request gets a snapshot of committed state that is no older than the request', () => {
+  const disk = new MemoryDisk()
+  const { member, snapshots, writes, ends, request } = manual({}, started(disk))
+  member.log(proposals(1, [1]))
+  snapshots.advance()
+  member.log(proposals(1, [2]))
+  assert.ok(disk.has(`${folder}/log.100000002`), 'a snapshot starts a new log')
+  request()
+  request(false)
+  writes.shift()!()
+  assert.deepEqual([snapshots.state, ends], ['saving', [undefined]])
+  snapshots.advance()
+  writes.shift()!()
+  assert.deepEqual([snapshots.state, ends], ['idle', [undefined, makeZxid(1, 2)]])
+})
+
+test('an abort ends the write, the wait for an image and every request', () => {
+  for (const isWaiting of [false, true]) {
+    const { member, snapshots, writes, ends, request } = manual()
+    let other: SnapshotImage | undefined
+    if (isWaiting) member.history.openImage((image) => (other = image))
+    request()
+    request()
+    snapshots.abort()
+    other?.close()
+    assert.deepEqual([snapshots.state, writes, ends], ['idle', [], [undefined, undefined]])
+  }
+})
+
+test('a stored tree gets a checkpoint, and a snapshot only on request', () => {
+  const { snapshots, writes, request } = manual({}, new StoredMachine().start())
+  snapshots.advance()
+  assert.deepEqual([snapshots.state, writes.length], ['saving', 0])
+  request()
+  assert.equal(writes.length, 1)
 })

@@ -1,9 +1,10 @@
 /** A machine with a disk and a store that complete at once, and that dies instead of a chosen operation of either. */
 import assert from 'node:assert/strict'
-import type { Proposal } from '@quorate/consensus'
+import type { Proposal, StateImage } from '@quorate/consensus'
 import { DiskError } from '@quorate/log'
+import { JuteWriter, makeZxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '@quorate/replica'
-import { MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
+import { type KeyValueStore, MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
 import { DyingDisk, started, TestHistory } from './disk-history-fixture.ts'
 
 const reads: readonly StoreOperation[] = ['open', 'get', 'scan', 'prefetch', 'openCheckpoint']
@@ -24,6 +25,31 @@ export class StoredMachine {
   /** The default holds no node at all, so every change is too much for it. */
   cacheBytes = 1
   codes: string[] = []
+  readonly #open = new Set<object>()
+
+  constructor() {
+    const { directory } = this
+    const plain = MemoryStoreDirectory.prototype
+    directory.open = () => this.#trackStore(plain.open.call(directory))
+    directory.create = () => this.#trackStore(plain.create.call(directory))!
+    directory.openCheckpoint = (zxid) => this.#track(plain.openCheckpoint.call(directory, zxid))
+    directory.importFiles = () => {
+      const files = plain.importFiles.call(directory)
+      this.#open.add(files)
+      const discard = (): void => void this.#open.delete(files)
+      const open: typeof files.open = (done) =>
+        files.open((error, store) => {
+          if (store !== undefined) discard()
+          done(error, this.#trackStore(store))
+        })
+      return { ...files, open, discard }
+    }
+  }
+
+  /** Stores, checkpoints, and exported or imported files. */
+  get openCount(): number {
+    return this.#open.size
+  }
 
   options(mode: 'stored' | 'memory' = 'stored'): Partial<DiskHistoryOptions> {
     const { directory, cacheBytes } = this
@@ -36,7 +62,9 @@ export class StoredMachine {
   }
 
   start(mode?: 'stored' | 'memory'): TestHistory {
-    return started(this.disk, this.options(mode))
+    const test = started(this.disk, this.options(mode))
+    assert.equal(this.openCount, mode === 'memory' ? 0 : 1)
+    return test
   }
 
   /** Starts without expecting success. */
@@ -49,7 +77,7 @@ export class StoredMachine {
   /** Returns the code of the error with which a start fails. */
   refusal(): unknown {
     const { failures } = this.attempt()
-    assert.equal(failures.length, 1)
+    assert.deepEqual([failures.length, this.openCount, this.disk.openCount], [1, 0, 0])
     return codeOf(failures[0])
   }
 
@@ -65,6 +93,24 @@ export class StoredMachine {
     const steps = this.held ?? []
     this.held = undefined
     for (const step of steps) step()
+  }
+
+  #trackStore(store: KeyValueStore | undefined): KeyValueStore | undefined {
+    if (store === undefined) return undefined
+    const exportFiles = store.exportFiles!.bind(store)
+    store.exportFiles = (done) =>
+      exportFiles((error, files) => done(error, files && this.#track(files)))
+    return this.#track(store)
+  }
+
+  #track<T extends { close(): void }>(resource: T): T {
+    const close = resource.close.bind(resource)
+    this.#open.add(resource)
+    resource.close = () => {
+      this.#open.delete(resource)
+      close()
+    }
+    return resource
   }
 }
 
@@ -87,6 +133,44 @@ export function commit(
       history.maintainStore(true)
     })
   }
+}
+
+export function drain(image: StateImage): Uint8Array {
+  const writer = new JuteWriter()
+  while (image.writeNext(writer, 100));
+  image.close()
+  writer.writeString('BenWasHere')
+  return writer.copy()
+}
+
+/** The stream of a server with these transactions. Unless their number is a multiple of 4, its store lacks the last ones. */
+export function filesOf(transactions: readonly Proposal[]): Uint8Array {
+  const machine = new StoredMachine()
+  machine.cacheBytes = 1 << 20
+  const test = machine.start()
+  commit(test, transactions)
+  let stream!: Uint8Array
+  test.history.openFileImage((image) => (stream = drain(image)))
+  return stream
+}
+
+/** @returns the code of the refusal, or `installed` */
+export function copy({ history }: TestHistory, stream: Uint8Array, count: number): unknown {
+  const receiver = history.receiveState(makeZxid(1, count))
+  let outcome: unknown
+  try {
+    assert.equal(receiver.push(stream, 0, stream.length), stream.length)
+  } catch (error) {
+    return codeOf(error as Error)
+  }
+  receiver.install((refusal) => (outcome = refusal === undefined ? 'installed' : codeOf(refusal)))
+  return outcome
+}
+
+/** Fails the first `count` operations of one kind. */
+export function failing(kind: StoreOperation, count: number, code: 'EIO' | 'ENOSPC' = 'EIO') {
+  return (operation: StoreOperation): Error | undefined =>
+    operation === kind && count-- > 0 ? new DiskError(code, 'injected') : undefined
 }
 
 export function checkpoint({ history }: TestHistory): void {

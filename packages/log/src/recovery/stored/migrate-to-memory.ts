@@ -64,11 +64,15 @@ function writeInSlices({ storage, store }: OpenStore, options: MigrationOptions,
   })
   if (pauseLoad === undefined) return writeSnapshot(writer, done)
   const totalBytes = store.statistics().diskBytes
+  const abandon = (): void => {
+    writer.abort()
+    store.close()
+  }
   const resume = (): void =>
     writer.step((error, isFinished) => {
       if (error !== undefined || isFinished) return done(error)
       const progress = { file: 'the store', doneBytes: writer.writtenBytes, totalBytes }
-      pauseLoad({ progress, resume, abandon: () => writer.abort() })
+      pauseLoad({ progress, resume, abandon })
     })
   resume()
 }

@@ -25,6 +25,7 @@ import {
   loadInSlices,
   type LoadPacing,
   loadSliceBytesDefault,
+  type PausedLoad,
   type SlicedLoad,
 } from '../sliced-load.ts'
 import { adoptStore, markedCheckpoints, restoreCheckpoint } from './checkpoints.ts'
@@ -99,10 +100,18 @@ class StoredRecoveryRun {
   #replayedBytes = 0
 
   constructor(options: StoredRecoveryOptions, done: StoredRecoveryDone) {
-    this.#options = options
+    const { pauseLoad } = options
+    const abandon = (load: PausedLoad): void => {
+      load.abandon()
+      this.#close()
+    }
+    this.#options = {
+      ...options,
+      pauseLoad: pauseLoad && ((load) => pauseLoad({ ...load, abandon: () => abandon(load) })),
+    }
     this.#done = done
     this.#pacing = flushingPacing(
-      options,
+      this.#options,
       (written) => {
         const target = this.#open ?? this.#created
         if (target === undefined) return written()

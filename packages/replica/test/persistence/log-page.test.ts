@@ -12,7 +12,7 @@ function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
 }
 
 /** A log that has the zxids 3 to 9. */
-function filesOf({ time = 0, dataBytes = 1, rolls = false }) {
+function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
   const [disk, platform] = [new MemoryDisk(), { ...purePlatform, adler32: sumOfHeader }]
   disk.makeDirectory('/log')
   const writer = new TxnLog(disk, '/log', { platform })
@@ -23,6 +23,11 @@ function filesOf({ time = 0, dataBytes = 1, rolls = false }) {
     if (rolls) writer.roll()
   }
   writer.close(rethrow)
+  const open = disk.openForRead.bind(disk)
+  disk.openForRead = (path) => {
+    const file = open(path)
+    return { ...file, size: () => file.size() + paddingBytes }
+  }
   return {
     disk: new DeferredDisk(disk),
     platform,
@@ -32,8 +37,8 @@ function filesOf({ time = 0, dataBytes = 1, rolls = false }) {
   }
 }
 
-function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
-  const files = filesOf({ time, dataBytes })
+function readerOf({ time = 0, durableZxid = 9, dataBytes = 1, paddingBytes = 0 } = {}) {
+  const files = filesOf({ time, dataBytes, paddingBytes })
   return (after: LogCursor, committedZxid: number) => {
     let page: LogPage | undefined
     fetchLogPage(files, { after, committedZxid, durableZxid }, (fetched) => (page = fetched))
@@ -59,10 +64,10 @@ it('reports a log that no longer has the next transaction', () => {
 })
 
 it('finds a transaction in a large file after several slices', () => {
-  const read = readerOf({ dataBytes: 10_000_000 })
+  const read = readerOf({ dataBytes: 1_200_000, paddingBytes: 64_000_000 })
   const pending = { type: 'records', tail: { zxid: 8 }, committedZxid: 9, isPending: true }
   assert.deepEqual(read({ zxid: 8 }, 9), pending)
-  const later = Array.from({ length: 5 }, () => tailOf(read({ zxid: 8 }, 9)).zxid)
+  const later = Array.from({ length: 2 }, () => tailOf(read({ zxid: 8 }, 9)).zxid)
   assert.equal(later.at(-1), 9)
 })
 

@@ -1,12 +1,21 @@
 import assert from 'node:assert/strict'
 import { describe, it, mock } from 'node:test'
 import type { StateImage } from '@quorate/consensus'
-import { DiskError, listLogs, listSnapshots, purge, readSnapshot, snapshotName } from '@quorate/log'
-import { JuteWriter, makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
-import { type StoreOperation, Tree } from '@quorate/tree'
+import { listLogs, listSnapshots, purge, readSnapshot, snapshotName } from '@quorate/log'
+import { makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
+import { Tree } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import { folder, proposals, started, stateOf, TestHistory, treeOf } from './disk-history-fixture.ts'
-import { checkpoint, codeOf, commit, StoredMachine } from './stored-fixture.ts'
+import {
+  checkpoint,
+  codeOf,
+  commit,
+  copy,
+  drain,
+  failing,
+  filesOf,
+  StoredMachine,
+} from './stored-fixture.ts'
 
 const all = proposals(1, range(1, 30))
 const stateAt = (count: number): string => stateOf(treeOf(all.slice(0, count)))
@@ -22,12 +31,6 @@ function filled(): { machine: StoredMachine; test: TestHistory } {
   }
   commit(test, all.slice(20, 23))
   return { machine, test }
-}
-
-/** Fails the first `count` operations of one kind. */
-function failing(kind: StoreOperation, count: number, code: 'EIO' | 'ENOSPC' = 'EIO') {
-  return (operation: StoreOperation): Error | undefined =>
-    operation === kind && count-- > 0 ? new DiskError(code, 'injected') : undefined
 }
 
 describe('a history with a store', () => {
@@ -314,38 +317,6 @@ describe('a store that does not match version-2', () => {
   })
 })
 
-function drain(image: StateImage): Uint8Array {
-  const writer = new JuteWriter()
-  while (image.writeNext(writer, 100));
-  image.close()
-  writer.writeString('BenWasHere')
-  return writer.copy()
-}
-
-/** The stream of a server with these transactions. Unless their number is a multiple of 4, its store lacks the last ones. */
-function filesOf(transactions: typeof all): Uint8Array {
-  const machine = new StoredMachine()
-  machine.cacheBytes = 1 << 20
-  const test = machine.start()
-  commit(test, transactions)
-  let stream!: Uint8Array
-  test.history.openFileImage((image) => (stream = drain(image)))
-  return stream
-}
-
-/** @returns the code of the refusal, or `installed` */
-function copy({ history }: TestHistory, stream: Uint8Array, count: number): unknown {
-  const receiver = history.receiveState(zxidAt(count))
-  let outcome: unknown
-  try {
-    assert.equal(receiver.push(stream, 0, stream.length), stream.length)
-  } catch (error) {
-    return codeOf(error as Error)
-  }
-  receiver.install((refusal) => (outcome = refusal === undefined ? 'installed' : codeOf(refusal)))
-  return outcome
-}
-
 describe('a copy of the files of a store', () => {
   it('includes the changes that the store lacks, and replaces the whole history', () => {
     const { machine, test } = filled()
@@ -407,109 +378,5 @@ describe('a copy of the files of a store', () => {
     const { history } = new StoredMachine().start('memory')
     assert.equal(history.acceptsStoreFiles, false)
     assert.equal(history.openFileImage(assert.ifError), undefined)
-  })
-})
-
-/** `prepare` returns the operation to interrupt, which returns the states that a restart may find. */
-function atEveryStep(prepare: (machine: StoredMachine) => () => readonly string[]): void {
-  for (const mode of ['stored', 'memory'] as const)
-    for (let step = 0, isDead = true; isDead; step++) {
-      const machine = new StoredMachine()
-      const run = prepare(machine)
-      machine.disk.left = step
-      const allowed = run()
-      isDead = machine.disk.isDead
-      assert.ok(isDead || step > 3, 'the operation has steps')
-      machine.crash()
-      machine.fault = undefined
-      const test = machine.start(mode)
-      const state = stateOf(test.history.tree)
-      assert.ok(allowed.includes(state), `step ${step}, ${mode}: ${state}`)
-      const next = proposals(9, [1])
-      commit(test, next)
-      const after = stateOf(test.history.tree)
-      machine.crash()
-      assert.equal(stateOf(machine.start().history.tree), after)
-    }
-}
-
-function fill(machine: StoredMachine): TestHistory {
-  const test = machine.start()
-  commit(test, all.slice(0, 4))
-  checkpoint(test)
-  commit(test, all.slice(4, 8))
-  return test
-}
-
-describe('a crash at every step', () => {
-  it('of a first start, flushes and checkpoints loses no acknowledged write', () => {
-    atEveryStep((machine) => () => {
-      const test = machine.attempt()
-      let count = 0
-      for (const first of [0, 2, 4]) {
-        commit(test, all.slice(first, first + 2), () => count++)
-        checkpoint(test)
-      }
-      return [stateAt(count), stateAt(count + 1)]
-    })
-  })
-
-  it('of the migration to a store loses nothing', () => {
-    atEveryStep((machine) => {
-      const test = started(machine.disk)
-      test.log(all.slice(0, 5))
-      test.snapshot(machine.disk)
-      test.log(all.slice(5, 8))
-      machine.crash()
-      return () => (machine.attempt(), [stateAt(8)])
-    })
-  })
-
-  it('of the migration to memory loses nothing', () => {
-    atEveryStep((machine) => {
-      fill(machine)
-      machine.crash()
-      return () => (machine.attempt('memory'), [stateAt(8)])
-    })
-  })
-
-  it('of a fallback to a checkpoint loses nothing', () => {
-    atEveryStep((machine) => {
-      fill(machine)
-      machine.crash()
-      machine.fault = failing('open', 1)
-      return () => (machine.attempt(), [stateAt(8)])
-    })
-  })
-
-  it('of a truncation leaves a prefix that reaches the truncation point', () => {
-    atEveryStep((machine) => {
-      const { history } = fill(machine)
-      return () => {
-        let allowed = range(6, 8)
-        history.truncate(zxidAt(6), () => (allowed = [6]))
-        return allowed.map(stateAt)
-      }
-    })
-  })
-
-  it('of a copy of files leaves the old state or the new one', () => {
-    // The second has the zxid of one of the receiver's checkpoints.
-    for (const received of [proposals(1, range(1, 6), 'b'), all.slice(0, 4)]) {
-      const [stream, state] = [filesOf(received), stateOf(treeOf(received))]
-      atEveryStep((machine) => {
-        const test = fill(machine)
-        return () =>
-          copy(test, stream, received.length) === 'installed' ? [state] : [state, stateAt(8)]
-      })
-    }
-  })
-
-  it('of an installation leaves the old state or the new one', () => {
-    const received = treeOf(proposals(1, range(1, 6), 'b'))
-    atEveryStep((machine) => {
-      const test = fill(machine)
-      return () => [stateOf(received), ...(test.replace(received) ? [] : [stateAt(8)])]
-    })
   })
 })

@@ -1,0 +1,78 @@
+/** A voter's history with a durable mark, on a disk that completes at once. */
+import { readDurableMark } from '@quorate/log/internal'
+import type { DiskHistory, DiskHistoryOptions } from '@quorate/replica'
+import { VirtualTime } from '../../../../consensus/test/world/virtual-time.ts'
+import { DyingDisk, folder, proposals, TestHistory } from '../disk-history-fixture.ts'
+import { commit } from '../stored-fixture.ts'
+
+export class GuardedMember {
+  readonly disk = new DyingDisk()
+  readonly codes: string[] = []
+  readonly #options: Partial<DiskHistoryOptions>
+  time!: VirtualTime
+  test!: TestHistory
+
+  /** It has committed 1:1 to 1:3 and 2:1, has logged 2:2, and has fsynced a mark that says so. */
+  constructor(options: Partial<DiskHistoryOptions> = {}) {
+    this.#options = options
+    this.restart()
+    commit(this.test, proposals(1, [1, 2, 3]))
+    this.enter(2)
+    this.history.roll()
+    commit(this.test, proposals(2, [1]))
+    this.test.log(proposals(2, [2]))
+    this.time.run(5_000)
+  }
+
+  get history(): DiskHistory {
+    return this.test.history
+  }
+
+  get mark() {
+    return readDurableMark(this.disk, folder)!
+  }
+
+  names(pattern: RegExp): string[] {
+    return this.disk
+      .list(folder)
+      .filter((name) => pattern.test(name))
+      .toSorted()
+  }
+
+  enter(epoch: number): void {
+    for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
+      this.history.writeEpoch(name, epoch, () => {})
+  }
+
+  lose(...names: string[]): void {
+    for (const name of names) this.disk.remove(`${folder}/${name}`)
+    this.disk.syncDirectory(folder)
+  }
+
+  truncate(zxid: number): boolean | undefined {
+    let result: boolean | undefined
+    this.history.truncate(zxid, (isDone) => (result = isDone))
+    return result
+  }
+
+  restart(
+    end: 'crash' | 'kill' = 'crash',
+    options: Partial<DiskHistoryOptions> = {},
+  ): 'sound' | 'damaged' | 'failed' {
+    this.disk[end]()
+    this.disk.left = Infinity
+    const time = (this.time = new VirtualTime())
+    this.test = new TestHistory(this.disk, {
+      consensus: 'zab',
+      awaitsLostState: true,
+      after: (delayMs, run) => time.after(delayMs, run),
+      report: ({ level, code }) => this.codes.push(`${level} ${code}`),
+      ...this.#options,
+      ...options,
+    })
+    let isStarted = false
+    this.history.start(() => (isStarted = true))
+    if (!isStarted) return 'failed'
+    return this.history.needsSnapshot ? 'damaged' : 'sound'
+  }
+}
