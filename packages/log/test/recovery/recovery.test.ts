@@ -30,7 +30,10 @@ interface Outcome {
 }
 
 test('an empty directory is a first start', () => {
-  const { recovery } = recovered(new MemoryDisk())
+  const [disk, made] = [new MemoryDisk(), [] as string[]]
+  disk.makeDirectory = (path) => void made.push(path)
+  const { recovery } = recovered(disk, { dataDirectory: '/data' })
+  assert.deepEqual(made, ['/data/version-2', data])
   assert.deepEqual(recovery, {
     snapshotZxid: undefined,
     sections: undefined,
@@ -239,6 +242,10 @@ test('a marker of another format is refused, unless a guarded server finds one b
   assert.throws(() => withFormat(3), { code: 'STORE_REQUIRED' })
   assert.throws(() => withFormat(4, []), { code: 'STORE_REQUIRED' })
   assert.match(withFormat(3, []).reports[0].reason, /data format 3/)
+  assert.equal(
+    Buffer.from(markerBytes(1)).toString('hex'),
+    '5153746f000000020000000000000001000000012f',
+  )
   assert.equal(withFormat(2).isMarker, true)
   const read: number[] = []
   const target = { newLoader: () => new RecordingTree(), replay() {} }
@@ -309,6 +316,15 @@ test('a failed sync of the recovered log is a failed recovery', () => {
   writeLog(disk, [[1], [2], [3]])
   assert.equal(disk.syncCount, 4)
   assert.throws(() => recovered(disk), { message: /EIO/ })
+})
+
+test('a failed rewrite of the recovered log is a failed recovery', () => {
+  let fails = false
+  const disk = new MemoryDisk({ failsWrite: () => fails })
+  putSnapshots(disk, 0)
+  writeLog(disk, [[1]])
+  fails = true
+  assert.throws(() => recovered(disk), { code: 'EIO' })
 })
 
 test('the leftovers of an interrupted snapshot are removed', () => {

@@ -107,6 +107,11 @@ export class DirectoryKeeper {
     this.#enqueue(this.#round(), done)
   }
 
+  /** The new snapshot may have replaced one that did not load. */
+  snapshotWritten(path: string): void {
+    this.#parts.replica.upkeep!.unloadable.delete(path)
+  }
+
   /** A leader's state is about to replace files that cannot be trusted. */
   distrusted(done: () => void): void {
     this.#enqueue(this.#removeForeign('changing', -1), done)

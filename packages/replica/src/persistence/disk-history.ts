@@ -552,6 +552,7 @@ export class DiskHistory
     installed: () => void,
   ): void {
     this.#replayed = { replayedCount: 0, replayedBytes: 0 }
+    this.upkeep.unloadable.clear()
     this.changeJournal?.logRemoved()
     this.#adopt(tree, zxid, [])
     this.#options.observer?.loaded(tree, 'replaced')

@@ -17,6 +17,8 @@ import {
   treeOf,
 } from './disk-history-fixture.ts'
 
+/** Preallocation is irrelevant here, and slow in memory. */
+const quick = { logOptions: { preallocateBytes: 0 } }
 const old = proposals(1, range(1, 12))
 const oldStates = range(0, 12).map((length) => stateOf(treeOf(old.slice(0, length))))
 
@@ -136,7 +138,7 @@ test('a crash at any operation of a first start, or of the start after it, is su
     const dying = startedQuietly(disk, () => (isStarted = true))
     disk.crash()
     disk.left = Infinity
-    assert.equal(stateOf(started(disk).history.tree), stateOf(treeOf([])))
+    assert.equal(stateOf(started(disk, quick).history.tree), stateOf(treeOf([])))
     if (isStarted) {
       assert.deepEqual(dying.failures, [])
       break
@@ -169,12 +171,12 @@ function dieEverywhere(scenario: Change): number {
       startedQuietly(disk, () => {})
       disk.crash()
       disk.left = Infinity
-      const found = started(disk)
+      const found = started(disk, quick)
       scenario.check(found, isChanged)
       // The log accepts further transactions and keeps them.
       found.log(proposals(3, [1], 'c'))
       disk.crash()
-      assert.equal(stateOf(started(disk).history.tree), stateOf(found.history.tree))
+      assert.equal(stateOf(started(disk, quick).history.tree), stateOf(found.history.tree))
       isOver ||= isChanged
     }
     if (isOver) return at
@@ -186,7 +188,7 @@ function memberWithHistory(seed = 0): { member: TestHistory; disk: DyingDisk } {
   const random = randomOf(seed)
   // The first seed keeps nothing that was not fsynced, and the second keeps all directory entries.
   const disk = new DyingDisk({ random: () => (seed === 0 ? 1 : seed === 1 ? 0 : random()) })
-  const member = started(disk)
+  const member = started(disk, quick)
   for (const from of [0, 4, 8]) {
     member.log(old.slice(from, from + 4))
     if (from < 8) member.snapshot(disk)
@@ -197,7 +199,7 @@ function memberWithHistory(seed = 0): { member: TestHistory; disk: DyingDisk } {
 }
 
 function startedQuietly(disk: DyingDisk, done: () => void): TestHistory {
-  const member = new TestHistory(disk)
+  const member = new TestHistory(disk, quick)
   member.history.start(done)
   return member
 }

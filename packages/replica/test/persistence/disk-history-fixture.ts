@@ -104,8 +104,6 @@ export function historyOptions(disk: Disk): DiskHistoryOptions {
     treeOptions,
     platform: purePlatform,
     recentCountMax: 500,
-    // Preallocation is slow in memory.
-    logOptions: { preallocateBytes: 0 },
     failed: assert.ifError,
     abortSnapshot() {},
   }

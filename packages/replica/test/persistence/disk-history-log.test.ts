@@ -5,7 +5,7 @@ import { makeZxid, type Zxid } from '@quorate/protocol'
 import type { DiskHistory } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
-import { folder, proposal, proposals, started, treeOf } from './disk-history-fixture.ts'
+import { folder, holdSyncs, proposal, proposals, started, treeOf } from './disk-history-fixture.ts'
 
 test('the log can be read from any of its transactions, across all of its files', () => {
   const member = started(new MemoryDisk())
@@ -229,4 +229,41 @@ test('a zxid is not searched for in more than 64 MiB without an indexed offset',
   }
   assert.equal(history.readAfter(makeZxid(1, 64)), undefined)
   assert.deepEqual(read(history, makeZxid(1, 67)), [makeZxid(1, 68)])
+})
+
+test('a reader ends where the log was durable, and leaves no file open', () => {
+  const disk = new MemoryDisk()
+  const member = started(disk)
+  const { history } = member
+  const syncs = holdSyncs(disk)
+  assert.deepEqual(read(history, 0), [])
+  member.log(proposals(1, [1, 2]))
+  syncs.shift()!()
+  member.log(proposals(1, [3]))
+  assert.deepEqual(read(history, makeZxid(1, 1)), [makeZxid(1, 2)])
+  assert.equal(history.readAfter(5), undefined)
+  const closed = history.readAfter(0)!
+  closed.close()
+  assert.deepEqual([closed.next(), disk.openCount], [false, 1])
+})
+
+test('the offsets of truncated records are forgotten', () => {
+  for (const isApplied of [true, false]) {
+    const member = started(new MemoryDisk())
+    const { history } = member
+    for (const one of proposals(1, [1, 2, 3], 'a'.repeat(1_048_576))) {
+      history.append(one)
+      history.sync(() => isApplied && history.apply(one))
+    }
+    history.truncate(0, assert.ok)
+    member.log(proposals(1, [1, 2, 3, 4, 5]))
+    assert.deepEqual(read(history, makeZxid(1, 4)), [makeZxid(1, 5)])
+  }
+})
+
+test('a directory that cannot be listed fails the history', () => {
+  const disk = new MemoryDisk()
+  const { history, failures } = started(disk)
+  disk.list = () => assert.fail('unreadable')
+  assert.deepEqual([history.sizesAfter(0), failures.length], [{ snapshotBytes: 0, logBytes: 0 }, 1])
 })

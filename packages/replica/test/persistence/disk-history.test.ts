@@ -13,10 +13,12 @@ import {
   proposals,
   started,
   stateOf,
+  streamOf,
   streamWithoutAcls,
   TestHistory,
   treeOf,
 } from './disk-history-fixture.ts'
+import { codeOf } from './stored-fixture.ts'
 
 test('a first start writes an empty snapshot and both epochs', () => {
   const disk = new MemoryDisk()
@@ -405,4 +407,70 @@ test('a history that fails during an fsync reports when the last write has reach
   assert.equal(seen.length, 0)
   while (disk.completeNext());
   assert.deepEqual(seen, [[0, 0]])
+})
+
+test('a zxid that a loaded log already has is refused, and nothing is appended afterwards', () => {
+  const member = started(new MemoryDisk())
+  member.replace(treeOf(proposals(1, [1])))
+  member.log(proposals(1, [1, 2]))
+  assert.deepEqual(
+    [member.failures.map(codeOf), member.history.lastZxid],
+    [['LOG_ORDER'], makeZxid(1, 1)],
+  )
+})
+
+test('the log is busy during an fsync and while it closes', () => {
+  for (const method of ['sync', 'close'] as const) {
+    const disk = new MemoryDisk()
+    const { history } = started(disk)
+    const syncs = holdSyncs(disk)
+    history.append(proposal(1))
+    history[method](() => assert.fail('the history has failed'))
+    assert.ok(history.logStep)
+    history.append(proposal(3))
+    const openCounts: number[] = []
+    history.whenLogIdle(() => openCounts.push(disk.openCount))
+    syncs.shift()!()
+    assert.deepEqual(openCounts, [0])
+  }
+})
+
+test('a tail that cannot be read is not truncated, and the log stays usable', () => {
+  const disk = new MemoryDisk()
+  const { history, failures } = started(disk)
+  history.append(proposal(1))
+  history.sync(() => disk.flip(`${folder}/log.1`, 0, 1))
+  history.truncate(0, (isDone) => isDone || history.append(proposal(2)))
+  assert.deepEqual([history.lastZxid, failures], [2, []])
+})
+
+test('a failed history writes no epoch that was waiting', () => {
+  const disk = new MemoryDisk()
+  const { history } = started(disk)
+  const syncs = holdSyncs(disk)
+  for (const epoch of [1, 2]) history.writeEpoch('acceptedEpoch', epoch, () => {})
+  history.append(proposal(3))
+  syncs.shift()!()
+  assert.deepEqual([syncs, history.acceptedEpoch], [[], 0])
+})
+
+test('closing an image of the previous tree does not admit a second image of the new one', () => {
+  const member = started(new MemoryDisk())
+  const images: SnapshotImage[] = []
+  for (let count = 0; count < 3; count++) member.history.openImage((image) => images.push(image))
+  member.replace(treeOf([]))
+  images[0].close()
+  assert.equal(images.length, 2)
+})
+
+test('a received snapshot has no section that this server is configured to omit', () => {
+  for (const snapshotOptions of [{}, { writesDigest: false }, { writesLastZxid: false }]) {
+    const disk = new MemoryDisk()
+    started(disk, { snapshotOptions }).replaceBy(
+      streamOf(treeOf([proposal(1)]), { hasTail: true }),
+      1,
+    )
+    const expected = Object.keys(snapshotOptions).length === 0 ? 1 : undefined
+    assert.equal(started(disk).history.recovery?.sections?.lastZxid, expected)
+  }
 })

@@ -87,7 +87,7 @@ test('it refuses a truncation, and receives a snapshot in parts without writing 
   const before = contentsOf(disk)
   let isCut: boolean | undefined
   history.truncate(makeZxid(1, 10), (isDone) => (isCut = isDone))
-  assert.equal(isCut, false)
+  assert.deepEqual([isCut, history.lastZxid], [false, makeZxid(1, 20)])
   const tree = treeOf([...logged.slice(0, 10), ...proposals(3, range(1, 3_000), 'b')])
   const stream = streamOf(tree)
   const receiver = history.receiveState(tree.lastZxid)
@@ -115,4 +115,22 @@ test('an incomplete snapshot leaves the previous state', () => {
   receiver.abort()
   assert.equal(stateOf(history.tree), stateOf(treeOf(logged)))
   assert.deepEqual(failures, [])
+})
+
+test('it reports a skipped snapshot, and a stop ends its load', () => {
+  const { disk } = fixture()
+  disk.crash()
+  disk.install(`${folder}/snapshot.100000001`, Uint8Array.of(1))
+  const types: string[] = []
+  new DisklessHistory({ ...historyOptions(disk), reported: ({ type }) => types.push(type) }).start(
+    () => {},
+  )
+  const history = new DisklessHistory({
+    ...historyOptions(disk),
+    loadSliceBytes: 1,
+    pauseLoad() {},
+  })
+  history.start(() => {})
+  history.close(() => {})
+  assert.deepEqual([types, disk.openCount], [['snapshotFailed'], 0])
 })

@@ -133,12 +133,13 @@ test('another format, or a read error of the sender, ends the copy with its reas
   assert.throws(() => parse(streamOf([piece('a', 2), new Error('EIO')])), { code, message: /EIO/ })
 })
 
+const frame = (kind: number, ...ints: number[]): Uint8Array => {
+  const writer = new JuteWriter()
+  writeFrame(writer, platform, kind, () => ints.forEach((it) => writer.writeInt(it)))
+  return writer.copy()
+}
+
 test('a stream has one head, known frames, valid keys, all its files and one end', () => {
-  const frame = (kind: number, ...ints: number[]): Uint8Array => {
-    const writer = new JuteWriter()
-    writeFrame(writer, platform, kind, () => ints.forEach((it) => writer.writeInt(it)))
-    return writer.copy()
-  }
   const empty = streamOf([])
   const head = empty.subarray(0, 26)
   const withKey = (length: number): Uint8Array => {

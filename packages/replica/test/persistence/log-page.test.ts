@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import type { OlderLog } from '@quorate/consensus'
 import { LogPlaces, MemoryDisk, rethrow, TxnLog } from '@quorate/log'
-import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
+import { encode, makeZxid, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
 import { DeferredDisk } from '../../../log/test/disk/deferred-disk.ts'
 import { FetchedLogReader } from '../../src/persistence/fetched-log-reader.ts'
-import { fetchLogPage, type LogCursor, type LogPage } from '../../src/persistence/log-page.ts'
+import { indexHistoryLog } from '../../src/persistence/history-log-reader.ts'
+import {
+  fetchLogPage,
+  type LogCursor,
+  type LogPage,
+  readLogPage,
+} from '../../src/persistence/log-page.ts'
+import { proposals, started } from './disk-history-fixture.ts'
 
 /** A checksum that is quick for large records. */
 function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
@@ -30,6 +38,7 @@ function filesOf({ time = 0, dataBytes = 1, rolls = false, paddingBytes = 0 }) {
   }
   return {
     disk: new DeferredDisk(disk),
+    plain: disk,
     platform,
     dataDirectory: '/log',
     logDirectory: '/log',
@@ -99,4 +108,66 @@ it('ends the log for a learner before a file that is purged meanwhile', () => {
   const files = filesOf({ rolls: true })
   const purge = () => files.disk.background.call(['remove', '/log/log.7'], () => {})
   assert.deepEqual(zxidsForLearner(files, purge), [4, 5, 6])
+})
+
+it('tells the end, a pending place, the start of an epoch and a wiped history apart', () => {
+  const disk = new MemoryDisk()
+  const member = started(disk)
+  const logged = [...proposals(2, [1, 2]), ...proposals(4, [1, 2])]
+  member.log(logged)
+  const [first, second, , last] = logged.map(({ zxid }) => zxid)
+  for (const [after, committedZxid, expected] of [
+    [{ zxid: last }, last, last],
+    [{ zxid: last, checksum: 1 }, last, 'foreign'],
+    [{ zxid: last + 1 }, last + 1, 'pending'],
+    [{ zxid: makeZxid(5, 0) }, last, makeZxid(5, 0)],
+    [{ zxid: makeZxid(4, 0), checksum: 1 }, last, last],
+    [{ zxid: first }, makeZxid(4, 0), second],
+    [{ zxid: makeZxid(1, 1) }, last, 'foreign'],
+    [{ zxid: makeZxid(1, 0) }, last, 'gap'],
+    [{ zxid: second + 1 }, last, 'gap'],
+  ] as const) {
+    const { head } = readLogPage(member.history, { after, committedZxid }, purePlatform)
+    const outcome = head.type === 'records' ? head.tail.zxid : head.type
+    assert.deepEqual(['isPending' in head ? 'pending' : outcome, disk.openCount], [expected, 1])
+  }
+})
+
+it('ends a page at a gap, and reports the gap next', () => {
+  const files = filesOf({ rolls: true })
+  files.disk.background.call(['remove', '/log/log.6'], () => {})
+  const heads: LogPage['head'][] = []
+  for (const zxid of [3, 5]) {
+    fetchLogPage(files, { after: { zxid }, committedZxid: 9, durableZxid: 9 }, (page) =>
+      heads.push(page!.head),
+    )
+    files.disk.finish()
+  }
+  assert.deepEqual([tailOf(heads[0]).zxid, heads[1].type], [5, 'gap'])
+})
+
+it('indexes a large file one slice at a time, and a small one not at all', () => {
+  const { plain: disk, ...rest } = filesOf({ dataBytes: 1_200_000, paddingBytes: 63_000_000 })
+  const files = { ...rest, disk }
+  assert.deepEqual(
+    [3, 8].map((zxid) => indexHistoryLog(files, zxid)),
+    [true, false],
+  )
+  assert.deepEqual([files.places.find('/log/log.3', Infinity)?.zxid, disk.openCount], [7, 0])
+})
+
+it('surveys the log in the background, and wakes only an open reader', () => {
+  const disk = new MemoryDisk()
+  const backgroundDisk = new DeferredDisk(disk)
+  const member = started(disk, { backgroundDisk })
+  member.log(proposals(0, [1, 2]))
+  const logs: OlderLog[] = []
+  member.history.surveyAfter(1, (log) => logs.push(log))
+  backgroundDisk.finish()
+  const readers = [logs[0].readAfter(1)!, logs[0].readAfter(1)!]
+  const woken: number[] = []
+  for (const index of [0, 1, 1]) assert.ok(readers[index].waitsForDisk!(() => woken.push(index)))
+  readers[0].close()
+  backgroundDisk.finish()
+  assert.deepEqual(woken, [1])
 })

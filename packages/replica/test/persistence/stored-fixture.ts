@@ -55,6 +55,8 @@ export class StoredMachine {
     const { directory, cacheBytes } = this
     return {
       store: { directory, cacheBytes, flushTxnCount: 4, migratesToMemory: mode === 'memory' },
+      // Preallocation is slow in memory.
+      logOptions: { preallocateBytes: 0 },
       loadSliceBytes: 200,
       report: ({ code }) => this.codes.push(code),
       reported: ({ type }) => this.codes.push(type),

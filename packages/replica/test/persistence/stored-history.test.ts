@@ -2,10 +2,18 @@ import assert from 'node:assert/strict'
 import { describe, it, mock } from 'node:test'
 import type { StateImage } from '@quorate/consensus'
 import { listLogs, listSnapshots, purge, readSnapshot, snapshotName } from '@quorate/log'
-import { makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
-import { Tree } from '@quorate/tree'
+import { InvariantError, makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
+import { Tree, TreeError } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
-import { folder, proposals, started, stateOf, TestHistory, treeOf } from './disk-history-fixture.ts'
+import {
+  folder,
+  proposals,
+  started,
+  stateOf,
+  streamOf,
+  TestHistory,
+  treeOf,
+} from './disk-history-fixture.ts'
 import {
   checkpoint,
   codeOf,
@@ -370,13 +378,128 @@ describe('a copy of the files of a store', () => {
     }
   })
 
+  it('is not offered by a store that cannot import files', () => {
+    const machine = new StoredMachine()
+    Object.assign(machine.directory, { importFiles: undefined })
+    const test = machine.start()
+    assert.deepEqual([test.replace(treeOf(all)), test.history.acceptsStoreFiles], [true, false])
+  })
+
+  it('is refused if the files open at another zxid than their sender had stored', () => {
+    const machine = new StoredMachine()
+    const { history } = machine.start()
+    mock.getter(history.tree.storage!, 'storedZxid', () => -1)
+    const streams: Uint8Array[] = []
+    history.openFileImage((image) => streams.push(drain(image)))
+    const receiver = history.receiveState(0)
+    receiver.push(streams[0], 0, streams[0].length)
+    assert.throws(() => receiver.install(assert.ifError), /its files end at/)
+  })
+
   it('is refused if it does not end at the announced zxid', () => {
     assert.equal(copy(filled().test, filesOf(all), 29), 'STATE_STREAM_BAD')
   })
 
   it('is not accepted by a server that keeps its tree in memory', () => {
+    assert.equal(copy(new StoredMachine().start('memory'), filesOf(all), 30), 'STATE_STREAM_BAD')
     const { history } = new StoredMachine().start('memory')
     assert.equal(history.acceptsStoreFiles, false)
     assert.equal(history.openFileImage(assert.ifError), undefined)
+  })
+})
+
+describe('the recovery of a store', () => {
+  it('does not replay across a missing log that ends an epoch at a checkpoint', () => {
+    const { machine, test } = filled()
+    checkpoint(test)
+    commit(test, proposals(2, [1]))
+    machine.crash()
+    machine.disk.remove(listLogs(machine.disk, folder).at(-2)!.path)
+    machine.directory.removeCheckpoint(zxidAt(23))
+    machine.fault = failing('open', 1)
+    assert.equal(machine.refusal(), 'STORE_UNUSABLE')
+  })
+
+  it('replays across a checkpoint that is lost', () => {
+    const { machine } = filled()
+    machine.crash()
+    machine.directory.removeCheckpoint(zxidAt(20))
+    machine.fault = failing('open', 1)
+    assert.equal(stateOf(machine.start().history.tree), stateAt(23))
+  })
+
+  it('refuses a store that is missing or empty, also for a conversion', () => {
+    for (const reason of [/it is missing/, /no nodes/]) {
+      const machine = new StoredMachine()
+      const { directory } = machine
+      machine.start().history.close(() => directory.remove(assert.ifError))
+      if (reason.test('no nodes')) directory.replace(directory.create(), assert.ifError)
+      machine.crash()
+      assert.match(machine.attempt('memory').failures[0].message, reason)
+    }
+  })
+
+  it('falls back to no checkpoint because of a bug or a newer format', () => {
+    for (const error of [new InvariantError('test'), new TreeError('TREE_STORE_VERSION', 'test')]) {
+      const machine = new StoredMachine()
+      machine.start().history.close(() => (machine.fault = () => error))
+      assert.equal(machine.attempt().failures[0], error)
+    }
+  })
+
+  it('starts from an empty tree without markers only if no checkpoint is lost', () => {
+    for (const hasLog of [true, false]) {
+      const machine = new StoredMachine()
+      const test = machine.start()
+      assert.deepEqual(machine.codes, [])
+      if (hasLog) commit(test, all.slice(0, 2))
+      else test.replace(treeOf(all))
+      machine.crash()
+      machine.disk.remove(listSnapshots(machine.disk, folder)[0].path)
+      const { history } = started(machine.disk, { ...machine.options(), trustsEmptySnapshot: true })
+      assert.equal(stateOf(history.tree), stateAt(hasLog ? 2 : 0))
+    }
+  })
+
+  it('skips a damaged snapshot, but does not blame one for a store that cannot be created', () => {
+    const machine = new StoredMachine()
+    const test = started(machine.disk)
+    test.log(all.slice(0, 2))
+    test.snapshot(machine.disk)
+    machine.crash()
+    machine.fault = failing('create', 1)
+    assert.equal(machine.refusal(), 'STORE_FAILED')
+    machine.disk.flip(listSnapshots(machine.disk, folder)[0].path, 100, 1)
+    machine.start()
+    assert.deepEqual(machine.codes, ['STORE_MIGRATED', 'snapshotFailed'])
+  })
+
+  it('is a full check only after possible damage, and until the store is replaced', () => {
+    const request = `${folder}/checkStore`
+    for (const code of ['EIO', 'ENOSPC'] as const) {
+      const machine = new StoredMachine()
+      const test = machine.start()
+      machine.fault = failing('write', 1, code)
+      commit(test, all.slice(0, 1))
+      assert.equal(machine.disk.has(request), code === 'EIO')
+      const restarted = machine.start()
+      machine.disk.install(request, new Uint8Array(0))
+      copy(restarted, code === 'EIO' ? filesOf(all) : streamOf(treeOf(all)), 30)
+      assert.equal(machine.disk.has(request), false)
+    }
+  })
+
+  it('restores no checkpoint for a truncation at the store, and may restore one at its zxid', () => {
+    const { test } = filled()
+    for (const count of [23, 20]) {
+      test.history.truncate(zxidAt(count), assert.ok)
+      assert.equal(test.history.replayed.replayedCount, 0)
+    }
+  })
+
+  it('writes the digest of an exact store when it converts it', () => {
+    const { machine } = filled()
+    machine.crash()
+    assert.equal(machine.start('memory').history.recovery?.sections?.lastZxid, zxidAt(23))
   })
 })

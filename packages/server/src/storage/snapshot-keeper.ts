@@ -69,6 +69,7 @@ export class SnapshotKeeper {
       const durationMs = performance.now() - startedAtMs
       if (error === undefined) this.#reportWritten(writer, durationMs)
       else this.#reportFailed(writer, error)
+      if (error === undefined) this.#space.keeper?.snapshotWritten(writer.path)
       this.#space.snapshotEnded(error)
       // Whoever has asked for an export must find only the new one.
       const { keeper } = this.#space

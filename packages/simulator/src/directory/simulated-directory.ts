@@ -131,7 +131,8 @@ export class SimulatedDirectory {
   }
 
   /** A snapshot or a checkpoint has been written. */
-  saved(): void {
+  saved(snapshotPath?: string): void {
+    if (snapshotPath !== undefined) this.#keeper?.snapshotWritten(snapshotPath)
     if (this.trouble === 'corruption' && this.#reviewedAtMs < Infinity && !this.port.isStored)
       corruptNewestSnapshot(this.#parts, this.#random)
     this.#hasSaved = true

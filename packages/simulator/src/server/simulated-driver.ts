@@ -99,7 +99,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
     this.#snapshots = new SimulatedSnapshots({
       ...parts,
       directory: versionDirectory(dataDirectory),
-      saved: () => this.#directory.saved(),
+      saved: (path) => this.#directory.saved(path),
     })
   }
 

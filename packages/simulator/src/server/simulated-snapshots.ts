@@ -23,7 +23,7 @@ export interface SnapshotParts {
   readonly directory: string
   readonly settings: SnapshotSettings
   readonly listener: SnapshotListener
-  saved?(): void
+  saved?(path: string): void
 }
 
 export const standaloneSnapshotSettings: SnapshotSettings = {
@@ -76,7 +76,7 @@ export class SimulatedSnapshots {
         this.#lastSnapshotBytes = writer.writtenBytes
         if (error === undefined) host.note('wrote %', writer.path)
         else host.note('failed to write a snapshot: %', error.message)
-        if (error === undefined) this.#parts.saved?.()
+        if (error === undefined) this.#parts.saved?.(writer.path)
         listener.snapshotEnded()
         ended()
       })

@@ -63,6 +63,8 @@ export class GuardedMember {
     this.disk.left = Infinity
     const time = (this.time = new VirtualTime())
     this.test = new TestHistory(this.disk, {
+      // Preallocation is slow in memory.
+      logOptions: { preallocateBytes: 0 },
       consensus: 'zab',
       awaitsLostState: true,
       after: (delayMs, run) => time.after(delayMs, run),

@@ -43,6 +43,7 @@ for (const lost of [
     member.time.run(5_000)
     assert.deepEqual(contentsOf(member.disk), before)
     repair(member)
+    assert.equal(member.disk.openCount, 0)
     assert.deepEqual(member.codes, ['error DATA_DAMAGED', 'info DATA_REPAIRED'])
     assert.equal(member.names(/Epoch$/).length, 2)
     assert.equal(member.restart(), 'sound')
@@ -60,11 +61,14 @@ test('a repair that is interrupted at any step is repeated, and keeps the damage
     repair(member)
     isDead = member.disk.isDead
     assert.equal(member.codes.includes('info DATA_REPAIRED'), !isDead)
+    assert.equal(member.test.failures.length, isDead ? 1 : 0)
     if (member.history.needsSnapshot) assert.ok(member.history.upkeep.copyFailure)
     const next = treeOf(proposals(4, [1]))
     if (member.restart(step % 2 === 0 ? 'kill' : 'crash') === 'damaged') {
       assert.deepEqual(member.names(/^snapshot.*tmp$/), [])
+      assert.equal(member.history.lastZxid, 0)
       member.test.replace(next)
+      assert.deepEqual(member.names(/^(snapshot|received)/), ['snapshot.400000001'])
       member.history.endRepair()
       assert.deepEqual([member.restart(), member.history.lastZxid], ['sound', next.lastZxid])
     } else assert.equal(stateOf(member.history.tree), stateOf(leader))
@@ -191,10 +195,12 @@ test('the log is not rolled while its folder is lost', () => {
   assert.equal(member.names(/^log/).length, 2)
 })
 
-test('only a snapshot that failed to load is reported as unloadable', () => {
+test('only a snapshot that failed to load counts as unloadable, and only until it is replaced', () => {
   const member = new GuardedMember()
   for (const name of ['snapshot.100000002', 'log.200000003'])
     member.disk.install(`${folder}/${name}`, Uint8Array.of(1))
   assert.equal(member.restart(), 'sound')
   assert.deepEqual([...member.history.upkeep.unloadable], [`${folder}/snapshot.100000002`])
+  member.test.replace(treeOf(proposals(1, [1, 2])))
+  assert.equal(member.history.upkeep.unloadable.size, 0)
 })

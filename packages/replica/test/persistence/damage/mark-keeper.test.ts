@@ -142,6 +142,14 @@ test('a failure to raise the mark is reported once, and a failure to lower it is
   assert.deepEqual([member.truncate(committed), member.test.failures.length], [undefined, 1])
 })
 
+test('the mark claims no epoch whose write is in flight', () => {
+  const member = new GuardedMember()
+  holdSyncs(member.disk, (path) => path.includes('Epoch'))
+  member.history.writeEpoch('currentEpoch', 3, () => {})
+  member.history.setPeersWithData([2])
+  assert.equal(member.mark.currentEpoch, 2)
+})
+
 test('writes of the mark do not pile up behind a slow fsync', () => {
   const member = new GuardedMember()
   const syncs = holdSyncs(member.disk, (path) => path.endsWith('Mark'))

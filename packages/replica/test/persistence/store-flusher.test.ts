@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { StateImage } from '@quorate/consensus'
+import { listLogs } from '@quorate/log'
+import { JuteWriter, utf8Encode } from '@quorate/protocol'
+import { folder, holdSyncs, proposals, streamOf, treeOf } from './disk-history-fixture.ts'
+import { checkpoint, codeOf, commit, failing, filesOf, StoredMachine } from './stored-fixture.ts'
+
+const all = proposals(1, [1, 2, 3, 4])
+
+function running() {
+  const machine = new StoredMachine()
+  const member = machine.start()
+  return { machine, member, history: member.history }
+}
+
+test('a checkpoint waits for the fsync that covers it, and only a checkpoint rolls the log', () => {
+  const { machine, member, history } = running()
+  const syncs = holdSyncs(machine.disk, (path) => path.includes('/log.'))
+  history.append(all[0])
+  history.sync(() => {})
+  history.append(all[1])
+  for (const { bytes } of all.slice(0, 2)) history.tree.apply(bytes, 0, bytes.length)
+  checkpoint(member)
+  machine.held = []
+  for (const state of ['awaiting-log', 'saving']) {
+    syncs.shift()!()
+    assert.equal(history.checkpointState, state)
+  }
+  machine.release()
+  for (const proposal of all.slice(2)) {
+    history.append(proposal)
+    history.apply(proposal)
+    assert.equal(history.checkpointState, 'idle')
+    if (proposal === all[3]) {
+      checkpoint(member)
+      assert.equal(history.checkpointState, 'awaiting-log')
+    }
+    syncs.shift()!()
+  }
+  assert.equal(listLogs(machine.disk, folder).length, 2)
+})
+
+test('an export that is cancelled or outlives its store leaves nothing open, and calls nobody', () => {
+  for (const end of ['queued', 'exporting', 'closed', 'failed', 'fallback']) {
+    const { machine, member, history } = running()
+    let other: StateImage | undefined
+    let exportCount = 0
+    machine.fault = (operation) => void (operation === 'exportFiles' && exportCount++)
+    if (end === 'fallback') {
+      machine.fault = failing('exportFiles', 1)
+      history.openImage((image) => (other = image))
+    } else machine.held = []
+    if (end === 'queued' || end === 'closed') commit(member, all.slice(0, 1))
+    const opening = history.openFileImage(() => assert.fail(end))!
+    if (end === 'closed') history.close(() => {})
+    else if (end === 'failed') {
+      machine.held!.shift()!()
+      history.upkeep.failStore('test')
+      assert.ok(machine.disk.has(`${folder}/checkStore`))
+    } else opening.cancel()
+    other?.close()
+    machine.release()
+    assert.equal(machine.openCount, end === 'closed' || end === 'failed' ? 0 : 1, end)
+    assert.equal(exportCount, end === 'exporting' || end === 'failed' ? 1 : 0, end)
+  }
+})
+
+test('an image of files waits for each read, and holds back checkpoints until it is closed', () => {
+  const { machine, member, history } = running()
+  const images: StateImage[] = []
+  const steps = (machine.held = [] as (() => void)[])
+  for (let count = 0; count < 2; count++) history.openFileImage((image) => images.push(image))
+  while (images.length < 2) steps.pop()!()
+  const ready: number[] = []
+  for (const [index, image] of images.entries()) {
+    assert.ok(image.writeNext(new JuteWriter(), 1) && image.waitsForDisk!(() => ready.push(index)))
+    images[0].close()
+  }
+  machine.release()
+  checkpoint(member)
+  assert.deepEqual([ready, machine.openCount, history.checkpointState], [[1], 2, 'saving'])
+})
+
+test('received files drain once, and a failed write ends their transfer at the next bytes', () => {
+  const stream = filesOf(proposals(1, [1, 2, 3, 4], 'a'.repeat(5_000)))
+  for (const isHeld of [true, false]) {
+    const { machine, history } = running()
+    const receiver = history.receiveState(all[3].zxid)
+    const queued: number[] = []
+    receiver.onDrained = () => queued.push(receiver.queuedBytes)
+    if (isHeld) machine.held = []
+    machine.fault = failing('writeFile', 1)
+    assert.equal(receiver.push(new Uint8Array(0), 0, 0), -1)
+    receiver.push(stream, 0, stream.length - 1)
+    machine.release()
+    assert.deepEqual(queued, isHeld ? [0] : [])
+    assert.throws(() => receiver.push(stream, stream.length - 1, stream.length), {
+      code: 'STORE_COPY_FAILED',
+    })
+  }
+})
+
+test('an abort discards a transfer, but not an installation', () => {
+  for (const stream of [filesOf(all), streamOf(treeOf(all))])
+    for (const isInstalling of [true, false]) {
+      const { machine, history } = running()
+      const receiver = history.receiveState(all[3].zxid)
+      machine.held = []
+      receiver.push(stream, 0, stream.length)
+      if (isInstalling) receiver.install(assert.ifError)
+      receiver.abort()
+      machine.release()
+      assert.deepEqual(
+        [history.lastZxid > 0, machine.openCount, machine.disk.openCount],
+        [isInstalling, 1, 0],
+      )
+    }
+})
+
+test('applied nodes are evicted, and a failed prefetch fails the history before its caller', () => {
+  for (const count of [0, 1]) {
+    const { machine, member, history } = running()
+    commit(member, all)
+    machine.fault = failing('prefetch', count)
+    const seen: number[] = []
+    history.tree.storage!.prefetch([utf8Encode('/n100000001')], () =>
+      seen.push(member.failures.length),
+    )
+    assert.deepEqual(seen, [count])
+  }
+})
+
+test('a failed read in a callback fails the history, and any other exception is passed on', () => {
+  for (const method of ['sync', 'openFileImage'] as const) {
+    const { machine, member, history } = running()
+    commit(member, all.slice(0, 1))
+    history.maintainStore(true)
+    machine.fault = failing('get', Infinity)
+    history[method](() => history.tree.apply(all[1].bytes, 0, all[1].bytes.length))
+    assert.deepEqual(member.failures.map(codeOf), ['STORE_FAILED'])
+    assert.throws(() => running().history[method](() => assert.fail('a bug')), /a bug/)
+  }
+})
