@@ -12,9 +12,12 @@ import {
   Xid,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
+import { useInvariants } from '../../../../harness/invariants.ts'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
 import { type FakeLink, FakeWorld, type GrantedSession, typesOf } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
+
+useInvariants()
 
 const timeout = 30_000
 const quorate: GrantedSession = {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
+import { useInvariants } from '../../../../harness/invariants.ts'
 import {
   type Stat,
   type WatchedChange,
@@ -11,6 +12,8 @@ import {
 } from '../../src/index.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 import { ModelServer } from '../support/model-server.ts'
+
+useInvariants()
 
 const timeout = 3_000
 const paths = ['/a', '/b/c', '/b/d']

@@ -1,5 +1,6 @@
 /** A new `FakeWorld`, and optionally a client in it, for each test. Call one of the `use` functions at the top of the file. */
 import { beforeEach } from 'node:test'
+import { useInvariants } from '../../../../harness/invariants.ts'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
 import { FakeWorld } from './fake-world.ts'
 
@@ -13,6 +14,7 @@ export function setClient(servers: string, options: ZooKeeperOptions<'utf8'> = {
 
 /** Sets `world`. */
 export function useFakeWorld(): void {
+  useInvariants()
   beforeEach(() => {
     world = new FakeWorld()
   })

@@ -18,12 +18,8 @@ import {
   type SessionId,
   watcherEvent,
 } from '@quorate/protocol'
-import { setProbeListener } from '@quorate/protocol/internal'
 import { frame, FrameReader } from '../../../../harness/frames.ts'
 import type { Alarm, Clock, Link, LinkListener, ServerAddress, World } from '../../src/index.ts'
-
-// Turns the client's assertions on. The client would mistake a violation for a broken connection, so it is thrown again.
-setProbeListener((_, violation) => void (violation && Promise.reject(violation)))
 
 /** A request as the server sees it. */
 export interface SeenRequest {
