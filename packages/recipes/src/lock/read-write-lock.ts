@@ -11,7 +11,7 @@ import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { parentOf } from '../foundation/container.ts'
 import { inheritanceMark } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
-import { OwnNode } from '../foundation/own-node.ts'
+import { OwnNode, underlyingError } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { idValue } from './contenders.ts'
 import { HeldLock } from './held-lock.ts'
@@ -74,13 +74,15 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
         const message = `The write lock ${path} was lost before it could be downgraded. Acquire it again.`
         throw new RecipeError('LockLost', { path, message })
       }
+      // The write lock stays if the read lock is already lost, for example because its node cannot be watched.
+      node.check()
       await held.release(limit.call)
       node.hold(lossPolicy)
       // Keep the write lock's token. Waiters have older nodes than the new one, and their tokens must be greater than this holder's.
       return new HeldLock(this.#zk, node, () => node.remove(), held.token)
     } catch (error) {
       node.abandon()
-      throw limit.errorOf(error)
+      throw limit.errorOf(underlyingError(error))
     }
   }
 }
