@@ -156,7 +156,7 @@ export class SharedSession {
     if (!this.openCalls.isEmpty) await this.#finishCalls(options)
     this.#isClosing = this.#isLeaving = true
     const identity = await this.#session.handOver(budget.limits)
-    this.#pauses.end()
+    await this.#leave(budget.limits)
     return identity
   }
 

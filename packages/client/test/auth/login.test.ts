@@ -120,3 +120,13 @@ describe('a refused password', () => {
     assert.deepEqual([zk.state, await world.sentRequests()], ['connected', []])
   })
 })
+
+it('warns of a failed login again after a successful one', async () => {
+  await add('app:1')
+  for (let round = 0; round < 2; round++) {
+    world.lastLink.break()
+    await attempt(ErrorCode.AuthFailed)
+    await attempt()
+    assert.deepEqual(events.splice(0), ['disconnected', 'AuthFailed', 'connected'])
+  }
+})

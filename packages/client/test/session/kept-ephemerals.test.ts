@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
+  Capability,
   createRequest,
   encode,
   ErrorCode,
   type MultiOp,
   multiRequest,
+  multiResponse,
   type OutcomeAnswer,
   outcomesRequest,
   outcomesResponse,
@@ -31,7 +33,7 @@ beforeEach(async () => {
   renewals = []
   zk.on('renewed', (renewal) => renewals.push(renewal))
   const created = zk.create('/k', 'first', { ephemeral: true, keep: true })
-  world.lastLink.accept({ id: 1n, outcomes })
+  world.lastLink.accept({ id: 1n, outcomes, capabilities: Capability.subtreeDeletes })
   await answered(OpCode.create, { body: pathBody('/k') })
   await created
 })
@@ -208,4 +210,86 @@ describe('a kept ephemeral node', () => {
       [[5n, []]],
     )
   })
+})
+
+const noNode = { err: ErrorCode.NoNode }
+const nodeExists = { err: ErrorCode.NodeExists }
+const leftOver = { body: encode(statResponse, { stat: { ...someStat, ephemeralOwner: 1n } }) }
+const keep = (path: string) => zk.create(path, '', { ephemeral: true, keep: true })
+
+describe('the restoration of a kept node', () => {
+  for (const [what, call, reply] of [
+    ['a refused delete', () => zk.delete('/k'), { err: ErrorCode.BadVersion }],
+    ['a refused write', () => zk.set('/k', 'other'), noNode],
+    ['a write to another node', () => zk.set('/l', 'other'), { body: statBody }],
+    [
+      'a failed transaction',
+      () => zk.transaction().delete('/k').commit(),
+      { body: encode(multiResponse, [{ type: -1, err: ErrorCode.BadVersion }]) },
+    ],
+  ] as const)
+    it(`ignores ${what}, and precedes later calls`, async () => {
+      settled(call())
+      await answerEach(reply)
+      await world.dropConnection(100)
+      world.lastLink.accept({ id: 0n, timeOut: 0 })
+      void zk.get('/k')
+      await world.accept({ id: 2n })
+      const requests = await world.sentRequests()
+      assert.deepEqual(typesOf(requests), [OpCode.create, OpCode.getData])
+      assert.equal(dataOf(requests[0].body(createRequest)), 'first')
+    })
+
+  for (const [code, retries] of [
+    ['NoNode', []],
+    ['QuotaExceeded', [{ body: pathBody('/k') }]],
+  ] as const)
+    it(`reports ${code}, and ${retries.length > 0 ? 'continues after a pause' : 'ends for good'}`, async () => {
+      await renewed()
+      await answerEach({ err: ErrorCode[code] })
+      assert.deepEqual([renewals[0].unrestored[0].error.code, world.warnings.length], [code, 1])
+      await answerEach()
+      await world.advance(100)
+      await answerEach(...retries)
+      await renewed(3n)
+      assert.equal((await world.sentRequests()).length, retries.length)
+    })
+
+  it('continues if the server is too busy to show the existing node', async () => {
+    await renewed()
+    await answerEach(nodeExists)
+    await answerEach({ err: ErrorCode.ThrottledOp })
+    await world.advance(100)
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.create])
+  })
+
+  it('replaces a predecessor after another node has been restored', async () => {
+    void keep('/l')
+    await answerEach({ body: pathBody('/l') })
+    await renewed()
+    await answerEach({ body: pathBody('/k') }, nodeExists)
+    await answerEach(leftOver)
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.multi])
+  })
+
+  it('stops with the client, and calls no listener', async () => {
+    await renewed()
+    await answerEach(nodeExists)
+    await world.dropConnection(0)
+    await zk.close({ deadlineMs: 0 })
+    await world.settle()
+    assert.deepEqual([renewals, world.warnings, world.alarmCount], [[], [], 0])
+  })
+})
+
+it('a recursive delete lists its nodes only if some may be kept', async () => {
+  const lists = async (path: string): Promise<boolean> => {
+    void zk.delete(path, { recursive: true })
+    return typesOf(await world.sentRequests()).includes(OpCode.getChildren)
+  }
+  void keep('/p/l')
+  const [{ xid }] = await world.sentRequests()
+  assert.ok(await lists('/p'))
+  await world.reply(xid, { body: pathBody('/p/l') })
+  assert.deepEqual([await lists('/p'), await lists('/k'), await lists('/q')], [true, true, false])
 })

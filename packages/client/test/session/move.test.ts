@@ -14,7 +14,13 @@ import {
 import * as fc from 'fast-check'
 import { useInvariants } from '../../../../harness/invariants.ts'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
-import { type FakeLink, FakeWorld, type GrantedSession, typesOf } from '../support/fake-world.ts'
+import {
+  eventFrame,
+  type FakeLink,
+  FakeWorld,
+  type GrantedSession,
+  typesOf,
+} from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 
 useInvariants()
@@ -413,4 +419,129 @@ describe('a server that is silent for a third of the session timeout', () => {
       await set
       assert.deepEqual([states, old.isClosed], [[], false])
     })
+})
+
+describe('a move', () => {
+  it('stays final after an optional request', async () => {
+    const scene = await Scene.start()
+    await scene.notice()
+    await scene.notice(false)
+    assert.equal(await scene.refuseAll(), 775)
+  })
+
+  it('does not return to a connection that has closed, or dial its server', async () => {
+    const scene = await Scene.start()
+    await scene.notice(false)
+    scene.old.break()
+    assert.equal(await scene.refuseAll(), 775)
+    assert.ok(scene.world.links.slice(1, -1).every(({ server }) => server !== scene.old.server))
+  })
+
+  it('does not return after a failed login elsewhere, and tries each server once', async () => {
+    const scene = await Scene.start()
+    const { world } = scene
+    void scene.zk.addAuth('digest', 'a:a')
+    await world.settle()
+    await scene.notice(false)
+    assert.equal(world.links.length, 1, 'it waits for the credential')
+    await world.reply(Xid.auth)
+    await world.accept(quorate)
+    await world.reply(Xid.auth, { err: ErrorCode.AuthFailed })
+    await world.dropConnection(0)
+    assert.deepEqual([scene.states, scene.old.isClosed], [['disconnected'], true])
+  })
+
+  it('that is optional happens if it needs no state change', async () => {
+    for (const session of [quorate, partitioned]) {
+      const scene = await Scene.start({ session })
+      if (session === quorate) {
+        void scene.zk.addWatch('/w', {})
+        await scene.world.replyToNext({ body: new Uint8Array(4) })
+      }
+      await scene.notice(false)
+      assert.equal(scene.world.links.length, 2)
+    }
+  })
+
+  it('lets a closing session end on the old server', async () => {
+    const scene = await Scene.start({ servers: 'a,b' })
+    await scene.notice()
+    void scene.zk.close()
+    await scene.world.dropConnection(0)
+    assert.deepEqual(typesOf(scene.old.requests()), [OpCode.ping, OpCode.closeSession])
+  })
+
+  it('that fails ends a closing session without another dial', async () => {
+    const scene = await Scene.start()
+    await scene.notice()
+    void scene.zk.close()
+    scene.old.break()
+    await scene.world.accept({ id: 0n, timeOut: 0 })
+    assert.deepEqual([scene.states, scene.world.links.length], [['closed'], 2])
+  })
+
+  it('ends in time during a pause between dials, and explains late calls', async () => {
+    const scene = await Scene.start({ servers: 'a,b' })
+    const { world } = scene
+    await scene.notice()
+    const late = assert.rejects(scene.zk.get('/a', { deadlineMs: 100 }), /is moving/)
+    await world.advance(timeout / 3 - 1)
+    world.lastLink.break()
+    scene.old.break()
+    await world.advance(1)
+    assert.deepEqual([scene.states, world.links.length], [['disconnected'], 4])
+    await late
+  })
+
+  it('polls a lagging old server with one ping at a time', async () => {
+    const scene = await Scene.start()
+    const { world, old } = scene
+    await scene.stream()
+    await scene.notice()
+    old.reply(old.requests()[0].xid, { zxid: 10 })
+    await world.accept(quorate)
+    await world.reply(Xid.setWatches, { zxid: 20 })
+    const pingsWithin = async (ms: number, zxid: number): Promise<number> => {
+      change(old, zxid)
+      await world.advance(ms)
+      return old.requests().length
+    }
+    assert.deepEqual([await pingsWithin(0, 11), await pingsWithin(50, 12)], [1, 0])
+    old.reply(Xid.ping, { zxid: 12 })
+    assert.deepEqual([await pingsWithin(4, 13), await pingsWithin(1, 14)], [0, 1])
+  })
+
+  it('has a gap if the old server does not order its events', async () => {
+    const scene = await Scene.start({ session: partitioned })
+    await scene.stream()
+    await scene.notice()
+    scene.old.reply(Xid.ping, { zxid: 12 })
+    await scene.world.accept(quorate)
+    await scene.world.reply(Xid.setWatches, { zxid: 12 })
+    assert.deepEqual(scene.changes, ['gap'])
+  })
+
+  it('is given up when it would withhold more than 100,000 events', async () => {
+    const scene = await Scene.start()
+    await scene.notice(false)
+    const event = eventFrame(EventType.nodeDataChanged, '/a', 11)
+    scene.old.receive(Buffer.alloc(event.length * 100_000, event))
+    assert.equal(scene.world.lastLink.isClosed, false)
+    change(scene.old, 12)
+    assert.deepEqual([scene.world.lastLink.isClosed, scene.zk.lastZxid], [true, 12])
+  })
+
+  it('to a shorter timeout shortens the lease and its heartbeat interval', async () => {
+    const scene = await Scene.start({ session: { capabilities: Capability.statChecks } })
+    await scene.stream()
+    const lease = scene.zk.sessionLease(() => {})
+    await scene.notice()
+    await scene.world.accept({ ...quorate, timeOut: 600 })
+    scene.old.reply(Xid.ping)
+    assert.equal(lease.leftMs, 400)
+    await scene.world.reply(Xid.setWatches)
+    scene.world.lastLink.requests()
+    await scene.world.advance(50)
+    assert.deepEqual(typesOf(await scene.world.sentRequests()), [OpCode.sync])
+  })
 })

@@ -71,6 +71,53 @@ describe('the send window', () => {
     assert.equal((await world.sentRequests()).length, 769, 'the next burst starts lower')
   })
 
+  it('keeps its size when another lease begins', async () => {
+    await leaseOn()
+    await serve(48, read, 0)
+    zk.sessionLease(() => {})
+    start(90, read)
+    assert.equal((await world.sentRequests()).length, 90)
+  })
+
+  for (const [when, writeCount, afterMs] of [
+    ['for a twelfth of the timeout', 0, 1_000],
+    ['while a call is in flight', 1, 2_000],
+  ] as const)
+    it(`outlasts the last lease ${when}`, async () => {
+      const lease = await leaseOn()
+      lease[Symbol.dispose]()
+      start(writeCount, write(1))
+      await world.advance(afterMs)
+      start(100, read)
+      assert.ok((await world.sentRequests()).length < 60)
+    })
+
+  it('gives a small write no more time than a read', async () => {
+    await leaseOn()
+    start(1, write(1))
+    await world.advance(4_000)
+    assert.ok(world.links[0].isClosed)
+  })
+
+  it('keeps the connection if a pause of this process explains the backlog', async () => {
+    await leaseOn()
+    start(40, read)
+    const [{ xid }] = await world.sentRequests()
+    world.stall(6_000)
+    await world.reply(xid, { err: ErrorCode.NoNode })
+    await world.advance(0)
+    assert.equal(world.links[0].isClosed, false)
+  })
+
+  it('sends a heartbeat that is due although input delays its timer', async () => {
+    await leaseOn()
+    start(100, read)
+    const [{ xid }] = await world.sentRequests()
+    world.stall(1_000)
+    await world.reply(xid, { err: ErrorCode.NoNode })
+    assert.equal((await world.sentRequests())[0].type, OpCode.ping)
+  })
+
   it('sends many small writes at once, so that they share an fsync', async () => {
     await leaseOn()
     start(1_000, write(100))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Capability, encode, OpCode, pathRecord } from '@quorate/protocol'
-import { useClient, world, zk } from '../support/fake-client.ts'
+import { Capability, encode, OpCode, pathRecord, saslToken } from '@quorate/protocol'
+import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 import { type GrantedSession, type SeenRequest, typesOf } from '../support/fake-world.ts'
 
 useClient('a:1,b:2,c:3')
@@ -129,7 +129,64 @@ describe('a session lease', () => {
     assert.deepEqual(ends, [])
   })
 
-  it('refuses a notice in milliseconds', () => {
+  it('stays ended although its session continues', async () => {
+    const { lease } = await leaseOn(quorate)
+    await world.advance(8_500)
+    await world.accept(quorate)
+    assert.deepEqual([zk.state, lease.leftMs], ['connected', 0])
+  })
+
+  it('keeps its notice beside a later lease, and may dispose of others when it ends', async () => {
+    const { ends, open } = await leaseOn(quorate)
+    zk.sessionLease(() => disposed[Symbol.dispose](), 0.25)
+    const disposed = open(0.25)
+    open(0.25)
+    open()
+    await world.advance(8_000)
+    assert.deepEqual(ends, [5_000, 8_000, 8_000])
+  })
+
+  for (const timeOut of [12_000, 600])
+    it(`is not changed by a read-only server that grants ${timeOut} ms`, async () => {
+      const { lease } = await leaseOn(quorate)
+      await world.dropConnection(100)
+      await world.accept({ ...quorate, timeOut, readOnly: true })
+      assert.equal(lease.leftMs, 7_900)
+    })
+
+  for (const [timeOut, leftMs] of [
+    [12_000, 7_975],
+    [24_000, 7_975],
+    [600, 400],
+  ])
+    it(`has ${leftMs} ms left during a login with a timeout of ${timeOut} ms`, async () => {
+      setClient('a', {
+        sasl: () => ({ answer: () => (world.links.length > 1 ? new Uint8Array(1) : undefined) }),
+      })
+      const token = { body: encode(saslToken, { token: new Uint8Array(1) }) }
+      const { lease } = await leaseOn(quorate)
+      await world.replyToNext(token)
+      await world.dropConnection(25)
+      await world.accept({ ...quorate, timeOut })
+      await world.replyToNext(token)
+      assert.equal(lease.leftMs, leftMs)
+    })
+
+  for (const [when, idleMs, blockedMs, isEnded] of [
+    ['right after its heartbeat', 2_000, 6_500, false],
+    ['long after its heartbeat', 3_000, 5_500, true],
+    ['for a whole lease', 1_000, 8_000, true],
+  ] as const)
+    it(`${isEnded ? 'ends before' : 'waits for'} the input if the process was blocked ${when}`, async () => {
+      const { ends, lease } = await leaseOn(quorate)
+      await world.advance(idleMs)
+      assert.ok(lease.leftMs > 0)
+      world.stall(blockedMs)
+      world.step(0, () => assert.equal(ends.length > 0, isEnded))
+    })
+
+  it('refuses a notice that is negative or in milliseconds', () => {
+    assert.throws(() => zk.sessionLease(() => {}, -0.1), { code: 'BadArguments' })
     assert.throws(() => zk.sessionLease(() => {}, 3_000), { code: 'BadArguments' })
   })
 })

@@ -32,6 +32,10 @@ describe('the loss of a session', () => {
     ['expiredByServer', { refusal: SessionRefusal.expired, silentMs: 29_000 }],
     ['expiredByServer', { refusal: SessionRefusal.local, silentMs: 31_000 }],
     ['closedElsewhere', { refusal: SessionRefusal.closed, silentMs: 31_000, stallMs: 20_000 }],
+    ['removalDenied', { blockingPath: '/a' }],
+    ['loginFailed', { hasLoginFailed: true }],
+    ['stall', { stallMs: 15_000 }],
+    ['silence', { refusedBy: undefined, wasHeld: false }],
     ['localToServer', { refusal: SessionRefusal.local }],
     ['unknownToServer', { refusal: SessionRefusal.wrongPassword, wasHeld: false }],
   ] as const)

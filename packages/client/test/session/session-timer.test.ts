@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { StallMeter } from '../../src/session/session-timer.ts'
+import { SessionTimer, StallMeter } from '../../src/session/session-timer.ts'
+import { FakeWorld } from '../support/fake-world.ts'
 
 describe('a stall', () => {
   it('is as long as the alarm is late', () => {
@@ -33,3 +34,14 @@ describe('a stall', () => {
     assert.equal(meter.longestMs(800, 1000), 0)
   })
 })
+
+for (const event of ['fires', 'is cancelled'])
+  it(`an overdue timer measures the stall when it ${event}`, async () => {
+    const world = new FakeWorld()
+    const timer = new SessionTimer(world.clock, () => {})
+    timer.set(world.clock.nowMs() + 100, 1_000)
+    world.stall(300)
+    if (event === 'fires') await world.advance(0)
+    else timer.set(undefined, 1_000)
+    assert.equal(timer.longestStallMs(1_000), 200)
+  })

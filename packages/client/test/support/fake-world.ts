@@ -136,6 +136,8 @@ function readerOf(body: Uint8Array): JuteReader {
 
 export class FakeWorld implements World {
   readonly links: FakeLink[] = []
+  readonly warnings: Error[] = []
+  readonly warn = (error: Error): void => void this.warnings.push(error)
   readonly platform = purePlatform
   readonly random: { next(): number } = { next: () => 0.5 }
   readonly transport = {
