@@ -282,11 +282,12 @@ describe('the restoration of a kept node', () => {
   })
 })
 
+const lists = async (path: string): Promise<boolean> => {
+  void zk.delete(path, { recursive: true })
+  return typesOf(await world.sentRequests()).includes(OpCode.getChildren)
+}
+
 it('a recursive delete lists its nodes only if some may be kept', async () => {
-  const lists = async (path: string): Promise<boolean> => {
-    void zk.delete(path, { recursive: true })
-    return typesOf(await world.sentRequests()).includes(OpCode.getChildren)
-  }
   void keep('/p/l')
   const [{ xid }] = await world.sentRequests()
   assert.ok(await lists('/p'))

@@ -175,7 +175,7 @@ describe('a first connection', () => {
   it('moves after its login if the server has asked for that', async () => {
     setClient('a,b', {
       sasl: () => ({
-        isAsync: true,
+        isAsync: true as const,
         start: async () => new Uint8Array(1),
         answer: async () => undefined,
       }),

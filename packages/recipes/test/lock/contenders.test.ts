@@ -27,6 +27,12 @@ describe('with a sequence counter that stays at its limit', () => {
     await downgrading.run(intercepting(zk, numbering), intercepting(other, numbering), path)
   })
 
+  it('a read lock is granted beside an earlier reader', async () => {
+    const { read } = new ReadWriteLock(intercepting(zk, apacheNumbering(sequenceMax)), path)
+    await read.acquire()
+    assert.ok(await read.tryAcquire())
+  })
+
   it('the queue is listed in the order of creation', async () => {
     const names = ['b-lock--2147483648', 'a-lock-2147483647']
     for (const name of names) await zk.create(`${path}/${name}`, name, { createParents: true })
@@ -50,14 +56,14 @@ describe('with ordinary sequence numbers', () => {
     })
     await using _ = await new Mutex(other, `${path}/lock`).acquire()
     assert.equal(await new Mutex(counted, `${path}/lock`).tryAcquire(), undefined)
-    // The node, the watch on it, and the listing.
-    assert.deepEqual(calls.splice(0), ['createWithStat', 'children', 'children'])
+    // The node, the watch on it, the listing and the removal.
+    assert.deepEqual(calls.splice(0), ['createWithStat', 'children', 'children', 'delete'])
     const [holder] = await new Mutex(counted, `${path}/lock`).contenders()
     await lockQueue(counted, path, [holder.path])
     assert.deepEqual(calls.splice(0), ['children', 'get'])
     for (const value of ['a', 'b']) await queue(other, `${path}/queue`).put(value)
     assert.equal(await queue(counted, `${path}/queue`).take(), 'a')
-    assert.deepEqual(calls, ['children', 'get'])
+    assert.deepEqual(calls, ['children', 'get', 'delete'])
   })
 })
 

@@ -1,26 +1,15 @@
 /** Interrupts each way to get a lock at each of its calls. */
 import assert from 'node:assert/strict'
-import { afterEach, beforeEach, it } from 'node:test'
+import { it } from 'node:test'
 import { type CallOptions, type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { type InMemoryServer, startInMemoryServer } from '@quorate/testkit'
-import { useInvariants } from '../../../../harness/invariants.ts'
 import { MultiLock, Mutex, ReadWriteLock, ReentrantMutex, Semaphore } from '../../src/index.ts'
+import { other, server, useInMemoryServer, zk } from '../support/in-memory-server.ts'
 import { intercepting } from '../support/intercepting.ts'
 
 type Held = { readonly isHeld: boolean; release(): Promise<void> } | undefined
 type Fault = 'abort' | 'refusal' | 'deletion' | 'expiry' | 'pause'
 
-let server: InMemoryServer
-let zk: ZooKeeper
-let other: ZooKeeper
-
-useInvariants()
-beforeEach(async () => {
-  server = await startInMemoryServer()
-  zk = await server.client({ timeout: 6_000, onExpired: 'renew' })
-  other = await server.client({ timeout: 40_000 })
-})
-afterEach(() => server.close())
+useInMemoryServer()
 
 async function ownNodes(): Promise<string[]> {
   const own = []
@@ -44,8 +33,9 @@ function interrupted(
     isPaused = true
     server.pauseClient(zk)
   }
-  const client = intercepting(zk, (_, args, call) => {
-    if (run.outcome !== undefined || callCount++ !== index) return call(...args)
+  const client = intercepting(zk, (name, args, call) => {
+    if (name === 'delete' || run.outcome !== undefined || callCount++ !== index)
+      return call(...args)
     run.isInjected = true
     if (fault === 'refusal') return Promise.reject(new ZooKeeperError('NoAuth'))
     const result = call(...args)

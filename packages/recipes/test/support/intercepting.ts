@@ -10,6 +10,7 @@ const intercepted = new Set([
   'create',
   'createWithStat',
   'children',
+  'delete',
   'exists',
   'get',
   'getWithStat',
