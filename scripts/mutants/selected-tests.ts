@@ -32,6 +32,7 @@ export async function test(...args: unknown[]): Promise<void> {
     ran(position)
   })
 }
+Object.assign(test, { mock: runner.mock })
 export { test as it }
 
 /** Ignores the options, because concurrent tests could not be told apart. */
