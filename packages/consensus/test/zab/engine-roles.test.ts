@@ -390,3 +390,54 @@ test('the followers of createEngine log no malformed proposal', () => {
   world.runUntil(() => world.hasReported('LEADER_BROKEN'), 10)
   assert.equal(world.server(1).history.lastZxid, 0)
 })
+
+test('an observer changes to the leader only if a master has failed to serve it, and knows of the change', () => {
+  const fixture = started({ voters: [2, 3], observers: [1], options: { hasObserverMasters: true } })
+  following(fixture).leader.hangUp()
+  assert.equal(fixture.learnerTerm!.hasChangedMaster, false)
+  elect(fixture, 3)
+  acceptEpoch(fixture, fixture.peers[1], z20)
+  fixture.peers[1].hangUp()
+  following(fixture)
+  assert.deepEqual(
+    [fixture.dialled, fixture.learnerTerm!.hasChangedMaster],
+    [['master 2', 'master 2', 'leader 3'], true],
+  )
+})
+
+test('a server that awaits its first synchronisation observes the newest voters, if there are others', () => {
+  for (const version of [0, 1]) {
+    const fixture = new RoleFixture({ options: { syncsBeforeVoting: true } })
+    fixture.memberships.committed = membershipOf({ voters: [2, 3], observers: [1], version })
+    const { engine } = fixture.startEngine()
+    for (const [id, offered] of [
+      [4, z12],
+      [5, z12],
+      [6, z11],
+      [1, z13],
+    ])
+      engine.offerMembership(membershipOf({ voters: [id], version: offered }))
+    assert.deepEqual(fixture.memberships.committed.quorums.voterIds, [version === 0 ? 4 : 1])
+    engine.stop(() => {})
+    assert.equal(fixture.step(), false)
+  }
+})
+
+test('a server answers no vote while it flushes its log, and then repeats its own after a lost connection', () => {
+  const { fixture, leader, engine } = following(remembering([2]))
+  leader.propose(z21)
+  leader.hangUp()
+  const { length } = fixture.notifications
+  fixture.notify(2, { electionEpoch: 2 })
+  assert.equal(fixture.notifications.length, length)
+  fixture.completeAll()
+  engine.voterDisconnected(2)
+  assert.deepEqual([voteOf(fixture).to, voteOf(fixture).leader], [2, 2])
+})
+
+test('neither a damaged voter nor a follower of a later epoch ends a role that has begun', () => {
+  const fixture = started({ disk: {} })
+  elect(fixture, 1)
+  fixture.notify(2, { state: PeerState.following, peerEpoch: 5, capabilities: needsRepair })
+  assert.equal(fixture.engine.state, 'leading')
+})

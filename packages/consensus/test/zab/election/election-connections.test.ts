@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { FastLeaderElection } from '@quorate/consensus'
 import { encodeElectionHello, type Notification, PeerState } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { Wire, type WireLink } from './election-wire.ts'
+import { Wire, WireLink } from './election-wire.ts'
 
 function vote(leader: number, config = 'version=0'): Notification {
   return {
@@ -515,5 +515,25 @@ test('a connection is presumed dead at the fourth unanswered notification, if th
     connections.send(id, vote(1))
     wire.settle()
     assert.equal(link.isOpen, isOpen)
+  }
+})
+
+test('a call to a higher ID carries one initial message, and is closed without waiting for the peer', () => {
+  for (const [isIntroduced, isStale] of [
+    [false, false],
+    [true, false],
+    [false, true],
+  ]) {
+    const wire = wireOf([1], [1, 2])
+    wire.silent.add(2)
+    wire.port(1).connections.send(2, vote(1))
+    if (isStale) greet(wire, 1, helloOf(2))
+    const link = new WireLink(wire)
+    wire.hanging[0].listener.opened(link, isIntroduced)
+    wire.hanging[0].listener.failed('late')
+    assert.deepEqual(
+      [link.isOpen, link.written === '', wire.hanging[0].isCancelled, wire.port(1).unreachable],
+      [false, isIntroduced || isStale, isStale, []],
+    )
   }
 })

@@ -90,6 +90,8 @@ export class Wire extends VirtualTime {
   /** The servers that refuse connections, and those to which a connection attempt hangs. */
   readonly refusing = new Set<number>()
   readonly silent = new Set<number>()
+  /** The attempts to reach the silent servers. */
+  readonly hanging: { readonly listener: DialListener; isCancelled: boolean }[] = []
   readonly #saysAllAddresses: boolean
 
   /** @param saysAllAddresses whether initial messages hold both addresses of a server */
@@ -179,7 +181,11 @@ export class Wire extends VirtualTime {
     const [mine, theirs] = this.#pair()
     const isReachable = this.portById.has(to) && !this.refusing.has(to) && !this.silent.has(to)
     this.dials.push({ from, to, addresses, link: isReachable ? mine : undefined })
-    if (this.silent.has(to)) return { cancel() {} }
+    if (this.silent.has(to)) {
+      const attempt = { listener, isCancelled: false }
+      this.hanging.push(attempt)
+      return { cancel: () => (attempt.isCancelled = true) }
+    }
     let isCancelled = false
     this.after(0, () => {
       if (isCancelled) mine.isOpen = false

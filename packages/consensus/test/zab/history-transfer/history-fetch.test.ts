@@ -60,6 +60,12 @@ test('each step of a fetch may take initLimit', () => {
 const failures: Record<string, (it: ReturnType<typeof fetching>) => unknown> = {
   'another snapshot than it reported': (it) => it.source.send(PacketType.snap, z11),
   'a DIFF': (it) => it.source.send(PacketType.diff, z12),
+  'a snapshot that cannot be loaded': ({ fixture, source, finish }) => {
+    source.send(PacketType.snap, z12)
+    fixture.history.receiver!.install = (done: (refusal: Error) => void) => done(new Error())
+    source.sendRaw(snapshotOf([z12]))
+    finish()
+  },
   'no snapshot': (it) => it.finish(),
   'two snapshots': (it) => [it.snap(), it.snap()],
   'another epoch than it reported': (it) => [it.snap(), it.finish(pending.text, z30)],

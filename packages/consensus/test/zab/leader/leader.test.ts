@@ -342,3 +342,98 @@ test('a longer log of an earlier epoch is not ahead of the leader', () => {
     'TRUNC 1:1',
   )
 })
+
+test('a leader that leaves the membership names no successor of weight 0', () => {
+  const { fixture, leader, peer, term, submit } = leading({ options: { reconfigEnabled: true } })
+  const other = join(fixture, leader, 3)
+  const newMembers = [serverLine(2), serverLine(3), 'group.1=2:3', 'weight.2=0'].join()
+  const text = term.planReconfiguration({
+    joining: undefined,
+    leaving: undefined,
+    newMembers,
+    currentVersion: -1,
+    newVersion: z21,
+  }) as string
+  term.submit({ zxid: z21, bytes: reconfigTxn(z21, text) }, text)
+  submit(z22, peer, other)
+  assert.deepEqual([fixture.end?.designatedLeader, fixture.delivered], [3, [z21]])
+})
+
+test('a voter that observes, or has not begun to synchronise, is no contact with a quorum and allows no handover', () => {
+  for (const isObserver of [true, false]) {
+    const { fixture, leader } = leading()
+    fixture.run(200)
+    if (isObserver) join(fixture, leader, 3, { isObserver })
+    else fixture.connect(leader).send(...hello)
+    assert.deepEqual([leader.contactMs, leader.transfer()], [0, false])
+  }
+})
+
+test('a leader outlasts a non-voter with a later epoch, its own stall and a brief loss of its follower', () => {
+  const { fixture, leader, peer } = leading()
+  join(fixture, leader, 9, { epoch: 3 })
+  fixture.stall(2_000)
+  peer.send(PacketType.ping, unrequestedPing)
+  peer.hangUp()
+  leader.voterLeft(2, false)
+  assert.deepEqual([fixture.end, leader.contactMs], [undefined, 2_000])
+})
+
+test('a follower that acknowledges nothing for syncLimit is dismissed, unless it says that it is busy', () => {
+  for (const [name, zxid, isDismissed] of [
+    ['heartbeat', 0, true],
+    ['backlog', 1, true],
+    ['heartbeat', 1, false],
+  ] as const) {
+    const { fixture, peer, submit } = leading()
+    submit(z21)
+    for (let count = 0; count < 11; count++) {
+      peer.send(PacketType[name], zxid)
+      fixture.run(100)
+    }
+    assert.equal(fixture.isOver, isDismissed)
+  }
+})
+
+test('a confirmation also uses a follower that joins meanwhile, and ends with the delivery that it awaits', (t) => {
+  const { fixture, leader, term, submit } = leading()
+  const late = follow(fixture, leader, { id: 3, ...at11 })
+  const confirmed = t.mock.fn()
+  submit(z21)
+  term.confirmLeadership(confirmed)
+  leader.keepAlive()
+  fixture.endTurn()
+  late.send(PacketType.ack, z20)
+  fixture.run(100)
+  for (const { zxid } of late.sent(PacketType.ping)) late.send(PacketType.ping, zxid)
+  late.send(PacketType.ack, z21)
+  fixture.endTurn()
+  assert.equal(confirmed.mock.callCount(), 1)
+})
+
+test('only the snapshot of an Apache learner that is ahead is delayed, or labelled with the new epoch', () => {
+  const options = { forceSnapshotSync: true }
+  for (const [learner, expected] of [
+    [{}, 'SNAP 1:1'],
+    [{ lastZxid: z12, capabilities: 0 }, 'SNAP 1:1'],
+    [{ lastZxid: z12 }, undefined],
+  ] as const) {
+    const fixture = new RoleFixture({ disk: diskAt11, options })
+    const peer = follow(fixture, fixture.lead(), { id: 2, ...at11, epoch: 0, ...learner })
+    peer.hangUp()
+    fixture.run(200)
+    assert.deepEqual([peer.packets[1], fixture.images.length], [expected, expected ? 2 : 0])
+  }
+  const { fixture, leader } = leading({ options })
+  assert.equal(join(fixture, leader, 3).packets[1], 'SNAP 1:1')
+})
+
+test('the log on disk is surveyed only for a learner before the window, and not read if that has left', (t) => {
+  const { fixture, leader, peer, submit } = leading({ options: { commitLogCount: 1 } })
+  const surveyAfter = t.mock.fn()
+  const readAfter = t.mock.method(Object.assign(fixture.history, { surveyAfter }), 'readAfter')
+  for (const zxid of [z21, z22]) submit(zxid, peer)
+  for (const lastZxid of [z21, z11]) follow(fixture, leader, { id: 3, ...at11, lastZxid }).hangUp()
+  surveyAfter.mock.calls[0].arguments[1](fixture.history)
+  assert.deepEqual([surveyAfter.mock.callCount(), readAfter.mock.callCount()], [1, 0])
+})

@@ -234,3 +234,33 @@ test('a learner cancels the dial of a master that it passes over, and its last d
   fixture.role.end(() => {})
   assert.deepEqual(fixture.calls, ['at 1250', 'at 1300'])
 })
+
+test('the membership of NEWLEADER is adopted only with reconfiguration, and leaves a voter without a disk observing', () => {
+  for (const reconfigEnabled of [false, true]) {
+    const fixture = new RoleFixture({ options: { reconfigEnabled, isDiskless: true } })
+    const leader = fixture.learn(true)
+    acceptEpoch(fixture, leader, z20)
+    leader.send(PacketType.diff, 0)
+    leader.send(PacketType.newLeader, z20, utf8Encode(textAt(z20)))
+    leader.send(PacketType.upToDate, -1)
+    fixture.completeAll()
+    assert.deepEqual(
+      [fixture.isServing, fixture.memberships.lastSeen.version],
+      [true, reconfigEnabled ? z20 : 0],
+    )
+  }
+})
+
+test('only a follower with an observer master port serves observers', () => {
+  for (const isObserver of [false, true]) {
+    const { fixture } = servingLearner(0, { hasObserverMasters: isObserver }, isObserver)
+    assert.throws(() => fixture.connectObserver(), /no follower serves/)
+  }
+})
+
+test('a report of session activity is followed by the request for its receipt', () => {
+  const { fixture, leader } = servingLearner(undefined)
+  fixture.learnerTerm!.reportTouches!()
+  fixture.endTurn()
+  assert.match(leader.packets.join(), /^PING.*,REVALIDATE/)
+})

@@ -244,19 +244,23 @@ test('an observer that its leader serves looks for a master after some minutes, 
 
 test('it stays with its leader while no master serves it, or only one that follows another leader', () => {
   const { fixture, leader } = observerAtLeader()
-  for (const answer of ['closes', 'of another epoch', 'is silent'] as const) {
+  for (const answer of ['closes', 'of another epoch', 'pings', 'is silent'] as const) {
     untilDialled(fixture, leader)
     const master = fixture.peers.at(-1)!
     if (answer === 'closes') master.hangUp()
     else if (answer === 'of another epoch') master.send(PacketType.leaderInfo, z30, leaderInfo)
+    else if (answer === 'pings') master.send(PacketType.ping, z20)
     else
       while (!master.isClosed) {
         leader.send(PacketType.ping, z11)
         fixture.run(100)
       }
-    assert.equal(fixture.isOver, false)
+    assert.deepEqual([fixture.isOver, master.isClosed], [false, true])
   }
   assert.deepEqual(new Set(fixture.dialled), new Set(['master 1', 'master 2']))
+  untilDialled(fixture, leader)
+  leader.hangUp()
+  assert.ok(fixture.peers.at(-1)!.isClosed)
 })
 
 test('an observer leaves a master whose epoch is behind what it has accepted', () => {
