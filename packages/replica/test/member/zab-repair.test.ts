@@ -15,15 +15,20 @@ test('a Zab repair ends only when the member has the proposals in flight, which 
   world.block(other, leader)
   const heal = world.block(damaged, leader)
   assert.throws(() => create(client, '/in-flight'), /did not come/)
-  const logged = () => (damaged.member['terms'].deployment.history as MemberHistory).lastZxid
-  const inFlight = logged()
+  const history = () => damaged.member['terms'].deployment.history as MemberHistory
+  const inFlight = history().lastZxid
   damaged.crash()
   for (const { path } of listSnapshots(damaged.disk, '/data/version-2'))
     damaged.disk.uninstall(path)
   heal()
   damaged.start()
-  while (damaged.member.damage === undefined && world.nowMs < 3_000) world.scheduler.runNext()
-  assert.ok(damaged.member.damage && leader.member.lastZxid < inFlight)
-  while (damaged.member.damage !== undefined && world.nowMs < 3_000) world.scheduler.runNext()
-  assert.deepEqual([damaged.member.damage, logged()], [undefined, inFlight])
+  // The snapshot's installation and the proposal can share one event, so the state is read when the proposal is logged.
+  const loggedInRepair: number[] = []
+  const append = history().append.bind(history())
+  history().append = (proposal) => {
+    if (damaged.member.damage !== undefined) loggedInRepair.push(proposal.zxid)
+    append(proposal)
+  }
+  world.establish([leader, damaged])
+  assert.deepEqual([loggedInRepair, damaged.member.damage], [[inFlight], undefined])
 })
