@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatHardState, type HardState, parseHardState } from '@quorate/consensus'
+import { epochLimit, formatHardState, type HardState, parseHardState } from '@quorate/consensus'
 
 const state: HardState = {
   engine: 'paxos',
@@ -29,4 +29,13 @@ test('every flipped bit and every truncation is detected', () => {
       })
     }
   }
+})
+
+test('a state that no server stores is refused although its checksum is right', () => {
+  for (const change of [{ epoch: epochLimit }, { acceptedEpoch: 8 }, { clusterId: '' }])
+    assert.throws(() => parseHardState(formatHardState({ ...state, ...change })), {
+      code: 'HARD_STATE_BAD',
+    })
+  const founding: HardState = { ...state, standing: 'founding', clusterId: '', acceptedEpoch: 7 }
+  assert.deepEqual(parseHardState(formatHardState(founding)), founding)
 })

@@ -1,22 +1,30 @@
 /** The policies that all engines share, each at its boundaries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { disklessIdOf, engineDefaults, isNoOp } from '@quorate/consensus'
+import { disklessIdOf, engineDefaults, isNoOp, type LogStore } from '@quorate/consensus'
 import { OpCode, PacketType, PeerCapability, txnHeaderLength } from '@quorate/protocol'
 import { maySendLog } from '../../src/parts/catch-up/log-or-snapshot.ts'
+import { QueueLimit } from '../../src/parts/catch-up/queue-limit.ts'
+import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
+import { Handover } from '../../src/parts/leading/handover.ts'
 import { LearnerWatch } from '../../src/parts/leading/learner-watch.ts'
 import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
+import { LogSync } from '../../src/parts/log/log-sync.ts'
+import { truncateTail } from '../../src/parts/log/log-tail.ts'
+import { ProposalMemory } from '../../src/parts/log/proposal-memory.ts'
 import { ProposalWindow } from '../../src/parts/log/proposal-window.ts'
 import { isTakeoverFence, takeoverFenceCxid } from '../../src/parts/log/takeover-fence.ts'
 import { directlyFollows, noOpTxn, zxidIn } from '../../src/parts/log/txn-bytes.ts'
 import { serverOfLearner } from '../../src/parts/peers/diskless-id.ts'
-import { engineOfGreeting } from '../../src/parts/peers/engine-greeting.ts'
+import { engineOfGreeting, refusingOtherEngines } from '../../src/parts/peers/engine-greeting.ts'
 import { GrantGate } from '../../src/parts/peers/grant-gate.ts'
+import { isMember } from '../../src/parts/peers/peer-limits.ts'
 import { isUnconditionalClose } from '../../src/parts/peers/unconditional-close.ts'
 import { ReportLimiter } from '../../src/parts/report-limiter.ts'
 import { RoleLife } from '../../src/parts/role-life.ts'
+import { FakeLink } from '../world/fake-link.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
-import { z11, z13, z21 } from '../world/transactions.ts'
+import { textTransaction, txnOf, z11, z13, z21 } from '../world/transactions.ts'
 import { VirtualTime } from '../world/virtual-time.ts'
 
 test('the log is sent if it is durable, and short in transactions or beside the snapshot', () => {
@@ -169,4 +177,130 @@ test('the marks in IDs, cxids, greetings and requests are recognised at their li
       !isMarked(OpCode.closeSession, 0) &&
       !isMarked(OpCode.create, 1),
   )
+})
+
+test('a truncation applies the tail up to its zxid, or all of it if the state is reloaded', () => {
+  const outcomes = [1, 3].flatMap((zxid) =>
+    [true, false].map((isDone) => {
+      const window = new ProposalWindow(9)
+      window.reset([], 2)
+      for (const next of [3, 4]) window.push(next, new Uint8Array(0), 0, 0)
+      const applied: number[] = []
+      const log: Partial<LogStore> = {
+        recent: [],
+        lastZxid: zxid,
+        apply: (it) => applied.push(it.zxid),
+        truncate: (_, done) => done(isDone),
+      }
+      truncateTail(window, log as LogStore, zxid, () => {})
+      return `${applied.join()} in ${window.floor}-${window.lastZxid}`
+    }),
+  )
+  assert.deepEqual(outcomes, ['3,4 in 1-1', '3,4 in 2-4', '3 in 2-3', '3 in 2-4'])
+})
+
+test('the window keeps what is not durable, and counts what it has evicted', () => {
+  const window = new ProposalWindow(1, { durable: z21 + 10 })
+  window.reset([z13, ...Array.from({ length: 20 }, (_, at) => z21 + at)].map(txnOf), z21 + 19)
+  assert.deepEqual([window.floor, window.evictedCountAfter(z11)], [z21 + 10, 13])
+})
+
+test('a copy stays intact until an iteration after its release', () => {
+  const memory = new ProposalMemory()
+  const copies = Array.from({ length: 12 }, (_, zxid) => {
+    memory.turnEnded(2, false)
+    return memory.copy(zxid, new Uint8Array(60_000).fill(zxid), 0, 60_000)
+  })
+  assert.ok(copies.every((copy, zxid) => copy[0] === zxid))
+})
+
+test('a flush also waits for an fsync of later entries', () => {
+  const pending: (() => void)[] = []
+  const log = { lastZxid: 0, sync: (done: () => void) => pending.push(done) }
+  const syncs = new LogSync(log)
+  const flushed: number[] = []
+  log.lastZxid++
+  syncs.flush(() => flushed.push(syncs.durable))
+  log.lastZxid++
+  while (pending.length > 0) pending.pop()!()
+  assert.deepEqual(flushed, [2])
+})
+
+test('a change of the partitions waits for its commit message, and a path in a value does not', () => {
+  const bytes = textTransaction(1, 'a/zookeeper/')
+  assert.ok(isCommittedEarly({ zxid: 1, bytes }, 1, 1))
+  new DataView(bytes.buffer, bytes.byteOffset).setInt32(txnHeaderLength - 4, OpCode.partition)
+  assert.ok(!isCommittedEarly({ zxid: 1, bytes }, 1, 1))
+})
+
+test('a successor is named only if it may lead, and it and a quorum follow successors', () => {
+  const voters = [1, 2, 3, 4, 5, 6]
+  const membership = membershipOf({ voters, groups: [voters], weights: new Map([[6, 0]]) })
+  const ports = {
+    clock: { nowMs: 0 },
+    host: { requestTurnEnd() {} },
+    memberships: new MemoryMemberships(membership),
+  }
+  const server = { options: { serverId: 1 }, ports, window: new ProposalWindow(1), logSync: {} }
+  const outcome = (target: number | undefined, following: number[], isInSync = true): unknown => {
+    const usual = { ackedZxid: 0, isInSync, isCaughtUp: true }
+    const handover = new Handover(server as never, {
+      followers: () =>
+        voters.slice(1).map((serverId) => ({
+          ...usual,
+          serverId,
+          followsSuccessor: following.includes(serverId),
+        })),
+      isQuorum: (isIn) => membership.quorums.isQuorum(isIn),
+      alwaysNamesSuccessor: false,
+    })
+    if (!handover.transfer(target)) return 'refused'
+    const end = handover.turnEnded()!
+    return end.designatedLeader ?? (end.givesWay && 'election')
+  }
+  assert.equal(outcome(undefined, [3, 4]), 3)
+  assert.deepEqual([outcome(2, [3, 4]), outcome(3, [3])], ['election', 'election'])
+  assert.deepEqual([outcome(6, voters), outcome(3, [3], false)], ['refused', 'refused'])
+})
+
+test('a dismissal doubles the limit of a queue until the learner is live and within the plain limit', () => {
+  const limit = new QueueLimit(() => false)
+  const dismisses = (backlogBytes: number, isLive: boolean, backlogBytesMax = 10): boolean => {
+    let isDismissed = false
+    const feed = { backlogBytes, isLive } as never
+    const dismiss = (): boolean => (isDismissed = true)
+    limit.enforce(
+      [{ serverId: 2, phase: 'serving', ackedZxid: 0, feed, dismiss }],
+      { backlogBytesMax } as never,
+      1,
+    )
+    return isDismissed
+  }
+  assert.ok(dismisses(11, true) && !dismisses(0, false) && !dismisses(20, true))
+  assert.ok(!dismisses(10, true) && dismisses(11, true))
+  assert.ok(!dismisses(20, true, Infinity) && dismisses(11, true))
+})
+
+test('only the first four bytes of a connection can show another engine', () => {
+  const outcomes = [
+    [0xff, 0],
+    [0, 0xff],
+  ].map((fills) => {
+    const link = new FakeLink()
+    let count = 0
+    const listener = refusingOtherEngines(
+      'raft',
+      link,
+      { received: () => count++ } as never,
+      () => {},
+    )
+    for (const fill of fills) listener.received(new Uint8Array(4).fill(fill), 0, 4)
+    return `${link.isClosed} ${count}`
+  })
+  assert.deepEqual(outcomes, ['true 0', 'false 2'])
+})
+
+test('the servers of the active and of the pending configuration are members', () => {
+  const store = new MemoryMemberships(membershipOf({ voters: [1] }), membershipOf({ voters: [2] }))
+  assert.ok(isMember(store, 1) && isMember(store, 2) && !isMember(store, 3))
 })

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EngineStatus, parseMembership } from '../../src/index.ts'
-import { ensembleTolerance, rootHealthOf, toleranceOf } from '../../src/quorum/health.ts'
+import {
+  ensembleTolerance,
+  rootHealthOf,
+  sparesNeeded,
+  toleranceOf,
+} from '../../src/quorum/health.ts'
+import { MemoryMemberships, membershipOf } from '../world/memberships.ts'
 
 function membership(voterCount: number, version: number, more = '') {
   const lines = Array.from({ length: voterCount }, (_, i) => `server.${i + 1}=h${i}:1:2;3\n`)
@@ -49,4 +55,16 @@ test('a pending configuration counts too, and weighted quorums have no figure', 
   assert.equal(leaderToleranceOf(learners, membership(3, 1), membership(2, 2)), 0)
   assert.equal(leaderToleranceOf(learners, membership(2, 1), membership(3, 2)), 0)
   assert.equal(leaderToleranceOf(learners, membership(3, 1, 'group.1=1:2:3\n')), undefined)
+})
+
+test('an odd number of voters grows by two, once it has reached the minimum', () => {
+  const needed = [1, 2, 3, 4, 5].map((count) => sparesNeeded(count, { target: 6, votersMin: 3 }))
+  assert.deepEqual(needed, [1, 1, 2, 1, 1])
+})
+
+test('only a leader or a standalone server has a figure', () => {
+  const server = { serverId: 1, status: undefined, memberships: undefined, nowMs: 0, tickTimeMs: 1 }
+  assert.deepEqual(rootHealthOf(server)?.inSync, [1])
+  const memberships = new MemoryMemberships(membershipOf({ voters: [1] }))
+  assert.equal(rootHealthOf({ ...server, memberships }), undefined)
 })

@@ -9,8 +9,9 @@ import {
   membershipOf,
   withVersion,
 } from '../../src/quorum/membership.ts'
-import type { MembershipErrorCode } from '../../src/quorum/membership-error.ts'
+import { MembershipError, type MembershipErrorCode } from '../../src/quorum/membership-error.ts'
 import { parseMembership, type ParseMembershipOptions } from '../../src/quorum/parse-membership.ts'
+import { labelsIn } from '../../src/quorum/server-label.ts'
 import { memberOf } from './member.ts'
 
 /** As Apache's servers sent them in NEWLEADER packets, notifications and reconfig transactions. */
@@ -270,4 +271,26 @@ test('a member has a pair of addresses at least', () => {
       code: 'MEMBERSHIP_SYNTAX',
     })
   }
+})
+
+test('hosts and weights are checked at their limits', () => {
+  for (const line of [
+    '[::1%a%b]:1:2',
+    '[::g]:1:2',
+    '[::1.2.3.256]:1:2',
+    'a:1:2;[::1',
+    'a:1:2\ngroup.1=1\nweight.1=2147483648',
+  ])
+    assert.throws(() => parseMembership(`server.1=${line}`), MembershipError, line)
+  const strict = { standaloneEnabled: true, multiAddressEnabled: false }
+  for (const rest of ['', 'server.2=b:1:2', 'group.1=1\nweight.1=2147483647'])
+    assert.match(
+      parseMembership(`server.1=[1::ffff:1:2]:1:2\n${rest}`, strict).text,
+      /1:0:0:0:0:ffff:1:2/,
+    )
+})
+
+test('a label has the first host that is not a wildcard, and the client port if there is one', () => {
+  const membership = parseMembership('server.1=a:1:2;3\nserver.2=b:1:2\nserver.3=0.0.0.0:1:2;3')
+  assert.equal(labelsIn(membership, 1, 2, 3), '1 (a:3), 2 (b), 3')
 })

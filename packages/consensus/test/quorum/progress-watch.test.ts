@@ -101,3 +101,10 @@ test('commits are not stalled while the log works through a large batch', () => 
     healthy,
   )
 })
+
+test('an observer that acknowledges can lag', () => {
+  assert.match(
+    withLearner((second) => ({ isObserver: true, ackedZxid: Math.min(1, second) })),
+    /L$/,
+  )
+})

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusEffects, StandaloneEngine } from '@quorate/consensus'
+import { type ConsensusEffects, createEngine, StandaloneEngine } from '@quorate/consensus'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
 
@@ -120,4 +120,29 @@ test('whatever the rhythm, everything is delivered once, in order, and only when
       assert.equal(journal.appended.length, steps.filter((one) => one === 'submit').length)
     }),
   )
+})
+
+test('a stopped engine ends its term once, and delivers and confirms nothing more', () => {
+  const calls: string[] = []
+  const syncs: (() => void)[] = []
+  let term!: StandaloneEngine
+  const engine = createEngine('standalone', {
+    log: { lastZxid: 0, append() {}, sync: (done) => syncs.push(done) },
+    host: {
+      leadingStarted(started) {
+        term = started as StandaloneEngine
+        return { deliver: () => calls.push('delivered') } as never
+      },
+      termEnded: () => calls.push('ended'),
+    },
+  })
+  engine.start()
+  for (const stopCount of [0, 2]) {
+    submit(term)
+    term.confirmLeadership(() => calls.push('confirmed'))
+    engine.turnEnded()
+    for (let count = 0; count < stopCount; count++) engine.stop(() => calls.push('stopped'))
+    syncs.pop()!()
+  }
+  assert.deepEqual(calls, ['delivered', 'confirmed', 'ended', 'stopped', 'stopped'])
 })

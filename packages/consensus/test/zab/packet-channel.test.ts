@@ -167,3 +167,28 @@ describe('a channel of packets', () => {
     assert.equal(link.written[0].length, 20)
   })
 })
+
+test('a keep-alive is sent only after the handshake has been flushed, and before the close', () => {
+  const { channel } = setup()
+  const send = (): void => channel.send(PacketType.ack, 1)
+  const flush = (): void => channel.flush()
+  const steps = [send, flush, send, () => channel.allowKeepAlives(), flush, () => channel.close()]
+  const sent = steps.map((step) => {
+    step()
+    return channel.keepAlive(PacketType.ping, 0)
+  })
+  assert.deepEqual(sent, [false, false, false, false, true, false])
+})
+
+test('a closed channel counts no input and announces no output', () => {
+  const { channel, told } = setup()
+  channel.close()
+  channel.send(PacketType.ack, 1)
+  channel.received(whole, 0, whole.length)
+  assert.deepEqual([told, channel.receivedBytes], [[], 0])
+})
+
+test('a failure of the owner is not mistaken for malformed input', () => {
+  const { channel } = setup(() => assert.fail('a bug'))
+  assert.throws(() => channel.received(whole, 0, whole.length), /a bug/)
+})

@@ -371,3 +371,40 @@ describe('a learner’s feed', () => {
     assert.ok(isClosed)
   })
 })
+
+test('a feed reads the log only when the disk has the next record at hand', () => {
+  const link = new SlowLink()
+  const { feed, runUntilBlocked, channel } = feedOf(link)
+  const reader = readerOf([1, 2, 3], small)
+  let fetchedZxid = 0
+  let fetched: (() => void) | undefined
+  let askedCount = 0
+  reader.waitsForDisk = (ready) => {
+    assert.ok(++askedCount < 99, 'the feed waits in a loop')
+    fetched = ready
+    return reader.zxid === fetchedZxid
+  }
+  feed.begin({ kind: 'log', reader, last: 3 })
+  while (++fetchedZxid <= 3) {
+    fetched!()
+    runUntilBlocked()
+    assert.equal(link.packets.at(-1), `commit 0:${fetchedZxid}`)
+  }
+  assert.ok(feed.isLive && !channel.keepAlive(PacketType.ping, 0))
+})
+
+test('a feed reads nothing of a snapshot that waits for the disk', () => {
+  const image = { zxid: 1, waitsForDisk: () => true, writeNext: () => assert.fail(), close() {} }
+  feedOf(new SlowLink()).feed.begin({ kind: 'image', image, hasTail: false })
+})
+
+test('no keep-alive overtakes the queued end of the handshake', () => {
+  const { feed, runUntilBlocked, channel } = feedOf(new SlowLink())
+  feed.awaitBulkTransfer()
+  feed.send(PacketType.proposal, 1, new Uint8Array(70_000))
+  feed.endHandshake(PacketType.upToDate, 1)
+  feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
+  assert.ok(!channel.keepAlive(PacketType.ping, 0))
+  runUntilBlocked()
+  assert.ok(channel.keepAlive(PacketType.ping, 0))
+})
