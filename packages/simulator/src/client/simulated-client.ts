@@ -157,6 +157,11 @@ export class SimulatedClient implements ClientProcess {
     this.#disconnected(link, 'it moves to another server')
   }
 
+  /** Makes the next connection go to the present server, as with a load balancer that pins clients. */
+  stay(): void {
+    if (this.#link !== undefined) this.#nextServer = this.#servers.indexOf(this.#link.server)
+  }
+
   /** If the session is at `from`, resumes it at `to` without naming a zxid, like a process that was given only its ID and password. */
   handOver({ from, to }: Readonly<Record<'from' | 'to', string>>): void {
     const link = this.#link

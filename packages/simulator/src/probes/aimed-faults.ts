@@ -7,6 +7,7 @@ import { deposeLeader, later } from '../faults/leader-changes.ts'
 import { isolate } from '../faults/link-faults.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
+import type { EnsembleServer } from '../server/ensemble-server.ts'
 import type { Machine } from '../server/machine.ts'
 import { usPerMs } from '../world.ts'
 
@@ -24,6 +25,8 @@ type Begin = (aim: Aim) => (() => void) | void
 
 export type AimedFault =
   | 'crash'
+  | 'crash loop'
+  | 'client reset'
   | 'pause'
   | 'cut'
   | 'delay'
@@ -38,6 +41,36 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   crash(aim) {
     aim.server.end(aim.random.chance(0.6))
     restartSoon(aim)
+  },
+  /** The next few leaders crash at the same disk operation, before they serve. All but the last restart at once. */
+  'crash loop'(aim) {
+    const { random, ensemble } = aim
+    const [servers, count] = [ensemble?.servers ?? [], random.between(2, 4)]
+    let leftCount = random.between(2, 3)
+    const arm = (server: EnsembleServer): void => {
+      const counts = (): boolean => leftCount > 0 && server.isLeading && server.role === undefined
+      server.disk.interruptAfter('crash loop', { count, counts }, () => {
+        server.end(random.chance(0.2))
+        if (--leftCount > 0) later(aim, 5, 'restarts a server', () => server.start())
+        arm(server)
+      })
+    }
+    for (const server of servers) arm(server)
+    deposeLeader(aim, random)
+    return () => (leftCount = 0)
+  },
+  /** Clients lose their connections to the server, with requests in flight on the network or the disks. */
+  'client reset'({ network, servers, clients, server, random, durationMs }) {
+    const isOnDisks = random.chance(0.5)
+    if (isOnDisks) for (const { disk } of servers) disk.stall(200 * usPerMs)
+    for (const near of network.connections.filter(({ peer }) => peer!.host === server.host)) {
+      const client = clients.find(({ host }) => host === near.host && !host.isPaused)
+      if (client === undefined) continue
+      if (!isOnDisks) near.peer!.stall(durationMs * usPerMs)
+      for (let count = 0; count < 3; count++) client.prompt?.()
+      if (client instanceof SimulatedClient && random.chance(0.5)) client.stay()
+      near.fail('the connection was reset')
+    }
   },
   pause({ host }) {
     if (host.isPaused || !host.isUp) return undefined

@@ -28,7 +28,14 @@ const transitionPausesMsMax = [400, 800, 800, 5_000]
 const electionPausesMsMax = [300, 800, 2_000, 20_000]
 /** Reconfigurations rule out a loss of data for a while, so the two take turns. */
 const turnMs = 3_000
-const kinds = Object.keys(aimedFaults) as readonly AimedFault[]
+const kinds = [
+  ...Object.keys(aimedFaults),
+  'crash',
+  'crash',
+  'crash',
+  'cut',
+  'cut',
+] as readonly AimedFault[]
 /** These leave proposals in flight. */
 const delays: readonly AimedFault[] = ['delay', 'slow disk', 'slow quorum', 'slow quorum']
 
@@ -72,8 +79,7 @@ export class Steering {
     const next = (): void =>
       this.#after(random.below(random.pick([1, 1, 10, 100])), () => {
         world.faults.hit('steered.fault')
-        const kind = random.chance(0.2) ? 'crash' : random.pick(kinds)
-        this.#begin(kind, probe, random.chance(0.5) ? [host, peer] : [peer, host])
+        this.#begin(random.pick(kinds), probe, random.shuffled([host, peer]))
         if (random.chance(0.35)) next()
       })
     const disk = servers.find((it) => it.host === host)?.disk
@@ -110,8 +116,9 @@ export class Steering {
       const members = ensemble.members?.filter((it) => !isForRepairs || ensemble.mayLoseDisk(it))
       if (members === undefined || members.length === 0 || !this.#mayDisturb()) return
       const { host } = random.pick(members)
-      const link = [host, this.#peerOf(host)] as const
-      if (random.chance(0.4)) this.#begin(random.pick(delays), 'a transition', link)
+      const link = [host, this.#peerOf(host)]
+      if (random.chance(0.5))
+        this.#begin(random.pick(delays), 'a transition', random.shuffled(link))
       const kind = isForRepairs ? 'data loss' : 'reconfiguration'
       const leadMs = random.between(5, 60)
       if (random.chance(0.7)) load?.burst(0, leadMs)
@@ -126,9 +133,12 @@ export class Steering {
       this.#planElection()
       const host = this.#targets.ensemble?.leader?.host
       if (host === undefined || !this.#mayDisturb()) return
-      if (random.chance(0.5)) this.#targets.load!.burst(0, 15)
-      const kind = random.chance(0.25) ? 'crash' : 'handover'
-      this.#after(10, () => this.#begin(kind, 'an election', [host, this.#peerOf(host)]))
+      const link = [host, this.#peerOf(host)]
+      const kind = random.chance(0.4) ? random.pick(['crash', 'crash loop'] as const) : 'handover'
+      // The logs then differ.
+      if (random.chance(0.25)) this.#begin(random.pick(['delay', 'isolation']), 'an election', link)
+      if (random.chance(0.6)) this.#targets.load!.burst(0, 15)
+      this.#after(random.between(10, 30), () => this.#begin(kind, 'an election', link))
     })
   }
 
@@ -144,13 +154,14 @@ export class Steering {
     return others.length === 0 ? host : this.#random.pick(others)
   }
 
-  #begin(kind: AimedFault, cause: string, [host, peer]: readonly [Host, Host]): void {
+  #begin(kind: AimedFault, cause: string, link: readonly Host[]): void {
+    const [host, peer] = [link[0]!, link[1]!]
     const { servers, world } = this.#targets
     const random = this.#random
     const server = servers.find((it) => it.host === host) ?? servers.find((it) => it.host === peer)
     if (server === undefined) return
     world.scheduler.note('nemesis', 'aims % at % for %', kind, `${host.name} (${peer.name})`, cause)
-    const durationMs = random.between(20, random.pick([200, 800]))
+    const durationMs = random.between(20, random.pick([200, 800, 800]))
     const endFault = aimedFaults[kind]({ ...this.#targets, random, host, peer, server, durationMs })
     if (endFault === undefined) return
     const end = (): void => {

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames, reportRun, runRequest } from '@quorate/simulator'
+import { reportRun, runRequest } from '@quorate/simulator'
 import { probeNames } from '../../src/probes/probe-names.ts'
 
 const seedCount = 200
+/** Raft and Paxos share most of their probes. */
+const engines = ['zab', 'zab', 'raft', 'paxos'] as const
 const seedsByProbe = new Map(probeNames.map((name): [string, number[]] => [name, []]))
 
 for (let seed = 1; seed <= seedCount; seed++) {
   // Consecutive seeds share an engine, so that each engine meets every drill.
-  const consensus = consensusNames[Math.floor(((seed - 1) * consensusNames.length) / seedCount)]!
+  const consensus = engines[Math.floor(((seed - 1) * engines.length) / seedCount)]!
   test(`default seed ${seed} finds nothing wrong with ${consensus}`, async () => {
     const request = { seed, consensus, topology: {} }
     const result = await runRequest(request)

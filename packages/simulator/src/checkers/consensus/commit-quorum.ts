@@ -31,6 +31,8 @@ interface Leading {
  * 2. When a leader starts, the same holds for its whole history.
  * 3. A server may truncate a committed transaction only if a quorum of the latest membership still has it without that server. A lost disk
  *    is the operator's responsibility, and counts as intact until the server is back.
+ *
+ * An acknowledgement can outlive its disk, so a server that restarts after a loss is back only when it has got data from a leader.
  */
 export class CommitQuorum implements Checker {
   readonly name = 'commit-quorum'
@@ -69,6 +71,8 @@ export class CommitQuorum implements Checker {
       case 'loaded':
         // `held` means that the server loaded the state into memory only, so its disk is unchanged.
         if (observation.cause === 'held') return undefined
+        if (observation.view.lastZxid === 0 && this.#lostDisks.has(observation.server))
+          return undefined
         return this.#endsAt(observation.server, observation.view.lastZxid)
       case 'historyCut':
         return this.#endsAt(observation.server, observation.zxid)
@@ -98,7 +102,7 @@ export class CommitQuorum implements Checker {
 
   #madeDurable(server: string, zxid: Zxid): void {
     const before = this.#durable.get(server) ?? 0
-    if (zxid > before) this.#durable.set(server, zxid)
+    if (this.#lostDisks.delete(server) || zxid > before) this.#durable.set(server, zxid)
   }
 
   /** Records that a server's log now ends at `zxid`, which may be earlier than before. */

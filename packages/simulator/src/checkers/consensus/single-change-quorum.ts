@@ -17,6 +17,8 @@ import type { Checker } from '../checker.ts'
  * 2. A Raft leader starts only when an entry of its own term is committed. Counting the replicas of an older entry is not enough.
  * 3. A configuration differs from its predecessor by at most one voter and has no groups. It is proposed only by a leader that has
  *    started, and only when its predecessor is committed.
+ *
+ * An acknowledgement can outlive its disk, so a lost log counts until its server logs or serves again.
  */
 export class SingleChangeQuorum implements Checker {
   readonly name = 'commit-quorum'
@@ -27,6 +29,7 @@ export class SingleChangeQuorum implements Checker {
   readonly #leaders = new Set<string>()
   /** The last entry that the leader of each epoch has appended. */
   readonly #lastByEpoch = new Map<number, HistoryEntry>()
+  readonly #lostByServer = new Map<string, HistoryEntry>()
   #checked: HistoryEntry
 
   constructor(history: TxnHistory, consensus: 'raft' | 'paxos') {
@@ -37,6 +40,11 @@ export class SingleChangeQuorum implements Checker {
   }
 
   observe(observation: Observation): string | undefined {
+    const { type } = observation
+    const lost = this.#lostByServer
+    if (type === 'synced' || type === 'termStarted') lost.delete(observation.server)
+    if (type === 'serverEnded' && observation.losesDisk && !lost.has(observation.server))
+      lost.set(observation.server, this.#disks.of(observation.server).last)
     this.#disks.observe(observation)
     switch (observation.type) {
       case 'proposed':
@@ -96,7 +104,9 @@ export class SingleChangeQuorum implements Checker {
     const own = this.#disks.electorateAt(entry)
     const latest = this.#disks.electorateAt(this.#lastByEpoch.get(epochOf(entry.zxid)) ?? entry)
     if (own === undefined || latest === undefined) return undefined
-    const has = (name: string): boolean => this.#disks.holds(name, entry)
+    const has = (name: string): boolean =>
+      this.#disks.holds(name, entry) ||
+      this.#history.isPrefix(entry, this.#lostByServer.get(name) ?? this.#history.root)
     if (isQuorum(own, has) || isQuorum(latest, has)) return undefined
     const { voters, version } = own
     return `${server} treats ${formatZxid(entry.zxid)} as committed, but it is durable only on ${voters.filter((name) => has(name)).join(', ') || 'none'} of ${voters.join(', ')}, the voters of membership ${formatZxid(version)}`

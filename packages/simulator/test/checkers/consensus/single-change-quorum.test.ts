@@ -4,8 +4,10 @@ import { SingleChangeQuorum } from '../../../src/checkers/consensus/single-chang
 import {
   appends,
   applies,
+  ends,
   judge,
   leads,
+  loads,
   logs,
   noOp,
   reconfiguration,
@@ -56,4 +58,10 @@ test('a configuration changes one voter, after the last change and the no-op are
     /1:3 while 1:2 is not committed/,
   )
   assert.match(check(appends(1, noOp(1), first)), /before its term has started/)
+})
+
+test('a lost log counts until its server logs again', () => {
+  const lost = [started, logs(1, write(1, 2)), logs(2, write(1, 2)), ends(2, true), loads(2, 0)]
+  assert.equal(check(...lost, applies(1, write(1, 2))), '')
+  assert.match(check(...lost, logs(2, noOp(1)), applies(1, write(1, 2))), /only on server1 of/)
 })
