@@ -36,7 +36,7 @@ const holdMsMax = 400
 const writesMax = 3
 const turnsMax = 2
 /** How often a process removes the node of a contender, as an operator might. */
-const removalChance = 0.05
+const removalChance = 0.12
 /** How often a process asks the first contender in a lock's queue to release the lock. */
 const revocationChance = 0.2
 /** How often a writer downgrades to a reader. */

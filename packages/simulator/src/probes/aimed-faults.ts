@@ -30,12 +30,18 @@ export type AimedFault =
   | 'pause'
   | 'cut'
   | 'delay'
+  | 'backlog'
   | 'isolation'
+  | 'full disk'
+  | 'write errors'
   | 'slow disk'
   | 'slow quorum'
   | 'handover'
   | 'data loss'
   | 'reconfiguration'
+
+/** Replacing an epoch file takes a write and two fsyncs. Before the last, the epoch is stored but not announced. */
+const replacementOperationCount = 3
 
 export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   crash(aim) {
@@ -45,13 +51,16 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   /** The next few leaders crash at the same disk operation, before they serve. All but the last restart at once. */
   'crash loop'(aim) {
     const { random, ensemble } = aim
-    const [servers, count] = [ensemble?.servers ?? [], random.between(2, 4)]
-    let leftCount = random.between(2, 3)
+    const [servers, count] = [
+      ensemble?.servers ?? [],
+      random.chance(0.7) ? replacementOperationCount : random.between(1, 8),
+    ]
+    let leftCount = random.between(2, 4)
     const arm = (server: EnsembleServer): void => {
       const counts = (): boolean => leftCount > 0 && server.isLeading && server.role === undefined
       server.disk.interruptAfter('crash loop', { count, counts }, () => {
         server.end(random.chance(0.2))
-        if (--leftCount > 0) later(aim, 5, 'restarts a server', () => server.start())
+        later(aim, --leftCount > 0 ? 5 : 150, 'restarts a server', () => server.start())
         arm(server)
       })
     }
@@ -88,6 +97,19 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   delay({ network, host, peer }) {
     network.block(host.name, peer.name, 'steered.fault')
     return () => network.unblock(host.name, peer.name, 'steered.fault')
+  },
+  /** The leader hears nothing on its learners' present connections. New ones work. */
+  backlog({ network, durationMs }) {
+    for (const end of network.learnerLinks) end.stall(durationMs * usPerMs)
+  },
+  'full disk'({ server: { disk } }) {
+    if (disk.freeBytes < Infinity) return undefined
+    disk.freeBytes = 0
+    return () => (disk.freeBytes = Infinity)
+  },
+  'write errors'({ server: { disk } }) {
+    disk.conditions.writeErrorChance = 0.3
+    return () => (disk.conditions.writeErrorChance = 0)
   },
   isolation: (aim) => isolate(aim, aim.server, 'steered.fault', aim.random),
   'slow disk': ({ server, durationMs }) => server.disk.stall(durationMs * usPerMs),

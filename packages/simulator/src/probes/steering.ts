@@ -23,7 +23,7 @@ const drawnShare = 0.1
 /** The mean time between the faults at a probe that is reached all the time. A seed picks one for each probe. */
 const periodsMs = [3_000, 15_000, 60_000, 60_000]
 /** The longest pause between two transitions. Each seed picks one. */
-const transitionPausesMsMax = [400, 800, 800, 5_000]
+const transitionPausesMsMax = [300, 600, 600, 5_000]
 /** The same for elections. Sessions expire only under a leader that lasts. */
 const electionPausesMsMax = [300, 800, 2_000, 20_000]
 /** Reconfigurations rule out a loss of data for a while, so the two take turns. */
@@ -37,7 +37,16 @@ const kinds = [
   'cut',
 ] as readonly AimedFault[]
 /** These leave proposals in flight. */
-const delays: readonly AimedFault[] = ['delay', 'slow disk', 'slow quorum', 'slow quorum']
+const delays: readonly AimedFault[] = [
+  'delay',
+  'slow disk',
+  'slow quorum',
+  'backlog',
+  'backlog',
+  'backlog',
+]
+/** Some transitions are only the return of a server or of its clients. */
+const departures: readonly AimedFault[] = ['crash', 'cut', 'client reset', 'client reset']
 
 export class Steering {
   readonly #targets: FaultTargets
@@ -113,13 +122,16 @@ export class Steering {
       random.fork('pause').pick(transitionPausesMsMax) / (load === undefined ? 1 : 2)
     this.#after(random.below(pauseMsMax), () => {
       this.#planTransition()
-      const members = ensemble.members?.filter((it) => !isForRepairs || ensemble.mayLoseDisk(it))
+      const usual = isForRepairs ? 'data loss' : 'reconfiguration'
+      const kind = random.chance(0.25) ? random.pick(departures) : usual
+      const members = ensemble.members?.filter(
+        (it) => kind !== 'data loss' || ensemble.mayLoseDisk(it),
+      )
       if (members === undefined || members.length === 0 || !this.#mayDisturb()) return
       const { host } = random.pick(members)
       const link = [host, this.#peerOf(host)]
       if (random.chance(0.5))
         this.#begin(random.pick(delays), 'a transition', random.shuffled(link))
-      const kind = isForRepairs ? 'data loss' : 'reconfiguration'
       const leadMs = random.between(5, 60)
       if (random.chance(0.7)) load?.burst(0, leadMs)
       this.#after(leadMs, () => this.#begin(kind, 'a transition', link))
@@ -136,7 +148,11 @@ export class Steering {
       const link = [host, this.#peerOf(host)]
       const kind = random.chance(0.4) ? random.pick(['crash', 'crash loop'] as const) : 'handover'
       // The logs then differ.
-      if (random.chance(0.25)) this.#begin(random.pick(['delay', 'isolation']), 'an election', link)
+      if (random.chance(0.25)) {
+        this.#begin(random.pick(['delay', 'isolation', 'isolation']), 'an election', link)
+        if (random.chance(0.5))
+          this.#after(100, () => this.#begin('full disk', 'an election', link))
+      }
       if (random.chance(0.6)) this.#targets.load!.burst(0, 15)
       this.#after(random.between(10, 30), () => this.#begin(kind, 'an election', link))
     })
@@ -161,7 +177,7 @@ export class Steering {
     const server = servers.find((it) => it.host === host) ?? servers.find((it) => it.host === peer)
     if (server === undefined) return
     world.scheduler.note('nemesis', 'aims % at % for %', kind, `${host.name} (${peer.name})`, cause)
-    const durationMs = random.between(20, random.pick([200, 800, 800]))
+    const durationMs = random.between(50, random.pick([200, 800, 800]))
     const endFault = aimedFaults[kind]({ ...this.#targets, random, host, peer, server, durationMs })
     if (endFault === undefined) return
     const end = (): void => {

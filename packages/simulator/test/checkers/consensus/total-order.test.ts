@@ -232,6 +232,15 @@ test('commit-quorum: what is committed is durable on a majority of the voters', 
   assert.equal(judge(logs('server3', epoch + 1), loads('server3', epoch + 1)), undefined)
   const cut = [syncs('server2', epoch + 1), cuts('server2', 0)]
   assert.match(judge(...cut)!, /durable only on server1 of/, 'cut before it is committed')
+  const loss = {
+    type: 'serverEnded',
+    server: 'server2',
+    losesPower: true,
+    losesDisk: true,
+  } as const
+  const lost = [syncs('server2', epoch + 1), loss, loads('server2', 0)]
+  assert.equal(judge(...lost), undefined, 'the acknowledgement outlives the disk')
+  assert.match(judge(...lost, syncs('server2', epoch))!, /durable only on server1 of/)
   const member: Observation = { type: 'membershipChanged', server: 'server2', text }
   const afterwards = [...start, syncs('server2', epoch + 1), member, delivered]
   assert.match(
