@@ -28,7 +28,8 @@ test('a login ends if it is revoked, its password has ended, or its name has bec
     [login('a:first'), 'user:a', true],
     [[userIdentity('a', current), digest('a:oldest')], '', false],
     [[digest('b:first'), digest('a:wrong')], 'user:a', true],
-    [[{ ...digest('b:first'), scheme: 'other' }, digest('b:wrong')], 'user:b', true],
+    [[{ ...digest('b:first'), scheme: 'user' }], 'user:b', true],
+    [[sasl('b'), digest('b:wrong')], 'user:b', true, true],
     [[sasl('gone')], 'sasl:gone', true],
     [[superIdentity, sasl('gone'), digest('a:wrong')], '', false],
     [[sasl('a')], 'user:a', false],
@@ -118,4 +119,13 @@ test('a report frees the places of the subjects whose needs are met, and keeps t
   refusalsOf(['/zookeeper/config'], { identities: numbered('', 1_024).map(sasl), into })
   refusalsOf(['/a'], { into })
   assert.deepEqual(refusalsOf(['/b'], { into }), [2, 'sasl:s probe /a', 0])
+})
+
+test('the shortcut for a parent ignores the bytes after the path', () => {
+  const principal = new Principal(policy, login('a:second'), 0)
+  assert.deepEqual(
+    [4, 2].map((end) => principal.hasParentOf(true, utf8Encode('/r/a'), 0, end)),
+    [true, false],
+  )
+  assert.ok(principal.has(Right.probe, utf8Encode('x'), 0, 0))
 })

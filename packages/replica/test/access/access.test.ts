@@ -30,6 +30,7 @@ import { Right } from '../../src/access/grant-tree.ts'
 import { Refusals } from '../../src/access/refusals.ts'
 import type { AuditEvent } from '../../src/audit/audit-event.ts'
 import { operationOf } from '../../src/front/operations.ts'
+import { FullDiskAuthority } from '../../src/roles/full-disk-authority.ts'
 import {
   authenticate,
   create,
@@ -220,7 +221,8 @@ test('damaged rules are refused with a code, and without their secrets', () => {
       rules = parseAccess(text.slice(0, at) + inserted + text.slice(at + count))
     } catch (error) {
       assert.partialDeepStrictEqual({ ...(error as object) }, { code: 'ACCESS_UNREADABLE' })
-      return assert.ok(![saslKey, digest].some((it) => String(error).includes(it)))
+      assert.ok(![saslKey, digest].some((it) => String(error).includes(it)))
+      return
     }
     assert.deepEqual(parseAccess(formatAccess(rules)), rules)
   })
@@ -366,10 +368,11 @@ test('an ended login is refused in any mode, and is closed when a gateway hands 
   }
 })
 
-test('a password ends on time after a restart, and without an administrator', () => {
+test('a password ends on time in a new service, and without an administrator', () => {
   const { world: before, change } = scene({})
   change({ users: [user('a', { passwords: [password('a', 'first', before.wallMs + 1_000)] })] })
   const world = new TestReplica({}, before.tree)
+  world.replica['terms'].serve((parts) => new FullDiskAuthority(parts))
   const client = world.connectedClient()
   authenticate(client, 'a:first')
   world.advance(1_000)
@@ -397,6 +400,7 @@ for (const mode of ['off', 'report', 'enforce'] as const)
     const client = login('orders:first')
     for (const it of [client, root]) exists(it, '/other', true)
     change({ mode })
+    assert.equal(client.connection.isGranted('/other/child'), mode !== 'enforce')
     const { body } = create(login('root:secret'), '/other')
     const { admission, access } = world.replica.inspection
     const { gate, admitted } = client.connection
@@ -404,7 +408,7 @@ for (const mode of ['off', 'report', 'enforce'] as const)
       [takeEvents(root).length, takeEvents(client).length],
       [1, Number(mode !== 'enforce')],
     )
-    assert.equal(admission.refusals().refusals.length, Number(mode !== 'off'))
+    assert.equal(admission.refusals().refusals.length, mode === 'off' ? 0 : 2)
     assert.equal(gate!.maySeeOutcome(admitted, body), mode !== 'enforce')
     assert.equal(access.recordingSinceMs, mode === 'off' ? undefined : world.wallMs)
   })

@@ -5,6 +5,7 @@ import {
   CreateMode,
   ErrorCode,
   makeZxid,
+  multiRequest,
   OpCode,
   txnType,
   Xid,
@@ -111,6 +112,10 @@ const endSession = ({ world, client }: Scene) => {
   world.leading.leader!.endSession(client.connection.sessionId)
   world.advance(0)
 }
+const unfenced = (client: TestClient) => (
+  (client.connection.session!.needsTakeoverFence = false),
+  client
+)
 const write = ({ client }: Scene) => sendCreate(client, '/late')
 const reconnect = (it: Scene) => (it.client = it.server.reconnect(it.client)).takeFrames()
 
@@ -118,6 +123,7 @@ const reconnect = (it: Scene) => (it.client = it.server.reconnect(it.client)).ta
 const causes: [cause: string, reason: string, places: number[], ...steps: ((it: Scene) => unknown)[]][] = [
   ['its session has synced elsewhere', 'moved', [0, 1], (it) => sendSync(move(it))],
   ['the inherited log shows a move', 'moved', [0, 1], stall, (it) => sendSync(move(it))],
+  ['its session has a multi without a fence, as on an Apache learner', 'moved', [1], (it) => unfenced(move(it)).send(OpCode.multi, multiRequest, [])],
   ['its inherited write came after a move', 'moved', [0, 1], move, stall, write],
   ['its inherited fence came after a move', 'moved', [1], reconnect, move, stall, (it) => sendSync(it.client)],
   ['its session has expired', 'session', [0, 1], stall, endSession, write],
@@ -185,8 +191,9 @@ test('each hold lasts a third of the timeout from the last contact with a leader
   assert.deepEqual([closedAfter(1), releases(server).length], [[true, true, true], 2])
 })
 
-test('a learner that rejoins its leader sends again only what a barrier shows to be lost', () => {
+test('a learner that rejoins its leader sends again only what a barrier shows to be lost', (t) => {
   const { world, server, client } = scene(1)
+  const journalNotes = t.mock.method(client.connection, 'wrote')
   exists(client, '/a', true)
   world.isCommitting = false
   const xids = [sendCreate(client, '/a')]
@@ -198,6 +205,7 @@ test('a learner that rejoins its leader sends again only what a barrier shows to
   world.isCommitting = true
   world.settle()
   assert.deepEqual(client.takeXids(), [Xid.notification, ...xids])
+  assert.equal(journalNotes.mock.callCount(), 2)
   const { createSession, create: created, error: fence } = OpCode
   assert.deepEqual(
     world.committed.map((it) => txnType(it)),
@@ -356,4 +364,12 @@ test('a lane resumes without a takeover fence, and reports activity when it does
   assert.equal(world.ping().size, 1)
   for (const lane of lanes) sendSync(lane)
   assert.deepEqual([lanes.flatMap((it) => it.takeErrors()), world.committed], [[Ok, Ok, Ok], []])
+})
+
+test('a new client is served while the held ones wait for their barrier', () => {
+  const { world, server } = scene(1)
+  server.suspend()
+  world.isConfirming = false
+  world.rejoin(server)
+  assert.equal(create(server.connectedClient(), '/a').err, Ok)
 })

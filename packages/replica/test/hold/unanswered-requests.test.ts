@@ -32,3 +32,13 @@ test('take returns exactly the unanswered requests of open connections, with the
     assert.deepEqual(kept.take(), [])
   }
 })
+
+test('a large buffer keeps the bodies that are still unanswered', () => {
+  const kept = new UnansweredRequests()
+  const connection = { isClosed: false, requests: { answeredCount: 0 } }
+  for (const [at, body] of [new Uint8Array(5 << 20), Uint8Array.of(7)].entries())
+    kept.add({ connection, ordinal: at + 1 } as OrderedRequest, body, 0, body.length)
+  connection.requests.answeredCount = 1
+  kept.trim()
+  assert.deepEqual(kept.take()[0].body, Uint8Array.of(7))
+})

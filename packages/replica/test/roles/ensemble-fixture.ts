@@ -264,8 +264,10 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
       send((leader) => leader.requestForwarded(server, copy))
     },
     sync: () => send((leader) => leader.syncAsked(server)),
-    revalidate: (session, timeoutMs) =>
-      send((leader) => leader.revalidationAsked(server, session, timeoutMs)),
+    revalidate: (session, timeoutMs) => {
+      server.hasUnsent ||= session !== receiptSession
+      send((leader) => leader.revalidationAsked(server, session, timeoutMs))
+    },
     reportTouches() {
       server.learner!.takeTouches((id, timeoutMs) =>
         send((leader) => leader.sessionTouched(server, id, timeoutMs)),

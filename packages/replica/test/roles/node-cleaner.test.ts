@@ -98,3 +98,19 @@ test('one call deletes at most 1,000 nodes, and none that a group has frozen', (
   })
   assert.deepEqual(counts, [0, 1_000])
 })
+
+test('the cleaner has at most one timer, for when it next has work', (t) => {
+  const world = new TestReplica({
+    containerCheckIntervalMs: 5_000,
+    containerMaxNeverUsedIntervalMs: 1,
+    containerMaxPerMinute: 60,
+  })
+  createAll(world.connectedClient(), ['/a', '/b'], { flags: 4 })
+  const after = t.mock.method(world, 'after')
+  for (let count = 0; count < 4; count++) world.advance(1_000)
+  world.runTimers(1_000)
+  assert.deepEqual(
+    after.mock.calls.map((it) => it.arguments[0]),
+    [2_000, 1_000],
+  )
+})

@@ -3,8 +3,12 @@ import { test } from 'node:test'
 import {
   Capability,
   CreateMode,
+  decode,
   ErrorCode,
   OpCode,
+  outcomesResponse,
+  OutcomeState,
+  purePlatform,
   reconfigRequest,
   sessionPassword,
   txnType,
@@ -17,6 +21,7 @@ import {
   closeSession,
   create,
   exists,
+  noRecord,
   ping,
   sendClose,
   sendCreate,
@@ -333,6 +338,7 @@ test('a handshake restarts the timeout, even if its learner then falls silent', 
 test('a shorter timeout does not replace one that another server or process has granted', () => {
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient()
+  world.servers[1].isHeard = false
   world.leading.reconnect(client, { timeOut: 4_000 })
   world.advance(2_000, 5)
   const { sessionId } = client.connection
@@ -342,12 +348,69 @@ test('a shorter timeout does not replace one that another server or process has 
   assert.ok(standalone.tree.timeoutMsBySession.has(sessionId))
 })
 
-test('a read-only server resumes its own sessions, and refuses those that have ended', () => {
-  const world = new TestEnsemble()
+test('a read-only server resumes its own sessions, audits their writes, and refuses them once ended', (t) => {
+  const audit = t.mock.fn()
+  const world = new TestEnsemble({ audit })
   const server = world.servers[1]
   world.isolate(server)
   const client = server.reconnect(server.connectedClient({ readOnly: true }), { readOnly: true })
+  create(client, '/a')
+  assert.equal(audit.mock.callCount(), 1)
+  assert.equal(client.ask(OpCode.deleteContainer, noRecord, {}).err, ErrorCode.NotReadOnly)
   assert.equal(closeSession(client).err, ErrorCode.Ok)
   const refused = server.reconnect(client, { readOnly: true })
   assert.deepEqual([refused.isClosed, refused.takeFrames().length], [true, 1])
+})
+
+test('a learner answers no query of a session whose close is postponed', () => {
+  const mode = testGroupMode()
+  const world = new TestEnsemble({
+    group: {
+      ...mode,
+      isRoot: true,
+      leadingStarted: (it) => ({ ...mode.leadingStarted(it), admitClose: () => -602 }),
+    },
+  })
+  const client = world.servers[1].connectedClient({ capabilities: Capability.outcomes })
+  world.leading.leader!.endSession(client.connection.sessionId)
+  world.advance(0)
+  sendOutcomesQuery(client)
+  assert.deepEqual(client.takeErrors(), [ErrorCode.SessionExpired])
+})
+
+test('a close with the xid 0 is not an expiry on its own learner, which ignores a later notice of a move', () => {
+  const { world, endings } = observed()
+  const client = world.servers[1].connectedClient()
+  const frame = client.frame(OpCode.closeSession, noRecord, {})
+  client.sendRaw(frame.fill(0, 4, 8))
+  world.servers[1].learner!.sessionMoved(client.connection.sessionId)
+  assert.equal(endings[1].isExpired, false)
+})
+
+test('a leader expires slice after slice within one tick, and reports progress when it takes over', (t) => {
+  const progressed = t.mock.fn()
+  const world = new TestEnsemble({ expirySliceCost: 4, platform: { ...purePlatform, progressed } })
+  for (const server of world.servers) server.connectedClient()
+  progressed.mock.resetCalls()
+  world.elect(world.leading)
+  assert.equal(progressed.mock.callCount(), 3)
+  world.advance(2_000, 6)
+  assert.equal(world.leading.tree.timeoutMsBySession.size, 0)
+})
+
+test('the record of ended sessions is no promise about one that may be local to another server', () => {
+  const world = new TestEnsemble({
+    localSessionsEnabled: true,
+    localSessionsUpgradingEnabled: true,
+  })
+  const [ended, client] = [0, 1].map(() =>
+    world.servers[1].connectedClient({ capabilities: Capability.outcomes }),
+  )
+  create(ended, '/e', ephemeral)
+  closeSession(ended)
+  sendOutcomesQuery(client, ended.connection.sessionId)
+  assert.equal(
+    decode(outcomesResponse, client.takeReplies()[0].body)[0].state,
+    OutcomeState.undecided,
+  )
 })

@@ -148,3 +148,13 @@ test('a new leader reports TTL nodes that resemble ephemerals of server 255, and
   )
   assert.equal(world.leading.tree.ttlNodes.size, 5)
 })
+
+test('the report of suspect TTL nodes counts all and names 16', () => {
+  const world = new TestEnsemble()
+  const client = world.leading.connectedClient()
+  const request = { ...createDefaults, path: '/t', flags: 6, ttl: 600_001 * 65_536 }
+  for (let count = 0; count < 17; count++) client.ask(OpCode.createTTL, createTtlRequest, request)
+  world.elect(world.servers[1])
+  const { count, paths } = world.leading.reports[0].fields!
+  assert.deepEqual([count, (paths as string[]).length], [17, 16])
+})
