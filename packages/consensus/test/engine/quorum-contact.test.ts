@@ -28,3 +28,21 @@ test('the last messages of learners count together, although they leave one by o
   })
   assert.deepEqual(contactsMs, [0, 500, 510])
 })
+
+test('a follower has the whole limit to connect, or to reconnect', () => {
+  const lastBeats = [0, 20].map((leavesAt) => {
+    let beat = 1
+    const learner = { serverId: 2, lastContactMs: 0, receivedBytes: 0, hasHeartbeats: false }
+    const contact = new QuorumContact({
+      serverId: 1,
+      clock: { nowMs: 0 },
+      timing: heartbeatTiming(engineDefaults),
+      contacts: () => (beat <= leavesAt ? [learner] : []),
+      isQuorum: (isIn) => isIn(2),
+    })
+    while (contact.beat() === undefined) beat++
+    assert.ok(!contact.isSilent(2), 'its next connection starts afresh')
+    return beat
+  })
+  assert.deepEqual(lastBeats, [10, 29])
+})

@@ -1,7 +1,13 @@
 /** The policies that all engines share, each at its boundaries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { disklessIdOf, engineDefaults, isNoOp, type LogStore } from '@quorate/consensus'
+import {
+  disklessIdOf,
+  engineDefaults,
+  isNoOp,
+  type LeaderTerm,
+  type LogStore,
+} from '@quorate/consensus'
 import { OpCode, PacketType, PeerCapability, txnHeaderLength } from '@quorate/protocol'
 import { maySendLog } from '../../src/parts/catch-up/log-or-snapshot.ts'
 import { QueueLimit } from '../../src/parts/catch-up/queue-limit.ts'
@@ -9,6 +15,7 @@ import { isCommittedEarly } from '../../src/parts/leading/commit-offers.ts'
 import { Handover } from '../../src/parts/leading/handover.ts'
 import { LearnerWatch } from '../../src/parts/leading/learner-watch.ts'
 import { LinkDistance } from '../../src/parts/leading/link-distance.ts'
+import { BacklogExchange, shareBacklogWith } from '../../src/parts/liveness/backlogs.ts'
 import { LogSync } from '../../src/parts/log/log-sync.ts'
 import { truncateTail } from '../../src/parts/log/log-tail.ts'
 import { ProposalMemory } from '../../src/parts/log/proposal-memory.ts'
@@ -24,6 +31,7 @@ import { ReportLimiter } from '../../src/parts/report-limiter.ts'
 import { RoleLife } from '../../src/parts/role-life.ts'
 import { FakeLink } from '../world/fake-link.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { textTransaction, txnOf, z11, z13, z21 } from '../world/transactions.ts'
 import { VirtualTime } from '../world/virtual-time.ts'
 
@@ -303,4 +311,39 @@ test('only the first four bytes of a connection can show another engine', () => 
 test('the servers of the active and of the pending configuration are members', () => {
   const store = new MemoryMemberships(membershipOf({ voters: [1] }), membershipOf({ voters: [2] }))
   assert.ok(isMember(store, 1) && isMember(store, 2) && !isMember(store, 3))
+})
+
+for (const consensus of ['standalone', 'raft'] as const)
+  test(`${consensus}: proposals must carry the next zxid, and share a few buffers`, () => {
+    const world = new MemoryEnsemble({ consensus })
+    const server = world.add(1, membershipOf({ voters: [1] }), { commitLogCount: 1 })
+    const buffers = new Set<unknown>()
+    const append = server.history.append.bind(server.history)
+    server.history.append = (proposal) => {
+      buffers.add(proposal.bytes.buffer)
+      append(proposal)
+    }
+    world.serve()
+    assert.throws(() => (server.term as LeaderTerm).submit(txnOf(z13)), /expected/)
+    for (let count = 0; count < 20; count++) {
+      server.submit('x'.repeat(60_000))
+      server.requestTurnEnd()
+      world.run(2)
+    }
+    assert.ok(buffers.size <= 3, `${buffers.size}`)
+  })
+
+test('writers are delayed by a catch-up that has used more than half of its limit', () => {
+  const delays = [true, false].flatMap((isLive) =>
+    [5, 6].map((backlogBytes) => {
+      const learner = {
+        phase: 'syncing',
+        feed: { isLive, backlogBytes, send: () => assert.fail() },
+        backlog: new BacklogExchange(),
+      }
+      learner.backlog.isEnabled = true
+      return shareBacklogWith([learner], false, () => true, 10)
+    }),
+  )
+  assert.deepEqual(delays, [false, false, false, true])
 })

@@ -66,8 +66,8 @@ class Scene {
       completed: (_, what) => this.#print(what.replaceAll(/ \(member\)|,| the log/g, '')),
       hostCalled: (_, what) => this.#print(what),
       delivered: (_, { zxid }) => {
-        this.#print(`delivers ${zxidText(zxid)}`)
         if (this.#onDelivery.length > 0) this.#act(this.#onDelivery.splice(0))
+        this.#print(`delivers ${zxidText(zxid)}`)
       },
       termStarted: (_, term) => this.#print((this.#term = term).role),
       termEnded: () => this.#print('term ends'),
@@ -145,6 +145,7 @@ class Scene {
       this.#learning.reportTouches!()
     },
     sync: () => this.#learning.sync(request),
+    // The step runs inside the next delivery, which is printed when it returns.
     onDelivery: (words) => this.#onDelivery.push(...words),
     refuseState: () =>
       Object.assign(this.#server.history.receiver!, {

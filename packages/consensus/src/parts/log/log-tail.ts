@@ -28,7 +28,7 @@ export function truncateTail(
   applyTail(window, log, zxid)
   const isStateKept = window.lastDelivered === zxid
   if (isStateKept) codeProbe('consensus.unapplied-tail-truncated')
-  else codeProbe('consensus.applied-tail-truncated')
+  if (!isStateKept) codeProbe('consensus.applied-tail-truncated')
   // A store may reload its whole log even if it then refuses the truncation.
   if (!isStateKept) applyTail(window, log)
   const truncated = (isDone: boolean): void => {
