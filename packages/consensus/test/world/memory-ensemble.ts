@@ -77,8 +77,9 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
     this.splitAt = options.splitAt ?? (() => 0)
   }
 
-  /** The engines check their costly invariants too, as they do in the simulator. */
+  /** The engines check their costly invariants too, as they do in the simulator. Those assume a correct disk. */
   override step(): boolean {
+    if (this.History !== MemoryHistory) return super.step()
     const previous = setProbeListener(() => {})
     try {
       return super.step()
