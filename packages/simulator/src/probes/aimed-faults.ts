@@ -1,4 +1,5 @@
 /** Single-step faults that hit a given host, its peer or their link. Steering combines them at random. */
+import { DiskError } from '@quorate/log'
 import { SimulatedClient } from '../client/simulated-client.ts'
 import { superCredentials } from '../client/super-user.ts'
 import { loseData, lossKinds } from '../faults/disk-faults.ts'
@@ -48,31 +49,35 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
     aim.server.end(aim.random.chance(0.6))
     restartSoon(aim)
   },
-  /** The next few leaders crash at the same disk operation, before they serve. All but the last restart at once. */
+  /** The next few leaders crash at the same disk operation, before they serve. One that crashes twice in a row misses the next election. */
   'crash loop'(aim) {
     const { random, ensemble } = aim
     const [servers, count] = [
       ensemble?.servers ?? [],
       random.chance(0.7) ? replacementOperationCount : random.between(1, 8),
     ]
-    let leftCount = random.between(2, 4)
+    let leftCount = 4
+    let last: Machine | undefined
     const arm = (server: EnsembleServer): void => {
-      const counts = (): boolean => leftCount > 0 && server.isLeading && server.role === undefined
+      const counts = (): boolean =>
+        leftCount > 0 && !server.isCalm && server.isLeading && server.role === undefined
       server.disk.interruptAfter('crash loop', { count, counts }, () => {
-        server.end(random.chance(0.2))
-        later(aim, --leftCount > 0 ? 5 : 150, 'restarts a server', () => server.start())
+        server.end(random.chance(0.1))
+        later(aim, 5, 'restarts a server', () => server.start())
+        leftCount = server === last ? 0 : leftCount - 1
+        if (server === last) isolateUntilLed({ ...aim, server })
+        last = server
         arm(server)
       })
     }
     for (const server of servers) arm(server)
     deposeLeader(aim, random)
-    return () => (leftCount = 0)
   },
-  /** Clients lose their connections to the server, with requests in flight on the network or the disks. */
-  'client reset'({ network, servers, clients, server, random, durationMs }) {
+  /** Clients lose their connections, with requests in flight on the network or the disks. */
+  'client reset'({ network, servers, clients, random, durationMs }) {
     const isOnDisks = random.chance(0.5)
     if (isOnDisks) for (const { disk } of servers) disk.stall(200 * usPerMs)
-    for (const near of network.connections.filter(({ peer }) => peer!.host === server.host)) {
+    for (const near of network.connections.filter(() => random.chance(0.7))) {
       const client = clients.find(({ host }) => host === near.host && !host.isPaused)
       if (client === undefined) continue
       if (!isOnDisks) near.peer!.stall(durationMs * usPerMs)
@@ -102,9 +107,15 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   backlog({ network, durationMs }) {
     for (const end of network.learnerLinks) end.stall(durationMs * usPerMs)
   },
-  'full disk'({ server: { disk } }) {
+  'full disk'(aim) {
+    const { server, random } = aim
+    const { disk } = server
     if (disk.freeBytes < Infinity) return undefined
     disk.freeBytes = 0
+    // The log is preallocated, so the server would rarely notice in time.
+    if (server.isServing && random.chance(0.8))
+      server.failed(new DiskError('ENOSPC', 'no space is left'))
+    restartSoon(aim)
     return () => (disk.freeBytes = Infinity)
   },
   'write errors'({ server: { disk } }) {
@@ -137,9 +148,18 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   },
 }
 
+function isolateUntilLed(aim: Aim): void {
+  const heal = isolate(aim, aim.server, 'steered.fault', aim.random)
+  const look = (leftMs: number): void => {
+    if (leftMs <= 0 || aim.server.isCalm || aim.ensemble?.leader !== undefined) heal()
+    else later(aim, 20, 'waits for a leader', () => look(leftMs - 20))
+  }
+  look(1_500)
+}
+
 /** A server that returns quickly meets the proposals that were in flight when it left. */
 function restartSoon(aim: Aim): void {
   const { random, server } = aim
-  if (random.chance(0.7))
+  if (random.chance(0.8))
     later(aim, random.between(20, 80), 'restarts a server', () => server.start())
 }

@@ -28,25 +28,13 @@ const transitionPausesMsMax = [300, 600, 600, 5_000]
 const electionPausesMsMax = [300, 800, 2_000, 20_000]
 /** Reconfigurations rule out a loss of data for a while, so the two take turns. */
 const turnMs = 3_000
-const kinds = [
-  ...Object.keys(aimedFaults),
-  'crash',
-  'crash',
-  'crash',
-  'cut',
-  'cut',
-] as readonly AimedFault[]
+/** No transition or election follows a delayed transition for this long. */
+const quietMs = 200
+const kinds = [...Object.keys(aimedFaults), 'crash', 'crash', 'cut'] as readonly AimedFault[]
 /** These leave proposals in flight. */
-const delays: readonly AimedFault[] = [
-  'delay',
-  'slow disk',
-  'slow quorum',
-  'backlog',
-  'backlog',
-  'backlog',
-]
+const delays: readonly AimedFault[] = ['delay', 'slow quorum', 'backlog', 'backlog', 'backlog']
 /** Some transitions are only the return of a server or of its clients. */
-const departures: readonly AimedFault[] = ['crash', 'cut', 'client reset', 'client reset']
+const departures: readonly AimedFault[] = ['crash', 'client reset', 'full disk', 'full disk']
 
 export class Steering {
   readonly #targets: FaultTargets
@@ -56,6 +44,7 @@ export class Steering {
   readonly #paceByProbe = new Map<string, { readonly periodMs: number; reachedAtUs: number }>()
   readonly #ends = new Set<() => void>()
   #isActive = false
+  #quietUntilUs = 0
 
   /** @param mayDisturb whether the faults that are active allow another one */
   constructor(targets: FaultTargets, faults: readonly Fault[], mayDisturb: () => boolean) {
@@ -116,25 +105,31 @@ export class Steering {
     const random = this.#random
     if (ensemble === undefined) return
     const turn = Math.floor(world.scheduler.nowUs / usPerMs / turnMs)
-    const isForRepairs = random.fork(`turn ${turn}`).chance(0.5)
+    const hasFewVoters = (ensemble.leader?.membership?.quorums.voterIds.length ?? 3) < 3
+    const isForRepairs = !hasFewVoters && random.fork(`turn ${turn}`).chance(0.55)
     ensemble.isMembershipFrozen = isForRepairs && reconfigurations !== undefined
     const pauseMsMax =
       random.fork('pause').pick(transitionPausesMsMax) / (load === undefined ? 1 : 2)
     this.#after(random.below(pauseMsMax), () => {
       this.#planTransition()
+      if (this.#hitsEarlyCommit()) return
       const usual = isForRepairs ? 'data loss' : 'reconfiguration'
       const kind = random.chance(0.25) ? random.pick(departures) : usual
       const members = ensemble.members?.filter(
         (it) => kind !== 'data loss' || ensemble.mayLoseDisk(it),
       )
-      if (members === undefined || members.length === 0 || !this.#mayDisturb()) return
+      if (members === undefined || members.length === 0 || !this.#mayStart()) return
       const { host } = random.pick(members)
       const link = [host, this.#peerOf(host)]
-      if (random.chance(0.5))
-        this.#begin(random.pick(delays), 'a transition', random.shuffled(link))
-      const leadMs = random.between(5, 60)
-      if (random.chance(0.7)) load?.burst(0, leadMs)
-      this.#after(leadMs, () => this.#begin(kind, 'a transition', link))
+      if (random.chance(0.8)) load?.burst(0, 10)
+      const isDelayed = random.chance(kind === 'reconfiguration' ? 0.25 : 0.7)
+      if (isDelayed) {
+        this.#quietUntilUs = world.scheduler.nowUs + quietMs * usPerMs
+        this.#after(8, () => this.#begin(random.pick(delays), 'a transition', link))
+      }
+      this.#after(random.between(5, 15) * (isDelayed ? 3 : 1), () =>
+        this.#begin(kind, 'a transition', link),
+      )
     })
   }
 
@@ -144,18 +139,30 @@ export class Steering {
     this.#after(random.below(random.fork('elections').pick(electionPausesMsMax)), () => {
       this.#planElection()
       const host = this.#targets.ensemble?.leader?.host
-      if (host === undefined || !this.#mayDisturb()) return
+      if (host === undefined || !this.#mayStart()) return
       const link = [host, this.#peerOf(host)]
       const kind = random.chance(0.4) ? random.pick(['crash', 'crash loop'] as const) : 'handover'
       // The logs then differ.
-      if (random.chance(0.25)) {
-        this.#begin(random.pick(['delay', 'isolation', 'isolation']), 'an election', link)
-        if (random.chance(0.5))
-          this.#after(100, () => this.#begin('full disk', 'an election', link))
-      }
+      if (random.chance(0.15)) this.#begin(random.pick(['delay', 'isolation']), 'an election', link)
       if (random.chance(0.6)) this.#targets.load!.burst(0, 15)
       this.#after(random.between(10, 30), () => this.#begin(kind, 'an election', link))
     })
+  }
+
+  /** A follower is rarely ahead of its leader's commits. It then loses its connection and its disk, while nothing else can commit. */
+  #hitsEarlyCommit(): boolean {
+    const { leader, servers } = this.#targets.ensemble!
+    const ahead =
+      leader && servers.find((it) => it.role === 'following' && it.lastZxid > leader.lastZxid)
+    if (leader === undefined || ahead === undefined || this.#random.chance(0.4)) return false
+    for (const kind of ['slow quorum', 'cut', 'data loss', 'full disk'] as const)
+      if (kind !== 'full disk' || ahead.dataLostAtUs === undefined)
+        this.#begin(kind, 'an early commit', [ahead.host, leader.host])
+    return true
+  }
+
+  #mayStart(): boolean {
+    return this.#targets.world.scheduler.nowUs >= this.#quietUntilUs && this.#mayDisturb()
   }
 
   /** The leader of a learner, the server of a client, or the newest learner of a leader. Otherwise, and sometimes anyway, any server. */
