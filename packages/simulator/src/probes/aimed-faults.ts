@@ -119,7 +119,7 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
     return () => (disk.freeBytes = Infinity)
   },
   'write errors'({ server: { disk } }) {
-    disk.conditions.writeErrorChance = 0.3
+    disk.conditions.writeErrorChance = 0.8
     return () => (disk.conditions.writeErrorChance = 0)
   },
   isolation: (aim) => isolate(aim, aim.server, 'steered.fault', aim.random),

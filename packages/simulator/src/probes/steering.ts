@@ -34,7 +34,13 @@ const kinds = [...Object.keys(aimedFaults), 'crash', 'crash', 'cut'] as readonly
 /** These leave proposals in flight. */
 const delays: readonly AimedFault[] = ['delay', 'slow quorum', 'backlog', 'backlog', 'backlog']
 /** Some transitions are only the return of a server or of its clients. */
-const departures: readonly AimedFault[] = ['crash', 'client reset', 'full disk', 'full disk']
+const departures: readonly AimedFault[] = [
+  'crash',
+  'client reset',
+  'write errors',
+  'full disk',
+  'full disk',
+]
 
 export class Steering {
   readonly #targets: FaultTargets
@@ -114,7 +120,7 @@ export class Steering {
       this.#planTransition()
       if (this.#hitsEarlyCommit()) return
       const usual = isForRepairs ? 'data loss' : 'reconfiguration'
-      const kind = random.chance(0.25) ? random.pick(departures) : usual
+      const kind = random.chance(0.3) ? random.pick(departures) : usual
       const members = ensemble.members?.filter(
         (it) => kind !== 'data loss' || ensemble.mayLoseDisk(it),
       )
