@@ -60,13 +60,16 @@ export const promptPurges: RetentionSettings = {
   purgeSizeBytes: 1,
 }
 
-/** Purging stays on where snapshots are so frequent that their files would slow the run down. */
-export function drawRetention(random: Prng, snapCount: number): RetentionSettings {
+/** Purging stays on where snapshots are so frequent that their files would slow the run down. A run with bursts is too short for that. */
+export function drawRetention(
+  random: Prng,
+  snapCount: number,
+  hasBursts = false,
+): RetentionSettings {
+  const intervalsMs = snapCount < 40 ? [1_000, 3_000] : [0, 1_000, 3_000, 60_000, 60_000]
   return {
     snapRetainCount: random.pick([1, 3, 3, 5, 8]),
-    purgeIntervalMs: random.pick(
-      snapCount < 40 ? [1_000, 3_000] : [0, 1_000, 3_000, 60_000, 60_000],
-    ),
+    purgeIntervalMs: random.pick(hasBursts ? [0, 0, 1_000, 1_000, 60_000, 60_000] : intervalsMs),
     purgeSizeBytes: random.pick([0, 1, 1, 200_000, 1_000_000]),
   }
 }
