@@ -69,6 +69,7 @@ const cases: [name: string, verdict: string, parts: () => Uint8Array[], offset?:
   ['a cut record that holds another', 'torn', () => [holding(record(3)).subarray(0, -9)]],
   ['a record with a longer length', 'damaged', () => [holding(junk(9)).with(9, 1), record(3)]],
   ['a large record with a longer length', 'damaged', () => [record(2, 1_048_576 + 13).with(8, 1), record(3)]],
+  ['two bytes that have lost a bit', 'torn', () => [framed(createTxn(2, zeros(1_500).fill(0xff, 9, 12))).with(64, 0x7f).with(66, 0x7f)]],
   ['the longest unsynced write', 'torn', () => [zeros(512), record(3), junk(unsyncedBytesMax - 712)]],
   ['more junk than a write leaves', 'unexplained', () => [junk(unsyncedBytesMax + 1)]],
 ]

@@ -241,10 +241,20 @@ test('a reader ends where the log was durable, and leaves no file open', () => {
   syncs.shift()!()
   member.log(proposals(1, [3]))
   assert.deepEqual(read(history, makeZxid(1, 1)), [makeZxid(1, 2)])
-  assert.equal(history.readAfter(5), undefined)
+  for (const after of [5, makeZxid(1, 3)]) assert.equal(history.readAfter(after), undefined)
   const closed = history.readAfter(0)!
   closed.close()
   assert.deepEqual([closed.next(), disk.openCount], [false, 1])
+})
+
+test('a zxid just before the oldest log is not read from, because it cannot be compared', () => {
+  const disk = new MemoryDisk()
+  const member = started(disk)
+  member.log([proposal(1)])
+  member.history.roll()
+  member.log([proposal(2)])
+  disk.remove(`${folder}/log.1`)
+  assert.equal(member.history.readAfter(1), undefined)
 })
 
 test('the offsets of truncated records are forgotten', () => {

@@ -428,6 +428,8 @@ test('the log is busy during an fsync and while it closes', () => {
     history[method](() => assert.fail('the history has failed'))
     assert.ok(history.logStep)
     history.append(proposal(3))
+    history.append(proposal(2))
+    assert.equal(history.lastZxid, 1)
     const openCounts: number[] = []
     history.whenLogIdle(() => openCounts.push(disk.openCount))
     syncs.shift()!()

@@ -82,6 +82,7 @@ function failsAt(
   assert.equal(failures.length + doneCount, 1, where)
   // A copy that cannot be stored is only refused.
   if (name !== 'copy' || cause === 'log') assert.equal(failures.length, left < 0 ? 1 : 0, where)
+  if (left < 0) assert.ok(!machine.codes.includes('STORE_COPIED'), where)
   machine.fault = machine.held = undefined
   machine.disk.left = Infinity
   if (doneCount > 0 && name !== 'stop') history.close(() => {})

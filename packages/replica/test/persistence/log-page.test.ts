@@ -104,6 +104,12 @@ it('reads large records for a learner across files, in the background', () => {
   )
 })
 
+it('ends the log for a learner at once if it does not reach back', () => {
+  const files = filesOf({ rolls: true })
+  files.plain.remove('/log/log.3')
+  assert.deepEqual(zxidsForLearner(files), [])
+})
+
 it('ends the log for a learner before a file that is purged meanwhile', () => {
   const files = filesOf({ rolls: true })
   const purge = () => files.disk.background.call(['remove', '/log/log.7'], () => {})

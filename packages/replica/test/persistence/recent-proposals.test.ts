@@ -4,6 +4,15 @@ import * as fc from 'fast-check'
 import type { Proposal } from '@quorate/consensus'
 import { RecentProposals } from '../../src/persistence/recent-proposals.ts'
 
+test('transactions that fill the limit exactly are kept', () => {
+  for (const lengths of [[100], [60, 40]]) {
+    const recent = new RecentProposals({ recentCountMax: 9, recentBytesMax: 100 })
+    for (const [at, length] of lengths.entries())
+      recent.add(at + 1, new Uint8Array(length), 0, length)
+    assert.equal(recent.newest().length, lengths.length)
+  }
+})
+
 test('the newest transactions stay intact, without a gap, in one buffer of bounded size', () => {
   const limits = fc.record({ recentCountMax: fc.nat(20), recentBytesMax: fc.nat(50_000) })
   const step = fc.record({ length: fc.integer({ min: 1, max: 6_000 }), gapDraw: fc.nat(40) })

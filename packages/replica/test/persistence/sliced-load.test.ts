@@ -2,7 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryDisk, type PausedLoad } from '@quorate/log'
 import { range } from '../../../log/test/log-builder.ts'
-import { proposals, started, stateOf, streamOf, treeOf } from './disk-history-fixture.ts'
+import {
+  proposals,
+  started,
+  stateOf,
+  streamOf,
+  TestHistory,
+  treeOf,
+} from './disk-history-fixture.ts'
+import { StoredMachine } from './stored-fixture.ts'
 
 function pacedHistory() {
   const disk = new MemoryDisk()
@@ -36,6 +44,36 @@ test('a received snapshot is loaded in slices, and each slice is reported', () =
   assert.ok(isInstalled)
   assert.equal(stateOf(member.history.tree), stateOf(tree))
   assert.equal(stateOf(started(disk).history.tree), stateOf(tree))
+})
+
+test('no image is opened during a load, and a failure ends the load at once', () => {
+  for (const mode of ['stored', 'memory'] as const) {
+    const machine = new StoredMachine()
+    const member = started(machine.disk, { ...machine.options(mode), pauseLoad() {} })
+    member.replace(treeOf(proposals(1, range(1, 9))))
+    for (const method of ['openImage', 'openFileImage'] as const)
+      member.history[method](() => assert.fail('there is no tree'))
+    member.history.upkeep.failStore('test')
+    assert.deepEqual([machine.disk.openCount, machine.openCount], [0, 0])
+  }
+})
+
+test('a replay into a store pauses after each slice, and writes only when the cache is full', () => {
+  const machine = new StoredMachine()
+  const logged = proposals(1, range(1, 6))
+  machine.cacheBytes = 1 << 20
+  machine.start().log(logged)
+  machine.crash()
+  const paused: PausedLoad[] = []
+  const { history } = new TestHistory(machine.disk, {
+    ...machine.options(),
+    loadSliceBytes: 2 * logged[0].bytes.length,
+    pauseLoad: (load) => paused.push(load),
+  })
+  history.start(() => {})
+  for (const load of paused) load.resume()
+  // One pass checks the log, and another applies it.
+  assert.deepEqual([paused.length, history.storeStatus()?.storedZxid], [6, 0])
 })
 
 test('a crash between two slices leaves the old history', () => {

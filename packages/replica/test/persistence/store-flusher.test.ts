@@ -74,6 +74,7 @@ test('an image of files waits for each read, and holds back checkpoints until it
   while (images.length < 2) steps.pop()!()
   const ready: number[] = []
   for (const [index, image] of images.entries()) {
+    image.writeNext(new JuteWriter(), 1)
     assert.ok(image.writeNext(new JuteWriter(), 1) && image.waitsForDisk!(() => ready.push(index)))
     images[0].close()
   }
@@ -141,4 +142,45 @@ test('a failed read in a callback fails the history, and any other exception is 
     assert.deepEqual(member.failures.map(codeOf), ['STORE_FAILED'])
     assert.throws(() => running().history[method](() => assert.fail('a bug')), /a bug/)
   }
+})
+
+test('an acknowledgement waits only for a write in flight, and never follows a failure', () => {
+  const { machine, member, history } = running()
+  let count = 0
+  history.append(all[0])
+  history.tree.apply(all[0].bytes, 0, all[0].bytes.length)
+  history.sync(() => count++)
+  machine.held = []
+  commit(member, all.slice(1, 3))
+  history.sync(() => history.upkeep.failStore('test'))
+  history.sync(() => count++)
+  machine.release()
+  assert.deepEqual([count, member.failures.length], [1, 1])
+})
+
+test('a stop waits for the write in flight through any tick, and saves no checkpoint', () => {
+  const { machine, member, history } = running()
+  commit(member, all)
+  machine.held = []
+  checkpoint(member)
+  history.close(() => {})
+  history.ticked()
+  assert.equal(machine.openCount, 1)
+  machine.release()
+  assert.deepEqual([machine.openCount, machine.directory.listCheckpoints()], [0, [0]])
+})
+
+test('a write that a failure elsewhere cuts short does not make the next start check the store', () => {
+  const { machine, member, history } = running()
+  machine.held = []
+  commit(member, all.slice(0, 1))
+  history.append(all[3])
+  machine.release()
+  assert.equal(machine.disk.has(`${folder}/checkStore`), false)
+})
+
+test('changes that fill the cache are flushed without waiting for a tick', () => {
+  const { member, history } = running()
+  commit(member, proposals(1, [1, 2], 'a'.repeat(1_048_576)))
+  assert.equal(history.storeStatus()?.flushCount, 2)
 })

@@ -201,6 +201,7 @@ describe('a history with a store', () => {
     machine.crash()
     assert.equal(stateOf(machine.start('memory').history.tree), expected)
     assert.equal(listSnapshots(disk, folder)[0].zxid, zxidAt(10))
+    assert.equal(started(disk).history.recovery?.sections?.lastZxid, zxidAt(10))
   })
 
   it('writes no digest for a store that may still be fuzzy', () => {
@@ -411,13 +412,45 @@ describe('a copy of the files of a store', () => {
 describe('the recovery of a store', () => {
   it('does not replay across a missing log that ends an epoch at a checkpoint', () => {
     const { machine, test } = filled()
+    test.history.roll()
+    commit(test, all.slice(23))
     checkpoint(test)
     commit(test, proposals(2, [1]))
     machine.crash()
     machine.disk.remove(listLogs(machine.disk, folder).at(-2)!.path)
-    machine.directory.removeCheckpoint(zxidAt(23))
+    machine.directory.removeCheckpoint(zxidAt(30))
     machine.fault = failing('open', 1)
     assert.equal(machine.refusal(), 'STORE_UNUSABLE')
+  })
+
+  it('waits for a snapshot if nothing can be read', () => {
+    const { machine } = filled()
+    machine.crash()
+    machine.fault = failing('scan', Infinity)
+    const test = started(machine.disk, { ...machine.options(), awaitsLostState: true })
+    machine.fault = undefined
+    test.replace(treeOf(all))
+    assert.deepEqual(machine.codes, ['STORE_LOST', 'STORE_REPAIRED'])
+  })
+
+  it('keeps the store if a conversion cannot read it, or its only marker', () => {
+    for (const cause of ['EIO', 'ENOSPC', 'marker'] as const) {
+      const machine = new StoredMachine()
+      const { disk } = machine
+      commit(machine.start(), all.slice(0, 2))
+      machine.crash()
+      if (cause === 'marker') disk.flip(`${folder}/snapshot.0`, 0, 1)
+      const options = { ...machine.options('memory'), snapshotOptions: { sliceBytes: 1 } }
+      const { history, failures } = new TestHistory(disk, options)
+      const fault = failing('scan', 1, cause === 'EIO' ? cause : 'ENOSPC')
+      machine.fault = (operation) =>
+        disk.paths.some((path) => path.endsWith('.tmp')) ? fault(operation) : undefined
+      history.start(() => {})
+      assert.deepEqual(
+        [failures.length, machine.directory.hasStore(), disk.has(`${folder}/checkStore`)],
+        [1, true, cause === 'EIO'],
+      )
+    }
   })
 
   it('replays across a checkpoint that is lost', () => {

@@ -102,6 +102,7 @@ test('an installation ends the repair only if the engine withholds its vote by i
     assert.equal(member.history.needsSnapshot, state === raftState)
   }
   member.restart('crash', { consensus: undefined as never })
+  member.history.writeHardState(raftState, () => {})
   member.history.condemn('again', () => member.test.replace(leader))
   assert.deepEqual([member.history.repair.count, member.codes.at(-1)], [2, 'warn DATA_REPAIRED'])
 })

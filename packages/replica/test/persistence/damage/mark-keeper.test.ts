@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { memberHardState } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
 import { range } from '../../../../log/test/log-builder.ts'
 import { holdSyncs, proposals, streamOf, treeOf } from '../disk-history-fixture.ts'
-import { commit } from '../stored-fixture.ts'
+import { codeOf, commit } from '../stored-fixture.ts'
 import { GuardedMember } from './guarded-member.ts'
 
 const [firstEnd, committed, durable] = [makeZxid(1, 3), makeZxid(2, 1), makeZxid(2, 2)]
@@ -139,7 +140,10 @@ test('a failure to raise the mark is reported once, and a failure to lower it is
   member.disk.left = 0
   member.time.run(5_000)
   assert.deepEqual([member.codes, member.test.failures], [['error MARK_NOT_WRITTEN'], []])
-  assert.deepEqual([member.truncate(committed), member.test.failures.length], [undefined, 1])
+  assert.deepEqual(
+    [member.truncate(committed), member.test.failures.map(codeOf)],
+    [undefined, ['EIO']],
+  )
 })
 
 test('the mark claims no epoch whose write is in flight', () => {
@@ -148,6 +152,38 @@ test('the mark claims no epoch whose write is in flight', () => {
   member.history.writeEpoch('currentEpoch', 3, () => {})
   member.history.setPeersWithData([2])
   assert.equal(member.mark.currentEpoch, 2)
+})
+
+test('a mark whose write has failed is still lowered before a truncation', () => {
+  const member = new GuardedMember()
+  member.restart()
+  member.disk.left = 0
+  member.history.setPeersWithData([2])
+  member.disk.left = Infinity
+  member.truncate(durable)
+  assert.deepEqual(member.mark.peers, [2])
+})
+
+test('a start records the hard state that the mark had missed', () => {
+  const member = new GuardedMember({ consensus: 'raft', keepsEpochFiles: false })
+  member.history.writeHardState(
+    memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 7 }),
+    () => {},
+  )
+  member.restart()
+  member.time.run(200)
+  assert.equal(member.mark.epoch, 7)
+})
+
+test('an fsync of the mark that was waiting does not follow a failure', () => {
+  const member = new GuardedMember()
+  const syncs = holdSyncs(member.disk, (path) => path.endsWith('Mark'))
+  member.history.setPeersWithData([2])
+  member.history.maintainStore(true)
+  member.time.run(5_000)
+  member.history.append(proposals(2, [9])[0])
+  syncs.shift()!()
+  assert.deepEqual(syncs, [])
 })
 
 test('writes of the mark do not pile up behind a slow fsync', () => {
