@@ -63,13 +63,14 @@ function drawMutants(): readonly Mutant[] {
   )
 }
 
+const requestOf = (index: number): RunRequest => ({
+  seed: positive('seed') + index,
+  consensus: (['zab', 'raft', 'paxos'] as const)[index % 3],
+  topology: {},
+})
+
 /** @param profiles of the checks so far */
 function* checksOf(kind: string, profiles: readonly Profile[]): Generator<Check> {
-  const requestOf = (index: number): RunRequest => ({
-    seed: positive('seed') + index,
-    consensus: (['zab', 'raft', 'paxos'] as const)[index % 3],
-    topology: {},
-  })
   const spentMs = (): number => profiles.reduce((all, it) => all + attemptOf(it).cpuMs, 0)
   if (kind === 'seeds')
     for (let index = 0; index < 1_000 && spentMs() < seedsCpuMs; index++)

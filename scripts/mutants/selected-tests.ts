@@ -41,9 +41,10 @@ export const describe: Declare = (name, ...rest) => (runner.describe as Declare)
 /** @returns what failed */
 export async function runFile(file: string, selection: Selection): Promise<string | undefined> {
   run = { ...selection, declared: 0, selected: 0, contexts: [] }
+  importCount++
   let isImported = false
   await runner.describe(file, async () => {
-    await import(`${pathToFileURL(file).href}?${importCount++}`)
+    await import(`${pathToFileURL(file).href}?${importCount}`)
     isImported = true
   })
   selection.ran()

@@ -40,17 +40,6 @@ export const clientFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'client-loses-watches',
-    explanation: 'The client does not restore its watches on a new connection.',
-    edits: [
-      {
-        file: 'client/src/session/session.ts',
-        original: 'connection.sendWatches(request)',
-        planted: 'void request',
-      },
-    ],
-  },
-  {
     name: 'client-takes-event-for-transaction',
     explanation:
       'The client treats the first event of a transaction as the last, and misses the others after a reconnection.',

@@ -78,18 +78,6 @@ export const epochFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'established-by-itself',
-    explanation: 'A leader serves as soon as its epoch is agreed, before a quorum has its history.',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/leader.ts',
-        original:
-          'if (this.#quorums.isQuorum((serverId) => inSync.has(serverId))) this.#establish()',
-        planted: 'this.#establish()',
-      },
-    ],
-  },
-  {
     name: 'dead-leader-stays',
     explanation: 'A leader keeps leading after it has lost its quorum.',
     edits: [

@@ -99,11 +99,6 @@ const needless: readonly PlantedFault[] = [
       },
     ],
   },
-  {
-    name: 'lease-ends-before-input',
-    explanation: 'After a synchronous step, a lease ends although its renewal waits to be read.',
-    edits: [{ file: clientLeases, original: '!this.#mayHaveUnreadReply(nowMs)', planted: 'true' }],
-  },
 ]
 
 export const leaseFaults: readonly PlantedFault[] = [

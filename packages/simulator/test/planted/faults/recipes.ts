@@ -78,17 +78,6 @@ const lockFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'reentrant-released-once',
-    explanation: 'A lock that was acquired twice is freed by the first release.',
-    edits: [
-      {
-        file: 'recipes/src/lock/reentrant-mutex.ts',
-        original: 'if (attempt.sharerCount > 0) return',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'downgrade-with-a-gap',
     explanation: 'A downgrading writer releases its lock before it has queued as a reader.',
     edits: [

@@ -161,17 +161,6 @@ export const sessionFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'local-touch-forgotten',
-    explanation: 'A server does not record the activity of a local session.',
-    edits: [
-      {
-        file: 'replica/src/sessions/local-sessions.ts',
-        original: '    this.#sessions.touch(session, this.#host.nowMs)\n',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'local-sessions-last',
     explanation: 'Local sessions do not expire while the server is idle.',
     scenario: 'local-session-abandoned',

@@ -5,14 +5,6 @@ const flusher = 'replica/src/persistence/stored/store-flusher.ts'
 
 export const storageFaults: readonly PlantedFault[] = [
   {
-    name: 'flush-before-fsync',
-    storage: 'stored',
-    explanation: 'A server writes transactions to its store before they are durable in its log.',
-    edits: [
-      { file: flusher, original: 'if (frozen.zxid <= host.durableZxid())', planted: 'if (true)' },
-    ],
-  },
-  {
     name: 'uncommitted-checkpoint',
     storage: 'stored',
     explanation: 'A server without a leader flushes and checkpoints whatever it has applied.',

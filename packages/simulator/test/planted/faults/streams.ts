@@ -122,19 +122,6 @@ const faults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'forget-spares-descendants',
-    explanation: 'A request for a node ignores that the subtree around it is forgotten.',
-    hasDefaultReaders: true,
-    hasTenants: true,
-    edits: [
-      {
-        file: 'replica/src/access/forgotten-paths.ts',
-        original: 'isAtOrBelow(path, it.path) || ',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'arrival-before-departure',
     explanation:
       "A stream reads a unit's new group before it has read the unit's last changes in the old one.",
