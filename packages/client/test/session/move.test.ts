@@ -422,6 +422,27 @@ describe('a server that is silent for a third of the session timeout', () => {
 })
 
 describe('a move', () => {
+  it('sends a credential that is added while the watches are restored', async () => {
+    const scene = await Scene.start({ session: partitioned })
+    const { world } = scene
+    await scene.stream()
+    await scene.notice()
+    await world.accept(partitioned)
+    void scene.zk.addAuth('digest', 'a:a')
+    await world.reply(Xid.setWatches)
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.setWatches2, OpCode.auth])
+  })
+
+  it('to a longer timeout does not apply it to replies of the old server', async () => {
+    const scene = await Scene.start({ session: { capabilities: Capability.statChecks } })
+    void scene.zk.addAuth('digest', 'a:a')
+    await scene.world.replyToNext({})
+    await scene.notice()
+    await scene.world.accept({ timeOut: 2 * timeout })
+    scene.old.reply(Xid.ping)
+    assert.equal(scene.zk.sessionLease(() => {}).leftMs, 20_000)
+  })
+
   it('stays final after an optional request', async () => {
     const scene = await Scene.start()
     await scene.notice()

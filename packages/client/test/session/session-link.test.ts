@@ -63,6 +63,14 @@ describe('a client with an unanswered write leaves no call, socket or timer', ()
 })
 
 describe('a closing client', () => {
+  it('sends no call or credential after its last request', async () => {
+    await world.connect(zk)
+    void zk.close()
+    await assert.rejects(zk.delete('/a'), { code: 'Closed' })
+    await assert.rejects(zk.addAuth('digest', 'a:a'), { code: 'Closed' })
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.closeSession])
+  })
+
   it('starts no outcome query for a session that has just expired', async () => {
     const written = await write()
     await world.dropConnection(100)
@@ -189,6 +197,35 @@ describe('a first connection', () => {
 })
 
 describe('a reconnection', () => {
+  it('is traced', async () => {
+    const types: string[] = []
+    const connectionChanged = ({ type }: { type: string }) => types.push(type)
+    Object.assign(world, { tracer: { stateChanged() {}, connectionChanged } })
+    setClient('a')
+    await world.connect(zk)
+    await world.dropConnection(100)
+    assert.deepEqual(types, ['dialing', 'connected', 'lost', 'dialing'])
+  })
+
+  it('warns if the onExpired function fails for good', async () => {
+    const error = new Error('of the application')
+    setClient('a', { onExpired: () => Promise.reject(error) })
+    await world.connect(zk)
+    await world.replaceSession({ id: 2n })
+    assert.deepEqual(world.warnings, [error])
+  })
+
+  it('renews again after the onExpired function has failed with its session', async () => {
+    const hook = Promise.withResolvers<void>()
+    setClient('a', { onExpired: () => hook.promise })
+    await world.connect(zk)
+    await world.replaceSession({ id: 2n })
+    await world.loseSession()
+    hook.reject(new Error('of the application'))
+    await world.settle()
+    assert.deepEqual([zk.state, world.warnings], ['connecting', []])
+  })
+
   it('forgets the session of a read-only server when it gives up', async () => {
     await world.connect(zk, { readOnly: true })
     await world.dropConnection(45_000)
@@ -215,6 +252,12 @@ describe('a reconnection', () => {
     await world.advance(45_000)
     assert.equal(zk.state, 'connecting')
   })
+})
+
+it('a write that is already aborted is not sent', async () => {
+  await world.connect(zk)
+  await assert.rejects(zk.delete('/a', { signal: AbortSignal.abort() }), { applied: 'no' })
+  assert.deepEqual(await world.sentRequests(), [])
 })
 
 it('a reply wakes those who wait for fewer pending calls', async () => {

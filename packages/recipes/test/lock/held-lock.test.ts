@@ -73,6 +73,19 @@ describe('a lock', () => {
     assert.notEqual((await waiting).path, path)
   })
 
+  it('renews its lease before it is granted on an old listing', async () => {
+    const client = intercepting(zk, async (_, args, call) => {
+      const result = await call(...args)
+      if (args[0] !== '/l') return result
+      server.pauseClient(zk)
+      await server.advance(4_100)
+      server.resumeClient(zk)
+      return result
+    })
+    await zk.create('/l')
+    assert.ok((await new Mutex(client, '/l').acquire()).isHeld)
+  })
+
   it('is not granted if the listing lacks its node', async () => {
     const client: ZooKeeper = intercepting(zk, async (name, args, call) =>
       name === 'children' ? [] : await call(...args),
