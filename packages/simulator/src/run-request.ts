@@ -86,6 +86,15 @@ const steadyLoads = [
   { clientCount: 12, loadPerSecond: 150 },
 ]
 
+/** The rule for removing files decides only where snapshots pile up, which frequent elections and repairs prevent. */
+const crowdedDefaults = {
+  isCrowded: true,
+  clientCount: 4,
+  loadPerSecond: 80,
+  faultPauseMostMs: 300,
+  faults: faultsByName(['disk.full', 'network.rejoin', 'network.reset']),
+}
+
 /** A run that specifies its clients or their load, or has no faults, gets a steady load. */
 function hasBursts(request: RunRequest): boolean {
   const { seed, loadPerSecond, clientCount, workload, realClientCount = 0 } = request
@@ -96,15 +105,17 @@ function hasBursts(request: RunRequest): boolean {
 }
 
 function burstDefaults({ seed, durationMs }: RunRequest): Partial<SimulationOptions> {
+  const isCrowded = seed % 6 === 3
   return {
     hasBursts: true,
     ...new Prng(`load of seed ${seed}`).pick(steadyLoads),
     faultPauseMostMs: 500,
     // A budget of events makes seeds cost about the same, whatever their servers and clients.
-    stepsMax: durationMs === undefined ? 16_000 : Infinity,
+    stepsMax: durationMs === undefined ? (isCrowded ? 30_000 : 16_000) : Infinity,
     recoveryLoadMs: 0,
     // The checkers of expiry, starvation and retention need up to 6.5 s without faults. Waiting for them adds half to the cost.
     calmMs: seed % 3 === 2 ? 7_000 : 0,
+    ...(isCrowded && crowdedDefaults),
   }
 }
 

@@ -27,6 +27,7 @@ export interface RunnerOptions {
   readonly hasKeeperApi?: boolean | undefined
   readonly variesServers?: boolean | undefined
   readonly hasBursts?: boolean | undefined
+  readonly isCrowded?: boolean | undefined
   readonly trace?: LineSink | undefined
 }
 
@@ -75,6 +76,7 @@ export class Runner {
       hasKeeperApi,
       variesServers,
       hasBursts,
+      isCrowded: options.isCrowded,
       isSettling: () => this.isSettling,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),

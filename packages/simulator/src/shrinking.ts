@@ -72,8 +72,10 @@ class Shrinking implements Shrunk {
 
   async dropClients(): Promise<void> {
     for (;;) {
-      const clientCount = this.request.clientCount ?? defaultsOf(this.request).clientCount
-      const loadPerSecond = this.request.loadPerSecond ?? defaultsOf(this.request).loadPerSecond
+      // A run that specifies its clients has no bursts, so it starts from the defaults of a steady run.
+      const steady = defaultsOf({ ...this.request, clientCount: 1 })
+      const clientCount = this.request.clientCount ?? steady.clientCount
+      const loadPerSecond = this.request.loadPerSecond ?? steady.loadPerSecond
       const durationMs = this.request.durationMs ?? defaultsOf(this.request).durationMs
       const smaller = {
         durationMs,

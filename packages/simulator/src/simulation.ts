@@ -89,6 +89,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly loadPerSecond: number
   /** Whether faults and transitions add bursts of requests. Extra clients then pause for longer. */
   readonly hasBursts?: boolean
+  /** Whether servers take snapshots as often as they can, and always have neighbours and troubles under `disk.full`. */
+  readonly isCrowded?: boolean
   /** The name of one workload, or undefined for all of them. */
   readonly workload: string | undefined
   readonly faults: readonly Fault[]

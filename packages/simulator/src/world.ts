@@ -20,6 +20,8 @@ export interface World {
   readonly variesServers?: boolean | undefined
   /** Whether the load comes in bursts. Such a run has about a fifth of the transactions. */
   readonly hasBursts?: boolean | undefined
+  /** Whether the run concentrates on full volumes. */
+  readonly isCrowded?: boolean | undefined
   /** Whether the clients have been stopped. That ends slow event-loop iterations, with which heartbeats alone can overload a server. */
   readonly isSettling?: (() => boolean) | undefined
   /** Passes an observation to the checkers. */

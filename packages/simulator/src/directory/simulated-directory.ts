@@ -83,7 +83,7 @@ export class SimulatedDirectory {
   configure(snapCount: number): { checkpointSaved(): void } {
     const { world, disk } = this.#parts
     if (world.variesServers === true && disk.freeBytes === Infinity)
-      this.retention = drawRetention(this.#random, snapCount, world.hasBursts)
+      this.retention = drawRetention(this.#random, snapCount, world)
     return { checkpointSaved: () => this.saved() }
   }
 

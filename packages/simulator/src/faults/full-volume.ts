@@ -38,7 +38,7 @@ export const fullVolume: Fault = {
   },
   accompany(targets) {
     const { world, servers, ensemble } = targets
-    const draw = world.random.fork('crowded volumes').next()
+    const draw = world.isCrowded === true ? 0 : world.random.fork('crowded volumes').next()
     if (draw >= crowdedChance) return
     const random = world.random.fork(`neighbour ${world.scheduler.nowUs}`)
     for (const { directory } of draw < troubledChance ? servers : [])

@@ -64,18 +64,20 @@ export const promptPurges: RetentionSettings = {
 export function drawRetention(
   random: Prng,
   snapCount: number,
-  hasBursts = false,
+  { hasBursts, isCrowded }: World,
 ): RetentionSettings {
+  const withBurstsMs = isCrowded === true ? [0, 1_000, 60_000, 60_000] : [0, 1_000, 60_000]
   const intervalsMs = snapCount < 40 ? [1_000, 3_000] : [0, 1_000, 3_000, 60_000, 60_000]
   return {
     snapRetainCount: random.pick([1, 3, 3, 5, 8]),
-    purgeIntervalMs: random.pick(hasBursts ? [0, 0, 1_000, 1_000, 60_000, 60_000] : intervalsMs),
+    purgeIntervalMs: random.pick(hasBursts === true ? withBurstsMs : intervalsMs),
     purgeSizeBytes: random.pick([0, 1, 1, 200_000, 1_000_000]),
   }
 }
 
 /** Lowers a number of transactions, so that a run with bursts reaches it about as often as a steady run. */
-export function scaled({ hasBursts }: World, txnCount: number): number {
+export function scaled({ hasBursts, isCrowded }: World, txnCount: number): number {
+  if (isCrowded === true) return 4
   return hasBursts === true ? Math.max(4, Math.ceil(txnCount / 6)) : txnCount
 }
 

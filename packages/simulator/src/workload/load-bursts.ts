@@ -34,7 +34,11 @@ export class LoadBursts implements Checker {
   }
 
   observe(observation: Observation, atUs: number): undefined {
-    if (observation.type === 'replied') return this.#syncAfter(observation)
+    if (observation.type === 'replied') this.#syncAfter(observation)
+    else this.#joinTransition(atUs)
+  }
+
+  #joinTransition(atUs: number): void {
     if (atUs < this.#transitionEndUs || !this.#random.chance(transitionChance)) return
     const forMs = this.#random.pick(transitionsMs)
     this.#transitionEndUs = atUs + forMs * usPerMs
@@ -56,7 +60,7 @@ export class LoadBursts implements Checker {
   }
 
   /** A server shows that it lags only if it is asked just after another has answered a write, which a light load rarely does. */
-  #syncAfter({ operation }: Replied): undefined {
+  #syncAfter({ operation }: Replied): void {
     if (operation === undefined || !isWrite(operation) || !this.#random.chance(syncChance)) return
     const client = this.#random.pick(this.#clients)
     if (!(client instanceof SimulatedClient) || this.#world.isSettling?.() === true) return
