@@ -162,7 +162,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
     ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
     ['long/fresh-seeds', 270, 'light', fresh(rotation, 20, short)],
-    ['long/probes', 500, 'light', slow('packages/simulator/test/probes/*')],
+    ['long/probes', 360, 'light', slow('packages/simulator/test/probes/*')],
     ['long/stores', 140, 'light', eachEngine(`${stores} --seeds 1..20`)],
     ['long/autopilot', 235, 'light', eachEngine('--autopilot --seeds 1..30')],
     ['long/partitions', 565, 'light', eachEngine('--partitions --seeds 1..30')],

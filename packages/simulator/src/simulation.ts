@@ -392,7 +392,7 @@ class Simulation extends Runner {
     if (floodClientCount === 0) return []
     this.checkers.add([new Starvation()])
     const floods = new Floods(world.random.fork('floods'), size, (client) =>
-      this.#overdue.has(client),
+      this.#overdue.isWaiting(client),
     )
     const changes = new LimitChanges(world.random.fork('limits'), size)
     return [

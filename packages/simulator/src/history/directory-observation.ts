@@ -74,4 +74,15 @@ export interface VoterRepaired {
   readonly zxid: Zxid
 }
 
-export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent | VoterRepaired
+/** The server distrusts its files, or a prospective leader asks for its history. */
+export interface HistoryEvent {
+  readonly type: 'historyDistrusted' | 'historyRequested'
+  readonly server: string
+}
+
+export type DirectoryObservation =
+  | FileRemoved
+  | RoomSought
+  | MemberAbsent
+  | VoterRepaired
+  | HistoryEvent

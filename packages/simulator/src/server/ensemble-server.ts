@@ -363,7 +363,8 @@ export class EnsembleServer extends Machine implements MemberListener {
     }
     if (code !== 'DATA_DAMAGED' && code !== 'STORE_LOST') return
     this.#dataLostAtUs ??= this.world.scheduler.nowUs
-    if (this.#isDamaged) return
+    if (this.#isDamaged)
+      return this.world.observe({ type: 'historyDistrusted', server: this.host.name })
     const message = 'it distrusts files that no fault has damaged'
     this.world.observe({
       type: 'serverFailed',

@@ -132,7 +132,8 @@ export class LimitChanges implements Workload {
         valueBytes: maybe(0, Math.floor(1.1 * this.#valueBytes)),
       },
       { kind: 'path', subject: '/', requestsPerSecond: maybe(100, 1_000) },
-      { kind: 'path', subject: `${root}/n0`, requestsPerSecond: maybe(2, 20) },
+      // At a lower rate, a full pipeline could outlast the liveness check.
+      { kind: 'path', subject: `${root}/n0`, requestsPerSecond: maybe(4, 20) },
       { kind: 'address', subject: addressOf('flood1'), requestsPerSecond: maybe(50, 500) },
     ]
     const chosen = limits.filter(() => random.chance(0.6))

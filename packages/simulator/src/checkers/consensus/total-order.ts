@@ -98,6 +98,10 @@ export class TotalOrder implements Checker {
         return undefined
       case 'termStarted':
         return told(observation.server, this.#termStarted(observation))
+      case 'historyDistrusted':
+        // A repair that a crash has interrupted starts again.
+        this.#server(observation.server).isDamaged = true
+        return undefined
       case 'termEnded':
         this.#server(observation.server).term = undefined
         return undefined

@@ -8,7 +8,7 @@ const readOnlyDelayUs = 1_900 * usPerMs
 
 /**
  * A reload disconnects all clients of a replica. After a term, a truncation may cause one only if it removes a transaction that the replica
- * had a reason to apply: it has taken part in a new epoch, begun to synchronise, or become read-only.
+ * had a reason to apply: it has taken part in a new epoch, begun to synchronise, been asked for its history, or become read-only.
  */
 export class NeedlessReloads {
   /** The observations that {@link observe} needs. */
@@ -20,6 +20,7 @@ export class NeedlessReloads {
     'historyCut',
     'loaded',
     'synchronised',
+    'historyRequested',
     'epochOnDisk',
     'hardStateOnDisk',
   ]
@@ -39,6 +40,7 @@ export class NeedlessReloads {
         break
       case 'serverEnded':
       case 'synchronised':
+      case 'historyRequested':
       case 'hardStateOnDisk':
         this.#mayApplyFromUs = 0
         break

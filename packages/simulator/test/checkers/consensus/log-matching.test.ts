@@ -42,6 +42,11 @@ test('a snapshot erases nothing that the leader has in its log', () => {
   )
 })
 
+test('a server that repeats its repair may get an older snapshot', () => {
+  const distrusts: Observation = { type: 'historyDistrusted', server: 'server2' }
+  assert.equal(check(diverged('SNAP'), distrusts, loads(2, zxidOf(1, 1), 'replaced')), '')
+})
+
 test('only a Raft leader starts with an entry of its own epoch, and only with its no-op', () => {
   const starts = leads(1, 1, zxidOf(1, 1))
   const withNoOp = [logs(1, noOp(1)), applies(1, noOp(1)), starts]

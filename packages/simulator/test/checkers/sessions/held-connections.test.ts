@@ -90,6 +90,7 @@ test('held-connections: a truncation reloads the tree only if there was a reason
     return reloads.observe({ type: 'loaded', server, cause: 'truncated', view }, 0)
   }
   assert.equal(verdict(diff, applied(tail)), undefined)
+  assert.equal(verdict({ type: 'historyRequested', server }, applied(tail)), undefined)
   assert.match(verdict(applied(tail), diff)!, /had no reason/)
   assert.match(verdict()!, /had no reason/)
 })
