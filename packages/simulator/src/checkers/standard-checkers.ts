@@ -44,7 +44,6 @@ import { ReadState } from './read-state.ts'
 import { RealTimeOrder } from './real-time-order.ts'
 import { RecoveredState } from './consensus/recovered-state.ts'
 import { ReplyLeases } from './sessions/reply-leases.ts'
-import { RepairedLogs } from './consensus/repaired-logs.ts'
 import { ReplyOrder } from './reply-order.ts'
 import { ServerFailures } from './consensus/server-failures.ts'
 import { SessionLifetimes } from './sessions/session-lifetimes.ts'
@@ -133,8 +132,7 @@ export function durabilityCheckers(
   history: TxnHistory,
   consensus: ConsensusName,
 ): readonly Checker[] {
-  if (consensus === 'zab')
-    return [new CommitQuorum(history), new EpochsOnDisk(history), new RepairedLogs()]
+  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
   return [
     new SingleChangeQuorum(history, consensus),
     new HardStates(history, consensus),

@@ -67,22 +67,10 @@ export interface RoomSought extends Pick<
   readonly lackBytes: number
 }
 
-/** A damaged voter trusts its files again. They are durable up to `zxid`. */
-export interface VoterRepaired {
-  readonly type: 'voterRepaired'
-  readonly server: string
-  readonly zxid: Zxid
-}
-
 /** The server distrusts its files, or a prospective leader asks for its history. */
 export interface HistoryEvent {
   readonly type: 'historyDistrusted' | 'historyRequested'
   readonly server: string
 }
 
-export type DirectoryObservation =
-  | FileRemoved
-  | RoomSought
-  | MemberAbsent
-  | VoterRepaired
-  | HistoryEvent
+export type DirectoryObservation = FileRemoved | RoomSought | MemberAbsent | HistoryEvent

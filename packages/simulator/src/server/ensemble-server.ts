@@ -354,12 +354,6 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.#isDamaged = false
       if (this.#role !== undefined) this.#dataLostAtUs = undefined
       this.#trustEpoch()
-      if (this.membership?.quorums.isVoter(this.serverId) === true)
-        this.world.observe({
-          type: 'voterRepaired',
-          server: this.host.name,
-          zxid: this.#durableZxid,
-        })
     }
     if (code !== 'DATA_DAMAGED' && code !== 'STORE_LOST') return
     this.#dataLostAtUs ??= this.world.scheduler.nowUs

@@ -10,7 +10,7 @@ const seedsByProbe = new Map(probeNames.map((name): [string, number[]] => [name,
 
 for (let seed = 1; seed <= seedCount; seed++) {
   // Consecutive seeds share an engine, so that each engine meets every drill.
-  const consensus = engines[Math.floor(((seed - 1) * engines.length) / seedCount)]!
+  const consensus = engines[Math.floor(((seed - 1) * engines.length) / seedCount)]
   test(`default seed ${seed} finds nothing wrong with ${consensus}`, async () => {
     const request = { seed, consensus, topology: {} }
     const result = await runRequest(request)

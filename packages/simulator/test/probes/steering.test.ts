@@ -21,7 +21,7 @@ function steeredShare(suffix: string, reached: (steering: Steering) => void = ()
       steering.start()
       steering.reached(probe, 'server1')
       reached(steering)
-      for (let count = 0; count < 10; count++) servers[0]!.disk.completeAfter(1, 'writes', () => {})
+      for (let count = 0; count < 10; count++) servers[0].disk.completeAfter(1, 'writes', () => {})
     })
     while (scheduler.runNext());
   }
