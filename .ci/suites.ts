@@ -46,6 +46,7 @@ const regressions = [
   '--seed 851000100',
   '--seed 270102059',
   '--seed 270103009 --consensus raft',
+  '--seed 89010031 --faults drill.outage',
   '--seed 4 --faults drill.busy-holders',
   '--seed 912601030 --faults drill.slow-disks',
   '--seed 912601019 --faults drill.graceful-stops',

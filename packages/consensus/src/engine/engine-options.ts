@@ -52,7 +52,7 @@ export interface EngineOptions {
   readonly distantRoundTripMs?: number | undefined
   /** The highest zxid counter that a transaction can get in an epoch. Rollover tests lower it. */
   readonly zxidCounterMax: number
-  /** How long a peer on the election port may take to identify itself. */
+  /** How long a peer on the election port may take to identify itself, or leave Zab's notifications unanswered. */
   readonly electionHandshakeTimeoutMs: number
   /** Zab only: whether this server advertises all of its addresses to peers, or only the first (`multiAddress.enabled`). */
   readonly saysAllAddresses: boolean
@@ -84,6 +84,6 @@ export const engineDefaults: Omit<EngineOptions, 'serverId'> = {
   observerElectionDelayMs: 0,
   learnerQueueBytesMax: 512 * 1_048_576,
   zxidCounterMax: 0xffff_fffe,
-  electionHandshakeTimeoutMs: 10_000,
+  electionHandshakeTimeoutMs: 5_000,
   saysAllAddresses: false,
 }

@@ -1,12 +1,13 @@
 /** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
 import type { ProofWatch } from '@quorate/cluster/internal'
 import type { EnsembleConfig, ServerConfig } from '@quorate/config'
-import type {
-  LogCode,
-  Member,
-  Membership,
-  MembershipStore,
-  PeerPort as PortName,
+import {
+  engineDefaults,
+  type LogCode,
+  type Member,
+  type Membership,
+  type MembershipStore,
+  type PeerPort as PortName,
 } from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
@@ -58,8 +59,6 @@ const keepAliveDelayMs = 10_000
 const lateBindIntervalMs = 5_000
 /** The interval between checks whether the server's own name resolves to another address. */
 const ownNameIntervalMs = 30_000
-/** How long a peer may take to identify itself on the election port. */
-const electionHandshakeTimeoutMs = 5_000
 
 export class Ensemble {
   readonly config: EnsembleConfig
@@ -179,7 +178,7 @@ export class Ensemble {
           4 * juteMaxBuffer,
         ),
         commitLogBytesMax: commitLogBytes,
-        electionHandshakeTimeoutMs,
+        electionHandshakeTimeoutMs: engineDefaults.electionHandshakeTimeoutMs,
         saysAllAddresses: isMultiAddressEnabled,
       },
       // Disks of equal size fill up together, leaving no server that can lead. Read-only mode lets the members keep serving reads.
