@@ -108,7 +108,8 @@ function isRetained(it: FileRemoved): boolean {
 
 function derivedProblem(it: FileRemoved): string | undefined {
   const { file, files } = it
-  if (undoKinds.includes(file.kind)) return it.isStopped ? needProblem(it) : undefined
+  if (undoKinds.includes(file.kind))
+    return it.isStopped && !isForeign(it) ? needProblem(it) : undefined
   if (file.kind === 'damaged')
     return files.some(({ repair }) => repair > file.repair) ? undefined : 'and forgets a repair'
   if (!it.isStopped) return 'although it is in use'

@@ -265,7 +265,7 @@ export class SimulatedDirectory {
       isChanging: !isStopped && replica!.upkeep!.revision === undefined,
       ...this.#survey,
       ...this.#facts,
-      ...(isLastRound && { isCopying: replica!.upkeep!.copyFailure !== undefined }),
+      ...(isLastRound && replica!.upkeep!.copyFailure !== undefined && { isCopying: true }),
     })
   }
 }

@@ -9,7 +9,7 @@ const retention = { snapRetainCount: 3, purgeIntervalMs: 1_000, purgeSizeBytes: 
 /** Removes the first of the files. A snapshot marked with `!` is corrupt. */
 function problemOf(names: string, facts: Partial<FileRemoved>): string | undefined {
   const files = names.split(' ').map((name): FileView => ({
-    ...parsePath(`/data/version-2/${name.replace('!', '')}`),
+    ...parsePath(`/data/${name.includes('/') ? '' : 'version-2/'}${name.replace('!', '')}`),
     seenAtUs: 0,
     bytes: () => 10_000,
     damage: () => (name.endsWith('!') ? 'hidden' : undefined),
@@ -50,6 +50,9 @@ const cases: readonly (readonly [string, string, Partial<FileRemoved>, RegExp?])
   ['a retained snapshot that frees too little', three, { ...full, wantedBytes: 20_001 }, /in vain/],
   ['a snapshot of a member that is being repaired', three, { ...full, isDamaged: true, isCopying: true }],
   ['a snapshot of a damaged member without a leader', three, { ...full, isDamaged: true }, /damaged/],
+  ["a stopped member's own file for an undo", 'undo-1/snapshot.1', { ...full, isStopped: true }, /without need/],
+  ["a stopped member's file of a replaced history", 'undo-1/snapshot.a', { ...full, isStopped: true, undoZxid: 10 }],
+  ["a stopped member's file of a history that a leader replaces", 'undo-1/snapshot.1', { ...full, isStopped: true, isCopying: true }],
 ]
 
 for (const [what, names, facts, problem] of cases)
