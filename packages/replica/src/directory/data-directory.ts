@@ -34,6 +34,7 @@ import {
 import { assertInvariant } from '@quorate/protocol'
 import { codeProbe, isSimulated } from '@quorate/protocol/internal'
 import type { ServerDriver } from '../composition/server-driver.ts'
+import { UnloadableSnapshots } from '../persistence/damage/unloadable-snapshots.ts'
 import { called, type Task } from './disk-task.ts'
 
 export interface DirectoryPort extends Pick<
@@ -58,11 +59,11 @@ const reportIntervalMs = 3_600_000
 
 export class DataDirectory {
   readonly #port: DirectoryPort
-  readonly #unloadable: Set<string>
+  readonly #unloadable: UnloadableSnapshots
   readonly #failedAtMsByReason = new Map<Reason, number>()
   readonly #reportedAtMsByMessage = new Map<string, number>()
 
-  constructor(port: DirectoryPort, unloadable: Set<string> = new Set()) {
+  constructor(port: DirectoryPort, unloadable: UnloadableSnapshots = new UnloadableSnapshots()) {
     this.#port = port
     this.#unloadable = unloadable
   }
@@ -78,7 +79,7 @@ export class DataDirectory {
       isStored,
       isPurgeDue: false,
       hasOpenFinding: false,
-      unloadable: this.#unloadable,
+      unloadable: this.#unloadable.paths,
       lentZxid: Infinity,
       journal: config.history?.bytesMax === 0 ? 'off' : 'unknown',
       undoExcess: undefined,
@@ -122,6 +123,7 @@ export class DataDirectory {
   *#check({ remaining = [], verified }: Removal): Task<boolean> {
     const port = this.#port
     const snapshots = remaining.map(asSnapshot)
+    this.#unloadable.checkStarted(remaining.map(({ path }) => path))
     const complete = yield* this.#read((disk) => readableOf(disk, snapshots))
     const failed = snapshots.filter((file) => !complete.includes(file))
     if (verified !== undefined && failed.length === 0) {
@@ -131,7 +133,7 @@ export class DataDirectory {
       if (!(yield* called<boolean>((done) => port.verify(base, done)))) failed.push(base)
     }
     if (failed.length > 0) codeProbe('history.removal-finds-bad-snapshot')
-    for (const { path } of failed) this.#unloadable.add(path)
+    for (const { path } of failed) this.#unloadable.checkFailed(path)
     return failed.length === 0
   }
 

@@ -109,7 +109,7 @@ export class DirectoryKeeper {
 
   /** The new snapshot may have replaced one that did not load. */
   snapshotWritten(path: string): void {
-    this.#parts.replica.upkeep!.unloadable.delete(path)
+    this.#parts.replica.upkeep!.unloadable.replaced(path)
   }
 
   /** A leader's state is about to replace files that cannot be trusted. */

@@ -25,6 +25,7 @@ import {
   LogError,
   LogPlaces,
   type Recovery,
+  snapshotName,
   storeFailed,
   versionDirectory,
 } from '@quorate/log'
@@ -444,6 +445,10 @@ export class DiskHistory
       roll: () => this.roll(),
       keptZxid: (zxid) => this.changeJournal?.neededLogZxidBefore(zxid) ?? Infinity,
       flushJournal: (done) => (this.changeJournal ? this.changeJournal.flush(done) : done()),
+      flushed: (zxid) => {
+        if (zxid === undefined) return
+        this.upkeep.unloadable.replaced(`${this.#directories.dataDirectory}/${snapshotName(zxid)}`)
+      },
       isTransferring: () => this.#images.isOpen,
       failed: (error) => this.#fail(error),
     })
@@ -502,7 +507,7 @@ export class DiskHistory
       if (result instanceof Error) return refused ? refused(result) : this.#fail(result)
       const { tree, recovery, recent, replayed } = result
       for (const report of recovery.reports) {
-        if (report.type === 'snapshotFailed') this.upkeep.unloadable.add(report.file)
+        if (report.type === 'snapshotFailed') this.upkeep.unloadable.paths.add(report.file)
         this.#options.reported?.(report)
       }
       for (const { zxid, bytes } of replayed) observer?.applied(zxid, bytes, 0, bytes.length, true)
@@ -552,7 +557,7 @@ export class DiskHistory
     installed: () => void,
   ): void {
     this.#replayed = { replayedCount: 0, replayedBytes: 0 }
-    this.upkeep.unloadable.clear()
+    this.upkeep.unloadable.allReplaced()
     this.changeJournal?.logRemoved()
     this.#adopt(tree, zxid, [])
     this.#options.observer?.loaded(tree, 'replaced')

@@ -3,11 +3,14 @@ import { test } from 'node:test'
 import { MemoryDisk } from '@quorate/log'
 import { withSizes } from '@quorate/log/internal'
 import { DataDirectory, type DirectoryPort, makeRoom, runTask } from '@quorate/replica/internal'
+import { DiskHistory } from '@quorate/replica'
+import { historyOptions } from '../persistence/disk-history-fixture.ts'
 
 /** Two replicas with four snapshots each. The second has a file for an undo. Each file has 10 bytes. */
 function freed(
   bytes: number,
   verify = (_path: string, _disk: MemoryDisk): boolean | Error => true,
+  unloadable?: ConstructorParameters<typeof DataDirectory>[1],
 ) {
   const disk = new MemoryDisk()
   const content = Buffer.from('.....\0\0\0\u0001/')
@@ -37,7 +40,7 @@ function freed(
       },
       removeFolder: () => assert.fail('there is no store'),
     }
-    return { directory: new DataDirectory(port), data: 'sound' as const }
+    return { directory: new DataDirectory(port, unloadable), data: 'sound' as const }
   })
   const before = disk.paths
   let isEnough: boolean | Error | undefined
@@ -66,6 +69,19 @@ test('no snapshot goes for one that is damaged, or cannot be read', () => {
     [false, 'b0', true],
   )
 })
+
+for (const change of ['replaced', 'allReplaced'] as const)
+  test(`a failed verification does not count against a file that took the name meanwhile (${change})`, () => {
+    const { unloadable } = new DiskHistory(historyOptions(new MemoryDisk())).upkeep
+    const verified: string[] = []
+    const verify = (path: string): boolean => {
+      if (verified.push(path) > 1) return true
+      unloadable[change](path)
+      return false
+    }
+    assert.deepEqual(freed(20, verify, unloadable), [true, 'b0 a1', false])
+    assert.deepEqual(verified, ['/a/version-2/snapshot.2', '/a/version-2/snapshot.2'])
+  })
 
 test('a file that someone else has removed meanwhile is no failure', () => {
   const outcome = freed(20, (_, disk) => {

@@ -119,6 +119,18 @@ test('the journal is flushed before each write of the store, and the owner is no
   assert.equal(told(), 'flush leaveLog abortSnapshot close')
 })
 
+test('a marker that failed to load counts again once a checkpoint has rewritten it', () => {
+  const { machine, options } = hooked('stored')
+  const marker = `${folder}/snapshot.100000002`
+  machine.disk.install(marker, Uint8Array.of(1))
+  const history = new DiskHistory(options)
+  history.start(ignore)
+  assert.deepEqual([...history.upkeep.unloadable.paths], [marker])
+  history.requestCheckpoint()
+  history.maintainStore(true)
+  assert.deepEqual([...history.upkeep.unloadable.paths], [])
+})
+
 for (const History of [DiskHistory, DisklessHistory])
   test(`a ${History.name} fails once if it cannot load, or cannot abort a snapshot`, () => {
     const stream = streamOf(treeOf(all))

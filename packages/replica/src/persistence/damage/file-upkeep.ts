@@ -18,6 +18,7 @@ import { setAside } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from '../disk-history-options.ts'
 import type { HistoryLogOptions } from '../history-log-reader.ts'
+import { UnloadableSnapshots } from './unloadable-snapshots.ts'
 
 export interface KeptHistory {
   readonly lastZxid: Zxid
@@ -33,8 +34,7 @@ export interface KeptHistory {
 
 export class FileUpkeep {
   readonly history: KeptHistory
-  /** The paths of snapshots that failed to load. Such a file may look valid, and must not displace an older one. */
-  readonly unloadable: Set<string> = new Set()
+  readonly unloadable: UnloadableSnapshots = new UnloadableSnapshots()
   /** Why the history has failed, if it was taking a leader's data then. */
   copyFailure: Error | undefined
   /** The open log is not rolled meanwhile: a failure to create the next one would end a server whose memory may be the only copy. */

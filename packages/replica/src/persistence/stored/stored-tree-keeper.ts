@@ -60,18 +60,17 @@ export class StoredTreeKeeper implements TreeKeeper {
   #releasedZxid: Zxid = 0
   #isAbandoned = false
 
-  constructor(
-    options: StoredOptions,
-    directories: HistoryLogOptions,
-    host: Omit<FlusherHost, 'flushed'>,
-  ) {
+  constructor(options: StoredOptions, directories: HistoryLogOptions, host: FlusherHost) {
     this.#options = options
     this.#directories = directories
     this.#loads = new HistoryLoadPacer(options)
     this.#host = {
       ...host,
       isTransferring: () => host.isTransferring() || this.files?.isSending === true,
-      flushed: (checkpointZxid) => this.#flushed(checkpointZxid),
+      flushed: (checkpointZxid) => {
+        host.flushed(checkpointZxid)
+        this.#flushed(checkpointZxid)
+      },
       failed: (error) => {
         if (this.#isAbandoned) return
         if (mayBeDamage(error)) requestStoreCheck(options)
