@@ -89,9 +89,7 @@ export class ReaderAccess {
     const mayHaveCopy =
       type !== ChangeType.created &&
       this.allows(isDeletion ? change.acl : change.otherAcl, Perms.read)
-    const isListed = (): boolean =>
-      this.allows(change.otherAcl, Perms.read) && this.#listsNow(change)
-    return mayHaveCopy || isListed() ? Visibility.unreadable : Visibility.hidden
+    return mayHaveCopy || this.#isListed(change) ? Visibility.unreadable : Visibility.hidden
   }
 
   lackedGrant(change: JournalReader): boolean {
@@ -103,7 +101,7 @@ export class ReaderAccess {
   showsName(change: JournalReader): boolean {
     const visibility = this.visibilityOf(change)
     return visibility === Visibility.unreadable
-      ? this.#listsNow(change)
+      ? this.#isListed(change)
       : visibility !== Visibility.hidden
   }
 
@@ -196,12 +194,15 @@ export class ReaderAccess {
     return last === undefined || this.allows(last, perms)
   }
 
-  #listsNow(change: JournalReader): boolean {
+  #isListed(change: JournalReader): boolean {
+    if (!this.allows(change.otherAcl, Perms.read)) return false
     const { bytes, pathStart, pathEnd, zxid } = change
     const parent = this.#latestAt(
       change,
       Math.max(lastSlash(bytes, pathStart, pathEnd), pathStart + 1),
     )
+    // An ACL change does not record the parent's ACL, and the index may lack that of a deleted parent.
+    if (change.type === ChangeType.acl && parent?.version === undefined) return false
     return parent === undefined || parent.zxid < zxid || this.allows(parent.acl, Perms.read)
   }
 

@@ -2,15 +2,18 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   Capability,
+  ChangeType,
   decode,
   ErrorCode,
   hiddenSession,
   OpCode,
+  openAcl,
   subtreeHistoryRequest,
   subtreePage,
   utf8Decode,
 } from '@quorate/protocol'
 import { DeletedTypes, unknownType } from '../../../src/change-journal/deleted-types.ts'
+import { remove, setAcl } from '../../replica-fixture.ts'
 import { createOp, multi, ownerAcl, put, scene, setOp } from './stream-fixture.ts'
 
 const request = { path: '/app/a', before: null, group: 0, sinceMs: -1 }
@@ -34,6 +37,28 @@ test('pages of any size have each readable write of the subtree once, newest fir
     assert.deepEqual(read(null), ['4', '3', '2', '1'])
   }
 })
+
+for (const isListable of [true, false])
+  test(`deleting a parent that is ${isListable ? 'open' : 'private'} reveals no more about its unreadable children`, () => {
+    const { leader, writer } = scene()
+    const client = leader.connectedClient({ capabilities: Capability.subtreeHistory })
+    const path = '/app/a/b'
+    const named = (): number[] => {
+      const query = { ...request, wanted: [] }
+      const { body } = client.ask(OpCode.getSubtreeHistory, subtreeHistoryRequest, query)
+      return decode(subtreePage, body).records.flatMap((it) => (it.path === path ? it.type : []))
+    }
+    put(writer, '/app/a', '', isListable ? openAcl : ownerAcl)
+    put(writer, path)
+    remove(writer, path)
+    put(writer, path)
+    setAcl(writer, path, ownerAcl)
+    remove(writer, path)
+    const { created, deleted, acl } = ChangeType
+    assert.deepEqual(named(), isListable ? [deleted, acl, created, deleted, created] : [])
+    remove(writer, '/app/a')
+    assert.deepEqual(named(), isListable ? [deleted, created, deleted, created] : [])
+  })
 
 test('each page makes few blocking reads of a stored tree', () => {
   const { world, leader, writer } = scene({ storedIds: [1] })
