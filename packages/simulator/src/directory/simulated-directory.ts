@@ -53,6 +53,8 @@ export class SimulatedDirectory {
   trouble: Trouble | undefined
   /** Lets another program take the space at once. */
   onRoomMade: (() => void) | undefined
+  /** Lets it change the free space just before a stopped server measures it. The server then tries many times in a row. */
+  onRoomSought: (() => void) | undefined
   port: SimulatedPort
   /** The latest one that has loaded its data from the disk. */
   replica: ServerReplica | undefined
@@ -79,10 +81,11 @@ export class SimulatedDirectory {
     this.port = this.#newPort()
   }
 
-  /** Call this before each start. The operator may change the retention, but does not end a shortage that way. */
+  /** Call this before each start. The operator may change the retention, but does not end a lasting shortage that way. */
   configure(snapCount: number): { checkpointSaved(): void } {
     const { world, disk } = this.#parts
-    if (world.variesServers === true && disk.freeBytes === Infinity)
+    const isTemporary = this.onRoomSought !== undefined
+    if (world.variesServers === true && (disk.freeBytes === Infinity || isTemporary))
       this.retention = drawRetention(this.#random, snapCount, world)
     return { checkpointSaved: () => this.saved() }
   }
@@ -92,15 +95,18 @@ export class SimulatedDirectory {
     this.replica = replica
     const port = (this.port = this.#newPort(host))
     const isPartitioned = this.all.length > 1
-    const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned, unitBytes }
+    const volumes = { logFreeBytes: undefined, isStored: port.isStored, isPartitioned }
+    const { isCrowded = false } = this.#parts.world
+    // The last files of a small tree are worth removing only by a smaller unit.
+    const scale = isCrowded ? this.#random.pick([1, 1 / 16, 1 / 16]) : 1
     this.#facts = {
       ...noFacts,
       recoveredZxid: replica.lastZxid,
       undoZxid: port.files.findLast(({ kind }) => kind.startsWith('undo'))?.zxid ?? 0,
-      wantedBytes: resumeBytes / 2,
+      wantedBytes: (scale * resumeBytes) / 2,
     }
     const facts = this.#facts
-    this.#isAlert = this.#random.chance(0.5)
+    this.#isAlert = this.#random.chance(isCrowded ? 0.75 : 0.5)
     this.#reviewedAtMs = -Infinity
     const keeper = (this.#keeper = new DirectoryKeeper({
       port,
@@ -111,7 +117,11 @@ export class SimulatedDirectory {
       hasOpenFinding: () => this.trouble === 'finding',
       isDiskFull: (error) => codeOf(error) === 'ENOSPC',
       measureVolumes: (done) =>
-        done(undefined, { ...volumes, freeBytes: this.#parts.disk.freeBytes }),
+        done(undefined, {
+          ...volumes,
+          unitBytes: this.#keeper === undefined ? unitBytes : scale * unitBytes,
+          freeBytes: this.#parts.disk.freeBytes,
+        }),
       measured: (measurement) => this.#measured(measurement),
     }))
     if (replica.changeJournal !== undefined)
@@ -140,12 +150,13 @@ export class SimulatedDirectory {
   }
 
   poll(): void {
-    const [keeper, { host, disk }] = [this.#keeper, this.#parts]
+    const [keeper, { world, host, disk }] = [this.#keeper, this.#parts]
     if (keeper === undefined) return
     const usual = this.#hasSaved ? 'afterSnapshot' : 'idle'
     const pauseMs =
       pausesMs[keeper.isDue || (this.#isAlert && disk.freeBytes < Infinity) ? 'short' : usual]
-    if (host.monotonicMs < this.#reviewedAtMs + pauseMs) return
+    const isPrompt = world.isCrowded === true && keeper.isDue
+    if (host.monotonicMs < this.#reviewedAtMs + (isPrompt ? 0 : pauseMs)) return
     this.#reviewedAtMs = Infinity
     this.#hasSaved = false
     keeper.review(() => {
@@ -170,6 +181,19 @@ export class SimulatedDirectory {
 
   /** Frees space for all replicas, none of which may be writing. @returns whether they can resume */
   makeRoom(): boolean {
+    for (;;) {
+      const usedBytes = this.#usedBytes
+      this.onRoomSought?.()
+      const canResume = this.#makeRoomOnce()
+      const isStuck = this.#usedBytes === usedBytes
+      if (this.onRoomSought === undefined || this.#random.chance(isStuck ? 0.4 : 0.02))
+        return canResume
+      // The operator tries other settings.
+      if (isStuck) this.retention = drawRetention(this.#random, Infinity, this.#parts.world)
+    }
+  }
+
+  #makeRoomOnce(): boolean {
     const bytes = resumeBytes - this.#parts.disk.freeBytes
     if (bytes <= 0) return true
     const targetBytes = this.#usedBytes - bytes

@@ -47,7 +47,9 @@ export const fullVolume: Fault = {
     const server = random.chance(0.4) ? fullest! : random.pick(servers)
     // Most neighbours spare the leader, so that the ensemble gets to serve.
     const chance = server === (ensemble?.leader ?? server) ? 0.1 : 0.7
-    if (server.disk.freeBytes === Infinity && random.chance(chance))
+    if (server.disk.freeBytes < Infinity || !random.chance(chance)) return
+    if (world.isCrowded === true && random.chance(0.6)) squeeze(server, targets, random)
+    else
       moveIn(
         server,
         targets,
@@ -102,6 +104,44 @@ function moveIn(
   disk.freeBytes = leftBytes
   if (member !== undefined && random.chance(0.5) && ensemble!.mayLoseDisk(member))
     member.damage(random.pick(damageKinds))
+  step()
+}
+
+/**
+ * This neighbour keeps the free space near the thresholds of the rule of removal. It first leaves room for a snapshot and a little more,
+ * so that the server runs on few files. Then it takes the rest, often from a damaged member. Whenever the stopped server looks for room,
+ * it finds somewhat less than it needs.
+ */
+function squeeze(server: Machine, { world, ensemble }: FaultTargets, random: Prng): void {
+  const { disk, host, directory } = server
+  const member = ensemble?.servers.find((it) => it === server)
+  const fullUs = host.nowUs + random.pick([0, 600, 1_200]) * usPerMs
+  const endUs = fullUs + random.between(400, 1_000) * usPerMs
+  let damages = random.chance(0.7)
+  const fill = (): void => void (disk.freeBytes = random.below(copyBytesOf(directory) + 1))
+  directory.onRoomMade = () => host.nowUs >= fullUs && fill()
+  directory.onRoomSought = () =>
+    (disk.freeBytes = resumeBytes - 1 - random.below(resumeBytes / random.pick([4, 16, 64])))
+  const step = (): void => {
+    if (server.isCalm || host.nowUs > endUs) {
+      host.note('has its volume to itself')
+      directory.onRoomMade = directory.onRoomSought = undefined
+      disk.freeBytes = Infinity
+      return
+    }
+    // A shortage begins at about a third of the server's other files, and is critical below a quarter.
+    const otherBytes = Math.max(disk.usedBytes() - copyBytesOf(directory), 0)
+    const extraBytes = Math.floor((random.between(12, 33) / 100) * otherBytes)
+    if (host.nowUs < fullUs) disk.freeBytes = copyBytesOf(directory) + extraBytes
+    else if (damages && member !== undefined && ensemble!.mayLoseDisk(member)) {
+      damages = false
+      // It needs room to stop cleanly.
+      disk.freeBytes = disk.usedBytes() + resumeBytes
+      member.damage(random.pick(damageKinds))
+    } else fill()
+    world.scheduler.after((stepMs / 4) * usPerMs, 'neighbour', 'writes', step)
+  }
+  host.note('gets a squeezing neighbour')
   step()
 }
 

@@ -1,7 +1,8 @@
 /**
  * Searches for a seed that detects each injected bug, and reports the cost.
  *
- *     npm run planted -- [--fault a,b,...] [--partitions] [--removals] [--seeds N] [--first-seed N] [--minutes M] [--jobs J] [--write]
+ *     npm run planted -- [--fault a,b,...] [--partitions] [--removals] [--seeds N] [--first-seed N] [--seed-step N]
+ *       [--minutes M] [--jobs J] [--write]
  *
  * `--partitions` selects the bugs in partitioning, and `--removals` those in the rule for removing files. `--write` updates results.json.
  * Exits with 1 when a fault was not found.
@@ -20,6 +21,7 @@ const { values } = parseArgs({
     removals: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '300' },
     'first-seed': { type: 'string', default: '1' },
+    'seed-step': { type: 'string', default: '1' },
     minutes: { type: 'string', default: '30' },
     jobs: { type: 'string', default: '1' },
     write: { type: 'boolean', default: false },
@@ -45,6 +47,7 @@ async function huntOneAfterAnother(): Promise<void> {
     try {
       const outcome = await search(fault, controls, {
         firstSeed: Number(values['first-seed']),
+        seedStep: Number(values['seed-step']),
         seedCount: Number(values.seeds),
         wallMsMax: Number(values.minutes) * 60_000,
       })

@@ -15,6 +15,8 @@ export type SearchRequest = RunRequest & Pick<PlantedFault, 'scenario' | 'race'>
 
 export interface SearchOptions {
   readonly firstSeed?: number
+  /** The distance between seeds. Default 1. */
+  readonly seedStep?: number
   /** Seeds to try, at most. */
   readonly seedCount: number
   /** No seed is begun after so much real time. */
@@ -122,7 +124,7 @@ export async function search(
   controls: Controls | undefined,
   options: SearchOptions,
 ): Promise<Search> {
-  const { firstSeed = 1, seedCount, wallMsMax, durationMs } = options
+  const { firstSeed = 1, seedStep = 1, seedCount, wallMsMax, durationMs } = options
   const startMs = performance.now()
   const endlessSeeds: number[] = []
   let simulatedMs = 0
@@ -133,7 +135,7 @@ export async function search(
   try {
     while (found === undefined && tried < seedCount && performance.now() - startMs < wallMsMax) {
       const request = {
-        seed: firstSeed + tried++,
+        seed: firstSeed + seedStep * tried++,
         topology: {},
         consensus: fault.consensus,
         scenario: fault.scenario,
