@@ -1,6 +1,6 @@
 /**
  * Default seeds detect the mutants of the rule of removal whose search is short.
- * `npm run planted -- --removals --first-seed 3 --seed-step 6 --seeds 5` runs all.
+ * `npm run planted -- --removals --first-seed 3 --seed-step 6 --seeds 5` tries the same seeds on all.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -50,6 +50,8 @@ export interface PlantedFault {
   readonly hasFloods?: boolean
   /** An administrator changes the grants and passwords of three clients. */
   readonly hasTenants?: boolean
+  /** Every run is long and steadily loaded, as only one default seed in 16 is. */
+  readonly hasSteadyLoad?: boolean
   /** Whether found-faults.slow.test.ts searches for it regardless of its budget. */
   readonly isAlwaysSearched?: boolean
   /** The runs are those of `--autopilot`. */

@@ -51,6 +51,8 @@ const streamMix = { streamClientCount: 4, clientCount: 4, loadPerSecond: 80, dur
 const floodMix = { floodClientCount: 2, clientCount: 4, loadPerSecond: 40, durationMs: 3_000 }
 /** See {@link PlantedFault.hasTenants}. */
 const tenantMix = { tenantClientCount: 3, clientCount: 2, loadPerSecond: 30, durationMs: 3_000 }
+/** See {@link PlantedFault.hasSteadyLoad}. A run that specifies its clients has no bursts. */
+const steadyMix = { clientCount: 12 }
 /** A run that takes longer is given up. */
 const runWallMsMax = 120_000
 
@@ -146,6 +148,7 @@ export async function search(
         workload: fault.workload,
         faultNames: fault.faultNames,
         durationMs,
+        ...(fault.hasSteadyLoad === true ? steadyMix : {}),
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),
         ...(fault.hasFloods === true ? floodMix : {}),

@@ -120,7 +120,7 @@ export const holdFaults: readonly PlantedFault[] = [
       {
         file: hold,
         original: 'authority.barrier!(waiting.session!, () => {',
-        planted: '((reached: () => void) => reached())(() => {',
+        planted: ';((reached: () => void) => reached())(() => {',
       },
     ],
   },

@@ -18,6 +18,7 @@ export const readFaults: readonly PlantedFault[] = [
     name: 'sync-misses-early-commit',
     explanation: 'A leader answers a `sync` before it has applied what a follower committed early.',
     consensus: 'raft',
+    hasSteadyLoad: true,
     edits: [
       {
         file: 'replica/src/roles/leader-barriers.ts',
