@@ -46,6 +46,7 @@ const regressions = [
   '--seed 851000100',
   '--seed 270102059',
   '--seed 270103009 --consensus raft',
+  '--seed 89030281 --consensus paxos',
   '--seed 89010055',
   '--seed 89010076',
   '--seed 89010031 --faults drill.outage',

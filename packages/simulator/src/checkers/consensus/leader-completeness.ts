@@ -10,7 +10,7 @@ import type { Checker } from '../checker.ts'
  *
  * 1. Logs are ranked by accepted ballot, which is always 0 in Raft, and then by last zxid. A log can be chosen if a quorum of its own
  *    latest configuration has no log of a higher rank.
- * 2. A server that lost its disk takes no part until it has been synchronised.
+ * 2. A server that lost its disk takes no part until it has been synchronised and admitted. It may serve before its admission.
  */
 export class LeaderCompleteness implements Checker {
   readonly name = 'leader-completeness'
@@ -27,11 +27,11 @@ export class LeaderCompleteness implements Checker {
     this.#disks.observe(observation)
     const { lastCommitted } = this.#history
     for (const [server, disk] of this.#disks.all) {
-      if (disk.isLost || this.#disks.holds(server, lastCommitted)) continue
+      if (abstains(disk) || this.#disks.holds(server, lastCommitted)) continue
       const electorate = this.#disks.electorateAt(disk.last)
       const accepts = (name: string): boolean => {
         const other = this.#disks.all.get(name)
-        return other !== undefined && !other.isLost && !outranks(other, disk)
+        return other !== undefined && !abstains(other) && !outranks(other, disk)
       }
       if (electorate === undefined || !isQuorum(electorate, accepts)) continue
       const voters = electorate.voters.filter((name) => accepts(name)).join(', ')
@@ -39,6 +39,10 @@ export class LeaderCompleteness implements Checker {
     }
     return undefined
   }
+}
+
+function abstains({ isLost, hardState }: Readonly<ServerDisk>): boolean {
+  return isLost || hardState?.standing === 'joining'
 }
 
 function outranks(one: Readonly<ServerDisk>, other: Readonly<ServerDisk>): boolean {

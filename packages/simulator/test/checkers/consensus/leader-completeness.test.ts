@@ -48,4 +48,7 @@ test('a server that lost its disk takes part again once it has been synchronised
   const wiped = [...committed, leads(1, 2, zxidOf(1, 1)), ends(2, true), loads(2, 0)]
   assert.equal(check('paxos', ...wiped), '')
   assert.match(check('paxos', ...wiped, leads(2, 1, 0)), /server2, server3 could elect/)
+  const joining = [...wiped, stores(2, { standing: 'joining' }), leads(2, 1, 0)]
+  assert.equal(check('paxos', ...joining), '')
+  assert.match(check('paxos', ...joining, stores(2, { standing: 'member' })), /could elect/)
 })
