@@ -47,6 +47,7 @@ const regressions = [
   '--seed 270102059',
   '--seed 270103009 --consensus raft',
   '--seed 89030281 --consensus paxos',
+  '--seed 89020053 --consensus raft',
   '--seed 89010055',
   '--seed 89010076',
   '--seed 89010031 --faults drill.outage',

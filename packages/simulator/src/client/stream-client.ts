@@ -65,6 +65,8 @@ export class StreamClient extends JobProcess {
   /** A node that a stream has shown lately. */
   #lastPath: string = guardedRoot
   #hasCaughtUp = false
+  /** After an expiry, the last stream starts without a cursor, because all saved ones may have expired. */
+  #startsOver = false
   /** The stream that is catching up. It is read without stalls. */
   #hurried: Stream | undefined
   /** Ends the life of the current stream early. */
@@ -118,7 +120,7 @@ export class StreamClient extends JobProcess {
   async #read(zk: ZooKeeper): Promise<void> {
     const { random } = this
     const isOfEntry = random.chance(entryChance)
-    const saved = isOfEntry ? undefined : this.#drawSaved()
+    const saved = isOfEntry || this.#startsOver ? undefined : this.#drawSaved()
     const target = isOfEntry ? entryTarget : (saved?.target ?? this.#drawTarget())
     const report = (event: StreamEvent): void => this.#report(zk, event)
     report({ type: 'begun', target, from: saved?.number })
@@ -142,6 +144,7 @@ export class StreamClient extends JobProcess {
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       report({ type: 'failed', code: error.code })
+      this.#startsOver ||= this.isStopping && error.code === 'CursorExpired'
       if (error.code === 'CursorExpired') return this.parts.world.reported('STREAM expirations')
     } finally {
       this.#wake()
