@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -18,6 +19,7 @@
 typedef long (*call)(long, long, long, long, long, long, long);
 static atomic_llong unsynced_bytes[DESCRIPTORS_MAX];
 static long long fsync_us, bytes_per_second;
+static const volatile int *shared_fsync_us;
 static const char *stall_directory, *stalled_paths;
 
 __attribute__((constructor)) static void configure(void) {
@@ -25,6 +27,10 @@ __attribute__((constructor)) static void configure(void) {
     bytes_per_second = atoll(getenv("DISK_BYTES_PER_SECOND") ?: "0");
     stall_directory = getenv("DISK_STALL_DIRECTORY");
     stalled_paths = getenv("DISK_STALLED_PATHS");
+    if (!getenv("DISK_FSYNC_FILE")) return;
+    int file = open(getenv("DISK_FSYNC_FILE"), O_RDONLY);
+    shared_fsync_us = mmap(NULL, sizeof(int), PROT_READ, MAP_SHARED, file, 0);
+    close(file);
 }
 
 static void pause_us(long long us) {
@@ -53,7 +59,7 @@ static void on_descriptor(const char *kind, int descriptor) {
 static void on_sync(int descriptor) {
     on_descriptor("sync", descriptor);
     long long bytes = atomic_exchange(&unsynced_bytes[(unsigned)descriptor % DESCRIPTORS_MAX], 0);
-    pause_us(fsync_us + (bytes_per_second ? bytes * 1000000 / bytes_per_second : 0));
+    pause_us((shared_fsync_us ? *shared_fsync_us : fsync_us) + (bytes_per_second ? bytes * 1000000 / bytes_per_second : 0));
 }
 
 /* A write to a file that was opened with O_DSYNC is also an fsync. */

@@ -1,4 +1,5 @@
 /** Slows down or stalls the file calls of a server that uses the C library. Needs Linux and a C compiler. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runChecked } from './run-program.ts'
 import { scratchDirectory } from './scratch.ts'
@@ -15,9 +16,22 @@ export const fileCallKinds = [
   'remove',
 ] as const
 
+/** A delay that can change while the servers run. They map its file into memory. */
+export class VariableDelay {
+  readonly path: string = join(scratchDirectory('slow-disk'), 'delay')
+
+  constructor() {
+    writeFileSync(this.path, Int32Array.of(0))
+  }
+
+  set(delayMs: number): void {
+    writeFileSync(this.path, Int32Array.of(1_000 * delayMs), { flag: 'r+' })
+  }
+}
+
 export interface SlowDisk {
   /** Added to each fsync, and to each write that is durable by itself. */
-  readonly fsyncMs?: number
+  readonly fsyncMs?: number | VariableDelay
   /** Gives each file a disk of its own with this bandwidth, which its fsyncs wait for. */
   readonly bytesPerSecond?: number
   /**
@@ -52,7 +66,9 @@ export async function slowDiskWrapper({
   return [
     'env',
     `LD_PRELOAD=${await (library ??= compile())}`,
-    `DISK_FSYNC_US=${Math.round(1_000 * fsyncMs)}`,
+    typeof fsyncMs === 'number'
+      ? `DISK_FSYNC_US=${Math.round(1_000 * fsyncMs)}`
+      : `DISK_FSYNC_FILE=${fsyncMs.path}`,
     `DISK_BYTES_PER_SECOND=${bytesPerSecond}`,
     ...(stalls
       ? [`DISK_STALL_DIRECTORY=${stalls.directory}`, `DISK_STALLED_PATHS=${stalls.paths}`]

@@ -36,6 +36,8 @@ export interface Contender {
   /** A JVM compiles in stages, and its rate can stay flat for a while between them. */
   readonly isJvm?: boolean
   readonly workloads: readonly Workload[]
+  /** Faster loads that run the same code, and so warm it sooner. Default: `workloads`. */
+  readonly warmUps?: readonly Workload[]
   /** Finishes the background work that a load has left, so that it does not slow down the next run. */
   settle?(): Promise<void>
 }
@@ -98,10 +100,10 @@ async function warmUp(plan: WarmPlan, contender: Contender, nowMs: () => number)
   }
 }
 
-async function runPass({ seconds }: WarmPlan, { workloads }: Contender): Promise<Pass> {
+async function runPass({ seconds }: WarmPlan, contender: Contender): Promise<Pass> {
   const rates: number[] = []
   // A stalled run counts as one operation per second, which keeps the gains finite.
-  for (const workload of workloads)
+  for (const workload of contender.warmUps ?? contender.workloads)
     rates.push(Math.max(1, (await workload.run(Math.min(1, seconds))).rate))
   return rates
 }

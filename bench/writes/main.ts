@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
+import { slowDiskWrapper, VariableDelay } from '../../harness/slow-disk.ts'
 import { rateOf, timedStart, workloadOf } from '../load/zkbench.ts'
 import { median } from '../runner/medians.ts'
 import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
@@ -14,12 +15,15 @@ import {
 } from '../runner/warm-comparison.ts'
 import { type Cluster, withClusters } from '../servers/cluster.ts'
 import { javaOptions, quorate, zooKeeper } from '../servers/systems.ts'
-import { renderWriteTable } from './write-report.ts'
+import { renderAllWrites } from './write-report.ts'
 
 const places = {
   standalone: { servers: 1 },
+  'standalone-20': { servers: 1, fsyncMs: 20 },
   local: { servers: 3 },
   'fsync-2': { servers: 3, fsyncMs: 2 },
+  'fsync-5': { servers: 3, fsyncMs: 5 },
+  'fsync-10': { servers: 3, fsyncMs: 10 },
   'fsync-20': { servers: 3, fsyncMs: 20 },
   'rtt-2': { servers: 3, rttMs: 2 },
   'rtt-10': { servers: 3, rttMs: 10 },
@@ -29,24 +33,38 @@ const loads = {
   '20x64': { conns: 20, pipeline: 64 },
   '20x64+light': { conns: 20, pipeline: 64 },
   '50x1': { conns: 50, pipeline: 1 },
+  '9x1': { conns: 9, pipeline: 1 },
   '1x1': { conns: 1, pipeline: 1 },
+  '250/s': { conns: 50, rate: 250 },
 }
+type Place = keyof typeof places
+type Load = keyof typeof loads
 
 const options = parseOptions({
   other: '',
-  only: someOf(Object.keys(places) as (keyof typeof places)[]),
-  loads: someOf(Object.keys(loads) as (keyof typeof loads)[]),
+  systems: someOf(['quorate', 'zookeeper']),
+  settings: '',
+  only: someOf(Object.keys(places) as Place[]),
+  loads: someOf(Object.keys(loads) as Load[]),
   pairs: count(6),
   seconds: positive(2),
   warmUp: warmOptions.warmUp,
   size: zeroOrMore(1_024),
   ...javaOptions,
 })
-const own = quorate('Quorate')
-const other =
-  options.other === ''
-    ? zooKeeper(options)
-    : quorate('Other build', { checkout: resolve(options.other) })
+const fsyncDelay = new VariableDelay()
+const slowDisk = await slowDiskWrapper({ fsyncMs: fsyncDelay })
+const wrapper = (): readonly string[] => slowDisk
+const own = { wrapper, settings: options.settings.split(',') }
+const systems = [
+  quorate('Quorate', own),
+  ...(options.systems.includes('zookeeper') ? [zooKeeper(options, { wrapper })] : []),
+  ...(options.other ? [quorate('Other build', { ...own, checkout: resolve(options.other) })] : []),
+]
+const setupOf = (place: Place): typeof options & { servers: number } => ({
+  ...options,
+  ...places[place],
+})
 const writes = { size: options.size, reads: 0 }
 
 /** @returns the median latency */
@@ -77,35 +95,64 @@ function besideLightWriter(cluster: Cluster, workload: Workload): Workload {
   }
 }
 
-async function start(place: string, cluster: Cluster): Promise<Contender> {
+async function start(chosen: readonly Place[], cluster: Cluster): Promise<Contender> {
   await timedStart(cluster)
   const version = await cluster.version()
   const leader = await cluster.leader()
   const follower = cluster.members.find((member) => member !== leader) ?? cluster.first
-  return cluster.contender(
-    options.loads.map((name) => {
-      const hosts = name === '1x1' ? { hosts: follower.address } : {}
-      const load = { name: `${place}, ${name}`, ...writes, ...loads[name], ...hosts }
-      const workload = workloadOf(cluster, load, (figures) => ({ version, ...rateOf(figures) }))
-      return name.endsWith('+light') ? besideLightWriter(cluster, workload) : workload
-    }),
+  const workloadAt = (place: string, name: Load, fsyncMs: number, nosetup = 1): Workload => {
+    const hosts = name === '1x1' ? { hosts: follower.address } : {}
+    const load = {
+      name: `${place}, ${name}`,
+      ...writes,
+      ...loads[name],
+      ...hosts,
+      ...(nosetup && { nosetup }),
+    }
+    const plain = workloadOf(cluster, load, (figures) => {
+      const [p50Ms, p99Ms] = [figures['p50']! / 1_000, figures['p99']! / 1_000]
+      return {
+        version,
+        ...rateOf(figures),
+        p50Ms,
+        p99Ms,
+        ...(fsyncMs && { p50Fsyncs: p50Ms / fsyncMs }),
+      }
+    })
+    const workload = name.endsWith('+light') ? besideLightWriter(cluster, plain) : plain
+    return {
+      name: load.name,
+      run(seconds) {
+        fsyncDelay.set(fsyncMs)
+        return workload.run(seconds)
+      },
+    }
+  }
+  const workloads = chosen.flatMap((place) =>
+    options.loads.map((name) => workloadAt(place, name, setupOf(place).fsyncMs ?? 0)),
   )
+  const warmUps = (['20x64', '50x1', '1x1'] as const).map((name, i) =>
+    workloadAt('warm-up', name, 0, Math.sign(i)),
+  )
+  return { ...cluster.contender(workloads), warmUps }
 }
 
 const folderOf = (place: string): string =>
   place.startsWith('rtt-') ? 'writes-distance' : 'writes'
+/** Places that differ only in their disks share their servers, and one warm-up. */
+const serversOf = (place: Place): string => `${setupOf(place).servers} ${setupOf(place).rttMs}`
 for (const [folder, chosen] of Map.groupBy(
   options.only,
   options.output ? () => 'writes' : folderOf,
 ))
   await record(
-    { ...options, save: options.other === '' },
-    { folder, render: renderWriteTable },
+    { ...options, save: options.settings === '' && options.other === '' && systems.length > 1 },
+    { folder, render: renderAllWrites },
     async (reporter) => {
-      for (const place of chosen) {
-        const setup = { ...options, ...places[place] }
-        await withClusters(setup, [own, other], setup.servers, async (clusters) => {
-          const contenders = await Promise.all(clusters.map((cluster) => start(place, cluster)))
+      for (const sharing of Map.groupBy(chosen, serversOf).values()) {
+        const setup = { ...setupOf(sharing[0]!), fsyncMs: 0 }
+        await withClusters(setup, systems, setup.servers, async (clusters) => {
+          const contenders = await Promise.all(clusters.map((cluster) => start(sharing, cluster)))
           await compareWarm({ ...options, repetitions: options.pairs }, contenders, reporter)
         })
       }

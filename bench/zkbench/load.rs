@@ -209,6 +209,27 @@ fn tree_paths(n: usize) -> Vec<Vec<u8>> {
     (0..n as u64).map(|i| leaf_path(i, 1000)).collect()
 }
 
+/// Sends `rate` requests per second at random times, without waiting for replies. Latency counts from the time when each was due.
+fn send_at_random(e: &mut Engine, d: &mut LoadDriver, rate: f64, until: u64) {
+    let mut due = now();
+    loop {
+        due += (-((d.rnd() + 1) as f64 / (1u64 << 44) as f64).ln() * 1e9 / rate) as u64;
+        while now() < due.min(until) {
+            await_input(e.ep, due.min(until));
+            e.poll(d, 0)
+        }
+        if due >= until {
+            return;
+        }
+        let ci = d.rnd() as usize % e.conns.len();
+        let c = &mut e.conns[ci];
+        d.depth = c.depth(d.etcd) + 1;
+        d.fill(ci, c, due);
+        d.depth = 0;
+        Engine::flush(e.ep, ci, c)
+    }
+}
+
 pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str) {
     let hosts = a.hosts();
     let etcd = a.etcd();
@@ -217,6 +238,7 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
     let secs = a.f("secs", 5.0);
     let warm = a.f("warm", 1.0);
     let pids = a.pids();
+    let rate = a.f("rate", 0.0);
     // Roots other than /zkb must exist.
     let roots = a.s("roots", "/zkb");
     let roots: Vec<&str> = roots.split(',').collect();
@@ -235,7 +257,7 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
         permille,
         rng: 0x9E3779B97F4A7C15 ^ epoch(),
         size,
-        depth,
+        depth: if rate > 0.0 { 0 } else { depth },
         data: vec![b'd'; size],
         is_random: a.n("random", 0) == 1,
         running: false,
@@ -284,10 +306,17 @@ pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str)
     d.t0 = s + (warm * 1e9) as u64;
     d.t1 = d.t0 + (secs * 1e9) as u64;
     e.kick(&mut d);
+    let (t0, t1) = (d.t0, d.t1);
+    if rate > 0.0 {
+        send_at_random(&mut e, &mut d, rate, t0)
+    }
     while now() < d.t0 {
         e.poll(&mut d, 1)
     }
     let (c0, p0, s0, w0) = (own_cpu(), pid_cpu(&pids), sys_cpu(), now());
+    if rate > 0.0 {
+        send_at_random(&mut e, &mut d, rate, t1)
+    }
     while now() < d.t1 {
         e.poll(&mut d, 10);
         if d.dropped as usize == conns {

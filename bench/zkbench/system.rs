@@ -39,6 +39,7 @@ extern "C" {
     pub fn epoll_create1(flags: i32) -> i32;
     pub fn epoll_ctl(ep: i32, op: i32, fd: i32, ev: *mut EpollEvent) -> i32;
     pub fn epoll_wait(ep: i32, evs: *mut EpollEvent, max: i32, timeout: i32) -> i32;
+    fn ppoll(fds: *mut [i32; 2], count: u64, timeout: *const Timespec, mask: *const u8) -> i32;
     pub fn socket(d: i32, t: i32, p: i32) -> i32;
     pub fn connect(fd: i32, a: *const SockaddrIn, len: u32) -> i32;
     pub fn setsockopt(fd: i32, lvl: i32, name: i32, v: *const i32, len: u32) -> i32;
@@ -72,6 +73,13 @@ pub fn own_cpu() -> f64 {
 
 pub fn sleep_ms(ms: u64) {
     std::thread::sleep(Duration::from_millis(ms))
+}
+
+/// Waits for input until the given time, more precisely than `epoll_wait` can.
+pub fn await_input(fd: i32, until: u64) {
+    let left = until.saturating_sub(now()) as i64;
+    let timeout = Timespec { sec: left / 1_000_000_000, nsec: left % 1_000_000_000 };
+    unsafe { ppoll(&mut [fd, IN as i32], 1, &timeout, std::ptr::null()) };
 }
 
 pub fn errno() -> i32 {

@@ -25,7 +25,7 @@ export class ReplicatedLog {
   constructor(options: EngineOptions, ports: EnginePorts, configurations: Configurations) {
     this.#store = ports.log
     this.#configurations = configurations
-    this.syncs = new LogSync(ports.log)
+    this.syncs = new LogSync(ports.log, ports.clock, () => this.window.lastDelivered)
     this.window = new ProposalWindow(options.commitLogCount, this.syncs, options.commitLogBytesMax)
     this.window.reset(ports.log.recent, ports.log.lastZxid)
   }
@@ -44,6 +44,7 @@ export class ReplicatedLog {
     )
     const entry = this.window.push(zxid, bytes, start, end)
     this.#store.append(entry)
+    this.syncs.delay.appended(entry.bytes)
     return entry
   }
 

@@ -88,7 +88,7 @@ export class ZabEngine {
     this.#options = options
     this.#ports = ports
     const { history, memberships, clock, election: transport } = ports
-    this.#logSync = new LogSync(history)
+    this.#logSync = new LogSync(history, clock, () => this.#window.lastDelivered)
     this.#window = new ProposalWindow(
       options.commitLogCount,
       this.#logSync,

@@ -30,7 +30,7 @@ export class ZabShadow implements Engine {
 
   constructor(options: EngineOptions, enginePorts: EnginePorts) {
     const ports = portsOf(enginePorts)
-    const logSync = new LogSync(ports.history)
+    const logSync: LogSync = new LogSync(ports.history, ports.clock, () => window.lastDelivered)
     const window = new ProposalWindow(options.commitLogCount, logSync, options.commitLogBytesMax)
     window.reset(ports.history.recent, ports.history.lastZxid)
     this.#parts = {

@@ -225,7 +225,7 @@ test('a copy stays intact until an iteration after its release', () => {
 test('a flush also waits for an fsync of later entries', () => {
   const pending: (() => void)[] = []
   const log = { lastZxid: 0, sync: (done: () => void) => pending.push(done) }
-  const syncs = new LogSync(log)
+  const syncs = new LogSync(log, new VirtualTime(), () => 0)
   const flushed: number[] = []
   log.lastZxid++
   syncs.flush(() => flushed.push(syncs.durable))

@@ -146,7 +146,7 @@ export class RoleFixture extends VirtualTime {
     const options: ZabOptions = { ...zabDefaults, tickTimeMs: 200, serverId: 1, ...fixture.options }
     this.window = new ProposalWindow(options.commitLogCount)
     this.window.reset(this.history.recent, this.history.lastZxid)
-    this.logSync = new LogSync(this.history)
+    this.logSync = new LogSync(this.history, this, () => this.window.lastDelivered)
     const deliver = (proposal: Proposal): void => {
       this.history.apply(proposal)
       this.delivered.push(proposal.zxid)

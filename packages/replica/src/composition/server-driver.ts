@@ -4,6 +4,7 @@
  */
 import type {
   Appointment,
+  Clock,
   Dialling,
   DialListener,
   EnginePorts,
@@ -67,6 +68,21 @@ export interface ServerDriver<Code extends string = string> {
   report(report: ReplicaReport<Code>): void
   /** The replica cannot continue, and the server has to stop. */
   failed(error: Error): void
+}
+
+/** A class, because an object literal with a getter would be slow to read. */
+export class DriverClock implements Clock {
+  readonly #driver: Pick<ServerDriver, 'after' | 'monotonicMs'>
+
+  constructor(driver: Pick<ServerDriver, 'after' | 'monotonicMs'>) {
+    this.#driver = driver
+  }
+
+  get nowMs(): number {
+    return this.#driver.monotonicMs
+  }
+
+  readonly after: Clock['after'] = (delayMs, run) => this.#driver.after(delayMs, run)
 }
 
 /** What a member of an ensemble needs in addition. */

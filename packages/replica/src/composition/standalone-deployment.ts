@@ -5,6 +5,7 @@
  * 2. A shutdown completes and answers the writes in flight, because no other server can report their outcome.
  */
 import { checkDataEngine, createEngine, type Engine } from '@quorate/consensus'
+import { CommitDelay } from '@quorate/consensus/internal'
 import { StepQueue } from '@quorate/log'
 import { DiskHistory } from '../persistence/disk-history.ts'
 import type { StandaloneHistory } from '../persistence/member-history.ts'
@@ -12,6 +13,7 @@ import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { FullDiskAuthority } from '../roles/full-disk-authority.ts'
 import type { Deployment } from './deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from './disk-storage.ts'
+import { DriverClock } from './server-driver.ts'
 import type { TermHost } from './term-host.ts'
 
 export class StandaloneDeployment implements Deployment {
@@ -20,6 +22,8 @@ export class StandaloneDeployment implements Deployment {
   readonly snapshots: PeriodicSnapshots
   readonly #terms: TermHost
   readonly #isDiskless: boolean
+  /** Absent if the caller has supplied the history, because its driver may have no timers. */
+  readonly #delay: CommitDelay | undefined
   #isSyncing = false
   #isStartingSync = false
   #drained: (() => void) | undefined
@@ -29,6 +33,8 @@ export class StandaloneDeployment implements Deployment {
     this.#terms = terms
     this.#isDiskless = isDiskless
     this.history = 'disk' in storage ? this.#openHistory(storage) : storage
+    if ('disk' in storage)
+      this.#delay = new CommitDelay(new DriverClock(terms.driver), () => terms.requestTurnEnd())
     this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, this.history, {
       isAppliedDurable: true,
     })
@@ -46,7 +52,10 @@ export class StandaloneDeployment implements Deployment {
         get lastZxid() {
           return history.lastZxid
         },
-        append: (proposal) => history.append(proposal),
+        append: (proposal) => {
+          history.append(proposal)
+          this.#delay?.appended(proposal.bytes)
+        },
         sync: (done) => this.#sync(engine, done),
       },
       host: this.#terms,
@@ -69,6 +78,7 @@ export class StandaloneDeployment implements Deployment {
 
   drain(done: () => void): void {
     this.#drained = done
+    if (this.#delay?.isWaiting === true) this.#terms.requestTurnEnd()
     this.#checkDrained()
   }
 
@@ -93,7 +103,8 @@ export class StandaloneDeployment implements Deployment {
 
   /** If an fsync completes during this call, the next one starts in the next iteration and not deeper in the stack. */
   #startSync(engine: Engine): void {
-    if (this.#isStartingSync) return
+    if (this.#drained !== undefined) this.#delay?.hurry()
+    if (this.#isStartingSync || this.#delay?.shouldWait() === true) return
     this.#isStartingSync = true
     engine.turnEnded()
     this.#isStartingSync = false
@@ -103,6 +114,7 @@ export class StandaloneDeployment implements Deployment {
     const { driver } = this.#terms
     const complete = (): void => {
       this.#isSyncing = false
+      this.#delay?.syncEnded()
       deliver()
       // The next fsync starts first, so that the disk works while the replies are sent.
       this.#startSync(engine)
@@ -112,6 +124,7 @@ export class StandaloneDeployment implements Deployment {
       if (!this.#isStartingSync) this.#checkDrained()
     }
     this.#isSyncing = true
+    this.#delay?.syncStarted()
     this.history.sync(() =>
       driver.runSyncCompletion === undefined ? complete() : driver.runSyncCompletion(complete),
     )

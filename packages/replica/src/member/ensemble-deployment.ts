@@ -11,7 +11,7 @@ import {
 import { assertInvariant, isWellFormedTxn } from '@quorate/protocol'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
-import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
+import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'
 import type { TermHost } from '../composition/term-host.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskHistory, type DiskHistoryOptions } from '../persistence/disk-history.ts'
@@ -104,13 +104,7 @@ export class EnsembleDeployment implements Required<Deployment> {
     const driver: ServerDriver = this.#terms.driver
     const create: EnsembleParts['createEngine'] = this.#parts.createEngine ?? createEngine
     return create(consensus, { ...engine, isDiskless: this.#isDiskless }, {
-      // A literal with a getter would be slow to read.
-      clock: new (class {
-        readonly after: ServerDriver['after'] = (delayMs, run) => driver.after(delayMs, run)
-        get nowMs(): number {
-          return driver.monotonicMs
-        }
-      })(),
+      clock: new DriverClock(driver),
       log: history,
       snapshots: this.#terms.digests?.guard(history) ?? history,
       hardState: history,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EngineError, memberHardState } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
-import { purePlatform } from '@quorate/protocol'
+import { OpCode, purePlatform, setDataRequest } from '@quorate/protocol'
 import {
   type GroupMode,
   type GroupService,
@@ -23,7 +23,8 @@ interface Settings {
 
 /** A standalone replica whose iterations end only when the test says so. */
 class Standalone implements ServerDriver, ClientWorld {
-  readonly monotonicMs = 0
+  monotonicMs = 0
+  readonly timers = new Set<() => void>()
   readonly wallMs = 1_700_000_000_000
   readonly closed: TestClient[] = []
   readonly failures: Error[] = []
@@ -66,8 +67,9 @@ class Standalone implements ServerDriver, ClientWorld {
 
   drained(): void {}
 
-  after(): { cancel(): void } {
-    return { cancel() {} }
+  after(_delayMs: number, run: () => void): { cancel(): void } {
+    this.timers.add(run)
+    return { cancel: () => void this.timers.delete(run) }
   }
 
   requestTurnEnd(): void {
@@ -120,6 +122,43 @@ test('a standalone replica starts the next fsync before it sends the replies to 
   while (disk.completeNext());
   assert.deepEqual([wasDiskBusy, second.takeFrames().length], [true, 1])
 })
+
+const endsOfWait: Record<string, (server: Standalone, writeAgain: () => void) => unknown> = {
+  'the other writer returns': (_, writeAgain) => writeAgain(),
+  'its time is over': ({ timers }) => [...timers].at(-1)!(),
+  'a client connects': (server) => server.connect(),
+  'it stops': ({ replica }) => replica.stop(() => {}),
+}
+for (const [name, endWait] of Object.entries(endsOfWait))
+  test(`a standalone replica on a slow disk delays an fsync until ${name}`, () => {
+    const disk = new MemoryDisk({ isQueued: true })
+    const server = new Standalone(disk)
+    const completeSyncs = () => {
+      if (server.isTurnEndRequested) server.endTurn()
+      for (server.monotonicMs += 20; disk.completeNext(););
+    }
+    const write = (client: TestClient) => {
+      client.takeFrames()
+      client.send(OpCode.setData, setDataRequest, { path: '/', data: null, version: -1 })
+      server.endTurn()
+    }
+    completeSyncs()
+    const [first, second] = [server.connect(), server.connect()]
+    completeSyncs()
+    for (let round = 0; round < 40; round++) {
+      const { lastZxid } = server.replica
+      for (const client of [first, second])
+        if (round === 0 || client.takeFrames().length > 0) write(client)
+      for (server.monotonicMs += 20; server.replica.lastZxid === lastZxid;)
+        assert.ok(disk.completeNext())
+    }
+    write(first)
+    while (disk.completeNext());
+    assert.deepEqual(first.takeErrors(), [])
+    endWait(server, () => write(second))
+    completeSyncs()
+    assert.deepEqual(first.takeErrors(), [0])
+  })
 
 test('a standalone replica starts a snapshot without a further fsync', () => {
   const disk = new MemoryDisk({ isQueued: true })

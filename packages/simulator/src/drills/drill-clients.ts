@@ -28,16 +28,16 @@ export class DrillClients {
   }
 
   /**
-   * Starts a client that writes a few values per second, and expects nothing.
+   * Starts a client that writes a few values per second by default, and expects nothing.
    * @returns a function that kills the client
    */
-  keepWriting(server: Machine, valueBytes = 0): () => void {
+  keepWriting(server: Machine, valueBytes = 0, pace: Partial<ClientSettings> = {}): () => void {
     const { world, network, scheduler, paths } = this.#bed
     const host = new Host(this.#nextName(), scheduler)
     const next = (): Operation =>
       this.nextWrite(paths[this.#writeCount % paths.length]!, valueBytes)
     const workload = { next, answered() {} }
-    const settings = settingsFor(server)
+    const settings = { ...settingsFor(server), ...pace }
     const client = new SimulatedClient(host, { world, network, settings, workload })
     network.addHost(host)
     client.start()

@@ -81,6 +81,25 @@ async function electSlowly(stage: Stage, syncMs: number): Promise<void> {
   leader.switchOn()
 }
 
+/** The leader changes while fsyncs are delayed for clients that await each write. */
+async function groupCommit({ bed, clients, random, servers, leader }: Stage): Promise<void> {
+  const syncMs = random.between(20, 80)
+  const steady = { syncLeastUs: (syncMs - 2) * usPerMs, syncMostUs: syncMs * usPerMs }
+  for (const { disk } of servers) Object.assign(disk.conditions, steady)
+  const eager = { depthMax: 1, thinkMostMs: 1 }
+  const stops = [leader, ...servers].map((it) => clients.keepWriting(it, 0, eager))
+  await bed.sleep(random.between(30 * syncMs, 40 * syncMs))
+  // The servers wait in vain for this client.
+  stops.pop()!()
+  await bed.sleep(random.below(2 * syncMs))
+  if (random.chance(0.5)) await stopGracefully(bed, leader, true)
+  else leader.switchOff(true)
+  for (const stop of stops) stop()
+  await clients.expectService(running(servers), `the end of ${leader.host.name} under load`)
+  for (const { disk } of servers) Object.assign(disk.conditions, calmDisk)
+  leader.switchOn()
+}
+
 /** Stops one voter after another, most often a leader, until no quorum is left. */
 async function gracefulStops(stage: Stage): Promise<void> {
   const { bed, clients, random, servers, leader, followers } = stage
@@ -234,4 +253,5 @@ export const drills: readonly Drill[] = [
     settings: { localSessions: 'none' },
     run: busyHolders,
   },
+  { name: 'drill.group-commit', voterCounts: [3, 3, 5], period: 5, run: groupCommit },
 ]

@@ -13,6 +13,7 @@ export const probeNames: readonly string[] = [
   'client.session-is-renewed',
   'client.starved-holder-reconnects',
   'consensus.applied-tail-truncated',
+  'consensus.fsync-awaits-writers',
   'consensus.handover-begins',
   'consensus.isolated-leader-steps-down',
   'consensus.leader-awaits-early-commits',

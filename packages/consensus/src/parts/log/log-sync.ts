@@ -4,18 +4,26 @@
  */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { LogStore } from '../../engine/engine-ports.ts'
+import type { Clock } from '../../engine/peer-link.ts'
+import { CommitDelay } from './commit-delay.ts'
 
 type SyncedLog = Pick<LogStore, 'lastZxid' | 'sync'>
 
 export class LogSync {
   /** Called after every fsync, with the zxid up to which the log is durable. */
   onDurable: ((upTo: Zxid) => void) | undefined
+  /** Must be told of each appended record. */
+  readonly delay: CommitDelay
   readonly #history: SyncedLog
+  readonly #committed: () => Zxid
   #durable: Zxid
+  #syncingTo: Zxid = -1
   #isSyncing = false
   #waiting: { readonly upTo: Zxid; readonly done: () => void }[] = []
 
-  constructor(history: SyncedLog) {
+  constructor(history: SyncedLog, clock: Clock, committed: () => Zxid) {
+    this.delay = new CommitDelay(clock, () => this.request())
+    this.#committed = committed
     this.#history = history
     this.#durable = history.lastZxid
   }
@@ -30,11 +38,15 @@ export class LogSync {
     this.#durable = this.#history.lastZxid
   }
 
-  /** Starts an fsync if one is needed and none is in flight. */
+  /** Starts an fsync if one is needed, none is in flight and no writers are awaited. */
   request(): void {
     const upTo = this.#history.lastZxid
+    if (this.#waiting.length > 0) this.delay.hurry()
+    if (this.delay.shouldWait(this.#committed() >= this.#syncingTo)) return
     if (this.#isSyncing || upTo <= this.#durable) return
     this.#isSyncing = true
+    this.#syncingTo = upTo
+    this.delay.syncStarted()
     this.#history.sync(() => this.#synced(upTo))
   }
 
@@ -51,6 +63,7 @@ export class LogSync {
     this.#isSyncing = false
     assertInvariant(upTo > this.#durable, 'each fsync makes more durable', upTo, this.#durable)
     this.#durable = upTo
+    this.delay.syncEnded()
     this.onDurable?.(upTo)
     this.request()
     if (this.#waiting.length === 0) return

@@ -56,6 +56,7 @@ export class Broadcast implements Replicator {
     const { zxid, bytes } = proposal
     const kept = window.push(zxid, bytes, 0, bytes.length)
     ports.history.append(kept)
+    this.#parts.logSync.delay.appended(bytes)
     if (membership !== undefined) {
       assertInvariant(this.#pending === undefined, 'one reconfiguration is pending at a time', zxid)
       this.#pending = { zxid, membership }

@@ -72,6 +72,7 @@ export class LearnedHistory {
     const text = membershipTextIn(bytes, start, end)
     if (text !== undefined && !this.#acceptMembership(text)) return
     ports.history.append(window.push(zxid, bytes, start, end))
+    this.#parts.logSync.delay.appended(bytes, start)
     this.waitingBytes += end - start
     ports.host.requestTurnEnd()
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LogSync } from '../../src/parts/log/log-sync.ts'
+import { VirtualTime } from '../world/virtual-time.ts'
 
 /** A log whose fsyncs the test completes. */
 function slowLog(): {
@@ -20,7 +21,7 @@ function slowLog(): {
   }
   return {
     log,
-    logSync: new LogSync(log),
+    logSync: new LogSync(log, new VirtualTime(), () => 0),
     complete: () => pending.shift()!(),
     started: () => started,
   }
