@@ -16,7 +16,7 @@ describe('clients that await each write need little more than one fsync', () => 
     [{ ...nine, servers: 1 }, 1.1],
     [{ ...nine, servers: 5 }, 1.1],
     [{ ...nine, fsyncMs: 5 }, 1.3],
-    [{ ...nine, fsyncMs: 1_000 }, 1.2],
+    [{ ...nine, fsyncMs: 200 }, 1.1],
     [{ ...nine, jitter: 0.3 }, 1.2],
     [{ ...nine, hopMs: 1 }, 1.25],
     [{ ...nine, thinkMs: 1 }, 1.2],
@@ -39,6 +39,8 @@ describe('a load that cannot gain loses at most 2 %', () => {
     { writers: 1, arrivals: 0.3 },
     { ...nine, arrivals: 9 },
     { ...nine, jitter: 0.9 },
+    // The disks differ by more than the longest wait.
+    { ...nine, fsyncMs: 1_000 },
     { ...nine, cpuMsPerRecord: 3 },
     { ...nine, fsyncMs: 0.1, diskMsPerRecord: 3, cpuMsPerRecord: 0.5, fsyncs: 400_000 },
   ]

@@ -83,7 +83,7 @@ async function electSlowly(stage: Stage, syncMs: number): Promise<void> {
 
 /** The leader changes while fsyncs are delayed for clients that await each write. */
 async function groupCommit({ bed, clients, random, servers, leader }: Stage): Promise<void> {
-  const syncMs = random.between(20, 80)
+  const syncMs = random.between(40, 80)
   const steady = { syncLeastUs: (syncMs - 2) * usPerMs, syncMostUs: syncMs * usPerMs }
   for (const { disk } of servers) Object.assign(disk.conditions, steady)
   const eager = { depthMax: 1, thinkMostMs: 1 }

@@ -166,7 +166,8 @@ export class CommitDelay {
     // A returned writer needs the round and one fsync instead of two fsyncs. That saves nothing if the disk's time grows with the bytes.
     const ownMs = end.atMs - round.startMs + (isApplied ? durationMs : fsyncMs)
     const savedMs = returnedCount * Math.max(-fsyncMs, 2 * fsyncMs - ownMs)
-    const lostMs = waitMs * (ready.count - round.durableCount + lateCount / 2)
+    // A longer cycle costs each of the other records half of the wait on average.
+    const lostMs = (waitMs / 2) * (ready.count - round.durableCount + lateCount)
     const saving = (savedMs - lostMs) / fsyncMs / (end.count - round.durableCount + lateCount)
     this.#saving += weight * (Math.max(-1, saving) - this.#saving)
     if (this.#waitCount !== undefined) this.#waitCount++
