@@ -121,6 +121,10 @@ export interface HardStateStore extends EpochStore {
   readonly hardState: HardState | undefined
   /** Replaces the record atomically. One call is in flight at a time, and a diskless server makes none. */
   writeHardState(state: HardState, done: () => void): void
+  /** Does the first half of a likely write, which changes no record: at once if `done` waits for it, and otherwise in the background. */
+  prepareVote?(vote: HardState, done?: () => void): void
+  /** Whether only the second half of this record's write is left. */
+  isPrepared?(state: HardState): boolean
 }
 
 /**

@@ -26,6 +26,8 @@ export class DurableState {
   /** A damaged server has given up its vote. That is stored only with the next update, since its data may yet turn up. */
   #isUnstored = false
   #isWriting = false
+  /** The last operation only prepared a write, or completed a prepared one. */
+  #wasHalfWrite = false
   /** Callbacks for the write in flight, and for the one after it. */
   #waiting: (() => void)[] = []
   #waitingForNext: (() => void)[] | undefined
@@ -77,7 +79,7 @@ export class DurableState {
     return this.#isDiskless ? this.#current.epoch : this.#storedEpoch
   }
 
-  /** How long the last vote took to store. It is capped, because a single stall says little about the next write. */
+  /** How long the last vote would have taken to store unprepared, as a peer's may be. It is capped, because a single stall says little about the next write. */
   get voteMs(): number {
     return this.#lastVote.durationMs
   }
@@ -97,10 +99,16 @@ export class DurableState {
     if (!this.#isBlank && !this.#isDiskless && !this.#isUnstored) this.#write()
   }
 
-  /** Rewrites the hard state to measure how long a vote takes to store now. */
-  rehearseVote(): void {
+  /** Prepares the vote of this server's next campaign. */
+  expectCampaign(votedFor: number): void {
+    const epoch = this.#current.epoch + 1
+    this.#store.prepareVote?.({ ...this.#current, standing: 'member', epoch, votedFor })
+  }
+
+  /** Prepares a vote, or else rewrites the hard state, and measures how long a vote takes to store now. */
+  rehearseVote(epoch: number, votedFor: number): void {
     if (this.#isBlank || this.#isDiskless || this.#isUnstored || this.#isWriting) return
-    this.#write()
+    this.#write(this.#store.prepareVote && { ...this.#current, epoch, votedFor })
     this.#timeVote()
   }
 
@@ -141,19 +149,24 @@ export class DurableState {
   #timeVote(): void {
     const sinceMs = this.#clock.nowMs
     this.whenDurable(() => {
-      const storedAtMs = this.#clock.nowMs
+      const { nowMs } = this.#clock
+      const savedMs = this.#wasHalfWrite ? Math.min(nowMs - sinceMs, this.#voteMsMax / 2) : 0
+      const storedAtMs = nowMs + savedMs
       this.#lastVote = { durationMs: Math.min(storedAtMs - sinceMs, this.#voteMsMax), storedAtMs }
     })
   }
 
-  #write(): void {
+  /** @param likelyVote is only prepared, in place of a write */
+  #write(likelyVote?: HardState): void {
     assertInvariant(!this.#isBlank && !this.#isUnstored, 'only a decided hard state is stored')
     assertInvariant(!this.#isDiskless, 'a diskless server stores nothing')
     if (isSimulated()) assertInvariant(!this.#isWriting, 'one hard state is written at a time')
     const { epoch } = this.#current
     this.#isWriting = true
-    this.#store.writeHardState(this.#current, () => {
-      this.#storedEpoch = epoch
+    const isHalf = likelyVote !== undefined || this.#store.isPrepared?.(this.#current) === true
+    const written = (): void => {
+      if (likelyVote === undefined) this.#storedEpoch = epoch
+      this.#wasHalfWrite = isHalf
       const due = this.#waiting
       const next = this.#waitingForNext
       this.#waiting = next ?? []
@@ -161,7 +174,9 @@ export class DurableState {
       this.#isWriting = false
       if (next !== undefined) this.#write()
       for (const done of due) done()
-    })
+    }
+    if (likelyVote === undefined) this.#store.writeHardState(this.#current, written)
+    else this.#store.prepareVote!(likelyVote, written)
   }
 }
 

@@ -244,7 +244,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
       !state.isDurable &&
       (lastZxid - log.lastZxid || from - options.serverId) > 0
     if (state.isBlank) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)
-    state.rehearseVote()
+    state.rehearseVote(this.#eligibility.nextEpoch, from)
     if (withdraws || this.#activity instanceof LeaderSearch)
       this.#switchTo(this.#search(yieldSteps), '')
   }
@@ -421,6 +421,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
         this.#isServing = true
         this.#eligibility.termStarted()
         this.#newerLeader.termStarted(epoch)
+        this.#server.state.expectCampaign(this.#server.options.serverId)
         this.#unreachable = undefined
       },
       turnEnded: (): void => this.turnEnded(),

@@ -66,7 +66,7 @@ export interface DiskHistoryOptions extends LoadPacing {
   readonly keepsCommitted?: boolean
   /** The engine whose files are compared with the durable mark. */
   readonly consensus?: ConsensusName
-  /** Without a timer, the durable mark is not raised. */
+  /** Without a timer, the durable mark is not raised, and the next election's files are not prepared. */
   readonly after?: (delayMs: number, run: () => void) => Appointment
   /** Is notified of each change to this history, except for the transactions that are applied while the server leads or follows. */
   readonly observer?: HistoryObserver | undefined

@@ -257,6 +257,14 @@ export class DiskHistory
     this.#guard.writeHardState(state, this.#guarded(done))
   }
 
+  prepareVote(vote: HardState, done?: () => void): void {
+    this.#guard.files.hardState.prepareVote(vote, done && this.#guarded(done))
+  }
+
+  isPrepared(state: HardState): boolean {
+    return this.#guard.files.hardState.isPrepared(state)
+  }
+
   setPeersWithData(serverIds: readonly number[]): void {
     this.#guard.mark.setPeers(serverIds)
   }

@@ -6,10 +6,13 @@ import { codeProbe } from '@quorate/protocol/internal'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
+import { SpareFiles } from './spare-files.ts'
 
 type Options = Pick<
   DiskHistoryOptions,
   | 'disk'
+  | 'backgroundDisk'
+  | 'after'
   | 'dataDirectory'
   | 'logDirectory'
   | 'trustsEmptySnapshot'
@@ -21,6 +24,7 @@ type Options = Pick<
 export class EngineFiles {
   readonly epochs: HistoryEpochs
   readonly hardState: HardStateFile
+  readonly spares: SpareFiles
   /** Whether {@link read} has failed, so that this server may have forgotten a promise. */
   isLost = false
   readonly #options: Options
@@ -29,8 +33,9 @@ export class EngineFiles {
   constructor(options: Options, failed: (error: Error) => void) {
     this.#options = options
     this.#directory = versionDirectory(options.dataDirectory)
-    this.epochs = new HistoryEpochs(options.disk, this.#directory, failed)
-    this.hardState = new HardStateFile(options.disk, this.#directory)
+    this.spares = new SpareFiles(options, this.#directory)
+    this.epochs = new HistoryEpochs(options.disk, this.#directory, this.spares, failed)
+    this.hardState = new HardStateFile(options.disk, this.#directory, this.spares)
   }
 
   /** Zab's epoch files are not created in a directory that has Raft or Paxos state: Zab is going to refuse that directory. */

@@ -10,9 +10,10 @@ import {
   hardStateFileName,
   parseHardState,
 } from '@quorate/consensus'
-import { type Disk, type Done, writeFileAtomically } from '@quorate/log'
+import type { Disk, Done } from '@quorate/log'
 import { readHead } from '@quorate/log/internal'
 import { assertInvariant } from '@quorate/protocol'
+import type { Spare, SpareFiles } from './spare-files.ts'
 
 /** Longer than any valid file. */
 const fileBytesMax = 512
@@ -20,11 +21,13 @@ const fileBytesMax = 512
 export class HardStateFile {
   readonly #disk: Disk
   readonly #directory: string
+  readonly #spares: SpareFiles
   #state: HardState | undefined
   #isWriting = false
 
   /** @param directory the version-2 folder of dataDir */
-  constructor(disk: Disk, directory: string) {
+  constructor(disk: Disk, directory: string, spares: SpareFiles) {
+    this.#spares = spares
     this.#disk = disk
     this.#directory = directory
   }
@@ -37,22 +40,34 @@ export class HardStateFile {
   /** @throws EngineError HARD_STATE_BAD */
   read(): void {
     if (!this.#disk.list(this.#directory).includes(hardStateFileName)) return
-    const bytes = readHead(this.#disk, this.#path, fileBytesMax)
+    const bytes = readHead(this.#disk, `${this.#directory}/${hardStateFileName}`, fileBytesMax)
     this.#state = parseHardState(String.fromCharCode(...bytes))
   }
 
   write(state: HardState, done: Done): void {
     assertInvariant(!this.#isWriting, 'at most one write of the hard state is in flight')
     this.#isWriting = true
-    const bytes = Uint8Array.from(formatHardState(state), (letter) => letter.charCodeAt(0))
-    writeFileAtomically(this.#disk, this.#path, bytes, (error) => {
+    if (state.epoch !== this.#state?.epoch) this.#spares.schedule([])
+    this.#spares.replace(hardStateFileName, formatHardState(state), (error) => {
       this.#isWriting = false
       if (error === undefined) this.#state = state
       done(error)
     })
   }
 
-  get #path(): string {
-    return `${this.#directory}/${hardStateFileName}`
+  prepareVote(vote: HardState, done?: () => void): void {
+    if (done === undefined) return this.#spares.schedule(sparesOf(vote, 'next'))
+    for (const [index, spare] of sparesOf(vote, 'peer').entries())
+      this.#spares.prepare(spare, index === 0 ? done : () => {})
   }
+
+  isPrepared(state: HardState): boolean {
+    return this.#spares.find(hardStateFileName, formatHardState(state)) !== undefined
+  }
+}
+
+/** A Paxos acceptor goes on to accept the ballot that it has promised. */
+function sparesOf(vote: HardState, kind: string): Spare[] {
+  const states = vote.engine === 'paxos' ? [vote, { ...vote, acceptedEpoch: vote.epoch }] : [vote]
+  return states.map((it, index) => [`${hardStateFileName}.${kind}${index}`, formatHardState(it)])
 }

@@ -9,8 +9,11 @@
  * currentEpoch that it has. Apache ZooKeeper uses currentEpoch.tmp, or refuses to start (ZOOKEEPER-1653, 4269). Quorate ignores the tmp
  * file, because its epoch was never acknowledged and the file may be torn.
  */
-import { type Disk, type EpochName, LogError, readEpoch, writeEpoch } from '@quorate/log'
+import { type Disk, type EpochName, LogError, readEpoch } from '@quorate/log'
 import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
+import type { SpareFiles } from './spare-files.ts'
+
+const names: readonly EpochName[] = ['acceptedEpoch', 'currentEpoch']
 
 interface EpochWrite {
   readonly name: EpochName
@@ -23,6 +26,7 @@ export class HistoryEpochs {
   acceptedEpoch = 0
   readonly #disk: Disk
   readonly #directory: string
+  readonly #spares: SpareFiles
   readonly #failed: (error: Error) => void
   readonly #waiting: EpochWrite[] = []
   #isCurrentWritten = false
@@ -31,7 +35,8 @@ export class HistoryEpochs {
   #isOver = false
 
   /** @param directory the version-2 folder of dataDir */
-  constructor(disk: Disk, directory: string, failed: (error: Error) => void) {
+  constructor(disk: Disk, directory: string, spares: SpareFiles, failed: (error: Error) => void) {
+    this.#spares = spares
     this.#disk = disk
     this.#directory = directory
     this.#failed = failed
@@ -85,12 +90,15 @@ export class HistoryEpochs {
     const next = this.#waiting.shift()
     if (next === undefined) return
     this.#isWriting = true
-    writeEpoch(this.#disk, this.#directory, next, (error) => {
+    this.#spares.schedule([])
+    this.#spares.replace(next.name, `${next.value}`, (error) => {
       if (this.#isOver) return
       if (error !== undefined) return this.#failed(error)
       assertInvariant(this.#isWriting, 'each write of an epoch completes once', next.name)
       this.#isWriting = false
       this[next.name] = next.value
+      if (next.name === 'currentEpoch' && next.value > 0)
+        this.#spares.schedule(names.map((name) => [`${name}.next`, `${this.acceptedEpoch + 1}`]))
       next.done()
       this.#writeNext()
     })

@@ -330,6 +330,9 @@ describe('Server in an ensemble', () => {
       }
       return file
     })
+    // A prepared epoch would need no space.
+    const spare = join(ensemble.directory(1), 'version-2/acceptedEpoch.next.tmp')
+    fs.mkdirSync(spare, { recursive: true })
     await ensemble.start(1, { ...machine, freeBytes: async () => 0 })
     await ensemble.start(2)
     await ensemble.leader()

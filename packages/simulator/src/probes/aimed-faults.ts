@@ -2,6 +2,7 @@
 import { DiskError } from '@quorate/log'
 import { SimulatedClient } from '../client/simulated-client.ts'
 import { superCredentials } from '../client/super-user.ts'
+import { stateDirectory } from '../disk/file-damage.ts'
 import { loseData, lossKinds } from '../faults/disk-faults.ts'
 import type { FaultTargets } from '../faults/fault.ts'
 import { deposeLeader, later } from '../faults/leader-changes.ts'
@@ -41,9 +42,6 @@ export type AimedFault =
   | 'data loss'
   | 'reconfiguration'
 
-/** Replacing an epoch file takes a write and two fsyncs. Before the last, the epoch is stored but not announced. */
-const replacementOperationCount = 3
-
 export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   crash(aim) {
     aim.server.end(aim.random.chance(0.6))
@@ -52,15 +50,19 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
   /** The next few leaders crash at the same disk operation, before they serve. One that crashes twice in a row misses the next election. */
   'crash loop'(aim) {
     const { random, ensemble } = aim
-    const [servers, count] = [
-      ensemble?.servers ?? [],
-      random.chance(0.7) ? replacementOperationCount : random.between(1, 8),
-    ]
+    const servers = ensemble?.servers ?? []
+    // Right after its file is renamed, a Zab leader's epoch is stored but not announced.
+    const awaitsRename = random.chance(0.7) && acceptedEpochOf(aim.server) !== undefined
+    const count = awaitsRename ? 1 : random.between(1, random.pick([3, 8]))
     let leftCount = 4
     let last: Machine | undefined
     const arm = (server: EnsembleServer): void => {
-      const counts = (): boolean =>
-        leftCount > 0 && !server.isCalm && server.isLeading && server.role === undefined
+      let epoch = acceptedEpochOf(server)
+      const counts = (): boolean => {
+        if (leftCount <= 0 || server.isCalm || server.role !== undefined) return false
+        if (!server.isLeading) epoch = acceptedEpochOf(server)
+        return server.isLeading && (!awaitsRename || epoch !== acceptedEpochOf(server))
+      }
       server.disk.interruptAfter('crash loop', { count, counts }, () => {
         server.end(random.chance(0.1))
         later(aim, 5, 'restarts a server', () => server.start())
@@ -146,6 +148,10 @@ export const aimedFaults: Readonly<Record<AimedFault, Begin>> = {
       return
     }
   },
+}
+
+function acceptedEpochOf({ disk }: Machine): string | undefined {
+  return disk.contents(`${stateDirectory}/acceptedEpoch`)?.join()
 }
 
 function isolateUntilLed(aim: Aim): void {

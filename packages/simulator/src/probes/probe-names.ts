@@ -29,6 +29,7 @@ export const probeNames: readonly string[] = [
   'history.removal-finds-bad-snapshot',
   'history.snapshot-aborted',
   'history.snapshot-awaits-log',
+  'history.spare-sync-begins',
   'history.starts-without-disk',
   'history.truncation-begins',
   'history.unapplied-tail-truncated',

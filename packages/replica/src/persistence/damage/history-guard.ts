@@ -115,11 +115,12 @@ export class HistoryGuard {
   }
 
   close(done: () => void): void {
-    this.repair.whenIdle(() => this.mark.close(done))
+    this.files.spares.stop(() => this.repair.whenIdle(() => this.mark.close(done)))
   }
 
   abandon(): void {
     this.files.epochs.stop()
+    this.files.spares.stop(() => {})
     this.mark.suspend()
   }
 

@@ -149,6 +149,7 @@ test('a failure to raise the mark is reported once, and a failure to lower it is
 test('the mark claims no epoch whose write is in flight', () => {
   const member = new GuardedMember()
   holdSyncs(member.disk, (path) => path.includes('Epoch'))
+  member.disk.syncNames = () => {}
   member.history.writeEpoch('currentEpoch', 3, () => {})
   member.history.setPeersWithData([2])
   assert.equal(member.mark.currentEpoch, 2)
