@@ -86,7 +86,10 @@ export class Steering {
         this.#begin(random.pick(kinds), probe, random.shuffled([host, peer]))
         if (random.chance(0.35)) next()
       })
-    const disk = servers.find((it) => it.host === host)?.disk
+    const server = servers.find((it) => it.host === host)
+    // This step lasts for a single fsync, which the random faults would nearly always miss.
+    if (probe === 'history.spare-sync-begins') return server?.crashAtOperation(1, next)
+    const disk = server?.disk
     if (disk === undefined || random.chance(0.6)) return next()
     const count = random.between(1, 10)
     disk.interruptAfter(probe, { count, counts: () => true, goesOn: true }, next)
