@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+import { before, describe, it } from 'node:test'
 import { setImmediate as turnEnd } from 'node:timers/promises'
 import { MemoryDisk, type MemoryDiskOptions } from '@quorate/log'
 import { connectRequest, createRequest, encode, OpCode, openAcl } from '@quorate/protocol'
 import { type ClientConnection, type ClientLink, replicaDefaults } from '@quorate/replica'
+import { atTurnEnd } from '../src/event-loop/turn-end.ts'
 import type { SocketLink } from '../src/network/client-port/socket-link.ts'
 import { nativePlatform } from '../src/platform/native-platform.ts'
 import { ReplicaDriver } from '../src/replica-driver.ts'
@@ -74,6 +75,9 @@ async function completeUntil(disk: MemoryDisk, work: Promise<unknown>): Promise<
 }
 
 describe('ReplicaDriver', () => {
+  // Connections that earlier tests of this process accepted would extend the first turn.
+  before(() => new Promise<void>(atTurnEnd))
+
   it('syncs once the turn has ended, and acknowledges after the sync', async () => {
     const { disk, driver, link, receive } = setUp({ isQueued: true })
     receive(connectFrame())
