@@ -32,7 +32,8 @@ export interface AdminContext {
   readonly unlimitedLog: LogSink<LogCode>
   /** Aborted when the admin server stops. */
   readonly closing: AbortSignal
-  readonly eventLoopDelays: HistogramView
+  /** The first call starts the measurement, which wakes the process ten times a second. */
+  readonly eventLoopDelays: () => HistogramView
   /** Undefined while the server loads its data. */
   server(): RunningServer | undefined
   /** Do not keep the result: a server is rebuilt when its disk fills up. */

@@ -58,6 +58,7 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
   const { superDigest } = new Administrator(config)
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
+  let delays: HistogramView | undefined
   const shared: SharedContext = {
     config,
     settings: options.settings ?? [],
@@ -65,7 +66,7 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
     log: new RateLimitedLog(options.log, () => performance.now()),
     unlimitedLog: options.log,
     closing: closing.signal,
-    eventLoopDelays: measureEventLoopDelays(closing.signal),
+    eventLoopDelays: () => (delays ??= measureEventLoopDelays(closing.signal)),
     server: () => server,
     operations: () => server?.operations,
     requireOperations: () => server?.operations ?? throwStarting(),

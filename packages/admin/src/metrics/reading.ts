@@ -55,7 +55,7 @@ export function takeReading(context: MetricsContext): Reading {
     ensemble: isServing && inspection.mode !== 'read-only' ? inspection.ensemble : undefined,
     groups: inspection?.groupFigures() ?? [],
     autopilot: autopilotReport(context.operations()),
-    eventLoopDelays: context.eventLoopDelays,
+    eventLoopDelays: context.eventLoopDelays(),
     httpsExpiresAtMs: context.httpsExpiresAtMs(),
     load: context.operations()?.load?.status(),
     memory: context.operations()?.memory,

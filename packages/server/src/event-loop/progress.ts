@@ -14,7 +14,8 @@ const blockedMsMax = 30_000
 
 const listeners = new Set<ProgressListener>()
 let dueAtMs = 0
-let blockedSinceMs: number | undefined
+let blockedSinceMs = 0
+let iteration = -1
 
 /** The listener runs in the middle of other work, so it must not enter a replica. @returns a function that removes it */
 export function onProgress(listener: ProgressListener): () => void {
@@ -28,10 +29,10 @@ export function progressed(): void {
   const nowMs = performance.now()
   if (nowMs < dueAtMs) return
   dueAtMs = Math.ceil(nowMs) + progressIntervalMs
-  if (blockedSinceMs === undefined) {
-    blockedSinceMs = nowMs
-    setImmediate(() => (blockedSinceMs = undefined))
-  }
+  // The test kit also runs on Bun and Deno, which may not count iterations.
+  const loopCount = performance.nodeTiming?.uvMetricsInfo?.loopCount ?? nowMs
+  if (loopCount !== iteration) blockedSinceMs = nowMs
+  iteration = loopCount
   const blockedMs = nowMs - blockedSinceMs
   if (blockedMs <= blockedMsMax) for (const listener of listeners) listener(blockedMs)
 }

@@ -13,6 +13,7 @@ interface Hierarchy {
   readonly groups: readonly { readonly directory: string; readonly isOwn: boolean }[]
 }
 
+export const mountInfoPath = '/proc/self/mountinfo'
 const usualMountPoints = { cgroup: '/sys/fs/cgroup/memory', cgroup2: '/sys/fs/cgroup' }
 const usedPatterns = {
   cgroup: /^total_(?:rss|shmem) (\d+)$/gm,
@@ -31,7 +32,7 @@ export class CgroupLimit {
     const memberships = yield '/proc/self/cgroup'
     // A host can have thousands of mounts, so they are read again only if the process has been moved.
     if (memberships !== this.#memberships) {
-      this.#hierarchy = hierarchyOf({ memberships, mountInfo: yield '/proc/self/mountinfo' })
+      this.#hierarchy = hierarchyOf({ memberships, mountInfo: yield mountInfoPath })
       this.#memberships = memberships
     }
     const { type, groups = [] } = this.#hierarchy ?? {}

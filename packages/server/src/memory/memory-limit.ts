@@ -4,7 +4,8 @@ import { readFile } from 'node:fs/promises'
 import { freemem, totalmem } from 'node:os'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { ifReadable } from '@quorate/protocol/internal'
-import { CgroupLimit, type FileReads } from './cgroup-limit.ts'
+import { CgroupLimit, type FileReads, mountInfoPath } from './cgroup-limit.ts'
+import { KernelFiles } from './kernel-files.ts'
 
 const limitKey = 'quorate.memoryLimitBytes'
 /** Holds 0 until the limit has been read. */
@@ -15,6 +16,7 @@ setEnvironmentData(limitKey, limit)
 
 const unavailableCodes = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED'])
 const cgroup = new CgroupLimit()
+const files = new KernelFiles()
 let machineBytes: number | undefined
 let refreshing: Promise<void> | undefined
 
@@ -40,10 +42,16 @@ async function refresh(): Promise<void> {
   try {
     const reads = updateLimit()
     for (let step = reads.next(); step.done !== true;)
-      step = reads.next(await readFile(step.value, 'utf8').catch(emptyIfUnavailable))
+      step = reads.next(await readInBackground(step.value).catch(emptyIfUnavailable))
   } catch {
     // A temporary failure, such as a lack of file descriptors, must not lift the limit.
   }
+}
+
+function readInBackground(path: string): Promise<string> {
+  if (path !== mountInfoPath) return files.read(path)
+  // The process has been moved, so the open files are those of its former groups. The mounts take several reads.
+  return files.close().then(() => readFile(path, 'utf8'))
 }
 
 function* updateLimit(): FileReads<void> {

@@ -58,4 +58,8 @@ it("ignores a reservation, and follows a parent group's limit in all threads", a
   cgroups.write(`${parent}/memory.limit_in_bytes`, 1_024 * mebibyte)
   await server.program.awaitOutput(/1024 MiB instead of 24 MiB[^]*MEMORY_RECOVERED/)
   await zk.create('/units/a/new')
+
+  cgroups.write('/sys/fs/cgroup/memory/other/memory.limit_in_bytes', 768 * mebibyte)
+  cgroups.write('/proc/self/cgroup', '4:memory:/other')
+  await server.program.awaitOutput(/768 MiB instead of 1024 MiB/)
 })

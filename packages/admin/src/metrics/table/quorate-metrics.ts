@@ -135,7 +135,7 @@ export const quorateMetrics: MetricGroup = {
     {
       name: 'quorate_event_loop_delay_seconds',
       type: 'histogram',
-      help: 'How late a timer fires that is set every 100 ms. Requests wait about as long before they are read.',
+      help: 'How late a timer fires that is set every 100 ms, from the first scrape on. Requests wait about as long before they are read.',
       read: ({ eventLoopDelays }) => eventLoopDelays,
     },
     {
