@@ -29,6 +29,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   large: { script: 'large/main.ts', summary: 'the loads of large installations' },
   access: { script: 'access/main.ts', summary: 'the cost of grants, logins and revocations' },
   busy: { script: 'busy/main.ts', summary: 'write load on an overloaded machine' },
+  idle: { script: 'idle/main.ts', summary: 'the CPU time of idle servers' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },
   ensembles: { script: 'apache/ensembles.ts', summary: 'three servers against ZooKeeper' },

@@ -7,6 +7,7 @@ import {
 } from '../bench/client/client-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
 import { floodTables } from '../bench/floods/flood-report.ts'
+import { renderIdleTable } from '../bench/idle/idle-report.ts'
 import { renderLoads } from '../bench/large/large-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
 import {
@@ -44,6 +45,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
   'docs/images/engines.svg': { engines: renderEngineChart },
   'docs/reference/engine-comparison.md': {
     engines: renderEngineTables,
+    idle: renderIdleTable,
     'recovery-cuts': renderRecovery,
     'recovery-election': renderRecovery,
   },

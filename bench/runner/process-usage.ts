@@ -19,9 +19,19 @@ export function cpuMsOf(pid: number): number {
 export function watchThreads(pids: readonly number[]): () => number {
   const before = cpuNsByThread(pids)
   return () => {
-    const usedNs = [...cpuNsByThread(pids)].map(([id, ns]) => ns - (before.get(id) ?? 0))
+    const usedNs = cpuNsSince(before, pids)
     return Math.max(...usedNs) / sum(usedNs)
   }
+}
+
+/** @returns a function that gives the mean number of cores that the live threads of these processes have used since this call */
+export function watchCpus(pids: readonly number[]): () => number {
+  const [before, startMs] = [cpuNsByThread(pids), performance.now()]
+  return () => sum(cpuNsSince(before, pids)) / 1e6 / (performance.now() - startMs)
+}
+
+function cpuNsSince(before: ReadonlyMap<string, number>, pids: readonly number[]): number[] {
+  return [...cpuNsByThread(pids)].map(([id, ns]) => ns - (before.get(id) ?? 0))
 }
 
 function cpuNsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
