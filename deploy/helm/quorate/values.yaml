@@ -21,6 +21,8 @@ image:
 # Further lines of zoo.cfg. They are stored in a ConfigMap, so keep passwords out of them.
 config:
   tickTime: 2000
+  # Keeps the leader in the zone of the writers.
+  # quorate.leaderZone: eu-west-1a
   # All clients may share one source address behind a proxy or a node port.
   maxClientCnxns: 0
   4lw.commands.whitelist: srvr,ruok,mntr

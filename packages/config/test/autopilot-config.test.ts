@@ -57,3 +57,24 @@ describe('quorate.zone', () => {
       assert.throws(() => member(`quorate.zone=${zone}`), { code: 'CONFIG_VALUE_INVALID' })
   })
 })
+
+describe('quorate.leaderZone', () => {
+  it('prefers the servers that have that zone', () => {
+    for (const own of ['quorate.zone=a', 'quorate.zone=b', ''])
+      assert.deepEqual(member(`quorate.leaderZone=a\n${own}`).config.ensemble?.leaderZone, {
+        name: 'a',
+        isOwn: own.endsWith('a'),
+      })
+  })
+
+  it('is one label', () => {
+    assert.throws(() => member('quorate.leaderZone=a,b'), /quorate\.leaderZone.*1 to 63 letters/)
+  })
+
+  it('has no effect on a standalone server, which notes that', () => {
+    assert.match(
+      JSON.stringify(resolveLines('quorate.leaderZone=a').notices),
+      /leaderZone.*standalone/,
+    )
+  })
+})

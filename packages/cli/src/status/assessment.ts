@@ -50,7 +50,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     )
   const has = (...healths: readonly MemberHealth[]): boolean =>
     members.some(({ health }) => healths.includes(health))
-  const notes = [...dataNotes(members), ...stallNotes(members)]
+  const notes = [...dataNotes(members), ...stallNotes(members), ...zoneNotes(members)]
   if (survey.discoveryProblem !== undefined)
     notes.push(
       `Cannot read the list of members (${survey.discoveryProblem}), so only the given addresses were checked. List every member, or add conf to 4lw.commands.whitelist.`,
@@ -84,6 +84,15 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     )?.serving?.failureTolerance,
     notes: [...doubts, ...notes],
   }
+}
+
+function zoneNotes(members: readonly AssessedMember[]): string[] {
+  const voters = members.filter(({ serving }) => serving && serving.role !== 'observer')
+  const [zone, ...others] = new Set(voters.map(({ serving }) => serving!.leaderZone?.name))
+  if (others.length > 0) return ['The voters differ in quorate.leaderZone, so it has no effect.']
+  const ids = voters.filter(({ serving }) => serving!.leaderZone?.isOwn).map(({ id }) => id ?? '?')
+  const servers = ids.map((id) => `server ${id}`).join(' or ') || 'no serving voter is'
+  return zone === undefined ? [] : [`Preferred leader: ${servers} in zone ${zone}.`]
 }
 
 function assessMember(

@@ -93,3 +93,17 @@ it('asks for more voters in a dispute only if one is down', () => {
   const members = [{ probe: parseSrvr(lines('leader', disputed)) }, down]
   assert.match(assess({ members, isListOnly: false }, 10).notes.join(), /Start the voters/)
 })
+
+it('names the preferred leaders, or says why there is none', () => {
+  const srvr = 'Zookeeper version: 3\nConnections: 1\nOutstanding: 0\nZxid: 0x1\nNode count: 5\n'
+  const noteOf = (...zones: string[]): string => {
+    const members = zones.map((zone, at) => ({
+      id: at + 1,
+      probe: parseSrvr(`${srvr}Mode: ${at ? 'follower' : 'leader'}\nLeader zone: ${zone}\n`),
+    }))
+    return assess({ members, isListOnly: false }, 10).notes.join()
+  }
+  assert.equal(noteOf('a outside', 'a inside'), 'Preferred leader: server 2 in zone a.')
+  assert.match(noteOf('a outside', 'a outside'), /no serving voter is in zone a/)
+  assert.match(noteOf('a inside', ''), /differ in quorate.leaderZone/)
+})

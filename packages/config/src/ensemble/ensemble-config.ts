@@ -12,6 +12,7 @@ import { parseMyId } from './my-id.ts'
 import { type PeerTlsConfig, peerTlsOf } from '../security/peer-tls-config.ts'
 import { type PeerSaslConfig, peerSaslConfigOf } from '../security/peer-sasl-config.ts'
 import { describeSetting } from '../settings/raw-setting.ts'
+import { zoneOf } from '../scaling/autopilot-config.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { ConfigReading } from '../sources/config-text.ts'
 
@@ -41,6 +42,8 @@ export interface EnsembleConfig {
   readonly localSessionsUpgradingEnabled: boolean
   /** Whether the leader accepts client connections. */
   readonly leaderServes: boolean
+  /** `quorate.leaderZone`, and whether this server is in it. Default: none. */
+  readonly leaderZone?: { readonly name: string; readonly isOwn: boolean }
   /** Whether client connections are kept through a leader change. Default true. */
   readonly holdsConnections?: boolean
   /** Whether servers may have several addresses. */
@@ -66,6 +69,7 @@ export type EnsembleOptions = Omit<EnsembleConfig, 'serverId' | 'membershipFiles
 export function ensembleOptionsOf(settings: Settings, joining?: JoinConfig): EnsembleOptions {
   const sasl = peerSaslConfigOf(settings)
   const peerTls = peerTlsOf(settings)
+  const zone = zoneOf(settings, 'quorate.leaderZone')
   return {
     zab: {
       ...zabOf(settings),
@@ -73,6 +77,7 @@ export function ensembleOptionsOf(settings: Settings, joining?: JoinConfig): Ens
       ...(joining?.enrolment && { standaloneEnabled: false }),
     },
     ...(peerTls && { peerTls }),
+    ...(zone && { leaderZone: { name: zone, isOwn: zone === zoneOf(settings) } }),
     listensOnAllIps: settings.switch('quorumListenOnAllIPs'),
     electionPortBindRetry: settings.integer('electionPortBindRetry'),
     observerMasterPort: settings.integer('observerMasterPort'),

@@ -38,6 +38,11 @@ export const autopilotKeys: readonly ConfigKey[] = keysOf(
       kind: text('1 to 63 letters, digits, dots, hyphens and underscores'),
       doc: 'The failure domain of this server, such as a rack or an availability zone. Autopilot spreads the voters over the zones.',
     },
+    {
+      name: 'quorate.leaderZone',
+      kind: text('the `quorate.zone` of some voters'),
+      doc: 'The zone in which the leader should be. A healthy voter there takes over after 15 stable ticks. Give every member the same value.',
+    },
   ],
   { isOfEnsembles: true, property: 'none' },
 )

@@ -44,8 +44,8 @@ export function autopilotOf(settings: Settings, found: FoundMembership): Autopil
   return { policy, zone: zoneOf(settings), isObserverOnly }
 }
 
-function zoneOf(settings: Settings): string | undefined {
-  const zone = settings.optional('quorate.zone') as string | undefined
+export function zoneOf(settings: Settings, key = 'quorate.zone'): string | undefined {
+  const zone = settings.optional(key) as string | undefined
   if (zone === undefined || /^[\w.-]{1,63}$/.test(zone)) return zone
-  throw settings.invalid('quorate.zone', '1 to 63 letters, digits, dots, hyphens and underscores.')
+  throw settings.invalid(key, '1 to 63 letters, digits, dots, hyphens and underscores.')
 }

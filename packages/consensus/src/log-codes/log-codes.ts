@@ -250,6 +250,8 @@ const table = {
   LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet, a malformed configuration or a malformed transaction.', action: 'If it repeats, report a bug with the logs of both servers.' },
   LEADER_WITHOUT_QUORUM: { area: 'roles', level: 'warn', meaning: 'This leader did not gain a quorum within `initLimit`, or has lost its quorum.', action: 'Check the other voters and the network. If synchronisation takes too long, raise `initLimit`.' },
   TRANSFER_STARTED: { area: 'roles', level: 'info', meaning: 'A transfer, drain or stop is moving the leadership of `group` to the server `to`. Group 0 is the ensemble or its root group.' },
+  LEADER_ZONE_TRANSFER: { area: 'roles', level: 'info', meaning: 'This leader is handing over to the server `to`, which is in `quorate.leaderZone`. `attempt` counts the transfers since that server last led for an hour.' },
+  LEADER_ZONE_WAITING: { area: 'roles', level: 'info', meaning: 'This leader is outside `quorate.leaderZone`, and keeps its role for the reason in the message.' },
   LEADER_HANDED_OVER: { area: 'roles', level: 'warn', meaning: 'This leader stepped down for a reconfiguration or a leadership transfer.' },
   LEARNER_LAGGING: { area: 'roles', level: 'warn', meaning: 'A follower or observer lacks transactions that were committed two ticks ago, and at least 4 s ago.', action: 'Check the link to that server, and its disk.' },
   LEADER_DISK_SLOW: { area: 'roles', level: 'warn', meaning: 'This leader’s log lagged behind its followers’ (`quorate.leaderDiskLag`), so it briefly votes for others.', action: 'Check its disk.' },

@@ -4,7 +4,7 @@
  * 1. A tolerance of N means that after the loss of any N servers, every group has a majority of voters that are in sync.
  * 2. Whatever is unknown counts as failed.
  */
-import type { EngineStatus } from '../engine/engine.ts'
+import type { EngineStatus, LearnerStatus } from '../engine/engine.ts'
 import { HierarchicalQuorums } from './hierarchical-quorums.ts'
 import type { Membership } from './membership.ts'
 
@@ -54,18 +54,22 @@ export interface LeaderState {
   readonly tickTimeMs: number
 }
 
+export function isLearnerInSync(
+  { isCaughtUp, lastContactMs }: LearnerStatus,
+  { nowMs, tickTimeMs }: Pick<LeaderState, 'nowMs' | 'tickTimeMs'>,
+): boolean {
+  return isCaughtUp === true && nowMs - lastContactMs <= contactTicks * tickTimeMs
+}
+
 /** The health of group 0. Undefined unless this server leads it, and for weighted quorums. Call it only while the server serves. */
 export function rootHealthOf(leader: LeaderState): GroupHealth | undefined {
-  const { serverId, status, memberships, nowMs, tickTimeMs } = leader
+  const { serverId, status, memberships } = leader
   const own = status?.isLogStalled === true ? [] : [serverId]
   if (memberships === undefined) return { id: 0, voters: [serverId], inSync: own }
   const { committed, lastSeen } = memberships
   if (status?.state !== 'leading' || committed.quorums instanceof HierarchicalQuorums)
     return undefined
-  const learners = status.learners.filter(
-    ({ isCaughtUp, lastContactMs }) =>
-      isCaughtUp === true && nowMs - lastContactMs <= contactTicks * tickTimeMs,
-  )
+  const learners = status.learners.filter((it) => isLearnerInSync(it, leader))
   return {
     id: 0,
     voters: committed.quorums.voterIds,

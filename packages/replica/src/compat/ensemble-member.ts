@@ -22,6 +22,7 @@ import { ServerReplica } from '../composition/server-replica.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
+import type { EnsembleParts } from '../member/ensemble-deployment.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 /** The ports of a `ServerReplica` in one object, with a dial method for each peer port. */
@@ -51,6 +52,7 @@ export interface EnsembleMemberOptions {
   readonly saysAllAddresses: boolean
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean
+  readonly leaderZone?: EnsembleParts['leaderZone']
   readonly history: HistorySettings
 }
 
@@ -68,6 +70,7 @@ export class EnsembleMember extends ServerReplica implements ConsensusHost {
         consensus: options.consensus ?? 'zab',
         engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
         isReadOnlyModeEnabled: options.isReadOnlyModeEnabled,
+        leaderZone: options.leaderZone,
         peers: peerDriverOf(driver),
       },
     })

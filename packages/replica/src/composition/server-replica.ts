@@ -27,6 +27,7 @@ import type { SaveState } from '../persistence/periodic-snapshots.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { EnsembleDeployment, type EnsembleParts } from '../member/ensemble-deployment.ts'
+import { PreferredLeader } from '../member/preferred-leader.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Deployment } from './deployment.ts'
 import type { DiskStorage } from './disk-storage.ts'
@@ -52,6 +53,7 @@ export class ServerReplica {
   readonly inspection: ReplicaInspection
   protected readonly terms: TermHost
   readonly #deployment: Deployment
+  readonly #preferred: PreferredLeader | undefined
   #engine: Engine | undefined
   #isStopped = false
   /** Set while {@link repair} replaces the engine. */
@@ -72,6 +74,14 @@ export class ServerReplica {
     })
     this.#deployment = this.terms.deployment
     this.inspection = new ReplicaInspection(this.terms)
+    if (parts.ensemble?.leaderZone === undefined) return
+    this.#preferred = new PreferredLeader({
+      zone: parts.ensemble.leaderZone,
+      terms: this.terms,
+      memberships: parts.ensemble.peers.memberships,
+      transfer: (id, { epoch }) =>
+        this.engineStatus()?.epoch === epoch && this.transferLeadership(id),
+    })
   }
 
   /** The server's role. It serves clients in that role only while {@link isServing}. */
@@ -170,6 +180,11 @@ export class ServerReplica {
     return this.#engine?.transferLeadership(successorId, isStopping) ?? false
   }
 
+  /** Suspends `quorate.leaderZone` for an hour of this leader's term. It is unsupported, and may change in any release. */
+  keepLeadership(epoch: number): void {
+    this.#preferred?.keep(epoch)
+  }
+
   /**
    * Makes a session expire at the next tick, whatever its client sends.
    * @returns false unless this server expires the session: the leader does for a global one, and its own server for a local one
@@ -259,8 +274,8 @@ export class ServerReplica {
 
   /** A server has opened a link with `PeerDriver.dialChanges`. */
   acceptChanges(link: PeerLink): PeerLinkListener {
-    const isReady = this.#engine !== undefined && !this.#isStopped
-    return isReady ? this.terms.changePeers.accept(link) : refuseLink(link)
+    if (this.#engine === undefined || this.#isStopped) return refuseLink(link)
+    return this.terms.changePeers.accept(link, this.#preferred?.answerer)
   }
 
   /** @returns undefined while no clients are served; the driver then closes the connection */
@@ -314,6 +329,7 @@ export class ServerReplica {
     this.terms.changePeers.ticked()
     this.terms.digests?.releaseSnapshots()
     this.terms.largeNodes.ticked()
+    this.#preferred?.ticked(this.#engine.status())
     this.inspection.sampleProgress(this.#engine.status())
     this.#maintainStore()
     this.terms.shareBacklog(true)

@@ -21,6 +21,7 @@ import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
 import { DamageSurvey } from './damage-survey.ts'
 import { HeldLink } from './held-link.ts'
+import type { LeaderZone } from './preferred-leader.ts'
 
 export interface EnsembleParts {
   readonly consensus: ConsensusName
@@ -29,6 +30,8 @@ export interface EnsembleParts {
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean
   readonly peers: PeerDriver
+  /** `quorate.leaderZone`. Default: no server is preferred. */
+  readonly leaderZone?: LeaderZone | undefined
   /** Replaces the engine, for `quorate shadow`. It is unsupported, and may change in any release. */
   readonly createEngine?: (
     name: ConsensusName,

@@ -45,6 +45,11 @@ export interface MemberWorldOptions {
   readonly reconfigEnabled?: boolean
   /** Where a member keeps its tree. Default: in memory. */
   readonly storeOf?: (serverId: number) => StoreOptions
+  readonly leaderZoneOf?: (serverId: number) => EnsembleMemberOptions['leaderZone']
+  /** Further lines of the membership. */
+  readonly extraLines?: readonly string[]
+  /** Default: 200. */
+  readonly tickTimeMs?: number
   readonly createMember?: typeof createReplica
 }
 
@@ -55,7 +60,6 @@ function createReplica(
   return asMember(new ServerReplica(replicaPartsOf(driver, options)))
 }
 
-const tickTimeMs = 200
 const nameOf = (serverId: number): string => `h${serverId}`
 const ignore = (): void => {}
 
@@ -73,7 +77,7 @@ export class MemberWorld implements World {
     Object.assign(this.network.conditions, { latencyMostUs: 200, splitChance: 0 })
     const ids = Array.from({ length: count }, (_, i) => i + 1)
     const lines = ids.map((id) => `server.${id}=${nameOf(id)}:2:3:participant`)
-    this.membershipText = [...lines, 'version=0'].join('\n')
+    this.membershipText = [...lines, ...(options.extraLines ?? []), 'version=0'].join('\n')
     this.machines = ids.map((id) => new MemberMachine(this, id, options))
     for (const machine of this.machines) machine.start()
   }
@@ -129,7 +133,7 @@ export class MemberMachine implements ClientWorld {
   readonly closed: TestClient[] = []
   readonly reports: ReplicaReport[] = []
   readonly stores: MemoryStoreDirectory = new MemoryStoreDirectory({
-    defer: (step) => this.#host.after(usPerMs, 'input', 'completes a store operation', step),
+    defer: (step) => this.host.after(usPerMs, 'input', 'completes a store operation', step),
     fault: (operation) => this.storeFault?.(operation),
   })
   storeFault: MemoryStoreOptions['fault']
@@ -141,17 +145,17 @@ export class MemberMachine implements ClientWorld {
   snapshotCount = 0
   member!: ServerReplica
   memberships!: SimulatedMemberships
-  readonly #host: Host
+  readonly host: Host
   readonly #options: MemberWorldOptions
 
   constructor(world: MemberWorld, serverId: number, options: MemberWorldOptions) {
     this.world = world
     this.serverId = serverId
     this.#options = options
-    this.#host = new Host(nameOf(serverId), world.scheduler)
-    this.#host.powerOn()
-    world.network.addHost(this.#host)
-    this.disk = new SimulatedDisk(this.#host, world, { ...calmDisk, syncMostUs: 200 })
+    this.host = new Host(nameOf(serverId), world.scheduler)
+    this.host.powerOn()
+    world.network.addHost(this.host)
+    this.disk = new SimulatedDisk(this.host, world, { ...calmDisk, syncMostUs: 200 })
   }
 
   start(): void {
@@ -163,11 +167,11 @@ export class MemberMachine implements ClientWorld {
     const driver = new SimulatedMemberDriver({
       world,
       network: world.network,
-      host: this.#host,
+      host: this.host,
       disk,
       memberships: this.memberships,
       knownTxns: new KnownTxns(),
-      tickTimeMs,
+      tickTimeMs: this.#options.tickTimeMs ?? 200,
       settings: {
         snapshotsHaveOutcomes: true,
         snapshotSliceBytes: 1 << 20,
@@ -202,15 +206,15 @@ export class MemberMachine implements ClientWorld {
   crash({ losesPower = true } = {}): void {
     this.isUp = false
     this.closed.length = 0
-    this.world.network.processEnded(this.#host, false)
-    this.#host.endProcess(false)
+    this.world.network.processEnded(this.host, false)
+    this.host.endProcess(false)
     if (losesPower) this.disk.losePower()
     else this.disk.endProcess()
     this.stores.crash()
   }
 
   replaceDisk(): void {
-    this.disk = new SimulatedDisk(this.#host, this.world, { ...calmDisk, syncMostUs: 200 })
+    this.disk = new SimulatedDisk(this.host, this.world, { ...calmDisk, syncMostUs: 200 })
   }
 
   connectedClient(options: Partial<ConnectRequest> = {}): TestClient {
@@ -237,7 +241,7 @@ export class MemberMachine implements ClientWorld {
     const store = storedIds.includes(serverId)
       ? { directory: this.stores, cacheBytes: 4_096 }
       : this.#options.storeOf?.(serverId)
-    const common = { serverId, tickTimeMs, reconfigEnabled }
+    const common = { serverId, tickTimeMs: this.#options.tickTimeMs ?? 200, reconfigEnabled }
     return {
       replica: {
         ...replicaDefaults,
@@ -252,6 +256,7 @@ export class MemberMachine implements ClientWorld {
       zab: { ...zabDefaults, ...common, finalizeWaitMs: 20, isDiskless, ...this.#options.engine },
       electionHandshakeTimeoutMs: 500,
       saysAllAddresses: false,
+      leaderZone: this.#options.leaderZoneOf?.(serverId),
       isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
       history: {
         treeOptions: { platform: purePlatform, extendedTypesEnabled: true },

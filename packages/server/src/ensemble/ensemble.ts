@@ -65,6 +65,8 @@ export class Ensemble {
   readonly memberships: MembershipStore
   readonly terms: TermRecord
   readonly questions: PeerQuestions
+  /** See `LeaderZone.unfit`. */
+  readonly unfit: Uint8Array = new Uint8Array(new SharedArrayBuffer(1))
   readonly #options: EnsembleOptions
   readonly #files: FileMembershipStore
   readonly #sockets: PeerSockets
@@ -183,6 +185,7 @@ export class Ensemble {
       },
       // Disks of equal size fill up together, leaving no server that can lead. Read-only mode lets the members keep serving reads.
       isReadOnlyModeEnabled: isReadOnlyModeEnabled || isDiskless,
+      leaderZone: this.config.leaderZone && { ...this.config.leaderZone, unfit: this.unfit },
       peers: {
         memberships: this.memberships,
         membershipWrites: this.#files.writes,

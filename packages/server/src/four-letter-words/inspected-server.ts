@@ -124,6 +124,8 @@ export interface HealthView {
   readonly disk?: 'low' | undefined
   /** Set near the memory budget. At `full`, the server refuses new load. */
   readonly memory?: 'low' | 'full' | undefined
+  /** `quorate.leaderZone`, and whether this server is in it. */
+  readonly leaderZone?: { readonly name: string; readonly isOwn: boolean } | undefined
   /** Whether the ensemble changes its own replicas: it is partitioned, runs autopilot or lets servers join. */
   readonly isManaged: boolean
 }

@@ -38,6 +38,8 @@ export interface ServingMember {
   readonly disk?: 'low' | undefined
   /** Set near the memory budget. At `full`, the server refuses new load. */
   readonly memory?: 'low' | 'full' | undefined
+  /** `quorate.leaderZone`, and whether the member is in it. */
+  readonly leaderZone?: { readonly name: string; readonly isOwn: boolean }
   /** Only from a server with scheduled backups. It describes the whole ensemble. */
   readonly backups?: ProbedBackups
   /** The codes of the ways around the grants that the member leaves open. Present only while it enforces grants. */
@@ -130,6 +132,7 @@ export function parseSrvr(text: string): MemberProbe {
   const tolerance = field(/^Failure tolerance: (-?\d{1,15})$/m)
   const memory = field(/^Memory: (low|full)$/m) as ServingMember['memory']
   const risks = field(/^Open risks: ([\w,]{1,1000})$/m)
+  const [, zone, side] = /^Leader zone: ([\w.-]{1,63}) (inside|outside)$/m.exec(text) ?? []
   const lagging = field(/^Lagging servers: (\d{1,16}(?:,\d{1,16}){0,1023})$/m)
   return {
     state: 'serving',
@@ -147,6 +150,7 @@ export function parseSrvr(text: string): MemberProbe {
     ...(field(/^Disk: (low)$/m) !== undefined && { disk: 'low' }),
     ...(lagging !== undefined && { laggingIds: lagging.split(',').map(Number) }),
     ...(risks !== undefined && { openRisks: risks === 'none' ? [] : risks.split(',') }),
+    ...(zone !== undefined && { leaderZone: { name: zone, isOwn: side === 'inside' } }),
     ...readiness,
     ...backupsIn(text),
   }

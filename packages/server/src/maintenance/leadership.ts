@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { EngineStatus, LogCode } from '@quorate/consensus'
-import { contactTicks, labelsIn } from '@quorate/consensus/internal'
+import { isLearnerInSync, labelsIn } from '@quorate/consensus/internal'
 import type { GroupStatus } from '@quorate/partition'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
@@ -139,7 +139,11 @@ export class Leadership {
         'NO_LEADER',
         `Server ${this.#label(from)} has no leader, or an election has just ended. Run "quorate status", and try again.`,
       )
-    if (requested === from) return { from, to: from, durationMs: 0 }
+    const { driver, ensemble } = this.#parts
+    if (requested === from) {
+      driver.enter(() => driver.replica.keepLeadership(term.epoch))
+      return { from, to: from, durationMs: 0 }
+    }
     const successor = await this.#successorFor(requested, this.#successorsIn(term))
     const startedAtMs = performance.now()
     if (!(await this.#begin(rootGroup, successor)))
@@ -148,8 +152,13 @@ export class Leadership {
       )
     await this.#until(() => (this.#term?.epoch ?? term.epoch) !== term.epoch)
     const to = this.leaderId
-    if (to !== undefined && to !== from && to === (requested ?? to))
-      return { from, to, durationMs: Math.round(performance.now() - startedAtMs) }
+    if (to !== undefined && to !== from && to === (requested ?? to)) {
+      const durationMs = Math.round(performance.now() - startedAtMs)
+      // The request tells the new leader that an administrator has chosen it.
+      if (ensemble.config.leaderZone !== undefined)
+        await ensemble.questions.ask(to, { type: 'transfer', to }, carefulAnswerMs)
+      return { from, to, durationMs }
+    }
     const outcome =
       to === undefined ? 'no leader has been elected yet' : `server ${this.#label(to)} leads`
     throw new MaintenanceError(
@@ -187,15 +196,17 @@ export class Leadership {
       : 'it is not connected to the leader as a voter'
   }
 
-  /** Returns a function that picks among successors: servers that answered come first, and then those that were picked least often. */
+  /** Returns a function that picks among successors: first by having answered, then by `quorate.leaderZone`, then by the fewest picks. */
   async #chooser(
     ids: readonly number[],
   ): Promise<(successors: readonly number[]) => number | undefined> {
     const presenceById = await this.#parts.peers.survey(ids)
     for (const id of ids) if (presenceById.get(id) === 'unreachable') this.#portlessIds.add(id)
     const picked: number[] = []
+    const tier = (id: number): number =>
+      presenceById.get(id) === 'active' ? Number(this.#parts.peers.outsideIds.has(id)) : 2
     const rank = (id: number): number =>
-      (presenceById.get(id) === 'active' ? 0 : ids.length) + picked.filter((it) => it === id).length
+      tier(id) * ids.length + picked.filter((it) => it === id).length
     return (successors) => {
       const [best] = successors
         .filter((id) => presenceById.get(id) !== 'draining')
@@ -224,8 +235,7 @@ export class Leadership {
     const { quorums } = ensemble.memberships.committed
     return learners
       .filter(({ serverId }) => quorums.isVoter(serverId) && quorums.weightOf(serverId) > 0)
-      .filter(({ isCaughtUp }) => isCaughtUp === true)
-      .filter(({ lastContactMs }) => monotonicMs() - lastContactMs <= contactTicks * tickTimeMs)
+      .filter((it) => isLearnerInSync(it, { nowMs: monotonicMs(), tickTimeMs }))
       .toSorted((a, b) => b.ackedZxid - a.ackedZxid)
       .map(({ serverId }) => serverId)
   }

@@ -124,7 +124,8 @@ export class Maintenance {
   }
 
   /**
-   * Makes this an ordinary server again. Clients and leaderships do not come back by themselves, except through rebalancing.
+   * Makes this an ordinary server again. Clients and leaderships do not come back by themselves, except through rebalancing and
+   * `quorate.leaderZone`.
    * @throws MaintenanceError SERVER_STOPPING
    */
   undoDrain(): DrainStatus {
@@ -156,6 +157,13 @@ export class Maintenance {
     return presence === 'draining' || presence === 'silent'
   }
 
+  /** Whether a member would pass a leadership on, because it drains or is outside `quorate.leaderZone`. */
+  async declinesLeadership(serverId: number): Promise<boolean> {
+    const config = this.#parts.ensemble?.config
+    if (serverId === config?.serverId && config.leaderZone?.isOwn === false) return true
+    return (await this.isDraining(serverId)) || this.#peers?.outsideIds.has(serverId) === true
+  }
+
   /** Answers another member. Resolves with undefined if the question is unknown. */
   async answer(question: unknown): Promise<object | undefined> {
     const { shedding, health } = this.#parts
@@ -163,8 +171,9 @@ export class Maintenance {
     if (type === 'transfer' && (to === undefined || typeof to === 'number'))
       return await this.#leadership?.answerTransfer(to)
     if (type !== 'state') return undefined
+    const isPreferred = health.leaderZone?.isOwn
     const isDraining = shedding.isDraining || this.#checkCount > 0
-    return { isDraining, groups: health.groups } satisfies PeerState
+    return { isDraining, isPreferred, groups: health.groups } satisfies PeerState
   }
 
   /** The server has begun to stop. */
@@ -193,6 +202,7 @@ export class Maintenance {
     const { shedding } = this.#parts
     const deadlineMs = performance.now() + shedding.timeoutMs
     shedding.refuseClients('maintenance')
+    this.#parts.ensemble?.unfit.fill(1)
     return (this.#drain = { warning, deadlineMs, ledGroups: [], isComplete: false })
   }
 

@@ -6,6 +6,8 @@ import type { NoAnswer } from '../ensemble/peer-questions.ts'
 /** The answer to the question `state`. */
 export interface PeerState {
   readonly isDraining: boolean
+  /** Absent without `quorate.leaderZone`. */
+  readonly isPreferred?: boolean | undefined
   /** Only from the leader; see `ServerHealth.groups`. */
   readonly groups?: readonly GroupHealth[] | undefined
 }
@@ -18,6 +20,8 @@ export const promptAnswerMs = 400
 export const carefulAnswerMs = 3_000
 
 export class Peers {
+  /** The members that were outside their `quorate.leaderZone` at the last {@link presenceOf}. */
+  readonly outsideIds: Set<number> = new Set()
   readonly #ensemble: Ensemble
 
   constructor(ensemble: Ensemble) {
@@ -27,6 +31,8 @@ export class Peers {
   async presenceOf(serverId: number, timeoutMs: number = promptAnswerMs): Promise<Presence> {
     const state = await this.#stateOf(serverId, timeoutMs)
     if (typeof state === 'string') return state
+    if (state.isPreferred === false) this.outsideIds.add(serverId)
+    else this.outsideIds.delete(serverId)
     return state.isDraining ? 'draining' : 'active'
   }
 

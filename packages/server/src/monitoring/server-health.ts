@@ -41,6 +41,13 @@ export class ServerHealth implements HealthView {
   ticked(): void {
     const { state } = this.#sources.driver.replica
     this.#damagedPeers?.ticked(monotonicMs(), state !== 'looking' && state !== 'read-only')
+    if (this.leaderZone?.isOwn === true)
+      this.#sources.ensemble!.unfit[0] =
+        this.notReady || this.disk || this.memory === 'full' ? 1 : 0
+  }
+
+  get leaderZone(): HealthView['leaderZone'] {
+    return this.#sources.ensemble?.config.leaderZone
   }
 
   /** Whether data groups are still loading. The root group may already serve, but an operator must not stop another server yet. */

@@ -16,7 +16,7 @@ export interface GroupSetup {
   /** With the group's own directories, and without the settings of ports. */
   readonly config: ServerConfig
   /** Undefined on a standalone server. */
-  readonly ensemble: Pick<EnsembleParts, 'consensus' | 'engine'> | undefined
+  readonly ensemble: Pick<EnsembleParts, 'consensus' | 'engine' | 'leaderZone'> | undefined
   /** The text of the membership with which to create the group's directory. Undefined if it exists. */
   readonly firstMembership: string | undefined
   readonly isAudited: boolean

@@ -60,7 +60,11 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
       ...parts,
       patterns: patterns.texts,
       serverId: options.serverId,
-      ensemble: ensemble && { consensus: ensemble.consensus, engine: ensemble.engine },
+      ensemble: ensemble && {
+        consensus: ensemble.consensus,
+        engine: ensemble.engine,
+        leaderZone: ensemble.leaderZone,
+      },
       audit: options.audit,
       figures: this.figures,
       enter: (event) => this.enter(event),

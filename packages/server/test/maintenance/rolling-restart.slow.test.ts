@@ -184,3 +184,18 @@ it(
     await founder.removed
   },
 )
+
+it('a joined cluster keeps its leader in the leader zone', { timeout: 180_000 }, async (t) => {
+  const keys = { 'quorate.autopilot': true, 'quorate.autopilot.stableAfterMs': 100 }
+  const servers = await JoinedServers.create(t, { ...keys, 'quorate.leaderZone': 'a' })
+  const founder = await servers.start(0, { 'quorate.bootstrap': true, 'quorate.zone': 'b' })
+  const join = { 'quorate.join': servers.address(0), 'quorate.zone': 'a' }
+  const inside = [await servers.start(1, join), await servers.start(2, join)]
+  await until(() =>
+    inside.some((each) => each.mode === 'leader' && statusAt(each).failureTolerance === 1),
+  )
+  const { maintenance } = inside.find(({ mode }) => mode === 'leader')!.operations!
+  assert.equal(await maintenance.declinesLeadership(1), true)
+  await until(() => founder.mode === 'follower')
+  assert.notEqual((await maintenance.transferLeadership()).to, 1)
+})

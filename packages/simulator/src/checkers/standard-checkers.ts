@@ -25,6 +25,7 @@ import { KeeperResults } from './keeper-results.ts'
 import { KeptNodes } from './recipes/kept-nodes.ts'
 import { LeaderCompleteness } from './consensus/leader-completeness.ts'
 import { LeaderEpochs } from './consensus/leader-epochs.ts'
+import { LeaderMoves } from './consensus/leader-moves.ts'
 import { Linearizability } from './linearizability.ts'
 import { Liveness } from './consensus/liveness.ts'
 import { Memberships } from './consensus/memberships.ts'
@@ -82,6 +83,7 @@ export function standardCheckers(options: {
   return [
     new ServerFailures(),
     new LeaderEpochs(),
+    new LeaderMoves(),
     new AcknowledgedWrites(history),
     new TotalOrder(history, consensus),
     ...durabilityCheckers(history, consensus),

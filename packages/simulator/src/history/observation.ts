@@ -211,6 +211,14 @@ export interface TermStarted {
   readonly lastZxid: Zxid
 }
 
+/** A leader begins a transfer into `quorate.leaderZone`. */
+interface LeaderMoved {
+  readonly type: 'leaderMoved'
+  readonly server: string
+  readonly to: number
+  readonly tickTimeMs: number
+}
+
 /** The failure tolerance that the leader of an ensemble, or of its root group, would show to an operator now. */
 export interface ToleranceReported {
   readonly type: 'toleranceReported'
@@ -532,6 +540,7 @@ export type Observation =
   | ZabPacketSent
   | TermStarted
   | ToleranceReported
+  | LeaderMoved
   | TermEnded
   | ServerStopping
   | ServerEnded

@@ -178,7 +178,8 @@ export class Network {
       link.whenFree(() => this.#answer(dial))
       return
     }
-    const rule = near.port === 'quorum' ? this.#quorumPortRules.get(target) : undefined
+    const isQuorumPort = near.port === 'quorum' || near.port === 'changes'
+    const rule = isQuorumPort ? this.#quorumPortRules.get(target) : undefined
     if (rule !== undefined) {
       this.#world.faults.hit('network.block-quorum-port')
       if (rule === 'refuse') this.#tell(dial, true)

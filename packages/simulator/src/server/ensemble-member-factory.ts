@@ -40,6 +40,7 @@ export function memberOptions(
   },
 ): EnsembleMemberOptions {
   const { tickTimeMs, initLimit } = timingOf(settings)
+  const { preferredIds } = settings
   const isShort = settings.hasDefaultTiming !== true
   return {
     replica: {
@@ -79,6 +80,11 @@ export function memberOptions(
     electionHandshakeTimeoutMs: isShort ? 500 : engineDefaults.electionHandshakeTimeoutMs,
     saysAllAddresses: false,
     isReadOnlyModeEnabled: settings.isReadOnlyModeEnabled,
+    leaderZone: preferredIds && {
+      name: 'a',
+      isOwn: preferredIds.includes(serverId),
+      stableTicks: 2,
+    },
     history: {
       treeOptions: {
         platform: purePlatform,
@@ -114,6 +120,7 @@ export function replicaPartsOf(
       consensus,
       engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
       isReadOnlyModeEnabled: options.isReadOnlyModeEnabled,
+      leaderZone: options.leaderZone,
       peers,
     },
   }

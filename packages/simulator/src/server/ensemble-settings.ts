@@ -41,6 +41,8 @@ export interface EnsembleSettings {
   readonly holdsConnections: boolean
   /** Whether the servers have the default timeouts of production instead of short ones. */
   readonly hasDefaultTiming?: boolean
+  /** The servers in `quorate.leaderZone`. Default: it is not set. */
+  readonly preferredIds?: readonly number[] | undefined
   readonly keeperApi?: boolean | undefined
   readonly streams: StreamSettings
 }

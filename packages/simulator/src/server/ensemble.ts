@@ -70,10 +70,13 @@ export class Ensemble implements EnsembleOperator {
     const random = world.random.fork('settings')
     const streams = drawStreamSettings(world)
     const keeper = world.hasKeeperApi === true && { keeperApi: true }
+    const zones = world.random.fork('leader zone')
+    const prefers = world.variesServers === true && zones.chance(0.4)
     this.settings = {
       ...drawSettings(random, this.consensus),
       streams,
       ...keeper,
+      preferredIds: prefers ? zones.pick([[1], [2], [1, 2], [2, 4]]) : undefined,
       ...options.fixedSettings,
     }
     world.scheduler.note('operator', 'configures servers with %', JSON.stringify(this.settings))

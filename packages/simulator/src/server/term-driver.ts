@@ -38,7 +38,14 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
   override report(report: ReplicaReport): void {
     super.report(report)
     const { code, fields = {} } = report
-    const { world } = this.#parts
+    const { world, host, tickTimeMs } = this.#parts
+    if (code === 'LEADER_ZONE_TRANSFER')
+      world.observe({
+        type: 'leaderMoved',
+        server: host.name,
+        to: Number(fields['to']),
+        tickTimeMs,
+      })
     const kind = syncKindOf(code, fields)
     world.reported(kind === undefined ? code : `${code} ${kind}`)
     this.#observeSync(code, fields)

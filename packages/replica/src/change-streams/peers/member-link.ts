@@ -1,5 +1,5 @@
 /**
- * A connection on which one replica asks another one of its group about retained changes or digests.
+ * A connection on which one replica asks another one of its group about retained changes, digests or the next leader.
  *
  *     frame    = int length · (question | answer)
  *     question = long serverId · byte type · the record of the type · [boolean true: the sender can enforce grants]

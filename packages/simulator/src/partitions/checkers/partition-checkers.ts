@@ -14,6 +14,7 @@ import { ClientPromises } from '../../checkers/client-promises.ts'
 import { FailureTolerance } from '../../checkers/consensus/failure-tolerance.ts'
 import { FileRemovals } from '../../directory/file-removals.ts'
 import { LeaderEpochs } from '../../checkers/consensus/leader-epochs.ts'
+import { LeaderMoves } from '../../checkers/consensus/leader-moves.ts'
 import { Memberships } from '../../checkers/consensus/memberships.ts'
 import { RecoveredState } from '../../checkers/consensus/recovered-state.ts'
 import { ServerFailures } from '../../checkers/consensus/server-failures.ts'
@@ -141,6 +142,7 @@ export class PartitionCheckers {
     ).add([
       new ServerFailures(),
       new LeaderEpochs(),
+      new LeaderMoves(),
       new TotalOrder(history, consensus),
       ...durabilityCheckers(history, consensus),
       new StoredTransactions(history),

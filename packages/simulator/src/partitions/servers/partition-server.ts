@@ -115,7 +115,9 @@ export class PartitionServer extends ReplicaServer {
       thread.note('begins the step % of %', step, subject)
       this.#parts.observer(step, subject)
     }
-    this.#node = new PartitionNode({ settings, root, replicas, observer })
+    const { preferredIds } = this.#parts.operator.settings
+    const isDraining = preferredIds && ((id: number) => Promise.resolve(!preferredIds.includes(id)))
+    this.#node = new PartitionNode({ settings, root, replicas, observer, isDraining })
     return this.#node.root
   }
 

@@ -1,0 +1,25 @@
+import type { Observation } from '../../history/observation.ts'
+import { usPerMs } from '../../world.ts'
+import type { Checker } from '../checker.ts'
+
+/**
+ * `quorate.leaderZone` does not flap: a simulated leader hands over only after 2 ticks of its term, and each further attempt of one process with
+ * one successor waits at least three times as long. The bounds allow for clocks that drift.
+ */
+export class LeaderMoves implements Checker {
+  readonly name = 'leader-moves'
+  readonly reads: Checker['reads'] = ['termStarted', 'serverEnded', 'leaderMoved']
+  readonly #startedUsByServer = new Map<string, number>()
+  readonly #successorsByServer = new Map<string, readonly number[]>()
+
+  observe(it: Observation, atUs: number): string | undefined {
+    if (it.type === 'termStarted') this.#startedUsByServer.set(it.server, atUs)
+    if (it.type === 'serverEnded') this.#successorsByServer.delete(it.server)
+    if (it.type !== 'leaderMoved') return undefined
+    const earlier = this.#successorsByServer.get(it.server) ?? []
+    this.#successorsByServer.set(it.server, [...earlier, it.to])
+    const ledMs = (atUs - this.#startedUsByServer.get(it.server)!) / usPerMs
+    const dueMs = 1.8 * it.tickTimeMs * 3 ** earlier.filter((id) => id === it.to).length
+    return ledMs < dueMs ? `${it.server} hands over after ${ledMs} of ${dueMs} ms` : undefined
+  }
+}
