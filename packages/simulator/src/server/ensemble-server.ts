@@ -378,6 +378,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.startMember(this.#operator.initialMembership(this), () => {})
   }
 
+  /** The machine whose process runs this replica. */
+  protected get wholeServer(): Machine {
+    return this
+  }
+
   /** The host on which the next member runs its timers. */
   protected memberHost(): Host {
     return this.host
@@ -453,7 +458,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.host.after(this.random.between(1, 60) * usPerMs, 'timer', 'is inspected', () => {
       if (this.directory.replica?.damage === undefined || isRepairing(this.disk)) return
       this.host.note('gets its log volume back')
-      this.end(false)
+      this.wholeServer.end(false)
       for (const [path, bytes] of logs) this.disk.install(path, bytes)
     })
   }

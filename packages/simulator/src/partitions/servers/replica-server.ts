@@ -141,6 +141,10 @@ export class DataGroupServer extends ReplicaServer {
     this.disk.endProcess()
   }
 
+  protected override get wholeServer(): Machine {
+    return this.#parent
+  }
+
   protected override makeRoom(): void {
     this.#parent.endForSpace()
   }
