@@ -14,6 +14,7 @@ import {
   peerTables,
   renderHeadlineFigures,
   renderPeerChart,
+  renderLinkOutages,
   renderRecovery,
 } from '../bench/peers/peer-report.ts'
 import { Medians } from '../bench/runner/medians.ts'
@@ -48,6 +49,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     idle: renderIdleTable,
     'recovery-cuts': renderRecovery,
     'recovery-election': renderRecovery,
+    'recovery-links': renderLinkOutages,
   },
   'docs/reference/limits.md': { large: renderLoads },
   'docs/reference/partitioning.md': {

@@ -90,13 +90,17 @@ function renderLeaderChanges(medians: Medians): string {
   return [medians.conditions, ...tables].join('\n\n')
 }
 
-export function renderRecovery(medians: Medians): string {
+export const renderRecovery: Render = (medians) =>
+  renderOutages(medians, 'Time until all servers serve, ms')
+
+export const renderLinkOutages: Render = (medians) =>
+  renderOutages(medians, 'Write outage after kill -9 of the leader, ms (–: over 30 s)')
+
+function renderOutages(medians: Medians, heading: string): string {
   const rows = medians.cases
     .filter((name) => name !== 'version')
     .map((name) => ({ title: name, case: name, figure: 'outageMs' }))
-  const table = medians.table('Time until all servers serve, ms', rows, {
-    showsRange: true,
-  })
+  const table = medians.table(heading, rows, { showsRange: true })
   return `${medians.conditions}\n\n${table}`
 }
 

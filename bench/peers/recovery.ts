@@ -1,4 +1,4 @@
-/** How soon all servers serve again after a long cut of the network, and after a leader's crash on slow disks. */
+/** How soon all servers serve again after a long cut of the network, and after a leader's crash on slow disks or broken links. */
 import { spawnSync } from 'node:child_process'
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { consensusNames } from '@quorate/consensus'
@@ -10,16 +10,18 @@ import { count, parseOptions, positive, someOf } from '../runner/options.ts'
 import { recordParts, type Reporter } from '../runner/record.ts'
 import { type Cluster, withCluster } from '../servers/cluster.ts'
 import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems.ts'
-import { renderRecovery } from './peer-report.ts'
+import { renderLinkOutages, renderRecovery } from './peer-report.ts'
 
 const options = parseOptions({
-  only: someOf(['cuts', 'election']),
+  only: someOf(['cuts', 'election', 'links']),
   repetitions: count(3),
   seconds: positive(120),
   settings: '',
   ...javaOptions,
 })
 const slowFsyncMs = options.fsyncMs || 1_000
+/** `links` reports no figure for a longer outage. */
+const outageMsMax = 30_000
 
 // Each cluster removes its directory at the exit.
 process.setMaxListeners(20)
@@ -52,22 +54,32 @@ async function serve(cluster: Cluster): Promise<void> {
   await (await RawSession.open(cluster.first.port)).close()
 }
 
-async function cut(cluster: Cluster, verdict: string): Promise<number> {
+const membersOf = ({ members }: Cluster) => members as readonly EnsembleMember[]
+
+/** @returns a function that removes the rules, in which `@ports` stands for the cluster's peer ports */
+async function filter(cluster: Cluster, rules: readonly string[]): Promise<() => Promise<unknown>> {
   const table = `inet cut${cluster.first.port}`
-  const ports = (cluster.members as readonly EnsembleMember[])
+  const ports = membersOf(cluster)
     .flatMap(({ settings }) => [settings.quorumPort, settings.electionPort])
     .join()
   const lines = [
     `add table ${table}`,
     `add chain ${table} in { type filter hook input priority 0; }`,
-    ...(verdict === 'drop' ? [] : [`add rule ${table} in tcp flags rst accept`]),
-    ...['dport', 'sport'].map((end) => `add rule ${table} in tcp ${end} { ${ports} } ${verdict}`),
+    ...rules.map((rule) => `add rule ${table} in ${rule.replace('@ports', `{ ${ports} }`)}`),
   ]
   await runChecked(['nft', lines.join('\n')])
+  return () => runChecked(['nft', `delete table ${table}`])
+}
+
+async function cut(cluster: Cluster, verdict: string): Promise<number> {
+  const heal = await filter(cluster, [
+    ...(verdict === 'drop' ? [] : ['tcp flags rst accept']),
+    ...['dport', 'sport'].map((end) => `tcp ${end} @ports ${verdict}`),
+  ])
   // The random part ends the cut at any phase of the servers' retries.
   await elapsed(1_000 * options.seconds + 6_000 * Math.random())
   if ((await cluster.leader()) !== undefined) throw new Error('the cut has had no effect')
-  await runChecked(['nft', `delete table ${table}`])
+  await heal()
   return timeToServe(cluster)
 }
 
@@ -128,9 +140,64 @@ async function measure(
   })
 }
 
+/** Each pair of servers has its own loopback address, so that the packet filter can tell their link from the others. */
+const addressOf = (a: EnsembleMember, b: EnsembleMember): string =>
+  `127.0.${Math.min(a.id, b.id)}.${Math.max(a.id, b.id)}`
+
+const linkRules = (a: EnsembleMember, b: EnsembleMember): string[] =>
+  ['d', 's'].map((end) => `ip ${end}addr ${addressOf(a, b)} tcp ${end}port @ports drop`)
+
+/** Kills the leader while the server that Zab elects next has lost two links (of five servers) or its quorum port (of three). */
+async function measureLinks(cluster: Cluster, reporter: Reporter): Promise<void> {
+  const { system } = cluster
+  const members = membersOf(cluster)
+  for (const own of members) {
+    own.configure('quorumListenOnAllIPs', 'true')
+    for (const peer of members) {
+      const ports = `${peer.settings.quorumPort}:${peer.settings.electionPort}`
+      own.configure(`server.${peer.id}`, `${addressOf(own, peer)}:${ports};${peer.address}`)
+    }
+  }
+  // The heir starts last, so it does not lead, and it dials its peers itself instead of calling their advertised addresses back.
+  const heir = members.at(-1)!
+  for (const server of members.slice(0, -1)) await server.start()
+  await timeToServe(cluster)
+  await serve(cluster)
+  reporter(system.name)('version', { version: await cluster.version() })
+  const leader = (await cluster.awaitLeader()) as EnsembleMember
+  const others = members.filter((it) => it !== leader && it !== heir)
+  const isCut = members.length === 5
+  const rules = isCut
+    ? others.slice(0, 2).flatMap((it) => linkRules(it, heir))
+    : [`tcp dport ${heir.settings.quorumPort} drop`, ...linkRules(leader, others[0]!)]
+  await elapsed(2_000)
+  const heal = await filter(cluster, rules)
+  await (await RawSession.open(heir.port)).close()
+  const sinceMs = performance.now()
+  await leader.kill()
+  const name = isCut ? 'Cut link between two of three sites' : 'Blocked quorum port'
+  while (performance.now() - sinceMs < outageMsMax) {
+    const session = await RawSession.open(others.at(-1)!.port).catch(() => elapsed(20))
+    if (session === undefined) continue
+    reporter(system.name, 1)(name, { outageMs: performance.now() - sinceMs })
+    await session.close()
+    break
+  }
+  await heal()
+}
+
 // The servers mostly wait, so the clusters of a part run at once.
-const tables = { cuts: renderRecovery, election: renderRecovery }
+const tables = { cuts: renderRecovery, election: renderRecovery, links: renderLinkOutages }
 await recordParts(options, { folderPrefix: 'recovery', tables }, async (part, reporter) => {
+  if (part === 'links') {
+    for (const system of systems)
+      await Promise.all(
+        [5, 3].map((size) =>
+          withCluster(options, system, size, (it) => measureLinks(it, reporter)),
+        ),
+      )
+    return
+  }
   const keys = part === 'cuts' ? (['drop', 'refuse'] as const) : [part]
   await Promise.all(keys.flatMap((key) => systems.map((it) => measure(key, it, reporter))))
 })

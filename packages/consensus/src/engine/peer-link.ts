@@ -43,6 +43,11 @@ export interface DialListener {
 /** An attempt to connect. After `cancel` neither of the listener's methods is called. */
 export interface Dialling {
   cancel(): void
+  /**
+   * How long the TCP connection request has gone unanswered. It is 0 during name resolution and once the peer's kernel has accepted the
+   * request, and infinite if the attempt has failed without a connection.
+   */
+  unansweredMs?(): number
 }
 
 /** A timer that has not fired. */

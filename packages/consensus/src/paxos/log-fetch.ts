@@ -13,6 +13,7 @@ export interface LogFetchParts {
   readonly life: RoleLife
   readonly ballot: number
   readonly source: Member
+  readonly port: 'quorum' | 'election'
   /** The end of the log, according to the promise. */
   readonly lastZxid: Zxid
   /** This server's log is equal to the source's, and durable. */
@@ -38,7 +39,7 @@ export class LogFetch implements ReceiverOwner {
       isDiskless: false,
       isJoining: false,
     }
-    this.#receiver = new LogReceiver(server, { life, source, join, owner: this })
+    this.#receiver = new LogReceiver(server, { life, source, join, owner: this, port: parts.port })
   }
 
   /** Whether the transfer has advanced recently. Other servers wait for this proposer only while it has. */

@@ -117,6 +117,7 @@ export class Proposer implements Activity {
       life,
       ballot,
       source,
+      port: sourceId === this.#parts.blockedId ? 'election' : 'quorum',
       lastZxid: promise.lastZxid,
       fetched: () => this.#adopted(),
       failed: lost,

@@ -3,6 +3,7 @@ import type { Zxid } from '@quorate/protocol'
 import type { EngineState, LearnerStatus } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'
+import type { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import type { RoleLife } from '../parts/role-life.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import type { Configurations } from './configurations.ts'
@@ -22,6 +23,7 @@ export interface Server {
   readonly configurations: Configurations
   readonly channels: PeerChannels
   readonly elections: ElectionNetwork
+  readonly reachLimit: ReachLimit
   /** What this server says about itself now. */
   describe(): ServerState
 }
@@ -55,6 +57,8 @@ export type RoleActivity = Required<
 export interface CampaignParts {
   /** The campaigns that this server has lost since its last term. */
   readonly lostCount: number
+  /** A server whose quorum port was just found blocked. */
+  readonly blockedId: number | undefined
   readonly life: RoleLife
   /** Higher than every epoch that this server has heard of. */
   readonly epoch: number

@@ -17,6 +17,7 @@ import type { Membership } from '../quorum/membership.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { GrantGate } from '../parts/peers/grant-gate.ts'
 import { NewerLeader } from '../parts/liveness/newer-leader.ts'
+import { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import type { ReceivedPacket } from '../parts/peers/packet-channel.ts'
 import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { type RoleEnd, RoleLife } from '../parts/role-life.ts'
@@ -68,6 +69,8 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
   #isRunning = false
   /** The leader to which the last attempt to connect failed. */
   #unreachable: { readonly id: number; readonly epoch: number } | undefined
+  /** That leader, if the attempt found its quorum port blocked. */
+  #blockedId: number | undefined
 
   /** @throws EngineError ENGINE_UNSUPPORTED */
   constructor(
@@ -84,6 +87,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
     const channels = new PeerChannels(options, ports, state, new GrantGate(ports, log.window))
     const elections = new ElectionNetwork(options, ports, channels, {
       knownEpoch: () => (state.isBlank ? undefined : this.#eligibility.nextEpoch - 1),
+      joined: (channel, packet) => this.#joined(channel, packet),
       asked: (from, question, answer) => this.#asked(from, question, answer),
       heard: (from, sender) => this.#heard(from, sender),
     })
@@ -95,6 +99,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
       configurations,
       channels,
       elections,
+      reachLimit: new ReachLimit(options),
       describe: () => this.#describe(),
     }
     this.#eligibility = new VotingEligibility(this.#server)
@@ -334,6 +339,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
         eligibility: this.#eligibility,
         delayMs: (steps - 1) * stepMs + jittered(stepMs, ports.random()),
         isUnreachable: ({ member, epoch }) => this.#isUnreachable({ id: member.id, epoch }),
+        blockedId: this.#blockedId,
         found: (leader) => this.#switchTo(this.#follow(leader), ''),
         supported: () => this.#switchTo(this.#campaign(), ''),
       })
@@ -353,10 +359,12 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
         life,
         epoch,
         lostCount: this.#eligibility.lostCount,
+        blockedId: this.#blockedId,
         won: () => {
           if (!life.isOver) this.#switchTo(this.#lead(epoch), '')
         },
         lost: () => {
+          this.#blockedId = undefined
           if (!life.isOver) this.#eligibility.campaignLost()
           this.#searchAfter(life, 0)
         },
@@ -420,9 +428,10 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
         assertInvariant(!this.#isServing, 'a term starts only after the last one has ended')
         this.#isServing = true
         this.#eligibility.termStarted()
+        this.#server.reachLimit.exceededCount = 0
         this.#newerLeader.termStarted(epoch)
         this.#server.state.expectCampaign(this.#server.options.serverId)
-        this.#unreachable = undefined
+        this.#unreachable = this.#blockedId = undefined
       },
       turnEnded: (): void => this.turnEnded(),
       ended: (end: RoleEnd): void => {
@@ -435,6 +444,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
     const { options, log } = this.#server
     const isUnreachable = this.state === 'looking'
     if (isUnreachable) this.#unreachable = this.#activity?.leader
+    this.#blockedId = this.#activity instanceof Follower ? this.#activity.blockedId : undefined
     const isDeposed = code === 'LEADER_WITHOUT_QUORUM' || code === 'EPOCH_BEHIND'
     if (isDeposed && log.window.head !== undefined) this.#eligibility.abstain()
     if (givesWay === true) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)

@@ -1,6 +1,6 @@
 /**
  * The servers that this server does not vote for, because they were elected and never began an epoch (ADR 0024). The usual cause
- * is an unreachable quorum port. Both the elected server and its followers notice the failure, and either is enough.
+ * is a cut link or a blocked port. Both the elected server and its followers notice the failure, and either is enough.
  *
  * Compatibility: Apache ZooKeeper elects a server with an unreachable quorum port again and again. Quorate elects another one.
  *
@@ -20,7 +20,7 @@ const otherFailuresMax = 3
 interface Attempt {
   readonly leaderId: number
   readonly sinceMs: number
-  /** A peer's election connection ended, which suggests a crash rather than a blocked port. */
+  /** A peer's election connection ended or its vote changed, which suggests a crash or a race rather than a blocked port. */
   hasLostPeer: boolean
 }
 

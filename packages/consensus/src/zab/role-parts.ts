@@ -4,6 +4,8 @@ import type { GrantGate } from '../parts/peers/grant-gate.ts'
 import type { LogSync } from '../parts/log/log-sync.ts'
 import type { ProposalWindow } from '../parts/log/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
+import type { ReachLimit } from '../parts/liveness/reach-watch.ts'
+import type { WinnerStanding } from './election/election-ports.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 
 /** The dependencies and callbacks that the engine gives to a role. */
@@ -15,6 +17,8 @@ export interface RoleParts {
   readonly grants: GrantGate
   /** A leader's new epoch must be higher than this, whichever learners report to it. */
   readonly epochHeard: number
+  /** Absent in a shadow, which takes no part in elections. */
+  readonly winner?: { readonly standing: () => WinnerStanding; readonly limit: ReachLimit }
   /** The role cannot continue. Called once. */
   readonly ended: (end: RoleEnd) => void
   /** The role serves from now on, in this epoch. */

@@ -30,6 +30,7 @@ import { Learner } from './learner/learner.ts'
 import { observerJitterMs } from './learner/observer-jitter.ts'
 import { cannotEnforceReason, GrantGate } from '../parts/peers/grant-gate.ts'
 import { NewerLeader } from '../parts/liveness/newer-leader.ts'
+import { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import { LogSync } from '../parts/log/log-sync.ts'
 import { applyTail } from '../parts/log/log-tail.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
@@ -56,6 +57,7 @@ export class ZabEngine {
   readonly #election: FastLeaderElection
   readonly #masters: MasterRotation | undefined
   readonly #avoidance: LeaderAvoidance
+  readonly #reachLimit: ReachLimit
   readonly #newerLeader: NewerLeader
   /** For what a peer can cause with each repeated notification. */
   readonly #reports: ReportLimiter
@@ -100,6 +102,7 @@ export class ZabEngine {
     const grants = (this.#grants = new GrantGate(ports, this.#window))
     this.#damagedPeers = new DamagedPeers(ports)
     this.#avoidance = new LeaderAvoidance(options)
+    this.#reachLimit = new ReachLimit(options)
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
       : undefined
@@ -356,6 +359,7 @@ export class ZabEngine {
       logSync: this.#logSync,
       grants: this.#grants,
       epochHeard: this.#epochHeard,
+      winner: { standing: () => this.#election.winnerStanding, limit: this.#reachLimit },
       ended: (end) => this.#ended(end),
       established: (epoch) => {
         assertInvariant(!this.#isServing, 'a role has at most one term')
@@ -365,6 +369,7 @@ export class ZabEngine {
         // If the next leader fails soon, this server may have the longest log.
         this.#givesWayUntilMs = 0
         this.#avoidance.served()
+        this.#reachLimit.exceededCount = 0
         this.#newerLeader.termStarted(epoch)
         this.#election.setPeerEpoch(epoch)
         if (this.#role instanceof Leader) this.#announceLater(this.#role)
@@ -463,6 +468,7 @@ export class ZabEngine {
   }
 
   #avoidFailedLeader(): void {
+    if (this.#election.hasMissedVote) this.#avoidance.peerLost(this.#leaderId)
     const progress = this.#role?.progress ?? 'epoch'
     const serverId = this.#avoidance.ended(progress, this.#ports.clock.nowMs)
     if (serverId === undefined) return

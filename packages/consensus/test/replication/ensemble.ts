@@ -11,6 +11,7 @@ export interface EnsembleOptions extends Partial<ZabOptions> {
   readonly voters?: readonly number[]
   readonly observers?: readonly number[]
   readonly seed?: number
+  readonly delayMs?: () => number
 }
 
 export class Ensemble {
@@ -19,11 +20,18 @@ export class Ensemble {
 
   constructor(
     consensus: ConsensusName,
-    { voters = [1, 2, 3], observers = [], seed = 1, ...options }: EnsembleOptions = {},
+    {
+      voters = [1, 2, 3],
+      observers = [],
+      seed = 1,
+      delayMs = () => 1,
+      ...options
+    }: EnsembleOptions = {},
   ) {
     const prng = new Prng(`${seed}`)
     this.world = new MemoryEnsemble({
       consensus,
+      delayMs,
       random: () => prng.next(),
       diskDelayMs: () => prng.between(2, 7),
     })

@@ -35,7 +35,7 @@ test('a proposer whose fetch keeps failing backs off', () => {
   stale.crash()
   ensemble.write([leader, holder])
   world.run(50)
-  world.brokenQuorumPorts.set(holder.id, 'refuses')
+  world.brokenQuorumPorts.set(holder.id, 'closes')
   leader.crash()
   const { epoch } = holder.history.hardState!
   stale.start()

@@ -5,6 +5,7 @@
 import type {
   EngineName,
   Membership,
+  PeerPort,
   Proposal,
   Term,
   ZabOptions,
@@ -56,6 +57,9 @@ export class MemoryEnsemble extends MemoryNetwork<MemoryServer> {
   readonly congested = new Set<number>()
   /** Servers whose quorum port does not work, although their election port does. */
   readonly brokenQuorumPorts = new Map<number, PortFailure>()
+  /** What a firewall does with new connections. */
+  firewall: (from: number, to: number, port: PeerPort) => PortFailure | undefined = (_, to, port) =>
+    port === 'quorum' ? this.brokenQuorumPorts.get(to) : undefined
   readonly consensus: EngineName | undefined
   readonly History: typeof MemoryHistory
   readonly random: (serverId: number) => number

@@ -92,7 +92,7 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
         restart: () => {},
       },
       host: this,
-      dial: (serverId, listener) => this.#dialQuorumPort(serverId, listener),
+      dial: (serverId, listener) => this.dial('quorum', serverId, listener, []),
       dialMaster: (serverId, listener) =>
         this.#dial(serverId, listener, ({ engine }, link) => engine!.acceptObserver(link)),
       report: (report) => this.#report(report),
@@ -218,10 +218,16 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
 
   // Links and disk.
 
-  dial: EnginePorts['dial'] = (port, serverId, listener) =>
-    port === 'quorum'
-      ? this.#dialQuorumPort(serverId, listener)
-      : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link))
+  dial: EnginePorts['dial'] = (port, serverId, listener) => {
+    const failure = this.#world.firewall(this.id, serverId, port)
+    if (failure === 'refuses') return this.#failDial(1, listener, 'refused')
+    if (failure === 'drops') return this.#failDial(5_000, listener, 'timed out')
+    return this.#dial(serverId, listener, ({ engine, member }, link) => {
+      if (failure === undefined) return engine?.accept(link) ?? member!.accept(port, link)
+      if (failure === 'closes') link.close()
+      return { received() {}, drained() {}, closed() {} }
+    })
+  }
 
   breakLinks(peer: number): void {
     for (const link of this.#links) if (link.peerId === peer) link.break()
@@ -332,15 +338,11 @@ export class MemoryServer extends MemoryNode implements ConsensusHost {
     })
   }
 
-  #dialQuorumPort(serverId: number, listener: DialListener): Dialling {
-    const failure = this.#world.brokenQuorumPorts.get(serverId)
-    if (failure === 'refuses') return this.after(1, () => listener.failed('refused'))
-    if (failure === 'drops') return this.after(5_000, () => listener.failed('timed out'))
-    return this.#dial(serverId, listener, ({ engine, member }, link) => {
-      if (failure === undefined) return engine?.accept(link) ?? member!.accept('quorum', link)
-      if (failure === 'closes') link.close()
-      return { received() {}, drained() {}, closed() {} }
-    })
+  #failDial(delayMs: number, listener: DialListener, reason: string): Dialling {
+    const sinceMs = this.nowMs
+    const timer = this.after(delayMs, () => listener.failed(reason))
+    const unansweredMs = () => (this.nowMs - sinceMs < delayMs ? this.nowMs - sinceMs : Infinity)
+    return { cancel: () => timer.cancel(), unansweredMs }
   }
 
   #dial(

@@ -62,11 +62,12 @@ export class PeerConnections {
     const { config, sockets, machine, enter, gate, authentication } = this.#parts
     const addresses = given.length > 0 ? given : this.#addressesOf(port, serverId)
     const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
+    let socketDial: PeerDial | undefined
     const openSocket = (dialListener: DialListener): Dialling =>
-      new PeerDial(
+      (socketDial = new PeerDial(
         { addresses, connect, timeoutMs: config.connectTimeoutMs, sockets, enter },
         dialListener,
-      )
+      ))
     const open = (dialListener: DialListener): Dialling =>
       gate?.dial({ serverId, port }, dialListener, openSocket) ?? openSocket(dialListener)
     const reporting: DialListener = {
@@ -77,11 +78,12 @@ export class PeerConnections {
         listener.failed(reason)
       },
     }
-    if (authentication === undefined) return open(reporting)
     // Prefer the membership's address for authentication, because `given` may come from the unverified peer that asked for a call-back. Of
     // several addresses, the last one names the server, as in Apache ZooKeeper.
     const host = [...given, ...this.#addressesOf('quorum', serverId)].at(-1)?.host ?? ''
-    return authentication.dial({ serverId, port, host }, reporting, open)
+    const dialling =
+      authentication?.dial({ serverId, port, host }, reporting, open) ?? open(reporting)
+    return { cancel: () => dialling.cancel(), unansweredMs: () => socketDial?.unansweredMs() ?? 0 }
   }
 
   accept(port: PeerPort, link: PeerLink): PeerLinkListener {

@@ -55,6 +55,37 @@ async function outage({ bed, clients, random, servers, leader, followers }: Stag
   await clients.expectService(servers, what)
 }
 
+/** The leader fails while its likely successor has lost its links to half of the voters, and again while its quorum port is blocked. */
+async function cutLinks({ bed, clients, random, leader, followers }: Stage): Promise<void> {
+  const { network, root } = bed
+  for (const fault of ['links', 'quorum port']) {
+    const dead = root.leader!
+    const voters = [leader, ...followers].filter((it) => it !== dead)
+    const heir = voters.reduce((a, b) => (a.serverId > b.serverId ? a : b))
+    const others = voters.filter((it) => it !== heir)
+    const rule = random.pick(['drop', 'drop', 'refuse'] as const)
+    const isCut = fault === 'links' && voters.length > 3
+    // Data groups have no port but the quorum port.
+    if (!isCut && bed.paths.length > 1) return
+    const far = linksOf(bed, isCut ? others.slice(0, voters.length / 2) : [])
+    const heal = network.cut(
+      linksOf(bed, [heir]).filter((it) => far.includes(it)),
+      rule,
+    )
+    if (!isCut) network.filterQuorumPort(heir.host, rule)
+    const stopWriting = clients.keepWriting(dead)
+    await bed.sleep(random.below(1_000))
+    stopWriting()
+    dead.switchOff(random.chance(0.5))
+    const what = `the end of ${dead.host.name}, with the ${isCut ? 'links' : 'quorum port'} of ${heir.host.name} set to ${rule}`
+    await clients.expectService(others, what)
+    heal()
+    network.filterQuorumPort(heir.host, undefined)
+    dead.switchOn()
+    await bed.settle()
+  }
+}
+
 /** Ends a leader twice while all or some disks are slow. */
 async function slowDisks(stage: Stage): Promise<void> {
   const { bed, random } = stage
@@ -246,6 +277,7 @@ export const drills: readonly Drill[] = [
   { name: 'drill.slow-disks', voterCounts: [3, 5, 5, 5], run: slowDisks },
   { name: 'drill.graceful-stops', voterCounts: [3, 3, 5], run: gracefulStops },
   { name: 'drill.lagging-link', voterCounts: [3, 3, 3, 5], run: laggingLink },
+  { name: 'drill.cut-links', voterCounts: [3, 5, 5], period: 5, run: cutLinks },
   {
     name: 'drill.busy-holders',
     voterCounts: [3],

@@ -44,7 +44,7 @@ export function split(
   return block(targets, routesBetween(here, there), kind)
 }
 
-/** Splits the servers in two. Each client can reach one side or both. */
+/** Splits the servers in two, or cuts only the links between two of three sites. Each client can reach one side or both. */
 const partition: Fault = {
   name: 'network.partition',
   weight: 3,
@@ -55,7 +55,8 @@ const partition: Fault = {
     if (servers.length < 2) return undefined
     const here = servers.filter(() => random.chance(0.5))
     if (here.length === 0 || here.length === servers.length) return undefined
-    const there = servers.filter((name) => !here.includes(name))
+    const others = random.shuffled(servers.filter((name) => !here.includes(name)))
+    const there = others.slice(random.chance(0.5) ? random.below(others.length) : 0)
     for (const client of namesOf(targets.clients)) {
       const side = random.below(3)
       if (side === 0) here.push(client)

@@ -78,7 +78,7 @@ const arena = new ByteArena()
 
 export class Endpoint {
   readonly connection: number
-  readonly port: Port
+  port: Port
   readonly host: Host
   /** The incarnation of the process that owns the endpoint. */
   readonly life: number

@@ -47,7 +47,7 @@ export class Network {
   readonly #quorumPortRules = new Map<Host, PortRule>()
   /** The dialling end of every connection that may still be open. */
   #connections: Endpoint[] = []
-  #learnerLinks: Endpoint[] = []
+  #peerLinks: Endpoint[] = []
   #connectionCount = 0
 
   constructor(world: World, tap?: WireTap) {
@@ -66,7 +66,10 @@ export class Network {
 
   /** The ends that leaders and observer masters hold open, even if the learner is gone. */
   get learnerLinks(): readonly Endpoint[] {
-    return this.#learnerLinks.filter(({ isOver, life, host }) => !isOver && life === host.life)
+    this.#peerLinks = this.#peerLinks.filter(
+      ({ isOver, life, host }) => !isOver && life === host.life,
+    )
+    return this.#peerLinks.filter(({ port }) => port !== 'election')
   }
 
   addHost(host: Host): void {
@@ -215,7 +218,7 @@ export class Network {
     near.peer = far
     far.peer = near
     this.#connections.push(near)
-    if (port === 'quorum' || port === 'observers') this.#learnerLinks = [...this.learnerLinks, far]
+    if (port === 'quorum' || port === 'observers' || port === 'election') this.#peerLinks.push(far)
     const accepted = (): void => {
       const [server, client] = [target.name, near.host.name]
       if (port === 'client') this.#world.observe({ type: 'accepted', server, client, connection })

@@ -33,7 +33,8 @@ export class PeerMessageTap {
     })
   }
 
-  #take({ host, peer }: Endpoint, stream: Stream, packet: Packet): void {
+  #take(end: Endpoint, stream: Stream, packet: Packet): void {
+    const { host, peer } = end
     const { answerCodec, dataOf, joinCodec, Message, questionCodec, QuestionKind } = replicationWire
     const server = host.name
     switch (packet.type) {
@@ -55,6 +56,8 @@ export class PeerMessageTap {
         return this.#world.observe({ type: 'voteSent', server, candidate: peer.host.name, epoch })
       }
       case Message.join:
+        // Faults and checkers treat a learner's connection alike on either port.
+        if (peer?.port === 'election') end.port = peer.port = 'quorum'
         stream.join = dataOf(joinCodec, packet)
         return
       case Message.ack: {

@@ -23,6 +23,8 @@ export function attach(endpoint: Endpoint, listener: PeerLinkListener, enter: En
 export class PeerDial implements Dialling {
   readonly #endpoint: Endpoint
   readonly #timer: Appointment
+  readonly #clock: { readonly monotonicMs: number }
+  readonly #sinceMs: number
   #isOver = false
 
   constructor(
@@ -32,10 +34,13 @@ export class PeerDial implements Dialling {
       readonly target: string
       readonly port: Port
       readonly enter: Enter
+      readonly clock: { readonly monotonicMs: number }
     },
     listener: DialListener,
   ) {
-    const { host, network, target, port, enter } = parts
+    const { host, network, target, port, enter, clock } = parts
+    this.#clock = clock
+    this.#sinceMs = clock.monotonicMs
     this.#endpoint = network.dial(
       host,
       target,
@@ -75,6 +80,11 @@ export class PeerDial implements Dialling {
 
   cancel(): void {
     if (this.#end()) this.#endpoint.abandon(true)
+  }
+
+  unansweredMs(): number {
+    if (this.#endpoint.peer !== undefined) return 0
+    return this.#isOver ? Infinity : this.#clock.monotonicMs - this.#sinceMs
   }
 
   /** Ends the attempt. Returns false if it had already ended. */

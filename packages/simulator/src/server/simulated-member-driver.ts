@@ -129,8 +129,11 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
       target: nameOf(serverId),
       port,
       enter: this.#enter,
+      clock: this,
     }
-    const connect = (each: DialListener): Dialling => new PeerDial(parts, each)
-    return this.gate?.dial({ serverId, port }, listener, connect) ?? connect(listener)
+    let dial: PeerDial | undefined
+    const connect = (each: DialListener): Dialling => (dial = new PeerDial(parts, each))
+    const dialling = this.gate?.dial({ serverId, port }, listener, connect) ?? connect(listener)
+    return { cancel: () => dialling.cancel(), unansweredMs: () => dial?.unansweredMs() ?? 0 }
   }
 }

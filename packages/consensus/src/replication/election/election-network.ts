@@ -31,6 +31,8 @@ const epochJumpMax = 65_536
 export interface ElectionListener {
   /** The highest epoch that this server knows of; undefined if it has never stored one. */
   knownEpoch(): number | undefined
+  /** A server that cannot reach the quorum port asks for the log. */
+  joined(channel: PeerChannel, packet: ReceivedPacket): void
   asked(from: number, question: Question, answer: (answer: Answer) => void): void
   /** Called for every request and response from a member, or from a server that has a final consensus ID. */
   heard(from: number, sender: ServerState): void
@@ -94,6 +96,7 @@ export class ElectionNetwork {
 
   accept(link: PeerLink): PeerLinkListener {
     return this.#channels.accept(link, (channel, first) => {
+      if (first.type === Message.join) return this.#listener.joined(channel, first)
       const { peerId } = channel
       if (!isMember(this.#ports.memberships, peerId) && this.#nonMemberCount >= nonMembersMax)
         return channel.close()

@@ -18,6 +18,8 @@ import { electionStepMs, jittered, pollPauseMsMax } from './timing.ts'
 export interface FoundLeader {
   readonly member: Member
   readonly epoch: number
+  /** Default: the quorum port. */
+  readonly port?: 'election'
 }
 
 export interface SearchParts {
@@ -26,6 +28,8 @@ export interface SearchParts {
   readonly delayMs: number
   /** Whether the last attempt to connect to this leader failed. Such a leader is tried again only if no other can be elected. */
   readonly isUnreachable: (leader: FoundLeader) => boolean
+  /** That leader, if the attempt found its quorum port blocked. */
+  readonly blockedId: number | undefined
   readonly found: (leader: FoundLeader) => void
   readonly supported: () => void
 }
@@ -39,6 +43,7 @@ export class LeaderSearch implements Activity {
   #poll: Poll | undefined
   #nextRound: Appointment | undefined
   #supporters = new Set<number>()
+  readonly #answerers = new Set<number>()
   /** The servers that had a leader when they answered in the last round. */
   readonly #followers = new Set<number>()
   /** The supporter with the best log, if that is better than this server's. Only Paxos has such supporters. */
@@ -83,7 +88,7 @@ export class LeaderSearch implements Activity {
     this.#beginRound()
   }
 
-  #beginRound(): void {
+  #beginRound(hasAwaitedRivals = false): void {
     const { options, configurations } = this.#server
     const { life, eligibility } = this.#parts
     if (isSimulated()) assertInvariant(this.#poll?.isOpen !== true, 'one poll is open at a time')
@@ -91,7 +96,7 @@ export class LeaderSearch implements Activity {
     this.#followers.clear()
     this.#ahead = undefined
     this.#isOtherCampaigning = false
-    this.#awaitRivals()
+    if (!hasAwaitedRivals) this.#awaitRivals()
     this.#poll = new Poll(this.#server, {
       life,
       kind: eligibility.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
@@ -110,11 +115,15 @@ export class LeaderSearch implements Activity {
     this.#rivalWait?.cancel()
     this.#rivalWait = life.after(pollPauseMsMax(this.#server.options), () => {
       this.#rivalWait = undefined
-      if (this.#poll?.isOpen === true) this.#campaignIfSupported()
+      if (this.#poll?.isOpen !== true || !this.#isSupported) return
+      // Meanwhile, the supporters may have elected a rival that this server cannot reach.
+      this.#poll.close()
+      this.#beginRound(true)
     })
   }
 
   #take(from: number, { isGranted, sender }: Answer): void {
+    this.#answerers.add(from)
     if (isGranted) this.#addSupporter(from, sender)
     if (sender.leaderId !== -1) this.#followers.add(from)
     this.#isOtherCampaigning ||= sender.isCampaigning
@@ -155,8 +164,18 @@ export class LeaderSearch implements Activity {
     const delayMs = jittered(Math.min(backoffMs, pollPauseMsMax(options)), ports.random())
     this.#nextRound = life.after(delayMs, () => {
       if (this.#unreachable === undefined) this.#beginRound()
-      else found(this.#unreachable)
+      else found(this.#routeTo(this.#unreachable))
     })
+  }
+
+  /** A leader that every quorum needs cannot give way, because its log is the newest. Its election port has just answered. */
+  #routeTo(leader: FoundLeader): FoundLeader {
+    const { options, configurations } = this.#server
+    const isReplaceable = configurations.latest.quorums.isQuorum(
+      (id) => id === options.serverId || (id !== leader.member.id && this.#answerers.has(id)),
+    )
+    const isBlocked = leader.member.id === this.#parts.blockedId
+    return isBlocked && !isReplaceable ? { ...leader, port: 'election' } : leader
   }
 
   #mayFollow(leader: ServerState): boolean {

@@ -83,6 +83,7 @@ export class Follower implements RoleActivity, ReceiverOwner {
       source: member,
       join,
       owner: this,
+      port: parts.leader.port ?? 'quorum',
     })
   }
 
@@ -96,6 +97,11 @@ export class Follower implements RoleActivity, ReceiverOwner {
 
   get contactMs(): number {
     return this.#receiver.contactMs
+  }
+
+  /** The leader, if its quorum port is blocked. */
+  get blockedId(): number | undefined {
+    return this.#receiver.isPortBlocked ? this.leader.id : undefined
   }
 
   start(): void {

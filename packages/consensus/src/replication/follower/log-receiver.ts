@@ -20,6 +20,7 @@ import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence } from '../../parts/liveness/leader-silence.ts'
+import { watchReach } from '../../parts/liveness/reach-watch.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/log/txn-bytes.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
@@ -58,6 +59,8 @@ export interface ReceiverParts {
   readonly source: Member
   readonly join: Join
   readonly owner: ReceiverOwner
+  /** The election port is a last resort, for a source that is needed although its quorum port is blocked (ADR 83). */
+  readonly port: 'quorum' | 'election'
 }
 
 export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
@@ -67,6 +70,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
   readonly #server: Server
   readonly #parts: ReceiverParts
   readonly #silence: LeaderSilence
+  #port: ReceiverParts['port']
   #dialling: Dialling | undefined
   #channel: PeerChannel | undefined
   #snapshot: StateReceiver | undefined
@@ -77,6 +81,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
   constructor(server: Server, parts: ReceiverParts) {
     this.#server = server
     this.#parts = parts
+    this.#port = parts.port
     const { ports, options } = server
     this.progressedMs = ports.clock.nowMs
     this.#silence = new LeaderSilence({
@@ -100,9 +105,15 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     return this.#silence.contactMs
   }
 
+  /** Whether the source's quorum port has refused the connection request, or left it unanswered for too long. */
+  get isPortBlocked(): boolean {
+    const unansweredMs = this.#dialling?.unansweredMs?.() ?? 0
+    return this.#port === 'quorum' && unansweredMs >= this.#server.reachLimit.ms
+  }
+
   start(): void {
-    const { channels, log, options, ports } = this.#server
-    const { life, source, join, owner } = this.#parts
+    const { log, options } = this.#server
+    const { life, owner } = this.#parts
     log.syncs.onDurable = () => {
       this.#unsyncedBytes = 0
       if (this.phase === 'streaming') owner.durable()
@@ -111,7 +122,26 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     this.#silence.start(() => {
       if (owner.hasHeartbeats) this.send(Message.heartbeat, 0)
     })
-    this.#dialling = channels.dial('quorum', source, this, (channel) => {
+    this.#dial()
+    const isDialling = (): boolean => this.#channel === undefined
+    watchReach(life, isDialling, () => {
+      if (!this.isPortBlocked) return
+      this.#dialling!.cancel()
+      this.channelClosed('its quorum port does not answer')
+      this.#server.reachLimit.exceededCount++
+    })
+  }
+
+  #dial(): void {
+    const { channels, options, ports } = this.#server
+    const { source, join } = this.#parts
+    if (this.#port === 'election')
+      channels.reports.report({
+        level: 'warn',
+        code: 'LEADER_UNREACHABLE',
+        message: `The quorum port of server ${source.id} is unreachable, so this server tries its election port. Check the firewall.`,
+      })
+    this.#dialling = channels.dial(this.#port, source, this, (channel) => {
       this.#channel = channel
       this.#silence.heard()
       channel.send(Message.join, joinFeaturesOf(options, ports.snapshots), encode(joinCodec, join))
@@ -197,8 +227,11 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
   }
 
   channelClosed(reason: string): void {
-    const { owner, source } = this.#parts
-    if (this.phase === 'connecting')
+    const { owner, source, join } = this.#parts
+    if (join.isFetch && this.isPortBlocked) {
+      this.#port = 'election'
+      this.#dial()
+    } else if (this.phase === 'connecting')
       owner.failed('LEADER_UNREACHABLE', `cannot connect to server ${source.id}: ${reason}`)
     else owner.failed('LEADER_LOST', `the connection to server ${source.id} closed: ${reason}`)
   }

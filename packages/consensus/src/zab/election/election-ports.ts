@@ -31,6 +31,12 @@ export interface ElectionHost {
  */
 export type ElectionPart = 'candidate' | 'elector' | 'bystander' | 'repairing'
 
+/**
+ * What a follower knows of the elected server. `deserted`: it supports another server, or its remaining electors are not a quorum and
+ * the other voters can form one without it. `unheard`: only other servers have relayed its vote.
+ */
+export type WinnerStanding = 'supported' | 'deserted' | 'unheard'
+
 export interface ElectionStart {
   /** Default: `candidate`. */
   readonly part?: ElectionPart

@@ -25,6 +25,7 @@ import type {
   ElectionParameters,
   ElectionPart,
   ElectionStart,
+  WinnerStanding,
 } from './election-ports.ts'
 import { Electorate } from './electorate.ts'
 import {
@@ -46,6 +47,8 @@ import { ReserveCandidate, ReserveFallback } from './reserve-candidate.ts'
 const noHistory = -1
 /** A higher round could not safely be incremented. */
 const roundMax = 2 ** 52
+/** Keeps the finalization wait below the patience of `LeaderAvoidance`, which restarts the election. */
+const missedCountMax = 3
 
 const noCandidate: Candidate = { leader: noVote, zxid: noVote, peerEpoch: noVote }
 
@@ -82,14 +85,18 @@ export class FastLeaderElection {
   #decision: Vote = { ...noCandidate, round: 0 }
   /** The servers whose votes decided the election, or will unless a better vote arrives. */
   #electors = new Set<number>()
-  /** The electors that have since started a new election. */
+  /** The electors that have since started a new election. A follower also lists other voters that do not support its leader. */
   readonly #left = new Set<number>()
   /** Voters that could not be reached in this round and have sent nothing since. */
   readonly #unreachable = new Set<number>()
-  /** The last leader, if it went silent and has sent nothing since. It is like an unreachable voter, but in every round. */
+  /** The last leader, if it went silent and has sent nothing since. It is like an unreachable voter, but until this server serves again. */
   #suspectId: number | undefined
   /** In its first election, a server may be one of many that are starting, so a peer that refuses a connection may be up in a moment. */
   #hasHadLeader = false
+  /** An elector switched to a better vote after this server's decision, as when it relays one across a cut link. */
+  #hasMissedVote = false
+  /** How often that has happened since this server served. Each time doubles the finalization wait, or it could repeat forever. */
+  #missedCount = 0
   /** Voters to which the proposal was resent in this round because a connection was lost. */
   readonly #resentTo = new Set<number>()
   /** Incremented by {@link start}, {@link stop} and the like, to detect that the host called one of them from a callback. */
@@ -130,10 +137,28 @@ export class FastLeaderElection {
     return { ...this.#proposal, round: this.#round }
   }
 
+  /** Whether the decision was premature, which is not the winner's fault. */
+  get hasMissedVote(): boolean {
+    return this.#hasMissedVote
+  }
+
+  get winnerStanding(): WinnerStanding {
+    // A designated leader has no electors.
+    if (this.#electors.size === 0) return 'supported'
+    const { leader } = this.#decision
+    if (this.#electors.has(leader) && this.#left.has(leader)) return 'deserted'
+    const others = new Set([this.#serverId, ...this.#electors, ...this.#left])
+    const isHeard = others.delete(leader)
+    if (!this.#isStillElected && this.#electorate.isQuorum(others)) return 'deserted'
+    return isHeard ? 'supported' : 'unheard'
+  }
+
   /** Starts a new round of the election. */
   start(from: ElectionStart): void {
     this.#generation++
     this.#own = []
+    if (this.#hasMissedVote) this.#missedCount = Math.min(missedCountMax, this.#missedCount + 1)
+    this.#hasMissedVote = false
     this.#established.clear()
     this.#electors = new Set()
     // The round may have been reset since the last decision. If a round were reused, servers that still follow this one would re-elect it
@@ -186,6 +211,7 @@ export class FastLeaderElection {
       // Compatibility: a non-voter is answered only while it is looking. Any other notification from it is itself an answer.
       if (state === 'looking') this.#answerNonVoter(from, notification)
     } else if (this.#state !== 'looking') {
+      this.#trackElector(from, notification, state)
       if (state === 'looking') this.#answerLooking(from, notification)
     } else {
       if (state === 'looking' && notification.electionEpoch < this.#round) {
@@ -199,7 +225,7 @@ export class FastLeaderElection {
   /** An attempt to connect with this server has failed: in this round its vote need not be waited for. */
   unreachable(serverId: number): void {
     if (!this.#electorate.isVoter(serverId) || this.#phase === 'stopped') return
-    if (!this.#hasHadLeader) return
+    if (!this.#hasHadLeader || this.#missedCount > 0) return
     this.#unreachable.add(serverId)
     if (this.#phase === 'finalizing') this.#decideIfComplete()
   }
@@ -219,6 +245,9 @@ export class FastLeaderElection {
 
   /** Replaces peerEpoch in this server's answers with the epoch in which the leader and its followers became active (ZOOKEEPER-1732). */
   setPeerEpoch(epoch: number): void {
+    this.#suspectId = undefined
+    this.#missedCount = 0
+    this.#hasMissedVote = false
     this.#decision = { ...this.#decision, peerEpoch: epoch }
   }
 
@@ -263,6 +292,25 @@ export class FastLeaderElection {
     return { ...this.#proposal, round: this.#round, state: 'looking', version: 0 }
   }
 
+  get #isStillElected(): boolean {
+    const electors = [this.#serverId, this.#decision.leader, ...this.#electors]
+    return this.#electorate.isQuorum(new Set(electors.filter((id) => !this.#left.has(id))))
+  }
+
+  /** Votes keep arriving after the decision, both for the winner and against it. */
+  #trackElector(from: number, heard: Notification, state: ElectionState): void {
+    const { leader, round } = this.#decision
+    const isBetter =
+      heard.electionEpoch === round &&
+      beats(heard, this.#decision, this.#memberships.committed.quorums)
+    this.#hasMissedVote ||= isBetter && heard.leader !== leader && this.#electors.has(from)
+    if (this.#state !== 'following' || this.#electors.size === 0) return
+    if (heard.leader === leader && (state !== 'looking' || heard.electionEpoch === round)) {
+      this.#electors.add(from)
+      this.#left.delete(from)
+    } else this.#left.add(from)
+  }
+
   get #isVoting(): boolean {
     return this.#electorate.isActiveVoter(this.#serverId)
   }
@@ -295,9 +343,7 @@ export class FastLeaderElection {
     const generation = this.#generation
     if (this.#state === 'leading' && this.#electors.has(to) && !isElecting) {
       this.#left.add(to)
-      const staying = new Set([this.#serverId, ...this.#electors])
-      for (const id of this.#left) staying.delete(id)
-      this.#host.voterLeft(to, this.#electorate.isQuorum(staying))
+      this.#host.voterLeft(to, this.#isStillElected)
       if (generation !== this.#generation) return
     }
     // Compatibility: an Apache server notices that its leader has left only when it cannot connect to the leader's port.
@@ -478,9 +524,8 @@ export class FastLeaderElection {
     if (this.#decideIfComplete()) return
     this.#cancelTimer()
     // Compatibility: only a better vote restarts the finalization timer.
-    this.#timer = this.#clock.after(this.#options.finalizeWaitMs, () => {
-      this.#decide(vote)
-    })
+    const waitMs = this.#options.finalizeWaitMs * 2 ** Math.max(0, this.#missedCount - 1)
+    this.#timer = this.#clock.after(waitMs, () => this.#decide(vote))
   }
 
   /**
@@ -535,7 +580,6 @@ export class FastLeaderElection {
     this.#own = []
     this.#phase = 'decided'
     this.#left.clear()
-    this.#suspectId = undefined
     this.#hasHadLeader = true
     this.#decision = vote
     const isFollowing =

@@ -4,6 +4,7 @@ import { isSimulated } from '@quorate/protocol/internal'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence, type LeaderPhase } from '../../parts/liveness/leader-silence.ts'
+import { reachCheckMs, watchReach } from '../../parts/liveness/reach-watch.ts'
 import { type ChannelOwner, PacketChannel } from '../../parts/peers/packet-channel.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -71,6 +72,30 @@ export class LeaderConnection {
       },
     )
     this.#dialler.dial()
+  }
+
+  /**
+   * Ends the role as soon as there is evidence that the elected server cannot lead this one.
+   *
+   * Compatibility: an Apache follower waits for up to `initLimit`, and then elects the same server again.
+   */
+  watchWinner(isWaiting: () => boolean): void {
+    const { role, life, leaderId, failed } = this.#parts
+    if (role.winner === undefined) return
+    const { standing, limit } = role.winner
+    const limitMs = limit.ms
+    // Counted in checks, so that a pause of this process does not count.
+    let unheardMs = 0
+    const fail = (why: string): void => failed('LEADER_UNREACHABLE', `server ${leaderId} ${why}`)
+    watchReach(life, isWaiting, () => {
+      if (standing() === 'deserted') return fail('has lost the quorum that elected it')
+      const { unansweredMs } = this.#dialler!
+      const isHandshaking = unansweredMs === 0 && this.channel === undefined
+      if (standing() === 'unheard' && !isHandshaking) unheardMs += reachCheckMs
+      if (Math.max(unheardMs, unansweredMs ?? 0) < limitMs) return
+      limit.exceededCount++
+      fail(`was elected, but has not answered for ${limitMs} ms`)
+    })
   }
 
   /** The connection ended before the peer had sent an epoch. The dialler decides whether to try again. */

@@ -57,6 +57,11 @@ export class LeaderDialler {
     return this.#peerId
   }
 
+  /** See `Dialling.unansweredMs`. An attempt that has failed does not count, because the leader may not be listening yet. */
+  get unansweredMs(): number | undefined {
+    return this.#dialling?.unansweredMs?.()
+  }
+
   dial(): void {
     if (this.#isOver) return
     const { life, leaderId, masters, leaderDelayMs, ports } = this.#parts
@@ -117,6 +122,7 @@ export class LeaderDialler {
 
   #failed(reason: string): void {
     if (this.#isOver) return
+    this.#dialling = undefined
     const { life, ports } = this.#parts
     const elapsedMs = ports.clock.nowMs - (this.#leaderDialledAtMs ?? ports.clock.nowMs)
     if (this.#leaderAttempts < attemptsMax && elapsedMs < attemptsMs)

@@ -136,6 +136,7 @@ export class Learner implements ChannelOwner {
     this.#life.every(Math.floor(options.tickTimeMs / 2), (stalledMs) => this.#ticked(stalledMs))
     this.#connection.silence.start(() => this.#beat())
     this.#connection.dial()
+    if (!this.#isObserver) this.#connection.watchWinner(() => this.progress === 'no-epoch')
   }
 
   get progress(): RoleProgress {

@@ -33,6 +33,10 @@ export class PeerDial implements Dialling {
   readonly #failureByAddress = new Map<string, string>()
   readonly #deadline: NodeJS.Timeout
   readonly #retries = new Set<NodeJS.Timeout>()
+  /** When a request was last sent to an IP address that had not been tried. */
+  #requestedAtMs = Infinity
+  readonly #requested = new Set<string>()
+  #isAccepted = false
   #isOver = false
 
   constructor(
@@ -57,6 +61,10 @@ export class PeerDial implements Dialling {
 
   cancel(): void {
     this.#end()
+  }
+
+  unansweredMs(): number {
+    return this.#isAccepted ? 0 : Math.max(0, performance.now() - this.#requestedAtMs)
   }
 
   #refresh(address: HostPort, first: Socket, second?: Socket): void {
@@ -99,7 +107,12 @@ export class PeerDial implements Dialling {
       this.#open(link)
     }
     socket.on('error', failed)
+    socket.on('connectionAttempt', (ip: string) => {
+      if (!this.#requested.has(ip)) this.#requestedAtMs = performance.now()
+      this.#requested.add(ip)
+    })
     socket.once('connect', () => {
+      this.#isAccepted = true
       // Over TLS, an address has answered only when its certificate has been verified.
       if (upgrade === undefined) connected(socket)
       else upgrade.dial(socket, host).then(connected, failed)
@@ -134,6 +147,7 @@ export class PeerDial implements Dialling {
   }
 
   #fail(reason: string): void {
+    this.#requestedAtMs = -Infinity
     if (this.#end()) this.#enter(() => this.#listener.failed(reason))
   }
 

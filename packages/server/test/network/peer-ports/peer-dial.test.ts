@@ -74,11 +74,33 @@ async function dial(
   })
 }
 
+const attempt = (address: HostPort) => {
+  const { promise: ended, resolve } = Promise.withResolvers<unknown>()
+  const parts = { addresses: [address], connect, timeoutMs: 5_000, enter }
+  const over = address.host === 'silent' ? new SilentNames() : sockets
+  const opened = (link: unknown) => (resolve(link), idleListener)
+  return {
+    ended,
+    dialling: new PeerDial({ ...parts, sockets: over }, { opened, failed: resolve }),
+  }
+}
+
 describe('PeerDial', () => {
   it('takes the address that answers, whichever of them it is', async () => {
     const listening = await listen('hello')
     assert.equal(await dial([await unusedAddress(), listening]), 'hello')
     assert.equal(await dial([listening, await unusedAddress()]), 'hello')
+  })
+
+  it('counts only the time for which a connection request is unanswered', async () => {
+    const addresses = [await listen(''), await unusedAddress(), { host: 'silent', port: 1 }]
+    const attempts = addresses.map(attempt)
+    const times = () => attempts.map(({ dialling }) => dialling.unansweredMs())
+    await new Promise((resolve) => process.nextTick(resolve))
+    assert.deepEqual(times().map(Math.sign), [1, 1, 0])
+    await Promise.all([attempts[0].ended, attempts[1].ended])
+    assert.deepEqual(times(), [0, Infinity, 0])
+    attempts[2].dialling.cancel()
   })
 
   it('reports the error of each address when none answers', async () => {

@@ -1,0 +1,92 @@
+/** Elections while some servers cannot reach each other, and their innocent neighbours. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { consensusNames, type Dialling } from '@quorate/consensus'
+import { Ensemble } from '../replication/ensemble.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
+import { outageMsOf, type Placement } from './cut-links.ts'
+
+const tickTimeMs = 2_000
+const usual = { failure: 'drops', behindIds: [], isSilent: true, pauseMs: 0 } as const
+const cases: Record<string, Partial<Placement> & Pick<Placement, 'sites' | 'leaderId'>> = {
+  'the best server reaches no quorum': { sites: 'aaccb', leaderId: 4 },
+  'a proxy accepts the connections of a cut link': {
+    sites: 'aaccb',
+    leaderId: 4,
+    failure: 'hangs',
+  },
+  'the best vote is relayed late': {
+    sites: 'cabca',
+    leaderId: 4,
+    behindIds: [5],
+    failure: 'refuses',
+  },
+  'the winner votes for another': {
+    sites: 'aabbc',
+    leaderId: 4,
+    behindIds: [2, 5],
+    failure: 'refuses',
+  },
+  'one server follows a winner alone': {
+    sites: 'accab',
+    leaderId: 2,
+    behindIds: [1, 3, 4],
+    failure: 'refuses',
+  },
+  'the best of five has a blocked port': { sites: 'cccci', leaderId: 1, behindIds: [2, 3] },
+  'the only copy of a write is behind a blocked port': {
+    sites: 'icc',
+    leaderId: 3,
+    behindIds: [2],
+  },
+  'a needed server can dial no quorum port': {
+    sites: 'coc',
+    leaderId: 3,
+    behindIds: [2],
+    failure: 'refuses',
+  },
+}
+
+/** Each connection of the server takes this long, in its handshakes or in the network. */
+function delayDials(server: MemoryServer, delayMs: number, where: 'handshake' | 'network'): void {
+  const { dial } = server
+  server.dial = (...request) => {
+    const sinceMs = server.nowMs
+    let step: Dialling = server.after(delayMs, () => (step = dial(...request)))
+    const waitedMs = () => server.nowMs - sinceMs
+    const unansweredMs = () => (where === 'network' && waitedMs() < delayMs ? waitedMs() : 0)
+    return { cancel: () => step.cancel(), unansweredMs }
+  }
+}
+
+for (const engine of consensusNames) {
+  for (const [name, placement] of Object.entries(cases))
+    test(`${engine}: writes resume within 4 s if ${name}`, () => {
+      const outageMs = outageMsOf(engine, { ...usual, ...placement })
+      assert.ok(outageMs > 0 && outageMs < 4_000, `${outageMs} ms`)
+    })
+
+  for (const [where, delayMs] of [
+    ['handshake', 3_500],
+    ['network', 1_200],
+  ] as const)
+    test(`${engine}: followers wait ${delayMs} ms for a slow ${where}`, () => {
+      const ensemble = new Ensemble(engine, { tickTimeMs, voters: [1, 2, 3, 4, 5] })
+      for (const server of ensemble.servers) delayDials(server, delayMs, where)
+      const { world, leader, followers } = ensemble.serve()
+      world.run(3_000)
+      leader.crash()
+      world.runUntilServing(followers, delayMs + 500)
+    })
+
+  test(`${engine}: a leader is elected although every connection request exceeds the first limit`, () => {
+    const ensemble = new Ensemble(engine, { tickTimeMs })
+    for (const server of ensemble.servers) delayDials(server, 1_600, 'network')
+    ensemble.serve().write()
+  })
+}
+
+test('a candidate does not depose a rival that its supporters have elected while it waited', () => {
+  const placement = { sites: 'aacbc', leaderId: 2, behindIds: [3], failure: 'hangs' } as const
+  assert.ok(outageMsOf('paxos', { ...usual, ...placement }, 1_133) < 1_000)
+})
