@@ -3,12 +3,14 @@
  *
  * 1. The local replica is preferred. If only a remote one accepts, the local one is tried once more after a short delay: after an election,
  *    the replicas begin to serve at slightly different times, and a channel keeps its replica for as long as it has lanes.
+ * 2. A remote replica that does not answer delays the search only until the local one serves.
  */
 import type { Appointment } from '@quorate/consensus'
 import type { GroupId } from '../model/records.ts'
 import { type LinkListener, type LinkOptions, ReplicaLink } from './replica-link.ts'
 
 const localGraceMs = 100
+const localProbeMs = 200
 
 export interface SearchPlan {
   readonly group: GroupId
@@ -25,6 +27,7 @@ export class ReplicaSearch {
   readonly #plan: SearchPlan
   readonly #listener: LinkListener
   #timer: Appointment | undefined
+  #probe: ReplicaLink | undefined
   #isLastRound = false
 
   /** The listener receives the events of the link that was found, or only `ended` if there is none. */
@@ -36,8 +39,26 @@ export class ReplicaSearch {
   }
 
   close(): void {
-    this.#timer?.cancel()
+    this.#stopWaiting()
     this.link?.close()
+  }
+
+  #stopWaiting(): void {
+    this.#timer?.cancel()
+    this.#probe?.close()
+  }
+
+  #probeLocalLater(): void {
+    const { clock, serverId } = this.#options.environment
+    const { group, isDirect } = this.#plan
+    const ready = (): void => {
+      this.close()
+      this.#beginRound(0)
+    }
+    const listener = { ready, received() {}, ended: (): void => this.#probeLocalLater() }
+    this.#timer = clock.after(localProbeMs, () => {
+      this.#probe = new ReplicaLink(this.#options, { group, serverId, isDirect }, listener)
+    })
   }
 
   #beginRound(delayMs: number): void {
@@ -52,11 +73,13 @@ export class ReplicaSearch {
     const { group, isDirect } = this.#plan
     const hasSkippedLocal = index > 0 && candidates[0] === this.#options.environment.serverId
     let isFound = false
+    if (hasSkippedLocal) this.#probeLocalLater()
     this.link = new ReplicaLink(
       this.#options,
       { group, serverId, isDirect },
       {
         ready: () => {
+          this.#stopWaiting()
           isFound = !hasSkippedLocal || this.#isLastRound
           if (isFound) return this.#listener.ready()
           this.#isLastRound = true
@@ -65,6 +88,7 @@ export class ReplicaSearch {
         },
         received: (message) => this.#listener.received(message),
         ended: (reason) => {
+          this.#stopWaiting()
           if (isFound) this.#listener.ended(reason)
           else this.#try(candidates, index + 1, reason)
         },
