@@ -20,9 +20,8 @@ const waitMsMax = 50
 const weight = 1 / 8
 /** Waits begin when they would save this many fsyncs per record, and end when they save none. */
 const savingMin = 0.1
-/** If waits stop paying sooner than this, the estimate was wrong, and the next attempt comes twice as late. */
-const trialWaits = 32
-const pauseFsyncsMax = 1_024
+/** A token bucket, in fsyncs, for what real waits may lose when their estimates were wrong. */
+const lossBudget = { perFsync: 0.02, max: 2 } as const
 
 /** The time after an fsync in which its writers may return. Counts are values of `CommitDelay.#count`. */
 interface Round {
@@ -59,10 +58,8 @@ export class CommitDelay {
   #fsyncMs = 0
   /** The mean saving per record, in fsyncs. */
   #saving = 0
-  /** The waits since they last began; undefined while there are none. */
-  #waitCount: number | undefined
-  #pauseFsyncs = 0
-  #nextPauseFsyncs = 1
+  #lossBudget: number = lossBudget.max
+  #isApplied = false
   #round: Round | undefined
   #timer: Appointment | undefined
 
@@ -121,11 +118,14 @@ export class CommitDelay {
     const sampleMs = Math.min(durationMs, 4 * this.#fsyncMs + fsyncMsMin)
     if (!hasWaited) this.#fsyncMs += (sampleMs - this.#fsyncMs) / 4
     const fsyncMs = Math.min(this.#fsyncMs, 1.5 * durationMs)
+    this.#lossBudget = Math.min(lossBudget.max, this.#lossBudget + lossBudget.perFsync)
     this.#round = undefined
     if (fsyncMs < fsyncMsMin) return
-    this.#decide(durationMs)
+    // Waits stop the measurement of the mean duration, so it must have caught up with the disk.
+    const mayBegin = this.#lossBudget > 0 && durationMs <= 1.1 * this.#fsyncMs
+    this.#isApplied = this.#isApplied ? this.#saving > 0 : mayBegin && this.#saving > savingMin
     this.#round = {
-      isApplied: this.#waitCount !== undefined,
+      isApplied: this.#isApplied,
       startMs: nowMs,
       durableCount: this.#durableCount,
       expectedCount: this.#unansweredCount + batchCount,
@@ -168,23 +168,11 @@ export class CommitDelay {
     const savedMs = returnedCount * Math.max(-fsyncMs, 2 * fsyncMs - ownMs)
     // A longer cycle costs each of the other records half of the wait on average.
     const lostMs = (waitMs / 2) * (ready.count - round.durableCount + lateCount)
-    const saving = (savedMs - lostMs) / fsyncMs / (end.count - round.durableCount + lateCount)
-    this.#saving += weight * (Math.max(-1, saving) - this.#saving)
-    if (this.#waitCount !== undefined) this.#waitCount++
+    const recordCount = end.count - round.durableCount + lateCount
+    const saving = Math.max(-1, (savedMs - lostMs) / fsyncMs / recordCount)
+    this.#saving += weight * (saving - this.#saving)
+    if (isApplied) this.#lossBudget += saving
     return isApplied
-  }
-
-  #decide(durationMs: number): void {
-    if (this.#waitCount === undefined) {
-      // Waits stop the measurement of the mean duration, so it must have caught up with the disk.
-      const isMeasured = durationMs <= 1.1 * this.#fsyncMs
-      if (--this.#pauseFsyncs <= 0 && isMeasured && this.#saving > savingMin) this.#waitCount = 0
-    } else if (this.#saving < 0) {
-      if (this.#waitCount > trialWaits) this.#nextPauseFsyncs = 1
-      this.#pauseFsyncs = this.#nextPauseFsyncs
-      this.#nextPauseFsyncs = Math.min(pauseFsyncsMax, 2 * this.#pauseFsyncs)
-      this.#waitCount = undefined
-    }
   }
 
   #cancelTimer(): void {
