@@ -5,6 +5,8 @@ export interface EngineOptions {
   readonly serverId: number
   /** This server cannot write to its disk. See disklessIdOf for what it may still do. */
   readonly isDiskless: boolean
+  /** This is the root group of a partitioned server. Default: false. */
+  readonly isPartitioned?: boolean
   readonly tickTimeMs: number
   /** In ticks. */
   readonly initLimit: number

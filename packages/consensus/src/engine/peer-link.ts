@@ -48,6 +48,8 @@ export interface Dialling {
    * request, and infinite if the attempt has failed without a connection.
    */
   unansweredMs?(): number
+  /** Whether the TCP connection is open and no byte has arrived on it, not even of a handshake. Default: true once the link is open. */
+  isMute?(): boolean
 }
 
 /** A timer that has not fired. */

@@ -3,7 +3,6 @@ import type { Zxid } from '@quorate/protocol'
 import type { EngineState, LearnerStatus } from '../engine/engine.ts'
 import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts } from '../engine/engine-ports.ts'
-import type { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import type { RoleLife } from '../parts/role-life.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import type { Configurations } from './configurations.ts'
@@ -23,7 +22,6 @@ export interface Server {
   readonly configurations: Configurations
   readonly channels: PeerChannels
   readonly elections: ElectionNetwork
-  readonly reachLimit: ReachLimit
   /** What this server says about itself now. */
   describe(): ServerState
 }

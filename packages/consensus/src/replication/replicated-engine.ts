@@ -17,7 +17,6 @@ import type { Membership } from '../quorum/membership.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { GrantGate } from '../parts/peers/grant-gate.ts'
 import { NewerLeader } from '../parts/liveness/newer-leader.ts'
-import { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import type { ReceivedPacket } from '../parts/peers/packet-channel.ts'
 import { refuseLink } from '../parts/peers/peer-limits.ts'
 import { type RoleEnd, RoleLife } from '../parts/role-life.ts'
@@ -39,7 +38,7 @@ import {
   QuestionKind,
   type ServerState,
 } from './network/messages.ts'
-import { includesStoreFiles } from './network/features.ts'
+import { agreesOnPartitioning, includesStoreFiles } from './network/features.ts'
 import type { PeerChannel } from './network/peer-channel.ts'
 import { PeerChannels } from './network/peer-channels.ts'
 import type { Activity, Protocol, Server } from './protocol.ts'
@@ -87,7 +86,10 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
     const channels = new PeerChannels(options, ports, state, new GrantGate(ports, log.window))
     const elections = new ElectionNetwork(options, ports, channels, {
       knownEpoch: () => (state.isBlank ? undefined : this.#eligibility.nextEpoch - 1),
-      joined: (channel, packet) => this.#joined(channel, packet),
+      joined: (channel, packet) =>
+        agreesOnPartitioning(packet.zxid, options)
+          ? this.#joined(channel, packet)
+          : channel.close(),
       asked: (from, question, answer) => this.#asked(from, question, answer),
       heard: (from, sender) => this.#heard(from, sender),
     })
@@ -99,7 +101,6 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
       configurations,
       channels,
       elections,
-      reachLimit: new ReachLimit(options),
       describe: () => this.#describe(),
     }
     this.#eligibility = new VotingEligibility(this.#server)
@@ -428,7 +429,7 @@ export class ReplicatedEngine implements Required<Omit<Engine, 'giveWay'>> {
         assertInvariant(!this.#isServing, 'a term starts only after the last one has ended')
         this.#isServing = true
         this.#eligibility.termStarted()
-        this.#server.reachLimit.exceededCount = 0
+        this.#server.channels.reachLimit.exceededCount = 0
         this.#newerLeader.termStarted(epoch)
         this.#server.state.expectCampaign(this.#server.options.serverId)
         this.#unreachable = this.#blockedId = undefined

@@ -18,7 +18,12 @@ export interface RoleParts {
   /** A leader's new epoch must be higher than this, whichever learners report to it. */
   readonly epochHeard: number
   /** Absent in a shadow, which takes no part in elections. */
-  readonly winner?: { readonly standing: () => WinnerStanding; readonly limit: ReachLimit }
+  readonly winner?: {
+    readonly standing: () => WinnerStanding
+    readonly limit: ReachLimit
+    readonly remind: (joinedIds: readonly number[]) => void
+    readonly reminderCount: () => number
+  }
   /** The role cannot continue. Called once. */
   readonly ended: (end: RoleEnd) => void
   /** The role serves from now on, in this epoch. */

@@ -86,7 +86,11 @@ export class ZabEngine {
   #served = { epoch: 0, peerIds: new Set<number>() }
 
   /** @param ports their history must already be loaded */
-  constructor(options: ZabOptions, ports: ZabPorts) {
+  constructor(
+    options: ZabOptions,
+    ports: ZabPorts,
+    reachLimit: ReachLimit = new ReachLimit(options),
+  ) {
     this.#options = options
     this.#ports = ports
     const { history, memberships, clock, election: transport } = ports
@@ -102,7 +106,7 @@ export class ZabEngine {
     const grants = (this.#grants = new GrantGate(ports, this.#window))
     this.#damagedPeers = new DamagedPeers(ports)
     this.#avoidance = new LeaderAvoidance(options)
-    this.#reachLimit = new ReachLimit(options)
+    this.#reachLimit = reachLimit
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
       : undefined
@@ -359,7 +363,12 @@ export class ZabEngine {
       logSync: this.#logSync,
       grants: this.#grants,
       epochHeard: this.#epochHeard,
-      winner: { standing: () => this.#election.winnerStanding, limit: this.#reachLimit },
+      winner: {
+        standing: () => this.#election.winnerStanding,
+        limit: this.#reachLimit,
+        remind: (joinedIds) => this.#election.remind(joinedIds),
+        reminderCount: () => this.#election.reminderCount,
+      },
       ended: (end) => this.#ended(end),
       established: (epoch) => {
         assertInvariant(!this.#isServing, 'a role has at most one term')

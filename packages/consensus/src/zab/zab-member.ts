@@ -7,6 +7,7 @@ import type { LogCode } from '../log-codes/log-codes.ts'
 import { engineMismatch, refusingOtherEngines } from '../parts/peers/engine-greeting.ts'
 import { isMember, refuseLink } from '../parts/peers/peer-limits.ts'
 import type { Membership } from '../quorum/membership.ts'
+import { ReachLimit } from '../parts/liveness/reach-watch.ts'
 import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
 import { surveyLog } from '../parts/catch-up/log-or-snapshot.ts'
@@ -28,18 +29,21 @@ export class ZabMember implements Required<Engine> {
   constructor(options: EngineOptions, ports: EnginePorts) {
     this.#ports = ports
     this.#reports = new ReportLimiter(ports)
-    this.#elections = this.#electionConnections(options)
-    this.#zab = new ZabEngine(options, {
+    const reachLimit = new ReachLimit(options)
+    const dial = reachLimit.timing(ports)
+    this.#elections = this.#electionConnections(options, dial)
+    const zabPorts: Required<ZabPorts> = {
       clock: ports.clock,
       history: historyOf(ports),
       memberships: ports.memberships,
       election: this.#elections,
       host: ports.host,
-      dial: (serverId, listener) => ports.dial('quorum', serverId, listener, []),
+      dial: (serverId, listener) => dial('quorum', serverId, listener, []),
       dialMaster: (serverId, listener) => ports.dial('observer-master', serverId, listener, []),
       report: (report) => ports.report(report as EngineReport<LogCode>),
       isWellFormed: ports.isWellFormed,
-    } satisfies Required<ZabPorts>)
+    }
+    this.#zab = new ZabEngine(options, zabPorts, reachLimit)
   }
 
   get state(): EngineState {
@@ -110,7 +114,7 @@ export class ZabMember implements Required<Engine> {
     this.#zab.offerMembership(membership)
   }
 
-  #electionConnections(options: EngineOptions): ElectionConnections {
+  #electionConnections(options: EngineOptions, dial: EnginePorts['dial']): ElectionConnections {
     const ports = this.#ports
     const { memberships, clock, platform } = ports
     const { serverId } = options
@@ -119,7 +123,7 @@ export class ZabMember implements Required<Engine> {
       electionAddresses: () =>
         memberships.committed.memberById.get(serverId)?.electionAddresses ?? [unknownAddress],
       saysAllAddresses: options.saysAllAddresses,
-      dial: (id, listener, addresses) => ports.dial('election', id, listener, addresses),
+      dial: (id, listener, addresses) => dial('election', id, listener, addresses),
       memberships,
       clock,
       handshakeTimeoutMs: options.electionHandshakeTimeoutMs,

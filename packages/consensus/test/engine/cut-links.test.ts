@@ -39,6 +39,12 @@ const cases: Record<string, Partial<Placement> & Pick<Placement, 'sites' | 'lead
     leaderId: 3,
     behindIds: [2],
   },
+  'a proxy forwards nothing to the quorum port of the only server with a write': {
+    sites: 'icc',
+    leaderId: 3,
+    behindIds: [2],
+    failure: 'hangs',
+  },
   'a needed server can dial no quorum port': {
     sites: 'coc',
     leaderId: 3,
@@ -47,14 +53,19 @@ const cases: Record<string, Partial<Placement> & Pick<Placement, 'sites' | 'lead
   },
 }
 
-/** Each connection of the server takes this long, in its handshakes or in the network. */
-function delayDials(server: MemoryServer, delayMs: number, where: 'handshake' | 'network'): void {
+/** Each connection of the server takes this long, in its handshakes, in the network, or on dead addresses that get a second each. */
+function delayDials(
+  server: MemoryServer,
+  delayMs: number,
+  where: 'handshake' | 'network' | 'name',
+): void {
   const { dial } = server
   server.dial = (...request) => {
     const sinceMs = server.nowMs
     let step: Dialling = server.after(delayMs, () => (step = dial(...request)))
     const waitedMs = () => server.nowMs - sinceMs
-    const unansweredMs = () => (where === 'network' && waitedMs() < delayMs ? waitedMs() : 0)
+    const requestMs = () => ({ handshake: 0, network: waitedMs(), name: waitedMs() % 1_000 })[where]
+    const unansweredMs = () => (waitedMs() < delayMs ? requestMs() : 0)
     return { cancel: () => step.cancel(), unansweredMs }
   }
 }
@@ -69,6 +80,7 @@ for (const engine of consensusNames) {
   for (const [where, delayMs] of [
     ['handshake', 3_500],
     ['network', 1_200],
+    ['name', 3_000],
   ] as const)
     test(`${engine}: followers wait ${delayMs} ms for a slow ${where}`, () => {
       const ensemble = new Ensemble(engine, { tickTimeMs, voters: [1, 2, 3, 4, 5] })
@@ -79,12 +91,56 @@ for (const engine of consensusNames) {
       world.runUntilServing(followers, delayMs + 500)
     })
 
+  test(`${engine}: no follower leaves the winner at round trips of 1.5 s`, () => {
+    const ensemble = new Ensemble(engine, { tickTimeMs, delayMs: () => 750 })
+    for (const server of ensemble.servers) delayDials(server, 1_500, 'network')
+    const { world, leader, followers } = ensemble.serve()
+    leader.crash()
+    world.runUntil(() => world.leader !== undefined)
+    ensemble.serve(followers)
+    assert.ok(!world.reports.some(({ message }) => /(does|has) not answer/.test(message)))
+  })
+
+  for (const cause of ['disk', 'pause'])
+    test(`${engine}: followers wait for a winner whose ${cause} takes 2.5 s`, () => {
+      const ensemble = new Ensemble(engine, { tickTimeMs }).serve()
+      const { world, leader, followers } = ensemble
+      const findWinner = () => followers.find(({ member }) => member!.state === 'leading')
+      leader.crash()
+      world.runUntil(() => findWinner() !== undefined)
+      const winner = findWinner()!
+      const other = followers.find((it) => it !== winner)!
+      if (cause === 'disk') winner.isDiskHeld = true
+      world.run(1)
+      if (cause === 'pause') world.hold(winner.id, other.id)
+      world.run(2_500)
+      assert.equal(other.term, undefined)
+      assert.ok(!world.hasReported('LEADER_UNREACHABLE'))
+    })
+
   test(`${engine}: a leader is elected although every connection request exceeds the first limit`, () => {
     const ensemble = new Ensemble(engine, { tickTimeMs })
     for (const server of ensemble.servers) delayDials(server, 1_600, 'network')
     ensemble.serve().write()
   })
 }
+
+test('a server joins on the election port only if both are partitioned or neither is', () => {
+  for (const flags of [
+    [true, true],
+    [true, false],
+    [false, true],
+  ]) {
+    const { world, servers } = new Ensemble('raft', { tickTimeMs, voters: [1, 2] })
+    for (const [at, server] of servers.entries()) {
+      world.brokenQuorumPorts.set(server.id, 'refuses')
+      server.overrides = { isPartitioned: flags[at] }
+      server.start()
+    }
+    world.run(5_000)
+    assert.equal(world.leader !== undefined, flags[0] === flags[1])
+  }
+})
 
 test('a candidate does not depose a rival that its supporters have elected while it waited', () => {
   const placement = { sites: 'aacbc', leaderId: 2, behindIds: [3], failure: 'hangs' } as const

@@ -33,8 +33,7 @@ const isCut = (sites: string, a: number, b: number) => /ab|ba/.test(sites[a - 1]
 export function placementsOf(layout: string): Placement[] {
   const ids = idsOf(layout)
   const subsets = ids.reduce<number[][]>((all, id) => all.flatMap((it) => [it, [...it, id]]), [[]])
-  const failures: PortFailure[] = ['drops', 'refuses']
-  if (layout.includes('a')) failures.push('hangs')
+  const failures: PortFailure[] = ['drops', 'refuses', 'hangs']
   const deaths = [0, 3_000].flatMap((pauseMs) =>
     [false, true].flatMap((isSilent) =>
       failures.map((failure) => ({ failure, isSilent, pauseMs })),
@@ -121,7 +120,9 @@ export function outageMsOf(
   dead.overdue = undefined
   world.firewall = () => undefined
   for (const server of servers) ensemble.reconnect(server)
-  world.serve(servers, 10_000)
+  // An established Zab leader sends no reminders, so a late follower waits out `initLimit` on a connection that a proxy has lost.
+  const isLate = engine === 'zab' && placement.failure === 'hangs' && placement.sites.includes('o')
+  world.serve(servers, isLate ? 21_000 : 10_000)
   ensemble.serve().write()
   for (const { history } of servers) assert.ok(history.applied.some((it) => it.zxid === committed))
   return outageMs

@@ -255,7 +255,8 @@ export class PartitionNode {
       this.#dialler.dial({ kind: 'changes', group: rootGroup, serverId }, listener)
     const { memberships, membershipWrites } = peers
     const rootPeers = { memberships, membershipWrites, dial, dialChanges }
-    return { ...root, driver, ensemble: { ...root.ensemble, peers: rootPeers } }
+    const engine = { ...root.ensemble.engine, isPartitioned: true }
+    return { ...root, driver, ensemble: { ...root.ensemble, engine, peers: rootPeers } }
   }
 
   #route(preamble: Preamble, admitToRoot: Admit | undefined): Admit | undefined {

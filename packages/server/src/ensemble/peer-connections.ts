@@ -83,7 +83,13 @@ export class PeerConnections {
     const host = [...given, ...this.#addressesOf('quorum', serverId)].at(-1)?.host ?? ''
     const dialling =
       authentication?.dial({ serverId, port, host }, reporting, open) ?? open(reporting)
-    return { cancel: () => dialling.cancel(), unansweredMs: () => socketDial?.unansweredMs() ?? 0 }
+    // The first SASL message may wait for a Kerberos server.
+    const isPrompt = authentication === undefined || sockets.upgrade?.upgradesDials === true
+    return {
+      cancel: () => dialling.cancel(),
+      unansweredMs: () => socketDial?.unansweredMs() ?? 0,
+      isMute: () => isPrompt && socketDial?.isMute() === true,
+    }
   }
 
   accept(port: PeerPort, link: PeerLink): PeerLinkListener {

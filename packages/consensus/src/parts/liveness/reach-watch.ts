@@ -3,6 +3,9 @@
  * be slow. So a role polls for evidence, such as a connection request that the peer's kernel does not answer.
  */
 import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { EnginePorts } from '../../engine/engine-ports.ts'
+import type { DialListener } from '../../engine/peer-link.ts'
+import { isMember } from '../peers/peer-limits.ts'
 import type { RoleLife } from '../role-life.ts'
 import { heartbeatTiming, offersHeartbeats, usualSilenceLimitMs } from './heartbeats.ts'
 
@@ -13,6 +16,8 @@ export class ReachLimit {
   /** The attempts that have run into the limit since this server last served. */
   exceededCount = 0
   readonly #ms: number
+  /** How long the last connection took until its first byte: to each server's election port, and to any quorum port. */
+  readonly #setupMsByTarget = new Map<number | 'quorum', number>()
 
   constructor(options: Pick<EngineOptions, 'tickTimeMs' | 'syncLimit' | 'silentLeaderLimit'>) {
     const silenceMs = offersHeartbeats(options)
@@ -21,9 +26,35 @@ export class ReachLimit {
     this.#ms = 1.5 * Math.max(usualSilenceLimitMs, silenceMs)
   }
 
-  /** 1,350 ms by default, in which TCP repeats a lost request. After two failures it doubles, in case the links are only slow. */
-  get ms(): number {
-    return this.exceededCount < 2 ? this.#ms : 2 * this.#ms
+  /** 1,350 ms by default, in which TCP repeats a lost request. After two failures it doubles, in case the links have slowed down. */
+  msFor(serverId: number): number {
+    const setups = this.#setupMsByTarget
+    const setupMs = Math.max(setups.get(serverId) ?? 0, setups.get('quorum') ?? 0)
+    return Math.max(this.#ms, Math.ceil(1.5 * setupMs)) * (this.exceededCount < 2 ? 1 : 2)
+  }
+
+  /** Returns `ports.dial`, with each connection timed. */
+  timing(ports: EnginePorts): EnginePorts['dial'] {
+    return (port, serverId, listener, addresses) => {
+      const sinceMs = ports.clock.nowMs
+      const target = port === 'election' ? serverId : 'quorum'
+      let isTimed = isMember(ports.memberships, serverId)
+      const record = (): void => {
+        if (isTimed) this.#setupMsByTarget.set(target, ports.clock.nowMs - sinceMs)
+      }
+      const opened: DialListener['opened'] = (...link) => {
+        // With Zab, a connection to a higher ID only asks for a call-back, and receives nothing.
+        if (port === 'election') record()
+        const inner = listener.opened(...link)
+        const received: typeof inner.received = (bytes, start, end) => {
+          record()
+          isTimed = false
+          inner.received(bytes, start, end)
+        }
+        return { received, drained: () => inner.drained(), closed: (why) => inner.closed(why) }
+      }
+      return ports.dial(port, serverId, { ...listener, opened }, addresses)
+    }
   }
 }
 

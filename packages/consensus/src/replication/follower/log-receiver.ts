@@ -20,7 +20,7 @@ import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence } from '../../parts/liveness/leader-silence.ts'
-import { watchReach } from '../../parts/liveness/reach-watch.ts'
+import { reachCheckMs, watchReach } from '../../parts/liveness/reach-watch.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/peers/packet-channel.ts'
 import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/log/txn-bytes.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
@@ -33,6 +33,7 @@ import {
   type Join,
   joinCodec,
   Message,
+  QuestionKind,
   type Welcome,
   welcomeCodec,
 } from '../network/messages.ts'
@@ -77,6 +78,8 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
   #isBusy = false
   #hasProgressed = false
   #unsyncedBytes = 0
+  /** For how long the source has answered on its election port, but not on this connection. */
+  #ignoredMs = 0
 
   constructor(server: Server, parts: ReceiverParts) {
     this.#server = server
@@ -105,10 +108,15 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     return this.#silence.contactMs
   }
 
-  /** Whether the source's quorum port has refused the connection request, or left it unanswered for too long. */
+  /** Whether the source's quorum port has refused the connection request, or has been silent for too long. */
   get isPortBlocked(): boolean {
-    const unansweredMs = this.#dialling?.unansweredMs?.() ?? 0
-    return this.#port === 'quorum' && unansweredMs >= this.#server.reachLimit.ms
+    const limitMs = this.#server.channels.reachLimit.msFor(this.#parts.source.id)
+    const isRefused = this.#dialling?.unansweredMs?.() === Infinity
+    return this.#isAwaitingPort && (isRefused || this.#ignoredMs >= limitMs)
+  }
+
+  get #isAwaitingPort(): boolean {
+    return this.#port === 'quorum' && this.phase === 'connecting'
   }
 
   start(): void {
@@ -123,12 +131,29 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
       if (owner.hasHeartbeats) this.send(Message.heartbeat, 0)
     })
     this.#dial()
-    const isDialling = (): boolean => this.#channel === undefined
-    watchReach(life, isDialling, () => {
-      if (!this.isPortBlocked) return
-      this.#dialling!.cancel()
+    this.#watchPort()
+  }
+
+  /** A server greets a connection without using its disk. One that is paused or far away is equally late on both ports. */
+  #watchPort(): void {
+    const { elections, channels, describe } = this.#server
+    const { life, source } = this.#parts
+    const isWaiting = (): boolean => this.#isAwaitingPort
+    let heardMs: number | undefined
+    watchReach(life, isWaiting, () => {
+      const isMute = this.#dialling!.isMute?.() ?? this.#channel !== undefined
+      const contactMs = elections.lastContactMsByServerId.get(source.id)
+      if (contactMs !== heardMs) this.#ignoredMs += reachCheckMs
+      heardMs = contactMs
+      // Each address of a name gets the whole limit.
+      if (!isMute)
+        this.#ignoredMs = Math.min(this.#ignoredMs, this.#dialling!.unansweredMs?.() ?? 0)
+      // An announcement from a server that does not lead is only answered.
+      const ping = { kind: QuestionKind.announce, sender: describe() }
+      if (!this.isPortBlocked) return elections.ask(source, ping, () => {})
+      this.#disconnect()
       this.channelClosed('its quorum port does not answer')
-      this.#server.reachLimit.exceededCount++
+      channels.reachLimit.exceededCount++
     })
   }
 
@@ -143,6 +168,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
       })
     this.#dialling = channels.dial(this.#port, source, this, (channel) => {
       this.#channel = channel
+      this.#ignoredMs = 0
       this.#silence.heard()
       channel.send(Message.join, joinFeaturesOf(options, ports.snapshots), encode(joinCodec, join))
     })
@@ -150,9 +176,13 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
 
   end(): void {
     this.#server.log.syncs.onDurable = undefined
+    this.#disconnect()
+    this.#snapshot?.abort()
+  }
+
+  #disconnect(): void {
     if (this.#channel === undefined) this.#dialling?.cancel()
     else this.#channel.close()
-    this.#snapshot?.abort()
   }
 
   send(type: number, zxid: Zxid, data?: Uint8Array): void {
@@ -230,6 +260,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     const { owner, source, join } = this.#parts
     if (join.isFetch && this.isPortBlocked) {
       this.#port = 'election'
+      this.#channel = undefined
       this.#dial()
     } else if (this.phase === 'connecting')
       owner.failed('LEADER_UNREACHABLE', `cannot connect to server ${source.id}: ${reason}`)

@@ -9,6 +9,8 @@ const storeFilesBit = 2
 const backlogsBit = 4
 const keeperWritesBit = 8
 const expiryGraceBit = 256
+/** Only in `join`. The election port has no preamble that would keep partitioned servers and others apart. */
+const partitionedBit = 512
 
 /** The features that this server offers. */
 export function featuresOf(options: EngineOptions): number {
@@ -18,7 +20,12 @@ export function featuresOf(options: EngineOptions): number {
 }
 
 export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
-  return featuresOf(options) | (snapshots.acceptsStoreFiles === true ? storeFilesBit : 0)
+  const files = snapshots.acceptsStoreFiles === true ? storeFilesBit : 0
+  return featuresOf(options) | files | (options.isPartitioned === true ? partitionedBit : 0)
+}
+
+export function agreesOnPartitioning(features: number, options: EngineOptions): boolean {
+  return ((features & partitionedBit) !== 0) === (options.isPartitioned === true)
 }
 
 export function includesStoreFiles(features: number): boolean {

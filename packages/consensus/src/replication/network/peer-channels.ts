@@ -12,6 +12,7 @@ import {
 } from '../../parts/peers/engine-greeting.ts'
 import { cannotEnforceReason, type GrantGate } from '../../parts/peers/grant-gate.ts'
 import type { ReceivedPacket } from '../../parts/peers/packet-channel.ts'
+import { ReachLimit } from '../../parts/liveness/reach-watch.ts'
 import { ReportLimiter } from '../../parts/report-limiter.ts'
 import type { Member } from '../../quorum/membership.ts'
 import type { DurableState } from '../durable-state.ts'
@@ -23,6 +24,7 @@ export class PeerChannels implements ChannelManager {
   readonly greeting: number
   readonly reports: ReportLimiter
   readonly grants: GrantGate
+  readonly reachLimit: ReachLimit
   readonly #options: EngineOptions
   readonly #ports: EnginePorts
   readonly #state: DurableState
@@ -31,6 +33,7 @@ export class PeerChannels implements ChannelManager {
 
   constructor(options: EngineOptions, ports: EnginePorts, state: DurableState, grants: GrantGate) {
     this.grants = grants
+    this.reachLimit = new ReachLimit(options)
     this.#options = options
     this.#ports = ports
     this.#state = state
@@ -80,7 +83,7 @@ export class PeerChannels implements ChannelManager {
       },
       failed: (reason: string): void => handler.channelClosed(reason),
     }
-    return this.#ports.dial(port, member.id, listener, isKnown ? [] : addresses)
+    return this.reachLimit.timing(this.#ports)(port, member.id, listener, isKnown ? [] : addresses)
   }
 
   /** Whether the peer belongs to another ensemble. If so, that is logged. */

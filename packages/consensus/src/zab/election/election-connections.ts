@@ -17,6 +17,7 @@ import {
   type ElectionRefusal,
   encodeElectionHello,
   type Notification,
+  PeerState,
   type Platform,
   purePlatform,
 } from '@quorate/protocol'
@@ -123,7 +124,8 @@ export class ElectionConnections implements ElectionTransport {
     const peer = this.#peer(to)
     if (peer === undefined) return
     peer.waiting = notification
-    if (this.#isSilent(peer)) this.#drop(peer)
+    // A winner's reminders get no answer.
+    if (notification.state !== PeerState.leading && this.#isSilent(peer)) this.#drop(peer)
     if (peer.link === undefined) this.#connect(peer, [])
     else this.#flush(peer)
   }

@@ -53,6 +53,8 @@ const missedCountMax = 3
 const noCandidate: Candidate = { leader: noVote, zxid: noVote, peerEpoch: noVote }
 
 export class FastLeaderElection {
+  /** How often an elected server has told this one that it leads. See {@link remind}. */
+  reminderCount = 0
   readonly #serverId: number
   readonly #options: ElectionOptions
   readonly #memberships: MembershipStore
@@ -87,6 +89,8 @@ export class FastLeaderElection {
   #electors = new Set<number>()
   /** The electors that have since started a new election. A follower also lists other voters that do not support its leader. */
   readonly #left = new Set<number>()
+  /** The voters that run Quorate. Apache ZooKeeper would log each reminder, and ignore it. */
+  readonly #quorateIds = new Set<number>()
   /** Voters that could not be reached in this round and have sent nothing since. */
   readonly #unreachable = new Set<number>()
   /** The last leader, if it went silent and has sent nothing since. It is like an unreachable voter, but until this server serves again. */
@@ -270,6 +274,14 @@ export class FastLeaderElection {
         this.#transport.send(id, this.#notificationOf(this.vote))
   }
 
+  /** Tells the electors that have not connected that this server is running, and waits for them. */
+  remind(joinedIds: readonly number[]): void {
+    const isAwaited = (id: number): boolean => this.#electors.has(id) && !joinedIds.includes(id)
+    this.announce(
+      this.#electorate.voterIds.filter((id) => !isAwaited(id) || !this.#quorateIds.has(id)),
+    )
+  }
+
   /** Resets the round and the connections when a new configuration becomes active. This server keeps its role and its vote. */
   restartConnections(): void {
     this.#round = 0
@@ -304,6 +316,7 @@ export class FastLeaderElection {
       heard.electionEpoch === round &&
       beats(heard, this.#decision, this.#memberships.committed.quorums)
     this.#hasMissedVote ||= isBetter && heard.leader !== leader && this.#electors.has(from)
+    if (from === leader && state === 'leading') this.reminderCount++
     if (this.#state !== 'following' || this.#electors.size === 0) return
     if (heard.leader === leader && (state !== 'looking' || heard.electionEpoch === round)) {
       this.#electors.add(from)
@@ -413,6 +426,7 @@ export class FastLeaderElection {
 
   #process(from: number, notification: Notification, state: ElectionState): void {
     const { leader, zxid, electionEpoch: round, peerEpoch, version } = notification
+    if (notification.capabilities !== undefined) this.#quorateIds.add(from)
     if (leader === noVote && state === 'looking') return this.#joinRound(round)
     if (state === 'looking' && !this.#electorate.isActiveVoter(leader))
       this.#fallback?.reserveProposed(this.#clock.nowMs)

@@ -39,6 +39,7 @@ import type { HandlerOwner, LearnerHandler, AcceptedPeers } from './learner-hand
 import { LearnerSync } from './learner-sync.ts'
 import { heartbeatTiming, offersHeartbeats } from '../../parts/liveness/heartbeats.ts'
 import { QuorumContact, reconnectGraceMs } from '../../parts/liveness/quorum-contact.ts'
+import { watchReach } from '../../parts/liveness/reach-watch.ts'
 import { applyTail } from '../../parts/log/log-tail.ts'
 import { ReportLimiter } from '../../parts/report-limiter.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
@@ -173,6 +174,10 @@ export class Leader implements HandlerOwner {
     this.#life.every(Math.floor(tickTimeMs / 2), (stalledMs) => this.#ticked(stalledMs))
     this.#progressed()
     this.#awaitQuorum()
+    const isWaiting = (): boolean => this.progress === 'no-epoch'
+    watchReach(this.#life, isWaiting, () =>
+      this.#parts.winner?.remind(Array.from(this.handlers, (it) => it.serverId)),
+    )
     this.#fixEpoch()
   }
 

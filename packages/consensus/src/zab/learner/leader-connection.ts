@@ -82,17 +82,23 @@ export class LeaderConnection {
   watchWinner(isWaiting: () => boolean): void {
     const { role, life, leaderId, failed } = this.#parts
     if (role.winner === undefined) return
-    const { standing, limit } = role.winner
-    const limitMs = limit.ms
+    const { standing, limit, reminderCount } = role.winner
     // Counted in checks, so that a pause of this process does not count.
     let unheardMs = 0
+    let remindedMs = 0
+    let seenCount = reminderCount()
     const fail = (why: string): void => failed('LEADER_UNREACHABLE', `server ${leaderId} ${why}`)
     watchReach(life, isWaiting, () => {
       if (standing() === 'deserted') return fail('has lost the quorum that elected it')
-      const { unansweredMs } = this.#dialler!
-      const isHandshaking = unansweredMs === 0 && this.channel === undefined
+      const { unansweredMs, isMute = this.channel !== undefined } = this.#dialler!
+      const isHandshaking = unansweredMs === 0 && this.channel === undefined && !isMute
       if (standing() === 'unheard' && !isHandshaking) unheardMs += reachCheckMs
-      if (Math.max(unheardMs, unansweredMs ?? 0) < limitMs) return
+      if (isMute && reminderCount() > seenCount) remindedMs += reachCheckMs
+      seenCount = reminderCount()
+      const limitMs = limit.msFor(leaderId)
+      // A proxy may only be slow, so this limit keeps doubling.
+      const isLost = remindedMs >= limitMs * 2 ** Math.max(0, limit.exceededCount - 2)
+      if (!isLost && Math.max(unheardMs, unansweredMs ?? 0) < limitMs) return
       limit.exceededCount++
       fail(`was elected, but has not answered for ${limitMs} ms`)
     })

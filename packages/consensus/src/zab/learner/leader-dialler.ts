@@ -62,6 +62,11 @@ export class LeaderDialler {
     return this.#dialling?.unansweredMs?.()
   }
 
+  /** See `Dialling.isMute`. */
+  get isMute(): boolean | undefined {
+    return this.#dialling?.isMute?.()
+  }
+
   dial(): void {
     if (this.#isOver) return
     const { life, leaderId, masters, leaderDelayMs, ports } = this.#parts

@@ -47,6 +47,14 @@ export class LinkDial implements Dialling, PeerLinkListener {
     else this.#link.close()
   }
 
+  unansweredMs(): number {
+    return this.#connecting.unansweredMs?.() ?? 0
+  }
+
+  isMute(): boolean {
+    return this.#connecting.isMute?.() === true
+  }
+
   received(bytes: Uint8Array, start: number, end: number): void {
     if (this.#listener !== undefined) return this.#listener.received(bytes, start, end)
     if (this.#isSettled || start === end) return

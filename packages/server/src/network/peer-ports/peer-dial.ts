@@ -36,7 +36,7 @@ export class PeerDial implements Dialling {
   /** When a request was last sent to an IP address that had not been tried. */
   #requestedAtMs = Infinity
   readonly #requested = new Set<string>()
-  #isAccepted = false
+  readonly #accepted: Socket[] = []
   #isOver = false
 
   constructor(
@@ -64,7 +64,11 @@ export class PeerDial implements Dialling {
   }
 
   unansweredMs(): number {
-    return this.#isAccepted ? 0 : Math.max(0, performance.now() - this.#requestedAtMs)
+    return this.#accepted.length > 0 ? 0 : Math.max(0, performance.now() - this.#requestedAtMs)
+  }
+
+  isMute(): boolean {
+    return this.#accepted.length > 0 && this.#accepted.every((it) => it.bytesRead === 0)
   }
 
   #refresh(address: HostPort, first: Socket, second?: Socket): void {
@@ -112,7 +116,7 @@ export class PeerDial implements Dialling {
       this.#requested.add(ip)
     })
     socket.once('connect', () => {
-      this.#isAccepted = true
+      this.#accepted.push(socket)
       // Over TLS, an address has answered only when its certificate has been verified.
       if (upgrade === undefined) connected(socket)
       else upgrade.dial(socket, host).then(connected, failed)

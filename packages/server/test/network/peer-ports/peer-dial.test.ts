@@ -103,6 +103,17 @@ describe('PeerDial', () => {
     attempts[2].dialling.cancel()
   })
 
+  it('is mute from the connection until the first byte', async () => {
+    const { dialling, ended } = attempt(await listen(''))
+    const accepted = once(servers[0], 'connection')
+    assert.equal(dialling.isMute(), false)
+    await ended
+    assert.equal(dialling.isMute(), true)
+    const [socket] = (await accepted) as [Socket]
+    await once(socket.end('hello').resume(), 'close')
+    assert.equal(dialling.isMute(), false)
+  })
+
   it('reports the error of each address when none answers', async () => {
     const [one, other] = [await unusedAddress(), await unusedAddress()]
     const reason = await dial([one, other])
