@@ -21,9 +21,16 @@ const cases: readonly (readonly ['refuses connections' | 'never answers', ...Kin
   ['refuses connections', 'quorate', 'quorate', 'apache'],
 ]
 
-function testCase([failure, ...voters]: (typeof cases)[number]): void {
-  test(`${voters.join(', ')} serve when the last one's port ${failure}`, { timeout }, async (t) => {
-    await using ensemble = await Ensemble.create({ voters, configuration })
+function testCase(
+  [failure, ...voters]: (typeof cases)[number],
+  settings: readonly string[] = [],
+): void {
+  const who = [...voters, ...settings].join(', ')
+  test(`${who} serve when the last one's port ${failure}`, { timeout }, async (t) => {
+    await using ensemble = await Ensemble.create({
+      voters,
+      configuration: [...configuration, ...settings],
+    })
     const [first, second, third] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
     const [wrongPort] = await freePorts(1)
     for (const { configurationFile } of [first, second]) {
@@ -43,6 +50,8 @@ function testCase([failure, ...voters]: (typeof cases)[number]): void {
     await Promise.all([first.start(), second.start()])
     await ensemble.awaitServing()
     await until(() => ensemble.members.some((member) => member.log().includes('LEADER_AVOIDED')))
+    if (failure === 'never answers')
+      assert.match(first.log() + second.log(), /was elected, but has not answered/)
     const leader = await ensemble.awaitLeader()
     assert.notEqual(leader, third)
     const survivor = leader === first ? second : first
@@ -65,4 +74,5 @@ function testCase([failure, ...voters]: (typeof cases)[number]): void {
 
 describe('an unreachable quorum port', { concurrency: 2 }, () => {
   for (const each of cases) testCase(each)
+  testCase(cases[1], ['quorate.partitions=/tenants/*', 'quorate.partitions.groups=1'])
 })

@@ -136,7 +136,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
 
   /** A server greets a connection without using its disk. One that is paused or far away is equally late on both ports. */
   #watchPort(): void {
-    const { elections, channels, describe } = this.#server
+    const { elections, channels } = this.#server
     const { life, source } = this.#parts
     const isWaiting = (): boolean => this.#isAwaitingPort
     let heardMs: number | undefined
@@ -148,8 +148,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
       // Each address of a name gets the whole limit.
       if (!isMute)
         this.#ignoredMs = Math.min(this.#ignoredMs, this.#dialling!.unansweredMs?.() ?? 0)
-      // An announcement from a server that does not lead is only answered.
-      const ping = { kind: QuestionKind.announce, sender: describe() }
+      const ping = { kind: QuestionKind.announce, sender: this.#server.describe() }
       if (!this.isPortBlocked) return elections.ask(source, ping, () => {})
       this.#disconnect()
       this.channelClosed('its quorum port does not answer')

@@ -79,7 +79,7 @@ export const QuestionKind = {
   probe: 2,
   /** Raft's RequestVote, or Paxos's Prepare. */
   vote: 3,
-  /** The sender has become the leader. */
+  /** The sender has become the leader. From a server that does not lead, it only asks for an answer. */
   announce: 4,
 } as const
 
