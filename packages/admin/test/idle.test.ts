@@ -8,11 +8,13 @@ import { startEnsemble, startServer } from '@quorate/testkit'
 
 const stepMs = 50
 const measuredMs = 10_000
+/** Until then, timers run slightly early in order to coincide. */
+const alignedAfterMs = 20_000
 const isFileCall = (resource: string): boolean => /^(?:FSReq|CloseReq)/.test(resource)
 
 /** Runs real servers in virtual time, which stands still during file calls. @returns the timers that fire per second */
 async function timerRate(t: TestContext, start: () => Promise<AsyncDisposable>): Promise<number> {
-  let [nowMs, count] = [Math.ceil(performance.now()), 0]
+  let [nowMs, count] = [stepMs * Math.ceil(performance.now() / stepMs), 0]
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
   t.mock.method(performance, 'now', () => nowMs)
   for (const name of ['setTimeout', 'setInterval'] as const) {
@@ -37,7 +39,7 @@ async function timerRate(t: TestContext, start: () => Promise<AsyncDisposable>):
   }
 
   const servers = await complete(start())
-  for (let ms = 0; ms < measuredMs; ms += stepMs) await step()
+  for (let ms = 0; ms < alignedAfterMs; ms += stepMs) await step()
   count = 0
   for (let ms = 0; ms < measuredMs; ms += stepMs) await step()
   // Rounding ignores the few deadlines that remain from the start.

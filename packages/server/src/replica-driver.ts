@@ -20,7 +20,7 @@ import {
 import type { SessionId } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import { onProgress, progressed, progressIntervalMs } from './event-loop/progress.ts'
-import { monotonicMs, Timers } from './event-loop/timers.ts'
+import { alignedDelayMs, monotonicMs, Timers } from './event-loop/timers.ts'
 import { atTurnEnd } from './event-loop/turn-end.ts'
 import { isStoreFailure } from './lifecycle/server-error.ts'
 import type { LogSink } from './logging/server-log.ts'
@@ -52,6 +52,7 @@ export class ReplicaDriver implements Required<ServerDriver>, ClientPortHandler<
   readonly replica: ServerReplica
   readonly historyObserver: HistoryObserver | undefined
   readonly termObserver: TermObserver | undefined
+  readonly alignedDelayMs: typeof alignedDelayMs = alignedDelayMs
   readonly #options: ReplicaDriverOptions
   readonly #timers = new Timers()
   readonly #endTurn = (): void => this.replica.turnEnded()

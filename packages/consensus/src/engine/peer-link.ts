@@ -62,4 +62,6 @@ export interface Clock {
   readonly nowMs: number
   /** Calls `run` after `delayMs`, and after all input that has arrived by then, so that a local stall is not mistaken for a dead peer. */
   after(delayMs: number, run: () => void): Appointment
+  /** The next delay of a periodic timer: its interval, or up to 5% less so that it fires together with others. */
+  readonly alignedDelayMs?: ((intervalMs: number) => number) | undefined
 }

@@ -62,7 +62,7 @@ export class RoleLife {
   /** @param run receives the time by which it is late, during which this server may not have read its input */
   every(intervalMs: number, run: (stalledMs: number) => void): void {
     const dueMs = this.#clock.nowMs + intervalMs
-    this.after(intervalMs, () => {
+    this.after(this.#clock.alignedDelayMs?.(intervalMs) ?? intervalMs, () => {
       run(Math.max(0, this.#clock.nowMs - dueMs))
       if (!this.#isOver) this.every(intervalMs, run)
     })

@@ -192,3 +192,15 @@ test('a failure of the owner is not mistaken for malformed input', () => {
   const { channel } = setup(() => assert.fail('a bug'))
   assert.throws(() => channel.received(whole, 0, whole.length), /a bug/)
 })
+
+test('a heartbeat is written at once, but neither overtakes nor flushes buffered output', () => {
+  const { link, channel, told } = setup()
+  const writtenBytes = (): number => channel.takenBytes + link.queuedBytes
+  channel.beat(PacketType.heartbeat)
+  assert.deepEqual([writtenBytes(), told], [20, []])
+  channel.send(PacketType.ack, 1)
+  channel.beat(PacketType.heartbeat)
+  assert.equal(writtenBytes(), 20)
+  channel.flush()
+  assert.equal(writtenBytes(), 60)
+})

@@ -49,6 +49,7 @@ export function observingTerms(
       return driver.wallMs
     },
     after: (delayMs, run) => driver.after(delayMs, run),
+    alignedDelayMs: driver.alignedDelayMs,
     yieldToInput: (run) => yieldToInput(driver, run),
     runSyncCompletion: (run) =>
       driver.runSyncCompletion === undefined ? run() : driver.runSyncCompletion(run),

@@ -53,6 +53,7 @@ export interface ServerDriver<Code extends string = string> {
   readonly wallMs: number
   /** Calls `run` after `delayMs`, and after all input that has arrived by then. */
   after(delayMs: number, run: () => void): Appointment
+  readonly alignedDelayMs?: Clock['alignedDelayMs']
   /** Calls `run` once pending input has been handled. A load pauses this way between slices. Default: `after(0, run)`. */
   yieldToInput?(run: () => void): void
   /** Whether heavy writers should wait while disk space is being freed. It is read at the end of each turn. Default false. */
@@ -72,9 +73,11 @@ export interface ServerDriver<Code extends string = string> {
 
 /** A class, because an object literal with a getter would be slow to read. */
 export class DriverClock implements Clock {
+  readonly alignedDelayMs?: Clock['alignedDelayMs']
   readonly #driver: Pick<ServerDriver, 'after' | 'monotonicMs'>
 
-  constructor(driver: Pick<ServerDriver, 'after' | 'monotonicMs'>) {
+  constructor(driver: Pick<ServerDriver, 'after' | 'monotonicMs' | 'alignedDelayMs'>) {
+    this.alignedDelayMs = driver.alignedDelayMs
     this.#driver = driver
   }
 

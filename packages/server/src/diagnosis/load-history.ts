@@ -1,5 +1,6 @@
 /** The recent history behind the console's charts. It is recorded from the start, so that a chart is full when it is opened. */
 import type { RequestLatenciesView } from '@quorate/replica'
+import { alignedDelayMs } from '../event-loop/timers.ts'
 import type { ServerInspection } from '../monitoring/server-inspection.ts'
 import type { ServerMetrics } from '../monitoring/server-metrics.ts'
 
@@ -39,15 +40,14 @@ export class LoadHistory {
     this.#metrics = metrics
   }
 
-  start(): void {
-    const read = (): Counts => countsOf(this.#metrics.requestLatencies, performance.now())
-    let counts = read()
-    const record = (): void => this.#record(counts, (counts = read()), Date.now())
-    this.#timer = setInterval(record, loadIntervalMs).unref()
+  start(before?: Counts): void {
+    const counts = countsOf(this.#metrics.requestLatencies, performance.now())
+    this.#timer = setTimeout(() => this.start(counts), alignedDelayMs(loadIntervalMs)).unref()
+    if (before !== undefined) this.#record(before, counts, Date.now())
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    clearTimeout(this.#timer)
   }
 
   /** The samples that are newer than `time`, in milliseconds since 1970. */

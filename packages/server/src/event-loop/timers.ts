@@ -13,10 +13,22 @@ import type { Appointment } from '@quorate/consensus'
 const stallMs = 100
 /** A stall that could make a live session seem expired. */
 const longStallMs = 500
+const aheadMsMax = 10
 
 /** Monotonic time in whole milliseconds, ZooKeeper's unit for latencies and session times. */
 export function monotonicMs(): number {
   return Math.floor(performance.now())
+}
+
+/**
+ * The next delay of a periodic timer. Waking an idle thread costs more than a timer's work, so timers approach the multiples of their
+ * intervals, where they fire together. A delay is at most 5% shorter than the interval, and never longer.
+ */
+export function alignedDelayMs(intervalMs: number): number {
+  const behindMs = monotonicMs() % intervalMs
+  // Timers fire slightly late, so one that is just ahead needs no correction.
+  if (intervalMs - behindMs <= aheadMsMax) return intervalMs
+  return intervalMs - Math.min(behindMs, Math.floor(intervalMs / 20))
 }
 
 /** The callbacks that wait for {@link releaseTimers}. */
@@ -111,7 +123,7 @@ export class Ticker {
   #arm(): void {
     const { intervalMs } = this.#options
     this.#dueAtMs = performance.now() + intervalMs
-    this.#timer = setTimeout(() => this.#fired(), intervalMs)
+    this.#timer = setTimeout(() => this.#fired(), alignedDelayMs(intervalMs))
   }
 
   #fired(): void {

@@ -8,6 +8,7 @@
  */
 import type { ServerConfig } from '@quorate/config'
 import type { LogCode } from '@quorate/consensus'
+import { alignedDelayMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { inMebibytes, memoryBudgetOf, structureBytesOf } from './memory-budget.ts'
 import { refreshMemoryLimit } from './memory-limit.ts'
@@ -83,7 +84,7 @@ export class MemoryMonitor {
     const idleMs = Math.min(Math.max(freeBytes / growthBytesPerMs, sampleMsMin), sampleMsMax)
     const delayMs = this.#isReclaiming ? sampleMsMin : Math.round(idleMs)
     this.#elapsedMs += delayMs
-    this.#timer = setTimeout(() => this.start(), delayMs).unref()
+    this.#timer = setTimeout(() => this.start(), alignedDelayMs(delayMs)).unref()
   }
 
   stop(): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { it } from 'node:test'
-import { Ticker, Timers } from '../../src/event-loop/timers.ts'
+import { alignedDelayMs, Ticker, Timers } from '../../src/event-loop/timers.ts'
 import { blockFor } from '../server-fixture.ts'
 
 /** Both ends of a connection. */
@@ -64,4 +64,19 @@ it('a punctual timer does not overtake one that waits for input after a stall', 
   blockFor(3)
   await Promise.all([late, punctual])
   assert.deepEqual(order, ['late', 'punctual'])
+})
+
+it('periodic timers come to fire together, with delays of 95 to 100% of their intervals', (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const lateMs = 1
+  for (const intervalMs of [100, 200, 1_000])
+    for (const startMs of [0, 37, 589, 995]) {
+      for (nowMs = startMs; nowMs < 30_000; nowMs += lateMs) {
+        const delayMs = alignedDelayMs(intervalMs)
+        assert.ok(delayMs >= 0.95 * intervalMs && delayMs <= intervalMs, `${delayMs} ms`)
+        nowMs += delayMs
+      }
+      assert.equal(nowMs, 30_000 + lateMs)
+    }
 })

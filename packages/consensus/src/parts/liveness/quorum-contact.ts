@@ -80,7 +80,10 @@ export class QuorumContact {
 
   /** Whether a connected learner has sent nothing for the limit. */
   isSilent(serverId: number): boolean {
-    return this.#beat - (this.#heardByServerId.get(serverId)?.beat ?? this.#beat) >= this.#beatsMax
+    const heard = this.#heardByServerId.get(serverId)
+    if (heard === undefined || this.#beat - heard.beat < this.#beatsMax) return false
+    // Heartbeats can be slightly early: see `Clock.alignedDelayMs`.
+    return this.#beatMs - heard.contactMs >= this.#parts.timing.limitMs
   }
 
   /**

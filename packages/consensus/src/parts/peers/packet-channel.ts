@@ -113,6 +113,13 @@ export class PacketChannel implements PeerLinkListener {
     writeQuorumPacket(this.#out, type, zxid, data ?? null, start, end)
   }
 
+  /** Sends a heartbeat with the buffered output, or at once if there is none, which saves an idle server an event-loop iteration. */
+  beat(type: number): void {
+    if (this.#isOver || this.#out.position > 0) return this.send(type, 0)
+    writeQuorumPacket(this.#out, type, 0, null, 0, 0)
+    this.flush()
+  }
+
   /** Sends a cumulative COMMIT. It replaces the previous COMMIT if that is still the last packet in the buffer. */
   sendCommit(zxid: Zxid): void {
     const out = this.#out

@@ -128,7 +128,7 @@ export class LogReceiver implements Required<Omit<ChannelHandler, 'drained'>> {
     }
     life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
     this.#silence.start(() => {
-      if (owner.hasHeartbeats) this.send(Message.heartbeat, 0)
+      if (owner.hasHeartbeats) this.#channel?.packets.beat(Message.heartbeat)
     })
     this.#dial()
     this.#watchPort()

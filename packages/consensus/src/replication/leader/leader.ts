@@ -299,6 +299,8 @@ export class Leader implements Required<Omit<Activity, 'isCampaigning'>>, PeerOw
   }
 
   #beat(): void {
+    // A handover notices a silent successor at the end of an event-loop iteration.
+    if (this.#handover.hasBegun) this.#server.ports.host.requestTurnEnd()
     const reason = this.#contact.beat()
     if (reason !== undefined) return this.#parts.ended({ code: 'LEADER_WITHOUT_QUORUM', reason })
     for (const peer of this.#peers.all) peer.beat()

@@ -126,7 +126,7 @@ export class Peer implements Learner, Required<Omit<ChannelHandler, 'rawReceived
   /** Sends a heartbeat if the peer expects one. A peer with a backlog is receiving that instead. */
   beat(): void {
     if (this.isToldToServe && this.hasHeartbeats && this.feed.isLive)
-      this.feed.send(Message.heartbeat, 0)
+      this.channel.packets.beat(Message.heartbeat)
   }
 
   ping(round: number): void {

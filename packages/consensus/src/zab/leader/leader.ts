@@ -541,6 +541,8 @@ export class Leader implements HandlerOwner {
   }
 
   #beat(): void {
+    // A handover notices a silent successor at the end of an event-loop iteration.
+    if (this.#handover.hasBegun) this.#parts.ports.host.requestTurnEnd()
     const silence = this.#contact.beat()
     if (silence === undefined) this.#learners.beat()
     else this.#end('LEADER_WITHOUT_QUORUM', silence)

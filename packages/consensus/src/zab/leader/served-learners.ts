@@ -119,8 +119,8 @@ export class ServedLearners {
   /** Sends a heartbeat to each learner that expects one. A learner with a backlog is receiving that instead. */
   beat(): void {
     if (!offersHeartbeats(this.#parts.options)) return
-    for (const { phase, hasHeartbeats, feed } of this.#handlers)
-      if (phase === 'serving' && hasHeartbeats && feed.isLive) feed.send(PacketType.heartbeat, 0)
+    for (const { phase, hasHeartbeats, feed, channel } of this.#handlers)
+      if (phase === 'serving' && hasHeartbeats && feed.isLive) channel.beat(PacketType.heartbeat)
   }
 
   /** See `Engine.keepAlive`. If its ping overtakes another, the answer that counts for that one is still to a ping that is no older. */

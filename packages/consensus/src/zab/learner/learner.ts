@@ -509,7 +509,7 @@ export class Learner implements ChannelOwner {
 
   #beat(): void {
     this.#observerMaster?.beat()
-    if (this.#leaderPhase === 'beating') this.#connection.channel?.send(PacketType.heartbeat, 0)
+    if (this.#leaderPhase === 'beating') this.#connection.channel?.beat(PacketType.heartbeat)
   }
 
   get #mayPing(): boolean {

@@ -23,6 +23,7 @@ import {
   treeBytesOf,
   type Volumes,
 } from '@quorate/replica/internal'
+import { alignedDelayMs } from '../../event-loop/timers.ts'
 import { replyWith } from '../../disk/background-files.ts'
 import { isDiskFull } from '../../disk/disk-full.ts'
 import type { LogSink } from '../../logging/server-log.ts'
@@ -222,7 +223,7 @@ export class SpaceKeeper {
       await this.review()
     const delayMs = Math.min(pollIntervalMs, this.#parts.config.purgeIntervalMs || Infinity)
     if (!this.#isStopped)
-      this.#timer = setTimeout(() => void this.#poll(count + 1), delayMs).unref()
+      this.#timer = setTimeout(() => void this.#poll(count + 1), alignedDelayMs(delayMs)).unref()
   }
 
   async #round(): Promise<void> {
