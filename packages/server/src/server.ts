@@ -393,7 +393,7 @@ export class Server implements RunningServer {
       log: this.#unlimitedLog,
       driver: () => this.#driver,
       registry: () => this.operations.autopilot?.registry(),
-      isDraining: (id) => this.operations.maintenance.declinesLeadership(id),
+      isDraining: (id, voters) => this.operations.maintenance.declinesLeadership(id, voters),
       failed: (error) => this.#stopFor(error),
     })
     return this.#partitions.node.root

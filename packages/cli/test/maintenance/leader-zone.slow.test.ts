@@ -57,3 +57,17 @@ it(
     await clients.finish()
   },
 )
+
+it('spreads the leaders if no voter is in the zone', { timeout: 240_000 }, async () => {
+  await using ensemble = await Ensemble.create({ ...threeServers, configuration })
+  const [first] = ensemble.members
+  await ensemble.startInOrder([2, 3])
+  const wait = { timeoutMs: 90_000, explain: () => ensemble.logTails() }
+  await until(() => (first.log().match(/TERM_STARTED/g)?.length ?? 0) >= 3, wait)
+
+  await adminRequest(first, '/v1/drain', { force: true })
+  const from = first.log().length
+  await adminRequest(first, '/v1/drain', {}, 'DELETE')
+
+  await until(() => /TERM_STARTED.*leading/.test(first.log().slice(from)), wait)
+})

@@ -122,8 +122,9 @@ export class Balancer {
   /** Only the target is asked whether it drains, so a balanced ensemble asks nobody. */
   async #leaderMove(view: HostingView): Promise<LeaderMove | false> {
     const move = decideLeaders(view)
-    if (move === undefined || (await this.#parts.isDraining?.(move.to)) !== true)
-      return move ?? false
+    if (move === undefined) return false
+    const { members } = view.groups.find(({ record }) => record.id === move.group)!
+    if ((await this.#parts.isDraining?.(move.to, members!.voters)) !== true) return move
     return this.#leaderMove({ ...view, servers: view.servers.filter(({ id }) => id !== move.to) })
   }
 

@@ -52,7 +52,9 @@ export interface PartitionNodeParts {
   /** The members that must host no data group. Default, also for a result of undefined: the root group's observers. */
   readonly excludedServers?: (() => readonly number[] | undefined) | undefined
   /** The balancer gives no leadership to a member that drains. Default: none does. */
-  readonly isDraining?: ((serverId: number) => Promise<boolean>) | undefined
+  readonly isDraining?:
+    | ((serverId: number, voters?: readonly number[]) => Promise<boolean>)
+    | undefined
 }
 
 export class PartitionNode {

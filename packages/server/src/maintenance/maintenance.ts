@@ -157,11 +157,18 @@ export class Maintenance {
     return presence === 'draining' || presence === 'silent'
   }
 
-  /** Whether a member would pass a leadership on, because it drains or is outside `quorate.leaderZone`. */
-  async declinesLeadership(serverId: number): Promise<boolean> {
+  /** Whether a member would pass a leadership on, because it drains or is outside `quorate.leaderZone` unlike one of the `voters`. */
+  async declinesLeadership(serverId: number, voters?: readonly number[]): Promise<boolean> {
     const config = this.#parts.ensemble?.config
-    if (serverId === config?.serverId && config.leaderZone?.isOwn === false) return true
-    return (await this.isDraining(serverId)) || this.#peers?.outsideIds.has(serverId) === true
+    const isOutside = (id: number): boolean =>
+      id === config?.serverId
+        ? config.leaderZone?.isOwn === false
+        : this.#peers?.outsideIds.has(id) === true
+    if (await this.isDraining(serverId)) return true
+    if (!isOutside(serverId)) return false
+    if (voters === undefined) return true
+    await this.#peers?.survey(voters.filter((id) => id !== serverId && id !== config?.serverId))
+    return !voters.every(isOutside)
   }
 
   /** Answers another member. Resolves with undefined if the question is unknown. */

@@ -39,7 +39,7 @@ export interface PartitionHostOptions extends Pick<
   readonly driver: () => ReplicaDriver
   /** The registry of members. Undefined unless autopilot is on or servers can join. */
   readonly registry: () => RegistryState | undefined
-  readonly isDraining: (serverId: number) => Promise<boolean>
+  readonly isDraining: (serverId: number, voters?: readonly number[]) => Promise<boolean>
 }
 
 export class PartitionHost implements ClientPortHandler<GatewayConnection> {

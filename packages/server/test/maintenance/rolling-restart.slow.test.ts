@@ -196,6 +196,7 @@ it('a joined cluster keeps its leader in the leader zone', { timeout: 180_000 },
   )
   const { maintenance } = inside.find(({ mode }) => mode === 'leader')!.operations!
   assert.equal(await maintenance.declinesLeadership(1), true)
+  assert.equal(await maintenance.declinesLeadership(1, [1, 2, 3]), true)
   await until(() => founder.mode === 'follower')
   assert.notEqual((await maintenance.transferLeadership()).to, 1)
 })
