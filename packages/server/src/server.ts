@@ -491,6 +491,9 @@ export class Server implements RunningServer {
       void this.failure.then(reject)
       groupsLoaded?.catch(reject)
       replica.start(() => {
+        // A repair does not wait for the data groups, and may need room.
+        if (replica.damage !== undefined && groupsLoaded && this.#stopping === undefined)
+          this.#files.start(this.#driver)
         this.#ensemble?.recovered()
         this.#diagnosis.eventEnded()
         resolve()

@@ -100,7 +100,7 @@ export class ReplicaFiles {
     }
   }
 
-  /** Starts the care of disk space and the background check. Call this when the replica has loaded its data. */
+  /** Starts the care of disk space and the background check, unless they run. Call this when the replica has loaded its data. */
   start(driver: ReplicaDriver): void {
     const { snapshots } = this
     const { upkeep } = driver.replica
@@ -109,7 +109,7 @@ export class ReplicaFiles {
       snapshots.disk.background instanceof BackgroundFiles && machine.openStores === undefined
     const isDisputed = driver.replica.inspection.disputeState !== undefined
     if (isDiskless && !isDisputed) this.#purge = this.space.purge()
-    if (upkeep === undefined || isDiskless) return
+    if (upkeep === undefined || isDiskless || this.space.keeper !== undefined) return
     this.space.start(driver, { hasRealFiles })
     if (!hasRealFiles) return
     this.#check = new FileCheck({

@@ -1,8 +1,12 @@
 /** Partitioned ensembles over real sockets and files. */
 import assert from 'node:assert/strict'
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { describe, it } from 'node:test'
+import { DiskError } from '@quorate/log'
 import { OpCode, pathWatchRequest } from '@quorate/protocol'
 import { type Machine, thisMachine } from '../../src/machine.ts'
+import { realDirectoryTree } from '../../src/storage/group-directories.ts'
+import { machineThatOpens } from '../ensemble/held-disk.ts'
 import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
 import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
 import { createEnsemble, peerTlsSettings, threeVoters } from '../ensemble/test-ensemble.ts'
@@ -51,6 +55,28 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     await startAll(unthreaded)
     const paths = ensemble.ids.map((id) => `/t/a/${id}`)
     for (const id of ensemble.ids) await assertReadable(ensemble.server(id), ...paths)
+  })
+
+  it('makes room for a repair that fills the disk before the groups have loaded', async (t) => {
+    const ensemble = await createEnsemble(t, partitioned)
+    for (const id of ensemble.ids) await ensemble.start(id, unthreaded)
+    await untilGroupsServe(ensemble.server(1), 1)
+    await ensemble.stop(1)
+    const directory = ensemble.directory(1)
+    const snapshot = `${directory}/version-2/snapshot.`
+    for (const zxid of [1, 2]) copyFileSync(`${snapshot}0`, `${snapshot}${zxid}`)
+    writeFileSync(`${directory}/version-2/currentEpoch`, '')
+    // The groups load after this deletion, which never ends.
+    mkdirSync(`${directory}/groups`, { recursive: true })
+    writeFileSync(`${directory}/groups/9.deleting`, '')
+    const directoryTree = { ...realDirectoryTree, remove: () => new Promise<void>(() => {}) }
+    const full = machineThatOpens((path, open) => {
+      if (path.startsWith(snapshot)) throw new DiskError('ENOSPC', 'no space is left')
+      return open()
+    })
+    await ensemble.start(1, { ...full, directoryTree })
+    await ensemble.log(1).until('DISK_FULL')
+    assert.equal(existsSync(`${snapshot}0`), false)
   })
 
   for (const engine of ['zab', 'raft'])
