@@ -24,6 +24,16 @@ const defaults = {
 export type ModelOptions = Partial<typeof defaults>
 const { bytes } = txnOf(1)
 
+/** Has the resolution of a server's clock and timers. */
+function coarseClock(time: VirtualTime, offsetMs: number) {
+  return {
+    get nowMs() {
+      return Math.floor(time.nowMs + offsetMs)
+    },
+    after: (delayMs: number, run: () => void) => time.after(Math.max(1, delayMs), run),
+  }
+}
+
 /** @returns the mean and the median latency, in fsyncs */
 export function runModel(options: ModelOptions, hasDelay = true) {
   const plan = { ...defaults, ...options }
@@ -43,13 +53,7 @@ export function runModel(options: ModelOptions, hasDelay = true) {
         time.after(fsyncMs * (1 + plan.jitter * (2 * diskRandom.next() - 1)) + sizeMs, done)
       },
     }
-    const clock = {
-      get nowMs() {
-        return Math.floor(time.nowMs + id / 3)
-      },
-      after: (delayMs: number, run: () => void) => time.after(Math.max(1, delayMs), run),
-    }
-    const syncs: LogSync = new LogSync(log, clock, () => server.committed)
+    const syncs: LogSync = new LogSync(log, coarseClock(time, id / 3), () => server.committed)
     const server = { log, syncs, committed: 0, acked: 0, linkMs: id === 0 ? 0 : hopMs }
     syncs.onDurable = (zxid) => time.after(server.linkMs, () => acknowledge(server, zxid))
     return server
@@ -57,14 +61,14 @@ export function runModel(options: ModelOptions, hasDelay = true) {
 
   function acknowledge(from: { acked: number }, zxid: number) {
     from.acked = zxid
-    const agreed = servers.map((it) => it.acked).toSorted((a, b) => b - a)[plan.servers >> 1]!
-    while (servers[0]!.committed < agreed) replies[servers[0]!.committed++]!()
+    const agreed = servers.map((it) => it.acked).toSorted((a, b) => b - a)[plan.servers >> 1]
+    while (servers[0].committed < agreed) replies[servers[0].committed++]()
     for (const it of servers.slice(1)) time.after(hopMs, () => (it.committed = agreed))
   }
 
   function write(client: number, answered = () => {}) {
     const sentMs = time.nowMs
-    const pathMs = 0.1 + servers[client % plan.servers]!.linkMs
+    const pathMs = 0.1 + servers[client % plan.servers].linkMs
     const propose = () => {
       replies.push(() =>
         time.after(pathMs, () => {
@@ -98,5 +102,5 @@ export function runModel(options: ModelOptions, hasDelay = true) {
   time.run(plan.fsyncs * fsyncMs)
   latencies.sort((a, b) => a - b)
   const mean = latencies.reduce((a, b) => a + b) / latencies.length
-  return { mean, median: latencies[latencies.length >> 1]! }
+  return { mean, median: latencies[latencies.length >> 1] }
 }
