@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openAcl, type ZooKeeper } from '@quorate/client'
-import { hasCode } from '@quorate/data-tools/undo'
+import { hasCode } from '@quorate/client/internal-core'
 import { packageVersion } from '@quorate/server'
 import { adminRequest } from '../../harness/admin-api.ts'
 import type { Command } from '../../harness/child-program.ts'

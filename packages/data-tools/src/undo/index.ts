@@ -7,3 +7,8 @@ export { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 export { UndoError, type UndoErrorCode } from './undo-error.ts'
 export type { Deletion, UndoReport } from './undo-report.ts'
 export type { UndoRequest, UndoTarget } from './undo-request.ts'
+
+/** @deprecated Kept for programs that were written against 0.7.0. */
+export { hasCode, unless } from '@quorate/client/internal-core'
+/** @deprecated Kept for programs that were written against 0.7.0. */
+export { isAtOrBelow, parentOf } from '@quorate/protocol/internal'
