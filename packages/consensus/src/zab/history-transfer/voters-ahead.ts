@@ -33,12 +33,12 @@ export class VotersAhead {
     quorums: QuorumSystem,
     handlers: ReadonlySet<LearnerHandler>,
     nowMs: number,
+    isUncounted: (serverId: number) => boolean,
   ): HistorySource | undefined {
     if (this.#sinceMs === undefined || nowMs - this.#sinceMs < this.#graceMs) return undefined
     const connected = new Set([this.#serverId, ...Array.from(handlers, (it) => it.serverId)])
     if (!quorums.isQuorum((id) => connected.has(id))) return undefined
-    if (quorums.isQuorum((id) => connected.has(id) && !this.#sourceByServerId.has(id)))
-      return undefined
+    if (quorums.isQuorum((id) => connected.has(id) && !isUncounted(id))) return undefined
     return [...this.#sourceByServerId.values()]
       .filter(({ handler }) => !handler.isGone)
       .toSorted((a, b) => b.currentEpoch - a.currentEpoch || b.lastZxid - a.lastZxid)[0]

@@ -26,6 +26,7 @@ export class Discovery {
   readonly #reported: Set<number>
   readonly #accepted: Set<number>
   readonly #emptied = new Set<number>()
+  readonly #answered = new Set<number>()
   #highest: number
   #epoch: number | undefined
   #isAgreed = false
@@ -49,6 +50,11 @@ export class Discovery {
   /** The emptied voters, if the epoch would be agreed with them but is not without them. */
   get doubtedIds(): readonly number[] {
     return !this.#isAgreed && this.#hasQuorum(this.#accepted) ? [...this.#emptied] : []
+  }
+
+  /** Whether the learner's answer to the epoch did not count, as from one that is damaged or ahead. */
+  isUncounted(serverId: number): boolean {
+    return this.#answered.has(serverId) && !this.#accepted.has(serverId)
   }
 
   /** A learner has reported its acceptedEpoch. */
@@ -81,6 +87,7 @@ export class Discovery {
     readonly currentEpoch: number
     readonly lastZxid: Zxid
   }): boolean {
+    this.#answered.add(learner.serverId)
     if (this.#isAgreed || learner.currentEpoch === -1) return true
     const { currentEpoch, lastZxid } = this.#parts
     const isAhead =

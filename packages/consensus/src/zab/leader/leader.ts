@@ -412,7 +412,9 @@ export class Leader implements HandlerOwner {
     if (doubtedIds.length > 0 && this.#votersAhead.hasAny)
       return this.#end('LEADER_WITHOUT_QUORUM', 'a voter with a later history has returned')
     if (doubtedIds.length > 0) this.#reports.report(waitingForVoters(doubtedIds))
-    const source = this.#votersAhead.neededSource(this.#quorums, handlers, this.nowMs)
+    const source = this.#votersAhead.neededSource(this.#quorums, handlers, this.nowMs, (id) =>
+      this.#discovery.isUncounted(id),
+    )
     if (source === undefined) return
     this.#isFetching = true
     assertInvariant(this.#sync === undefined, 'no history is fetched in an agreed epoch')

@@ -1,7 +1,7 @@
 /** Both ends of the transfer of a history to a prospective leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PacketType, PeerCapability, utf8Encode } from '@quorate/protocol'
+import { encodeAckEpoch, PacketType, PeerCapability, utf8Encode } from '@quorate/protocol'
 import { membershipOf } from '../../world/memberships.ts'
 import { diskAt11, txnOf, z11, z12, z13, z20, z30 } from '../../world/transactions.ts'
 import { acceptEpoch, follow, introduce, RoleFixture, snapshotOf } from '../role-fixture.ts'
@@ -102,14 +102,14 @@ for (const [name, learners, sourceAt] of [
   ['the latest epoch', [{ lastZxid: z13, epoch: 1 }, { id: 3 }], 2],
   ['nothing without a quorum', [{}], -1],
   [
-    'nothing if the others may be a quorum',
+    'a history if the others have answered without a vote',
     [
       {},
       { id: 3, lastZxid: -1, epoch: 1 },
       { id: 4, lastZxid: -1, epoch: 1 },
       { id: 7, lastZxid: -1, epoch: 1 },
     ],
-    -1,
+    1,
   ],
 ] as const)
   test(`a leader fetches ${name}`, () => {
@@ -131,6 +131,18 @@ for (const [name, learners, sourceAt] of [
       sourceAt,
     )
   })
+
+test('a leader fetches nothing while another voter may complete its quorum, but does once that one is damaged', () => {
+  const fixture = new RoleFixture({ disk: diskAt11 })
+  const leader = fixture.lead()
+  const [source, other] = [follow(fixture, leader, ahead), fixture.connect(leader)]
+  introduce(fixture, other, { id: 3, lastZxid: z11, epoch: 1 })
+  fixture.run(500)
+  assert.ok(!source.packets.includes('FETCHHISTORY'))
+  other.send(PacketType.ackEpoch, -1, encodeAckEpoch(-1))
+  fixture.run(200)
+  assert.ok(source.packets.includes('FETCHHISTORY'))
+})
 
 function sending() {
   const fixture = new RoleFixture({ disk: diskAt11 })
