@@ -87,7 +87,7 @@ class UpgradeRun {
         await this.#untilHealthy()
         assert.equal(
           (await serverMetrics(member.port)).get('version')!.includes(packageVersion),
-          program === quorate,
+          program === quorate || this.#servers.has(packageVersion),
         )
       })
       await Promise.all(this.ledgers.map((ledger) => ledger.awaitProgress()))
