@@ -22,7 +22,11 @@ import type { Render } from '../bench/runner/record.ts'
 import { newestResults } from '../bench/runner/results.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTable } from '../bench/tls/tls-report.ts'
-import { renderPublishedWrites, renderWriteTable } from '../bench/writes/write-report.ts'
+import {
+  renderNetworkDiskRow,
+  renderPublishedWrites,
+  renderWriteTable,
+} from '../bench/writes/write-report.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 const mainPage = 'docs/performance.md'
@@ -41,7 +45,10 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'storage-cached': storageTables.cached,
     'storage-durable': storageTables.durable,
   },
-  'README.md': { 'peers-comparison': renderHeadlineFigures },
+  'README.md': {
+    'peers-comparison': (medians) =>
+      `${renderHeadlineFigures(medians)}\n${renderNetworkDiskRow(new Medians(newestResults('writes')))}`,
+  },
   'docs/images/performance.svg': { 'peers-comparison': renderPeerChart },
   'docs/images/engines.svg': { engines: renderEngineChart },
   'docs/reference/engine-comparison.md': {

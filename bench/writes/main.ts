@@ -46,6 +46,7 @@ const options = parseOptions({
   settings: '',
   only: someOf(Object.keys(places) as Place[]),
   loads: someOf(Object.keys(loads) as Load[]),
+  skip: '^$',
   pairs: count(6),
   seconds: positive(2),
   warmUp: warmOptions.warmUp,
@@ -134,7 +135,10 @@ async function start(chosen: readonly Place[], cluster: Cluster): Promise<Conten
   const warmUps = (['20x64', '50x1', '1x1'] as const).map((name, i) =>
     workloadAt('warm-up', name, 0, Math.sign(i)),
   )
-  return { ...cluster.contender(workloads), warmUps }
+  return {
+    ...cluster.contender(workloads.filter(({ name }) => !new RegExp(options.skip).test(name))),
+    warmUps,
+  }
 }
 
 const folderOf = (place: string): string =>
