@@ -30,6 +30,7 @@ const common: BuildOptions = {
   conditions: ['source'],
   sourcemap: true,
   logLevel: 'warning',
+  external: ['@aws-sdk/client-s3'],
 }
 
 // This process counts against the server's memory budget, and the shared chunks would double its size.
@@ -63,6 +64,7 @@ const { metafile } = await build({
   },
   splitting: true,
   external: [
+    ...common.external!,
     '@peculiar/x509',
     'reflect-metadata',
     'pino',

@@ -1,6 +1,7 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export * from './admin/words.ts'
 export type { BackupConfig } from './storage/backup-config.ts'
+export { bucketUrlRule, isBucketUrl, parseBucketUrl } from './storage/bucket-url.ts'
 export { hasDatabase } from './storage/directories.ts'
 export * from './internal-files.ts'
 export { drainTimeoutMsDefault } from './keys/operation-keys.ts'

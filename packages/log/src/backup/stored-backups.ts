@@ -91,7 +91,10 @@ export function findBackups(disk: Disk, directory: string): FoundBackups {
   return { backups: backups.toSorted(compareBackups), problems }
 }
 
-function compareBackups({ manifest: a }: StoredBackup, { manifest: b }: StoredBackup): number {
+export function compareBackups(
+  { manifest: a }: StoredBackup,
+  { manifest: b }: StoredBackup,
+): number {
   if (a.history !== b.history) return a.history < b.history ? -1 : 1
   const order = compareZxids(a.starts, b.starts) || (a.sequence ?? 0) - (b.sequence ?? 0)
   return order || a.fromMs - b.fromMs

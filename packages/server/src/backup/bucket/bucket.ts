@@ -1,0 +1,200 @@
+/** The objects of one S3 bucket. Each method takes a URL in the form that `parseBucketUrl` returns, and throws `BucketError`. */
+import { randomUUID } from 'node:crypto'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { CompletedPart, S3 } from '@aws-sdk/client-s3'
+import { BucketError } from './bucket-error.ts'
+import { S3Connection } from './s3-connection.ts'
+
+export interface BucketEntry {
+  /** Relative to the listed URL. That of a folder, or of a tool's folder marker, ends with a slash or is empty. */
+  readonly name: string
+  readonly bytes: number
+  readonly modifiedAtMs: number
+}
+
+export interface UploadOptions {
+  /** Needed above 78 GiB, where parts must be larger. */
+  readonly bytes?: number
+  /** Runs before the first part of a multipart upload is sent. */
+  readonly started?: (uploadId: string) => Promise<void>
+}
+
+const partBytesMin = 8 * 1_048_576
+const partCountMax = 10_000
+const deletesPerRequest = 1_000
+const notImplemented = 501
+/** A long transfer survives a brief outage, which the SDK's own retries do not. */
+const retryPausesMs = [1_000, 4_000, 10_000]
+
+export class Bucket {
+  readonly #s3: S3Connection
+  #hasConditionalWrites = true
+
+  constructor(silenceMsMax = 20_000) {
+    this.#s3 = new S3Connection(silenceMsMax)
+  }
+
+  /** The objects and folders directly below `url`, or all objects below it. */
+  async *list(url: string, { isRecursive = false } = {}): AsyncGenerator<BucketEntry> {
+    const { Key: Prefix, ...bucket } = objectAt(`${url}/`)
+    const query = { ...bucket, Prefix, Delimiter: isRecursive ? undefined : '/' }
+    let token: string | undefined
+    do {
+      const input = { ...query, ContinuationToken: token }
+      const page = await this.#s3.send('ListBucket', (s3) => s3.listObjectsV2(input))
+      for (const { Key, Size, LastModified } of page.Contents ?? [])
+        yield { name: Key!.slice(Prefix.length), bytes: Size!, modifiedAtMs: Number(LastModified) }
+      for (const folder of page.CommonPrefixes ?? [])
+        yield { name: folder.Prefix!.slice(Prefix.length), bytes: 0, modifiedAtMs: 0 }
+      token = page.NextContinuationToken
+    } while (token)
+  }
+
+  /** Undefined if there is no such object. Unlike HEAD, a listing tells that from a missing bucket or permission. */
+  async size(url: string): Promise<number | undefined> {
+    const { Key: Prefix, ...bucket } = objectAt(url)
+    const input = { ...bucket, Prefix, Delimiter: '/' }
+    const page = await this.#s3.send('ListBucket', (s3) => s3.listObjectsV2(input))
+    return page.Contents?.find(({ Key }) => Key === Prefix)?.Size
+  }
+
+  /** A download that breaks is resumed, as long as each attempt makes progress. */
+  async *get(url: string): AsyncGenerator<Uint8Array> {
+    for (let offset = 0, rest = {}; ;) {
+      const [start, input] = [offset, { ...objectAt(url), ...rest }]
+      const request = () => this.#s3.send('GetObject', (s3) => s3.getObject(input))
+      const { Body, ETag } = await (start === 0 ? request() : withRetries(request))
+      try {
+        for await (const chunk of Body as AsyncIterable<Uint8Array>) {
+          offset += chunk.length
+          yield chunk
+        }
+        return
+      } catch (error) {
+        if (offset === start) throw new BucketError('GetObject', error as Error)
+        rest = { Range: `bytes=${offset}-`, IfMatch: ETag }
+      }
+    }
+  }
+
+  /** The whole of a small object. */
+  async read(url: string): Promise<Buffer> {
+    return Buffer.concat(await Array.fromAsync(this.get(url)))
+  }
+
+  async put(url: string, body: Uint8Array | string): Promise<void> {
+    await this.#s3.send('PutObject', (s3) => s3.putObject({ ...objectAt(url), Body: body }))
+  }
+
+  /** @returns false if the object exists with other contents */
+  async putIfAbsent(url: string, body: Uint8Array): Promise<boolean> {
+    // Some stores ignore the condition.
+    if ((await this.size(url)) === undefined) {
+      const IfNoneMatch = this.#hasConditionalWrites ? '*' : undefined
+      const input = { ...objectAt(url), Body: body, IfNoneMatch }
+      try {
+        await this.#s3.send('PutObject', (s3) => s3.putObject(input))
+        return true
+      } catch (error) {
+        const { status, code } = error as BucketError
+        if (IfNoneMatch && (status === notImplemented || code === 'NotImplemented')) {
+          this.#hasConditionalWrites = false
+          return await this.putIfAbsent(url, body)
+        }
+        if (status !== 412) throw error
+      }
+    }
+    // The object may come from an attempt whose reply was lost.
+    return (await this.read(url)).equals(body)
+  }
+
+  /** Holds one part in memory. The object appears only if `source` ends without an error. */
+  async upload(
+    url: string,
+    source: AsyncIterable<Uint8Array>,
+    { bytes = 0, started }: UploadOptions = {},
+  ): Promise<void> {
+    const partBytes = Math.max(partBytesMin, Math.ceil(bytes / partCountMax))
+    const [object, Metadata] = [objectAt(url), { upload: randomUUID() }]
+    const write: <T>(request: (s3: S3) => Promise<T>) => Promise<T> = (request) =>
+      withRetries(() => this.#s3.send('PutObject', request))
+    const Parts: CompletedPart[] = []
+    let UploadId: string | undefined
+    try {
+      for await (const Body of partsOf(source, partBytes)) {
+        if (UploadId === undefined) {
+          if (Body.length < partBytes) return await this.put(url, Body)
+          UploadId = (await write((s3) => s3.createMultipartUpload({ ...object, Metadata }))).UploadId!
+          await started?.(UploadId)
+        }
+        const part = { ...object, UploadId, PartNumber: Parts.length + 1, Body }
+        const { ETag } = await write((s3) => s3.uploadPart(part))
+        Parts.push({ PartNumber: part.PartNumber, ETag })
+      }
+      const input = { ...object, UploadId, MultipartUpload: { Parts } }
+      await write((s3) => s3.completeMultipartUpload(input)).catch(async (error: unknown) => {
+        // An attempt whose reply was lost may have completed the upload.
+        const head = await this.#s3.send('GetObject', (s3) => s3.headObject(object)).catch(() => {})
+        if (head?.Metadata?.['upload'] !== Metadata.upload) throw error
+      })
+    } catch (error) {
+      if (UploadId !== undefined) await this.abort(url, UploadId).catch(() => {})
+      throw error
+    }
+  }
+
+  /** Frees the parts of a multipart upload, unless it has ended. */
+  async abort(url: string, uploadId: string): Promise<void> {
+    const input = { ...objectAt(url), UploadId: uploadId }
+    try {
+      await this.#s3.send('AbortMultipartUpload', (s3) => s3.abortMultipartUpload(input))
+    } catch (error) {
+      if (![400, 404].includes((error as BucketError).status ?? 0)) throw error
+    }
+  }
+
+  async delete(urls: readonly string[]): Promise<void> {
+    for (let at = 0; at < urls.length; at += deletesPerRequest) {
+      const objects = urls.slice(at, at + deletesPerRequest).map(objectAt)
+      const input = { Bucket: objects[0]!.Bucket, Delete: { Objects: objects, Quiet: true } }
+      await this.#s3.send('DeleteObject', async (s3) => {
+        const { Errors = [] } = await s3.deleteObjects(input)
+        const failed = Errors.find(({ Code }) => Code !== 'NoSuchKey')
+        if (failed) throw Object.assign(new Error(failed.Message), { code: failed.Code })
+      })
+    }
+  }
+}
+
+function objectAt(url: string): { readonly Bucket: string; readonly Key: string } {
+  const [, , bucket, ...segments] = url.split('/')
+  return { Bucket: bucket!, Key: segments.join('/') }
+}
+
+async function withRetries<T>(request: () => Promise<T>): Promise<T> {
+  for (const pauseMs of retryPausesMs) {
+    try {
+      return await request()
+    } catch (error) {
+      if (![undefined, 429, 500, 502, 503, 504].includes((error as BucketError).status)) throw error
+      await delay(pauseMs)
+    }
+  }
+  return await request()
+}
+
+/** Each part overwrites the previous one. */
+async function* partsOf(source: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Buffer> {
+  const part = Buffer.allocUnsafe(bytes)
+  let length = 0
+  for await (const chunk of source)
+    for (let at = 0; at < chunk.length;) {
+      if (length === bytes) yield part
+      length %= bytes
+      const piece = chunk.subarray(at, at + bytes - length)
+      part.set(piece, length)
+      length += piece.length
+      at += piece.length
+    }
+  yield part.subarray(0, length)
+}

@@ -1,0 +1,98 @@
+/** Loads AWS's SDK at the first request, and sets it up for S3 and compatible stores. No request waits for ever without progress. */
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import type { IncomingMessage } from 'node:http'
+import type { S3 } from '@aws-sdk/client-s3'
+import { BucketError, type SdkError } from './bucket-error.ts'
+
+export class S3Connection {
+  readonly #silenceMsMax: number
+  #client: Promise<S3> | undefined
+  /** Successive clients share its sockets. */
+  #handler: S3['config']['requestHandler'] | undefined
+  /** The bucket's region, if the store has named it. */
+  #region: string | undefined
+
+  constructor(silenceMsMax: number) {
+    this.#silenceMsMax = silenceMsMax
+  }
+
+  /** The SDK repeats a throttled or broken request, with exponential backoff. @throws BucketError */
+  async send<T>(action: string, request: (s3: S3) => Promise<T>, mayRedirect = true): Promise<T> {
+    try {
+      const s3 = await (this.#client ??= this.#connect())
+      await this.#awaitCredentials(s3)
+      return await request(s3)
+    } catch (thrown) {
+      const error = thrown as SdkError
+      // A new client reads the credentials again, which may have been replaced.
+      this.#client = undefined
+      const region = error.$response?.headers?.['x-amz-bucket-region'] ?? error.Region
+      if (!mayRedirect || !region || !/Redirect|Malformed|Location|Region/.test(error.name))
+        throw new BucketError(action, error)
+      this.#region = region
+      return await this.send(action, request, false)
+    }
+  }
+
+  async #connect(): Promise<S3> {
+    const sdk = await import('@aws-sdk/client-s3')
+    const { config } = new sdk.S3()
+    const caFile = process.env['AWS_CA_BUNDLE']
+    const s3 = new sdk.S3({
+      region: this.#region ?? (await config.region().catch(() => 'us-east-1')),
+      // A private store rarely has a host name for each bucket.
+      forcePathStyle: (await config.serviceConfiguredEndpoint?.()) !== undefined,
+      ignoreCache: true,
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+      requestHandler: this.#handler ?? {
+        connectionTimeout: this.#silenceMsMax,
+        socketTimeout: this.#silenceMsMax,
+        httpsAgent: caFile ? { ca: await readFile(caFile) } : {},
+      },
+    })
+    this.#handler = s3.config.requestHandler
+    s3.middlewareStack.add(
+      (next) => (args) => {
+        useContentMd5(args.request as OutgoingRequest)
+        return next(args)
+      },
+      { step: 'build', priority: 'low' },
+    )
+    s3.middlewareStack.add(
+      (next) => async (args) => {
+        const result = await next(args)
+        // The SDK's timeout ends with the headers of the response.
+        const { body } = result.response as { readonly body: IncomingMessage }
+        if (!body.complete)
+          body.setTimeout(this.#silenceMsMax, () => body.destroy(this.#silence('TimeoutError')))
+        return result
+      },
+      { step: 'deserialize', priority: 'low' },
+    )
+    return s3
+  }
+
+  async #awaitCredentials(s3: S3): Promise<void> {
+    const { promise, reject } = Promise.withResolvers<never>()
+    const timer = setTimeout(() => reject(this.#silence('CredentialsTimeout')), this.#silenceMsMax)
+    await Promise.race([s3.config.credentials(), promise]).finally(() => clearTimeout(timer))
+  }
+
+  #silence(name: string): Error {
+    return Object.assign(new Error(`no response for ${this.#silenceMsMax / 1_000} s`), { name })
+  }
+}
+
+interface OutgoingRequest {
+  readonly headers: Record<string, string>
+  readonly body?: Uint8Array | string
+}
+
+/** Every store verifies this checksum, while many refuse the SDK's newer ones. */
+function useContentMd5({ headers, body }: OutgoingRequest): void {
+  delete headers['x-amz-sdk-checksum-algorithm']
+  delete headers['x-amz-checksum-crc32']
+  if (body) headers['content-md5'] = createHash('md5').update(body).digest('base64')
+}
