@@ -68,7 +68,7 @@ const regionsByPage: Readonly<Record<string, Readonly<Record<string, Render>>>> 
     'changes-delivery': changeTables.delivery,
     'changes-overhead': changeTables.overhead,
   },
-  'docs/recipes/cache.md': {
+  'docs/reference/recipes.md': {
     cache: renderCacheMemory,
     'changes-catch-up': changeTables['catch-up'],
   },
