@@ -42,7 +42,7 @@ export type LogErrorCode =
   | 'SNAPSHOT_REFUSED'
   /** Decompression failed, or no decompressor was supplied. Proceed as for `SNAPSHOT_DAMAGED`. */
   | 'SNAPSHOT_COMPRESSION'
-  /** A snapshot was harmlessly cancelled, because its history is being replaced. */
+  /** A snapshot was cancelled, because the server's data is being replaced. This is harmless. */
   | 'SNAPSHOT_REVOKED'
   /** No snapshot loads, or the logs do not reach the damaged newest one. Proceed as for `LOG_DAMAGED`. */
   | 'SNAPSHOT_NONE_USABLE'

@@ -130,7 +130,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.leaderDiskLag',
       kind: milliseconds(0),
       default: '2000',
-      doc: "How long the leader's log may lag behind a quorum of followers before the leader hands over to one of them. It also hands over if lags of at least a tenth of this time fill most of its time and add up to ten times this value. 0 disables the handover.",
+      doc: "How long the leader's log may lag behind a quorum of followers before the leader hands over to one of them. It also hands over if shorter lags persist. 0 disables the handover.",
     },
     {
       name: 'leader.maxTimeToWaitForEpoch',

@@ -12,7 +12,7 @@ export type MaintenanceErrorCode =
   | 'TRANSFER_FAILED'
   /** Stopping this server would lose a quorum, or that is unknown. Nothing has changed. */
   | 'DRAIN_UNSAFE'
-  /** The drain precedes a stop, and cannot be undone. */
+  /** The server is draining because it is stopping, so the drain cannot be undone. */
   | 'SERVER_STOPPING'
 
 export class MaintenanceError extends CodedError<MaintenanceErrorCode> {

@@ -79,7 +79,7 @@ export const groupMetrics: MetricGroup = {
     ),
     durations(
       'unavailable_duration',
-      'Times between two terms of service.',
+      'Periods in which the replica did not serve, as during elections.',
       ({ unavailableTime }) => unavailableTime,
     ),
     durations('fsync_duration', "Fsyncs of the group's log.", ({ summable }) => summable.syncTime),

@@ -142,7 +142,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_follower_lag_transactions',
       type: 'gauge',
       labels: ['follower'],
-      help: 'On the leader: committed transactions that a connected follower or observer has not acknowledged. Absent for Zab observers that do not follow reconfigurations, which acknowledge none, and during an initial synchronization.',
+      help: 'On the leader: committed transactions that a connected follower or observer has not acknowledged. Absent for Zab observers that send no acknowledgements, and during an initial synchronization.',
       read: ({ serving }) =>
         serving?.learnerLags.map(({ serverId, txnCount }) => [{ follower: serverId }, txnCount]),
     },

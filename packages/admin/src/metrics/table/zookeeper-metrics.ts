@@ -241,11 +241,11 @@ export const zookeeperCounters: MetricGroup = {
     mntrCounter('stale_sessions_expired', 'Sessions that this server has expired.'),
     mntrCounter(
       'request_throttle_wait_count',
-      'Requests delayed by the request throttle. It restarts with each term.',
+      'Requests delayed by the request throttle. It restarts after each election.',
     ),
     mntrCounter(
       'throttled_ops',
-      'Requests refused because they waited too long. It restarts with each term.',
+      'Requests refused because they waited too long. It restarts after each election.',
     ),
     mntrCounter('outstanding_changes_queued', 'Node changes prepared on a standalone server.'),
     mntrCounter(
@@ -271,10 +271,10 @@ export const zookeeperCounters: MetricGroup = {
     mntrSummary('fsynctime', 'Duration of each fsync of the transaction log, in ms.'),
     mntrSummary('snapshottime', 'Time to write a snapshot, in ms.'),
     mntrSummary('election_time', 'Duration of elections, in ms.'),
-    mntrSummary('unavailable_time', 'Time between two terms of service, in ms.'),
+    mntrSummary('unavailable_time', 'Time for which the server did not serve, as during an election, in ms.'),
     mntrSummary(
       'leader_unavailable_time',
-      'Time between two terms of service, if the server leads the second, in ms.',
+      'Time for which the server did not serve before it became the leader, in ms.',
     ),
   ],
 }

@@ -1,5 +1,5 @@
 /**
- * The keys of a stored tree (docs/reference/stored-format.md). A node's key is
+ * The keys of a stored tree (docs/internals/record-layouts.md). A node's key is
  *
  *     "n" · int depth · parent path · "/" · name
  *
