@@ -32,7 +32,7 @@ export type LogErrorCode =
   | 'LOG_FAILED'
   /** The calling program wrongly used a closed log. */
   | 'LOG_CLOSED'
-  /** The log begins after the truncation point. A follower requests a snapshot instead. */
+  /** The log does not reach back to the zxid to which it must be truncated. A follower requests a snapshot instead. */
   | 'LOG_TRUNCATE_IMPOSSIBLE'
   /** A snapshot is malformed. A server uses an older snapshot if all later logs are present. */
   | 'SNAPSHOT_DAMAGED'
@@ -44,7 +44,7 @@ export type LogErrorCode =
   | 'SNAPSHOT_COMPRESSION'
   /** A snapshot was cancelled, because the server's data is being replaced. This is harmless. */
   | 'SNAPSHOT_REVOKED'
-  /** No snapshot loads, or the logs do not reach the damaged newest one. Proceed as for `LOG_DAMAGED`. */
+  /** No snapshot loads, or the newest is damaged and the logs cannot replace it. Proceed as for `LOG_DAMAGED`. */
   | 'SNAPSHOT_NONE_USABLE'
   /** An epoch file does not hold a decimal number. Proceed as for `LOG_DAMAGED`. */
   | 'EPOCH_FILE_BAD'

@@ -74,7 +74,7 @@ const rotate = subcommand({
   name: 'users rotate',
   summary: "change a user's password",
   description: `Changes a password. When the old one ends, its clients are disconnected. Digest ACLs that
-name earlier passwords keep matching. Giving the current password only ends the old one.`,
+name earlier passwords keep matching. To end the old password early, give the current one.`,
   operands: ['NAME'],
   options: {
     ...passwordOption,

@@ -180,7 +180,7 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     name: 'request_throttle_max_requests',
     kind: integer(0),
     default: '0',
-    doc: 'Maximum number of writes in flight and requests queued after them. At the limit, the server stops reading from the connections that own them. 0 leaves only `globalOutstandingLimit`.',
+    doc: 'Maximum number of writes in flight and requests queued after them. At the limit, the server stops reading from the connections that sent them. With 0, only `globalOutstandingLimit` applies.',
   },
   {
     name: 'request_throttle_stall_time',
