@@ -5,7 +5,8 @@
  * Compatibility: Apache ZooKeeper elects a server with an unreachable quorum port again and again. Quorate elects another one.
  *
  * 1. Avoidance changes only who is elected. Discovery still decides whether that server may lead.
- * 2. It is temporary. It ends when this server serves, when an election stays undecided, or when other leaders keep failing.
+ * 2. It is temporary. It ends when this server serves, when an election stays undecided or has no candidate left, or when other leaders
+ *    keep failing.
  */
 import type { ZabOptions } from './zab-ports.ts'
 

@@ -241,6 +241,7 @@ export class ZabEngine {
   /** An attempt to connect with a server's election port has failed. */
   voterUnreachable(serverId: number): void {
     this.#election.unreachable(serverId)
+    this.#endFutileAvoidance()
   }
 
   /** A connection of the election has ended. */
@@ -314,6 +315,15 @@ export class ZabEngine {
     if (isWaiting) this.#reportWaitingLater()
     else this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
     this.#election.start({ part, avoided, lastZxid, currentEpoch })
+    this.#endFutileAvoidance()
+  }
+
+  /** If every running voter has failed to lead, there is no other candidate to wait for. */
+  #endFutileAvoidance(): void {
+    if (this.#avoidance.avoided.size === 0 || !this.#election.isLooking) return
+    if (this.#election.mayFindCandidate) return
+    this.#avoidance.clear()
+    this.#look()
   }
 
   #assertBetweenRoles(): void {

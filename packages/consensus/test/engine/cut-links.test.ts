@@ -91,6 +91,16 @@ for (const engine of consensusNames) {
       world.runUntilServing(followers, delayMs + 500)
     })
 
+  test(`${engine}: an election ends soon after all quorum ports answer again`, () => {
+    const { world, leader, followers } = new Ensemble(engine, { tickTimeMs }).serve()
+    world.run(3_000)
+    for (const { id } of followers) world.brokenQuorumPorts.set(id, 'drops')
+    leader.crash()
+    world.run(2_500)
+    world.brokenQuorumPorts.clear()
+    world.runUntilServing(followers, 1_000)
+  })
+
   test(`${engine}: no follower leaves the winner at round trips of 1.5 s`, () => {
     const ensemble = new Ensemble(engine, { tickTimeMs, delayMs: () => 750 })
     for (const server of ensemble.servers) delayDials(server, 1_500, 'network')

@@ -28,6 +28,7 @@ import type {
   WinnerStanding,
 } from './election-ports.ts'
 import { Electorate } from './electorate.ts'
+import { Electors } from './electors.ts'
 import {
   agree,
   beats,
@@ -85,10 +86,7 @@ export class FastLeaderElection {
   #avoided: ReadonlySet<number> | undefined
   #proposal = noCandidate
   #decision: Vote = { ...noCandidate, round: 0 }
-  /** The servers whose votes decided the election, or will unless a better vote arrives. */
-  #electors = new Set<number>()
-  /** The electors that have since started a new election. A follower also lists other voters that do not support its leader. */
-  readonly #left = new Set<number>()
+  readonly #electors: Electors
   /** The voters that run Quorate. Apache ZooKeeper would log each reminder, and ignore it. */
   readonly #quorateIds = new Set<number>()
   /** Voters that could not be reached in this round and have sent nothing since. */
@@ -113,6 +111,7 @@ export class FastLeaderElection {
     this.#options = parameters.options
     this.#memberships = parameters.memberships
     this.#electorate = new Electorate(parameters.memberships)
+    this.#electors = new Electors(this.#serverId, this.#electorate)
     this.#transport = parameters.transport
     this.#clock = parameters.clock
     this.#host = parameters.host
@@ -146,15 +145,13 @@ export class FastLeaderElection {
     return this.#hasMissedVote
   }
 
+  /** Whether some voter is neither avoided nor known to be down. */
+  get mayFindCandidate(): boolean {
+    return this.#electorate.voterIds.some((id) => !this.#avoided?.has(id) && !this.#isDown(id))
+  }
+
   get winnerStanding(): WinnerStanding {
-    // A designated leader has no electors.
-    if (this.#electors.size === 0) return 'supported'
-    const { leader } = this.#decision
-    if (this.#electors.has(leader) && this.#left.has(leader)) return 'deserted'
-    const others = new Set([this.#serverId, ...this.#electors, ...this.#left])
-    const isHeard = others.delete(leader)
-    if (!this.#isStillElected && this.#electorate.isQuorum(others)) return 'deserted'
-    return isHeard ? 'supported' : 'unheard'
+    return this.#electors.standingOf(this.#decision.leader)
   }
 
   /** Starts a new round of the election. */
@@ -164,7 +161,7 @@ export class FastLeaderElection {
     if (this.#hasMissedVote) this.#missedCount = Math.min(missedCountMax, this.#missedCount + 1)
     this.#hasMissedVote = false
     this.#established.clear()
-    this.#electors = new Set()
+    this.#electors.reset()
     // The round may have been reset since the last decision. If a round were reused, servers that still follow this one would re-elect it
     // with their old votes.
     this.#enterRound(Math.max(this.#round, this.#decision.round) + 1)
@@ -264,7 +261,7 @@ export class FastLeaderElection {
     this.#phase = 'decided'
     this.#state = state
     this.#decision = vote
-    this.#electors = new Set()
+    this.#electors.reset()
   }
 
   /** Sends this server's role to the other voters, which do not answer. */
@@ -304,9 +301,8 @@ export class FastLeaderElection {
     return { ...this.#proposal, round: this.#round, state: 'looking', version: 0 }
   }
 
-  get #isStillElected(): boolean {
-    const electors = [this.#serverId, this.#decision.leader, ...this.#electors]
-    return this.#electorate.isQuorum(new Set(electors.filter((id) => !this.#left.has(id))))
+  #isDown(id: number): boolean {
+    return this.#unreachable.has(id) || id === this.#suspectId
   }
 
   /** Votes keep arriving after the decision, both for the winner and against it. */
@@ -317,11 +313,10 @@ export class FastLeaderElection {
       beats(heard, this.#decision, this.#memberships.committed.quorums)
     this.#hasMissedVote ||= isBetter && heard.leader !== leader && this.#electors.has(from)
     if (from === leader && state === 'leading') this.reminderCount++
-    if (this.#state !== 'following' || this.#electors.size === 0) return
-    if (heard.leader === leader && (state !== 'looking' || heard.electionEpoch === round)) {
+    if (this.#state !== 'following' || this.#electors.isEmpty) return
+    if (heard.leader === leader && (state !== 'looking' || heard.electionEpoch === round))
       this.#electors.add(from)
-      this.#left.delete(from)
-    } else this.#left.add(from)
+    else this.#electors.left(from)
   }
 
   get #isVoting(): boolean {
@@ -355,8 +350,8 @@ export class FastLeaderElection {
       heard.electionEpoch === this.#decision.round && heard.leader === this.#decision.leader
     const generation = this.#generation
     if (this.#state === 'leading' && this.#electors.has(to) && !isElecting) {
-      this.#left.add(to)
-      this.#host.voterLeft(to, this.#isStillElected)
+      this.#electors.left(to)
+      this.#host.voterLeft(to, this.#electors.stillElect(this.#decision.leader))
       if (generation !== this.#generation) return
     }
     // Compatibility: an Apache server notices that its leader has left only when it cannot connect to the leader's port.
@@ -533,7 +528,7 @@ export class FastLeaderElection {
         ? this.#electorate.isActiveQuorum(supporters)
         : this.#electorate.isQuorum(supporters)
     if (!isElected) return
-    this.#electors = supporters
+    this.#electors.reset(supporters)
     this.#phase = 'finalizing'
     if (this.#decideIfComplete()) return
     this.#cancelTimer()
@@ -550,8 +545,7 @@ export class FastLeaderElection {
    * @returns whether the election is over
    */
   #decideIfComplete(): boolean {
-    const isAwaited = (id: number): boolean =>
-      !this.#electors.has(id) && !this.#unreachable.has(id) && id !== this.#suspectId
+    const isAwaited = (id: number): boolean => !this.#electors.has(id) && !this.#isDown(id)
     if (this.#electorate.voterIds.some(isAwaited)) return false
     this.#decide(this.vote)
     return true
@@ -583,7 +577,7 @@ export class FastLeaderElection {
     if (!isConfirmed) return false
     const { leader, zxid, round, peerEpoch } = vote
     this.#round = round
-    this.#electors = supporters
+    this.#electors.reset(supporters)
     this.#decide({ leader, zxid, round, peerEpoch })
     return true
   }
@@ -593,7 +587,6 @@ export class FastLeaderElection {
     this.#cancelTimer()
     this.#own = []
     this.#phase = 'decided'
-    this.#left.clear()
     this.#hasHadLeader = true
     this.#decision = vote
     const isFollowing =
