@@ -12,7 +12,7 @@ const measuredMs = 10_000
 const alignedAfterMs = 20_000
 const isFileCall = (resource: string): boolean => /^(?:FSReq|CloseReq)/.test(resource)
 
-/** Runs real servers in virtual time, which stands still during file calls. @returns the timers that fire per second */
+/** Runs real servers in virtual time, which does not advance during file calls. @returns the timers that fire per second */
 async function timerRate(t: TestContext, start: () => Promise<AsyncDisposable>): Promise<number> {
   let [nowMs, count] = [stepMs * Math.ceil(performance.now() / stepMs), 0]
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })

@@ -116,7 +116,11 @@ export class PartitionServer extends ReplicaServer {
       this.#parts.observer(step, subject)
     }
     const { preferredIds } = this.#parts.operator.settings
-    const isDraining = preferredIds && ((id: number) => Promise.resolve(!preferredIds.includes(id)))
+    const isPreferred = (id: number): boolean => preferredIds!.includes(id)
+    const isDraining =
+      preferredIds &&
+      ((id: number, voters = preferredIds) =>
+        Promise.resolve(!isPreferred(id) && voters.some(isPreferred)))
     this.#node = new PartitionNode({ settings, root, replicas, observer, isDraining })
     return this.#node.root
   }
