@@ -42,3 +42,18 @@ it('refuses a schedule that would silently take no backups', () => {
       code: 'CONFIG_VALUE_INVALID',
     })
 })
+
+it('takes a bucket with a literal prefix', () => {
+  for (const url of ['s3://bucket', 's3://a.b/é 1/%20@x'])
+    for (const end of ['', '/']) {
+      assert.equal(backupOf(`quorate.backup.dir=${url}${end}`)?.directory, url)
+      assert.equal(warningOf(url + end), '')
+    }
+})
+
+it('neither uses nor shows an invalid bucket URL', () => {
+  for (const rest of ['k:a/hidden@b', 'hidden@b', 'b/a?hidden', 'b:9000/a', 'b//a', 'b/../a', '']) {
+    assert.match(warningOf(`s3://${rest}`), /^(?!.*hidden).*Write s3:\/\/BUCKET\/PREFIX/)
+    assert.equal(backupOf(`quorate.backup.dir=s3://${rest}`)?.directory, 's3://')
+  }
+})

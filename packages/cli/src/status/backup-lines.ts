@@ -17,14 +17,15 @@ export function backupsOf(members: readonly AssessedMember[]): Backups | undefin
 
 export function backupLines(backups: Backups | undefined): readonly string[] {
   if (backups === undefined) return []
-  const { state, intervalMs, last } = backups
+  const { state, intervalMs, last, cause } = backups
   const server = last?.serverId ? ` on server ${last.serverId}` : ''
   const news =
     last === undefined
       ? 'None has been taken yet.'
       : `The last one was taken ${durationText(last.ageMs)} ago${server}, and the log was archived ${durationText(last.logAgeMs)} ago.`
   const line = `Backups: every ${durationText(intervalMs)}. ${news}`
+  const reason = cause === undefined ? '' : `: s3:${cause.replace(':', ' failed with ')}`
   return state === 'ok'
     ? [line]
-    : [line, `Backups are ${state}. Look for BACKUP_FAILED in the servers' logs.`]
+    : [line, `Backups are ${state}${reason}. Look for BACKUP_FAILED in the servers' logs.`]
 }

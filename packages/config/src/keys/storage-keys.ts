@@ -55,8 +55,8 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   {
     name: 'quorate.backup.dir',
     isReloadable: true,
-    kind: text('a directory'),
-    doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory, with the transaction logs that follow them. The members may share it, or each have their own.',
+    kind: text('a directory or an s3:// URL'),
+    doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory or `s3://BUCKET/PREFIX`, with the transaction logs that follow them. The members may share it, or each have their own.',
   },
   {
     name: 'quorate.backup.interval',

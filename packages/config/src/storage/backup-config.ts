@@ -3,9 +3,10 @@ import { resolve } from 'node:path'
 import { ConfigError, describeSource } from '../problems/config-problem.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'
+import { bucketUrlRule, isBucketUrl, parseBucketUrl } from './bucket-url.ts'
 
 export interface BackupConfig {
-  /** An absolute path, unless there is a `problem`. */
+  /** An absolute path or an `s3://` URL, unless there is a `problem`. */
   readonly directory: string
   readonly intervalMs: number
   readonly retainCount: number
@@ -52,11 +53,15 @@ function placeOf(
   setting: RawSetting,
   path: string,
 ): Pick<BackupConfig, 'directory' | 'problem'> {
-  const remedy = 'Mount the storage, and set the absolute path of a directory on it.'
+  const url = parseBucketUrl(path)
+  if (url !== undefined) return { directory: url }
+  const remedy = isBucketUrl(path)
+    ? bucketUrlRule
+    : 'Use s3://BUCKET/PREFIX, or mount the storage and set the absolute path of a directory on it.'
   // The rest of a URL may have a password.
   const scheme = /^[a-z][a-z\d+.:-]+:\/\//i.exec(path)?.[0]
   if (scheme !== undefined) {
-    const problem = `quorate.backup.dir is a URL (${scheme}), not a directory, so no backups are taken. ${remedy}`
+    const problem = `quorate.backup.dir is a URL (${scheme}) that Quorate cannot use, so no backups are taken. ${remedy}`
     settings.warn('CONFIG_BACKUP_DOUBTFUL', `${describeSource(setting.source)}: ${problem}`)
     return { directory: scheme, problem }
   }

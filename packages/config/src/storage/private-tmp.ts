@@ -3,6 +3,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { ConfigError } from '../problems/config-problem.ts'
 import type { Settings } from '../settings/settings.ts'
+import { isBucketUrl } from './bucket-url.ts'
 import type { Directories } from './directories.ts'
 
 /** Another service, such as a build agent, may run a server for a test in its own /tmp. */
@@ -23,7 +24,7 @@ export function checkPrivateTmp(settings: Settings, directories: Directories): v
   // These paths are not examined, because a backup directory may hang.
   for (const key of ['quorate.backup.dir', 'quorate.audit.file']) {
     const [path] = settings.raw(key).map((setting) => settings.bare(setting))
-    if (path !== undefined && isInPrivateTmp(resolve(path), mounts))
+    if (path !== undefined && !isBucketUrl(path) && isInPrivateTmp(resolve(path), mounts))
       settings.warn('CONFIG_PATH_AMBIGUOUS', problem(key, path))
   }
 }

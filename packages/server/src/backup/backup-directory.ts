@@ -1,32 +1,18 @@
 /**
- * All work on the backup directory. Its calls block, so it runs in a process of its own. `stored-backups.ts` in the log package describes
- * the layout.
+ * All work on the backup directory, which is in a file system or a bucket. Its calls may block, so it runs in a process of its own.
+ * `stored-backups.ts` in the log package describes the layout.
  *
  * 1. A file gets its name only when it is durable, and a manifest names only files that are durable and verified.
  * 2. A log file is never changed or replaced. Of two members that continue the same log, one fails and reads the log's end again.
  * 3. Only the backups of the given history are removed, and none whose manifest cannot be read.
- * 4. On the disk of the server's own data, it leaves free space for the server.
+ * 4. A manifest without its snapshot does not count towards the backups that are kept.
  */
-import * as fs from 'node:fs'
-import { dirname, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import {
-  checkBackupConsistent,
-  fileSize,
-  groupsDirectory,
-  listLogs,
-  LogError,
-  LogFileReader,
-  logName,
-  readBackup,
-  rethrow,
-  runSettling,
-  snapshotName,
-} from '@quorate/log'
+import { isBucketUrl } from '@quorate/config/internal'
+import { checkBackupConsistent, groupsDirectory, LogError, LogFileReader, logName, parseLogName, readBackup, runSettling, snapshotName } from '@quorate/log'
 import {
   archivedLogDirectory,
   backupFolderPattern,
-  findBackups,
   frameStartLength,
   logHeaderLength,
   manifestName,
@@ -37,18 +23,13 @@ import {
 import type { Zxid } from '@quorate/protocol'
 import type { LogCursor } from '@quorate/replica/internal'
 import { SnapshotCheck } from '@quorate/tree'
-import { blockBytesOf } from '../disk/disk-full.ts'
 import { blockingDisk } from '../disk/node-disk.ts'
 import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform as platform } from '../platform/native-platform.ts'
+import type { BackupMedium, DirectorySettings } from './backup-medium.ts'
+import { BucketMedium } from './bucket/bucket-medium.ts'
 import { compactTime } from './compact-time.ts'
-
-export interface DirectorySettings {
-  readonly directory: string
-  readonly serverId: number
-  /** The server's `dataDir` and `dataLogDir`. */
-  readonly dataDirectories: readonly string[]
-}
+import { FileMedium } from './file-medium.ts'
 
 /** A backup whose logs can be continued. */
 export interface OpenBackup extends StoredBackup {
@@ -60,38 +41,37 @@ export interface NewestBackup extends StoredBackup {
   readonly tailByGroup?: OpenBackup['tailByGroup']
 }
 
-const chunkBytes = 1_048_576
-/** One long fsync would look like a hang. */
-const chunksPerSync = 16
 /** The memory for finding duplicate nodes and missing parents. Checksums and the digest are verified for any size. */
 const structureBytesMax = 32 * 1_048_576
-const reserveBytesMax = 2 * 2 ** 30
 /** Another member's incomplete backup is removed after this long without a change. */
 const abandonedAfterMs = 86_400_000
 
 export class BackupDirectory {
-  readonly #settings: DirectorySettings
-  readonly #disk = blockingDisk()
+  readonly #directory: string
+  /** Ends the names of this server's backups. */
+  readonly #suffix: string
+  readonly #medium: BackupMedium
 
   constructor(settings: DirectorySettings) {
-    this.#settings = settings
+    this.#directory = settings.directory
+    this.#suffix = `-server${settings.serverId}`
+    this.#medium = isBucketUrl(settings.directory) ? new BucketMedium() : new FileMedium(settings)
   }
 
   /** The names in the directory, which need not exist. */
-  list(): readonly string[] {
-    return this.#disk.list(this.#settings.directory)
+  async list(): Promise<readonly string[]> {
+    return await this.#medium.list(this.#directory)
   }
 
-  newest(history: string): NewestBackup | undefined {
-    const backup = this.#backupsOf(history).at(-1)
-    if (backup === undefined) return undefined
+  async newest(history: string): Promise<NewestBackup | undefined> {
+    const backup = (await this.#backupsOf(history)).at(-1)
+    if (backup === undefined || !(await this.#medium.hasSnapshot(backup))) return backup
     const { path, manifest } = backup
-    if (fileSize(this.#disk, join(path, snapshotName(manifest.zxid))) !== manifest.bytes)
-      return backup
-    const names = [...Object.keys(manifest.starts), ...this.#disk.list(groupsDirectory(path))]
+    const listed = await this.#medium.list(groupsDirectory(path))
+    const names = [...Object.keys(manifest.starts), ...listed]
     const tailByGroup = new Map<number, LogCursor>()
     for (const group of new Set([...names, ...Object.keys(manifest.ends)].map(Number))) {
-      const tail = this.#tailOf(backup, group)
+      const tail = await this.#tailOf(backup, group)
       if (tail === undefined || tail.zxid < (manifest.ends[group] ?? 0)) return backup
       tailByGroup.set(group, tail)
     }
@@ -100,17 +80,10 @@ export class BackupDirectory {
 
   /** Removes what earlier attempts have left, and creates the folder of a new backup. @returns its path */
   async begin(history: string): Promise<string> {
-    const parent = join(this.#settings.directory, history)
-    const suffix = `-server${this.#settings.serverId}`
-    for (const name of this.#disk.list(parent).filter((each) => backupFolderPattern.test(each))) {
-      const path = join(parent, name)
-      if (this.#disk.list(path).includes(manifestName)) continue
-      if (name.endsWith(suffix) || Date.now() - fs.statSync(path).mtimeMs > abandonedAfterMs)
-        await this.remove(path)
-    }
-    const path = join(parent, compactTime(Date.now()) + suffix)
-    this.#disk.makeDirectory(archivedLogDirectory(path, 0))
-    this.#checkSpace(path, 0)
+    // What cannot be removed must not prevent a backup. `prune` reports it.
+    await this.#removeAbandoned(history).catch(() => {})
+    const path = `${this.#directory}/${history}/${compactTime(Date.now())}${this.#suffix}`
+    await this.#medium.create(path)
     return path
   }
 
@@ -121,84 +94,67 @@ export class BackupDirectory {
     structureBytes: number,
   ): Promise<number> {
     const { zxid } = source
-    const partial = this.#partialIn(path)
-    const bytes = await this.#copy(source.path, partial)
-    const check = new SnapshotCheck(platform, Math.min(structureBytesMax, structureBytes))
-    const copy = {
-      disk: this.#disk,
-      path: partial,
-      platform,
-      decompressor: nativeDecompressor,
-      zxid,
-    }
-    const summary = await runSettling(readBackup(copy, check, check), undefined, () =>
-      setImmediate(),
-    )
-    checkBackupConsistent(summary, zxid)
-    fs.renameSync(partial, join(path, snapshotName(zxid)))
-    this.#disk.syncNames(path, rethrow)
-    return bytes
-  }
-
-  /** Adds a log file with these records, which must not be empty. */
-  append(path: string, group: number, pages: readonly Uint8Array[]): void {
-    const header = new Uint8Array(logHeaderLength)
-    writeLogHeader(header, 0)
-    const parts = [header, ...pages]
-    // This also fails if the backup has been removed.
-    this.#checkSpace(
-      path,
-      parts.reduce((sum, { length }) => sum + length, 0),
-    )
-    const directory = archivedLogDirectory(path, group)
-    const first = txnZxid(pages[0]!, frameStartLength, pages[0]!.length)
-    const file = join(directory, logName(first))
-    this.#disk.makeDirectory(directory)
-    this.#publish(directory, parts, (partial) => {
-      try {
-        fs.linkSync(partial, file)
-      } catch (error) {
-        if (fs.existsSync(file)) throw error
-        // Some file systems have no hard links.
-        fs.renameSync(partial, file)
-      }
+    return await this.#medium.copy(source.path, `${path}/${snapshotName(zxid)}`, async (file) => {
+      const check = new SnapshotCheck(platform, Math.min(structureBytesMax, structureBytes))
+      const copy = { disk: blockingDisk(), path: file, platform, decompressor: nativeDecompressor }
+      const reading = readBackup({ ...copy, zxid }, check, check)
+      checkBackupConsistent(await runSettling(reading, undefined, () => setImmediate()), zxid)
     })
   }
 
-  writeManifest({ path, manifest }: StoredBackup): void {
-    const text = `${JSON.stringify(manifest)}\n`
-    this.#publish(path, [text], (partial) => fs.renameSync(partial, join(path, manifestName)))
+  /** Adds a log file with these records, which must not be empty. */
+  async append(path: string, group: number, pages: readonly Uint8Array[]): Promise<void> {
+    const header = new Uint8Array(logHeaderLength)
+    writeLogHeader(header, 0)
+    const first = txnZxid(pages[0]!, frameStartLength, pages[0]!.length)
+    const file = `${archivedLogDirectory(path, group)}/${logName(first)}`
+    await this.#medium.add(file, [header, ...pages], path)
+  }
+
+  async writeManifest(backup: StoredBackup): Promise<void> {
+    await this.#medium.writeManifest(backup, `${JSON.stringify(backup.manifest)}\n`)
   }
 
   /** Removes the history's oldest backups, except those in `keptPaths`. */
   async prune(history: string, retainCount: number, keptPaths: readonly string[]): Promise<void> {
-    for (const { path } of this.#backupsOf(history).slice(0, -retainCount))
-      if (!keptPaths.includes(path)) await this.remove(path)
+    const old = [...(await this.#backupsOf(history))]
+    for (let count = 0; count < retainCount && old.length > 0;)
+      if (await this.#medium.hasSnapshot(old.pop()!)) count++
+    for (const { path } of old) if (!keptPaths.includes(path)) await this.remove(path)
+    await this.#removeAbandoned(history)
   }
 
-  async remove(path: string): Promise<void> {
-    fs.rmSync(join(path, manifestName), { force: true })
-    this.#disk.syncNames(path, rethrow)
-    for (const entry of fs.readdirSync(path, { recursive: true, withFileTypes: true })) {
-      if (!entry.isDirectory()) fs.rmSync(join(entry.parentPath, entry.name), { force: true })
-      await setImmediate()
+  remove(path: string): Promise<void> {
+    return this.#medium.remove(path)
+  }
+
+  async #removeAbandoned(history: string): Promise<void> {
+    const [medium, parent] = [this.#medium, `${this.#directory}/${history}`]
+    for (const name of await medium.list(parent)) {
+      const path = `${parent}/${name}`
+      if (!backupFolderPattern.test(name)) continue
+      if ((await medium.list(path)).includes(manifestName)) continue
+      const isOwn = name.endsWith(this.#suffix)
+      if (isOwn || Date.now() - (await medium.changedAtMs(path)) > abandonedAfterMs)
+        await this.remove(path)
     }
-    fs.rmSync(path, { recursive: true, force: true })
   }
 
-  #backupsOf(history: string): readonly StoredBackup[] {
-    const { backups } = findBackups(this.#disk, join(this.#settings.directory, history))
+  async #backupsOf(history: string): Promise<readonly StoredBackup[]> {
+    const backups = await this.#medium.backupsIn(`${this.#directory}/${history}`)
     return backups.filter(({ manifest }) => manifest.history === history)
   }
 
   /** Undefined if the last file is damaged. */
-  #tailOf({ path, manifest }: StoredBackup, group: number): LogCursor | undefined {
-    const file = listLogs(this.#disk, archivedLogDirectory(path, group)).at(-1)
-    if (file === undefined)
+  async #tailOf({ path, manifest }: StoredBackup, group: number): Promise<LogCursor | undefined> {
+    const folder = archivedLogDirectory(path, group)
+    const zxids = (await this.#medium.list(folder)).flatMap((name) => parseLogName(name) ?? [])
+    if (zxids.length === 0)
       return { zxid: manifest.starts[group] ?? 0, checksum: manifest.checksums?.[group] }
+    const file = `${folder}/${logName(zxids.reduce((a, b) => Math.max(a, b)))}`
     let reader: LogFileReader | undefined
     try {
-      reader = new LogFileReader(this.#disk, file.path, platform)
+      reader = new LogFileReader(await this.#medium.diskWith(file), file, platform)
       let tail: LogCursor | undefined
       while (reader.next()) {
         const { zxid, bytes, start, end } = reader
@@ -211,68 +167,5 @@ export class BackupDirectory {
     } finally {
       reader?.close()
     }
-  }
-
-  async #copy(from: string, to: string): Promise<number> {
-    const input = fs.openSync(from, 'r')
-    let output: number | undefined
-    try {
-      const { size } = fs.fstatSync(input)
-      // The server needs as much again for its own next snapshot.
-      this.#checkSpace(dirname(to), 2 * size)
-      output = fs.openSync(to, 'wx')
-      const chunk = Buffer.allocUnsafe(chunkBytes)
-      for (let count = 1, length; (length = fs.readSync(input, chunk)) > 0; count++) {
-        fs.writeFileSync(output, chunk.subarray(0, length))
-        if (count % chunksPerSync === 0) fs.fdatasyncSync(output)
-        await setImmediate()
-      }
-      fs.fsyncSync(output)
-      // A snapshot that is cut off between two of its sections still has valid checksums.
-      if (fs.fstatSync(output).size !== size) throw new Error(`the copy of ${from} is incomplete`)
-      return size
-    } finally {
-      fs.closeSync(input)
-      if (output !== undefined) fs.closeSync(output)
-    }
-  }
-
-  #publish(
-    directory: string,
-    parts: readonly (Uint8Array | string)[],
-    name: (partial: string) => void,
-  ): void {
-    const partial = this.#partialIn(directory)
-    // After a crash, the old file may still be a second link to a published one.
-    fs.rmSync(partial, { force: true })
-    try {
-      const output = fs.openSync(partial, 'wx')
-      try {
-        for (const part of parts) fs.writeFileSync(output, part)
-        fs.fsyncSync(output)
-      } finally {
-        fs.closeSync(output)
-      }
-      name(partial)
-    } finally {
-      fs.rmSync(partial, { force: true })
-    }
-    this.#disk.syncNames(directory, rethrow)
-  }
-
-  #partialIn(directory: string): string {
-    return join(directory, `.server${this.#settings.serverId}.partial`)
-  }
-
-  #checkSpace(path: string, bytes: number): void {
-    const { dev } = fs.statSync(path)
-    if (!this.#settings.dataDirectories.some((each) => fs.statSync(each).dev === dev)) return
-    const stats = fs.statfsSync(path)
-    const freeBytes = stats.bavail * blockBytesOf(stats)
-    const reserveBytes = Math.min((stats.blocks * blockBytesOf(stats)) / 10, reserveBytesMax)
-    if (freeBytes - bytes >= reserveBytes) return
-    throw new Error(
-      `it is on the disk of the server's data, which has only ${Math.floor(freeBytes / 1_048_576)} MiB left`,
-    )
   }
 }

@@ -7,7 +7,7 @@
  * 3. No failure leaves this class, and a stop does not wait for the directory.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { BackupConfig } from '@quorate/config/internal'
+import { type BackupConfig, isBucketUrl } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import type { StoredBackup } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
@@ -23,7 +23,7 @@ import { BackupSource, type SourceParts } from './backup-source.ts'
 import type { BackupStatus, ScheduledBackups } from './backup-status.ts'
 import { BackupVolume, VolumeError } from './backup-volume.ts'
 import { BackupWriter } from './backup-writer.ts'
-import { DirectoryProcess } from './directory-process.ts'
+import { DirectoryError, DirectoryProcess } from './directory-process.ts'
 
 export interface ScheduleParts extends SourceParts {
   readonly settings: BackupConfig
@@ -51,6 +51,9 @@ const clockErrorMsMax = 1_000
 const failedRoundsMin = 2
 const failedRoundsPerLog = 60
 const historySurveysMax = 5
+/** Requests to a bucket cost money. An idle ensemble, or one whose bucket keeps failing, uses it only once in this many periods. */
+const sparingPeriods = 6
+const bucketIdleMs = sparingPeriods * periodMsMax
 
 type Failure = MemberReport['failure']
 
@@ -72,7 +75,10 @@ export class BackupSchedule implements ScheduledBackups {
   #saving: Promise<void> = Promise.resolve()
   #archiveFailure: Failure
   #backupFailure: Failure
+  #pruneProblem: string | undefined
   #failedRoundCount = 0
+  /** The length of the active member's pause between two rounds. */
+  #pausePeriods = 1
   #failedBackupCount = 0
   /** The backups in a row whose logs have ended before the next one was due. */
   #endedEarlyCount = 0
@@ -106,6 +112,10 @@ export class BackupSchedule implements ScheduledBackups {
     // A time far in the future must not look recent.
     const ageSince = (timeMs = startedAtMs): number => Math.abs(Date.now() - timeMs)
     const ageMs = ageSince(last?.timeMs)
+    // Members take turns during an outage. A failure stands until the next member has succeeded.
+    const failed = reports.find(
+      ({ failure }) => failure && (!active || failure.atMs > (archivedUntilMs ?? 0)),
+    )
     return {
       settings,
       serverId: active?.serverId,
@@ -116,7 +126,7 @@ export class BackupSchedule implements ScheduledBackups {
       ageMs,
       logAgeMs: ageSince(archivedUntilMs),
       isOverdue: ageMs > 2 * settings.intervalMs + overdueGraceMs,
-      problem: (active ?? reports.find(({ failure }) => failure))?.failure?.message,
+      problem: (active?.failure ?? failed?.failure)?.message ?? active?.pruneProblem,
     }
   }
 
@@ -204,6 +214,7 @@ export class BackupSchedule implements ScheduledBackups {
       isActive: isReady && this.#isActive,
       isRunning: this.#taking !== undefined,
       failure: this.#archiveFailure ?? this.#backupFailure,
+      pruneProblem: this.#pruneProblem,
       record: this.#record.current,
       proven: isReady ? this.#lineage.proven : undefined,
       lostDirectory: this.#volume.lostDirectory,
@@ -217,7 +228,8 @@ export class BackupSchedule implements ScheduledBackups {
       const bytes = isReady ? await this.#round() : 0
       if (isReady) await this.#checkpoint()
       const isHurried = !isReady || bytes >= busyBytes
-      const pauseMs = Math.min(this.#periodMs, isHurried ? busyPeriodMs : Infinity)
+      const periods = this.#isActive ? this.#pausePeriods : 1
+      const pauseMs = Math.min(periods * this.#periodMs, isHurried ? busyPeriodMs : Infinity)
       await new Promise<void>((resolve) => {
         this.#wake = resolve
         delay(pauseMs, undefined, { signal, ref: false }).then(resolve, resolve)
@@ -291,6 +303,7 @@ export class BackupSchedule implements ScheduledBackups {
 
   #resign(): void {
     this.#isActive = false
+    this.#pruneProblem = undefined
     this.#closeWriter()
     this.#directory.close()
   }
@@ -313,33 +326,40 @@ export class BackupSchedule implements ScheduledBackups {
       memory: this.#parts.memory,
       volume: this.#volume,
       lineage: this.#lineage,
-      ended: (backup) => this.#archiveEnded(backup),
+      ended: (backup, reason) => this.#archiveEnded(backup, reason),
       diverged: () => this.#diverged(history),
     }))
   }
 
   /** Never rejects. @returns the number of bytes archived */
   async #archive(): Promise<number> {
+    const isBucket = isBucketUrl(this.#parts.settings.directory)
+    const startedAtMs = performance.now()
+    this.#pausePeriods = 1
     try {
       const writer = this.#currentWriter()
-      const bytes = await writer.archive()
+      const bytes = await writer.archive(isBucket ? bucketIdleMs : 0)
       if (writer.newest) this.#record.stored(writer.newest)
       this.#failedRoundCount = 0
       this.#archiveFailure = undefined
       return bytes
     } catch (error) {
       if (!this.#isReady) return 0
-      const countMin = error instanceof VolumeError ? failedRoundsMin : 0
+      const isOfBucket = isBucket && error instanceof DirectoryError
+      const hasTimedOut = isOfBucket && performance.now() - startedAtMs > periodMsMax
+      const countMin = error instanceof VolumeError || hasTimedOut ? failedRoundsMin : 0
       this.#failedRoundCount = Math.max(this.#failedRoundCount + 1, countMin)
       if (this.#failedRoundCount < failedRoundsMin) return 0
+      if (isOfBucket) this.#pausePeriods = Math.min(this.#failedRoundCount - 1, sparingPeriods)
       const isLogged = this.#failedRoundCount % failedRoundsPerLog === failedRoundsMin
       this.#archiveFailure = this.#failed('The log could not be archived', error, isLogged)
       return 0
     }
   }
 
-  #archiveEnded({ path, manifest }: StoredBackup): void {
+  #archiveEnded({ path, manifest }: StoredBackup, reason: 'gap' | 'lost'): void {
     this.#warnEnded(
+      reason === 'lost' ? `Files of the backup ${path} have been deleted or damaged. Check for a clean-up job or a lifecycle rule. A new backup follows.` :
       `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because this server no longer has the transactions that follow. A new backup follows.`,
     )
     this.#endedEarlyCount++
@@ -379,6 +399,7 @@ export class BackupSchedule implements ScheduledBackups {
       const { zxid, bytes } = backup.manifest
       this.#record.stored(writer.newest ?? backup)
       await this.#checkpoint()
+      await this.#prune(writer, backup)
       this.#failedBackupCount = 0
       this.#backupFailure = undefined
       this.#parts.log.write({
@@ -396,6 +417,16 @@ export class BackupSchedule implements ScheduledBackups {
       const pauseMs = 3 * this.#periodMs * 2 ** (this.#failedBackupCount + this.#endedEarlyCount)
       const { intervalMs } = this.#parts.settings
       this.#nextAttemptAtMs = performance.now() + Math.min(pauseMs, intervalMs, retryMsMax)
+    }
+  }
+
+  async #prune(writer: BackupWriter, taken: StoredBackup): Promise<void> {
+    try {
+      await writer.prune(taken)
+      this.#pruneProblem = undefined
+    } catch (error) {
+      const what = 'The new backup is good, but old ones could not be removed'
+      if (this.#writer === writer) this.#pruneProblem = this.#failed(what, error, true)?.message
     }
   }
 

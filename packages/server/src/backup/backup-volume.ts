@@ -1,6 +1,6 @@
 /** Notices that the volume of the backups is gone. Its mount point would accept new backups, on a disk that is lost with the server. */
 import { basename, dirname, join } from 'node:path'
-import type { BackupConfig } from '@quorate/config/internal'
+import { type BackupConfig, isBucketUrl } from '@quorate/config/internal'
 import type { BackupPeers } from './backup-peers.ts'
 import type { BackupRecord } from './backup-record.ts'
 import { DirectoryError, type DirectoryProcess } from './directory-process.ts'
@@ -41,6 +41,8 @@ export class BackupVolume {
     const { directory, problem } = settings
     this.#checkedHistory = history
     if (problem !== undefined) throw new VolumeError(problem)
+    // A bucket has no mount point, so new backups in an emptied one are as safe as the old ones were.
+    if (isBucketUrl(directory)) return
     const names = await this.#parts.directory.call('list')
     const folder = join(directory, history)
     if (names.includes(history)) record.folder = folder

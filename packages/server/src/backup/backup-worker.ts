@@ -1,6 +1,7 @@
 /** The entry point of the process that works on the backup directory. See `directory-process.ts`. */
 import { describeDiskError } from '../disk/disk-full.ts'
-import { BackupDirectory, type DirectorySettings } from './backup-directory.ts'
+import { BackupDirectory } from './backup-directory.ts'
+import type { DirectorySettings } from './backup-medium.ts'
 import type { DirectoryCall, DirectoryReply } from './directory-process.ts'
 
 const bufferBytesMax = 4 * 1_048_576

@@ -9,7 +9,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreEpochMargin } from '@quorate/log'
-import type { BackupManifest, StoredBackup } from '@quorate/log/internal'
+import { type BackupManifest, compareZxids, type StoredBackup } from '@quorate/log/internal'
 import { epochOf, type Zxid } from '@quorate/protocol'
 import type { MemoryMonitor } from '../memory/memory-monitor.ts'
 import type { NewestBackup, OpenBackup } from './backup-directory.ts'
@@ -30,8 +30,8 @@ export interface WriterParts {
   readonly memory: Pick<MemoryMonitor, 'structureBytes'>
   readonly volume: Pick<BackupVolume, 'check'>
   readonly lineage: Pick<BackupLineage, 'proven' | 'continues' | 'extended'>
-  /** The transactions that follow the logs of this backup have been purged. */
-  readonly ended: (backup: StoredBackup) => void
+  /** The transactions that follow the logs of this backup have been purged, or its own files are lost. */
+  readonly ended: (backup: StoredBackup, reason: 'gap' | 'lost') => void
   /** The server's data does not continue the history, or nothing shows that it does. The writer has closed itself. */
   readonly diverged: () => void
 }
@@ -53,6 +53,8 @@ export class BackupWriter {
   #isStale = true
   #archiving: Promise<unknown> = Promise.resolve()
   #isClosed = false
+  /** When the logs last grew, or the directory was read. */
+  #changedAtMs = 0
 
   constructor(parts: WriterParts) {
     this.history = parts.history
@@ -65,11 +67,13 @@ export class BackupWriter {
     return this.#open && (this.#open.at(-1) ?? null)
   }
 
-  /** Archives all that has been committed. Concurrent calls run one after the other. @returns the number of bytes */
-  archive(): Promise<number> {
-    const archiving = this.#archiving.then(() => this.#archive())
-    this.#archiving = archiving.catch(() => {})
-    return archiving
+  /**
+   * Archives all that has been committed. Concurrent calls run one after the other.
+   * @param idleMs once the logs have not grown for this long, the manifest is renewed only this often
+   * @returns the number of bytes
+   */
+  archive(idleMs = 0): Promise<number> {
+    return this.#inTurn(() => this.#archive(idleMs))
   }
 
   async take(): Promise<StoredBackup> {
@@ -86,28 +90,43 @@ export class BackupWriter {
       const repeated = previous && repeatedTimes(previous)
       const isRepeated = repeated !== undefined && manifest.fromMs <= repeated.untilMs
       backup = { path, manifest: { ...manifest, sequence, ...(isRepeated && { repeated }) } }
-      await this.#call('writeManifest', backup)
+      await this.#inTurn(() => this.#add(backup))
     } catch (error) {
       await this.#call('remove', path).catch(() => {})
       throw error
     }
-    const { starts, checksums } = backup.manifest
-    this.#parts.lineage.extended(history, starts)
-    const groups = Object.keys(starts).map(Number)
-    const tailByGroup = new Map(
-      groups.map((it) => [it, { zxid: starts[it]!, checksum: checksums?.[it] }]),
-    )
-    this.#open = [...(this.#open ?? []).slice(-1), { ...backup, tailByGroup }]
     // The schedule reports a failure, because it archives again soon.
     await this.archive().catch(() => {})
-    const keptPaths = [path, ...this.#open.map((each) => each.path)]
-    await this.#call('prune', history, this.retainCount, keptPaths)
     return backup
+  }
+
+  /** Removes old backups, after this one has been taken. */
+  prune(taken: StoredBackup): Promise<void> {
+    const keptPaths = [taken, ...this.#open!].map(({ path }) => path)
+    return this.#call('prune', this.history, this.retainCount, keptPaths)
   }
 
   /** The work in progress fails at its next step. */
   close(): void {
     this.#isClosed = true
+  }
+
+  /** Only one piece of work at a time may change `#open`. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const working = this.#archiving.then(work)
+    this.#archiving = working.catch(() => {})
+    return working
+  }
+
+  async #add(backup: StoredBackup): Promise<void> {
+    await this.#call('writeManifest', backup)
+    const { starts, checksums } = backup.manifest
+    this.#parts.lineage.extended(this.history, starts)
+    const groups = Object.keys(starts).map(Number)
+    const tailByGroup = new Map(
+      groups.map((it) => [it, { zxid: starts[it]!, checksum: checksums?.[it] }]),
+    )
+    this.#open = [...(this.#open ?? []).slice(-1), { ...backup, tailByGroup }]
   }
 
   async #store(path: string): Promise<BackupManifest> {
@@ -142,17 +161,20 @@ export class BackupWriter {
     return undefined
   }
 
-  async #archive(): Promise<number> {
+  async #archive(idleMs: number): Promise<number> {
     try {
       if (this.#isStale || this.#parts.lineage.proven === undefined) {
         const found = await this.#readNewest()
         const isUsable = found?.manifest.isPartitioned === this.#parts.source.isPartitioned
         const tailByGroup = found?.tailByGroup
+        if (this.newest && tailByGroup === undefined && !this.#isClosed)
+          this.#parts.ended(this.newest, 'lost')
         this.#open = isUsable && tailByGroup !== undefined ? [{ ...found, tailByGroup }] : []
         this.#isStale = false
+        this.#changedAtMs = Date.now()
       }
       let bytes = 0
-      for (const backup of this.#open!) bytes += await this.#extend(backup)
+      for (const backup of this.#open!) bytes += await this.#extend(backup, idleMs)
       const newest = this.#open!.at(-1)
       this.#open = this.#open!.filter(
         (each) => each === newest || each.manifest.untilMs < newest!.manifest.fromMs,
@@ -164,7 +186,7 @@ export class BackupWriter {
     }
   }
 
-  async #extend(backup: OpenBackup): Promise<number> {
+  async #extend(backup: OpenBackup, idleMs: number): Promise<number> {
     // A transaction of this very millisecond may still follow.
     const untilMs = Date.now() - 1
     const repeated = repeatedTimes(backup.manifest)
@@ -186,6 +208,10 @@ export class BackupWriter {
       if (group === 0) groups.push(...this.#parts.source.dataGroups)
     }
     if (unavailable !== undefined) throw unavailable
+    if (compareZxids(ends, backup.manifest.ends) !== 0) this.#changedAtMs = untilMs
+    const ageMs = untilMs - backup.manifest.untilMs
+    const isIdle = untilMs - Math.max(this.#changedAtMs, backup.manifest.fromMs) > idleMs
+    if (isIdle && ageMs >= 0 && ageMs < idleMs) return bytes
     const manifest = { ...backup.manifest, untilMs, ends, ...(repeated && { repeated }) }
     await this.#call('writeManifest', { path: backup.path, manifest })
     this.#parts.lineage.extended(this.history, ends)
@@ -231,7 +257,7 @@ export class BackupWriter {
 
   #end(backup: OpenBackup, reason: 'gap' | 'foreign'): 0 {
     this.#open = this.#open!.filter((each) => each !== backup)
-    if (reason === 'gap') this.#parts.ended(backup)
+    if (reason === 'gap') this.#parts.ended(backup, reason)
     else this.#diverge()
     return 0
   }

@@ -2,12 +2,13 @@
  * Runs a `BackupDirectory` in a child process. A call into a file system that hangs cannot be cancelled. In this process it would occupy a
  * thread that the log's fsyncs need, and prevent the exit.
  *
- * 1. Every call ends: a child that is silent for too long is killed.
+ * 1. Every call ends: a child that is silent for too long is killed, and each request to a bucket has a timeout.
  * 2. No child is started while a killed one is still stuck in the kernel.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { entryUrl } from '@quorate/protocol/internal'
-import type { BackupDirectory, DirectorySettings } from './backup-directory.ts'
+import type { BackupDirectory } from './backup-directory.ts'
+import type { DirectorySettings } from './backup-medium.ts'
 
 export interface DirectoryCall {
   readonly id: number
@@ -47,7 +48,7 @@ export class DirectoryProcess {
     this.#checkIntervalMs = checkIntervalMs
   }
 
-  /** Calls start in order. @throws DirectoryError */
+  /** Calls start in order, and may overlap. @throws DirectoryError */
   async call<Name extends keyof BackupDirectory>(
     name: Name,
     ...args: Parameters<BackupDirectory[Name]>

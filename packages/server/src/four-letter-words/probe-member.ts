@@ -52,6 +52,8 @@ interface ProbedBackups {
   /** `failing`: the last attempt has failed. `overdue`: none has succeeded for two intervals and ten minutes. */
   readonly state: 'ok' | 'failing' | 'overdue'
   readonly intervalMs: number
+  /** The request to an object store that has failed, and its error, such as `PutObject:AccessDenied`. */
+  readonly cause?: string
   /** The last verified backup, and the age of the latest state that can be restored. */
   readonly last?: { readonly ageMs: number; readonly logAgeMs: number; readonly serverId: number }
 }
@@ -169,7 +171,8 @@ function backupsIn(text: string): Pick<ServingMember, 'backups'> {
     },
   }
   const intervalMs = Number(interval) * 1_000
-  return { backups: { state: state as ProbedBackups['state'], intervalMs, ...last } }
+  const cause = /^Backups: .* cause=(?<cause>\w{1,64}:\w{1,64})/m.exec(text)?.groups
+  return { backups: { state: state as ProbedBackups['state'], intervalMs, ...last, ...cause } }
 }
 
 /** Sends one word and reads the answer until the server closes the connection. Never rejects. */

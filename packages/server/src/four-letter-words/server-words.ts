@@ -85,7 +85,10 @@ function backupLine({ backups }: InspectedServer): string {
   const { settings, last, ageMs, logAgeMs, isOverdue, problem } = backups
   const state = isOverdue ? 'overdue' : problem === undefined ? 'ok' : 'failing'
   const taken = last && ` age=${seconds(ageMs)} logAge=${seconds(logAgeMs)} server=${last.serverId}`
-  return `Backups: ${state} interval=${seconds(settings.intervalMs)}${taken ?? ''}\n`
+  // Anyone may send this word, so it names only the action and the code of a `BucketError`.
+  const [, action, code] = /s3:(\w+) failed \((\w{1,64})/.exec(problem ?? '') ?? []
+  const cause = code === undefined ? '' : ` cause=${action}:${code}`
+  return `Backups: ${state} interval=${seconds(settings.intervalMs)}${taken ?? ''}${cause}\n`
 }
 
 function seconds(durationMs: number): number {

@@ -7,6 +7,7 @@
  * 4. Unless the budget is configured, it follows the process's memory limit, which is read in the background.
  */
 import type { ServerConfig } from '@quorate/config'
+import { isBucketUrl } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import { alignedDelayMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -30,6 +31,8 @@ const smallHeapBytes = 96 * 1_048_576
 const limitIntervalMs = 1_000
 /** The child process of scheduled backups. Every member counts it, because one that is full may have to take them over. */
 const backupBytes = 32 * 1_048_576
+/** The same with AWS's SDK and one part of an upload. */
+const bucketBackupBytes = 64 * 1_048_576
 
 export interface MonitorParts {
   readonly config: Parameters<typeof memoryBudgetOf>[0] & Pick<ServerConfig, 'backup'>
@@ -130,7 +133,8 @@ export class MemoryMonitor {
   #sample(isReclaimed: boolean): { readonly share: number; readonly freeBytes: number } {
     const { totalBytes: budgetBytes, loadBytes } = this.pressure.budget
     const { residentBytes, doubtfulBytes, heapBytes, heapBytesMax } = this.#gauge.read()
-    const childBytes = this.#config.backup === undefined ? 0 : backupBytes
+    const { backup } = this.#config
+    const childBytes = !backup ? 0 : isBucketUrl(backup.directory) ? bucketBackupBytes : backupBytes
     // Free memory that the allocator keeps must not make the server refuse load for ever.
     const usedBytes = (this.usedBytes =
       residentBytes + childBytes - Math.max(0, doubtfulBytes - budgetBytes / 2))

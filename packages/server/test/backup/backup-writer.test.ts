@@ -98,3 +98,19 @@ it('reads the directory again after a failed write', async () => {
   await writer.archive()
   assert.deepEqual(calls, ['append 0', 'newest'])
 })
+
+it('renews the manifest of an idle log rarely, but archives a transaction at once', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000 })
+  const committed = [5, 5, 5]
+  const { writer, calls } = await writerWith(committed)
+  const callsIn = async (roundCount: number): Promise<number> => {
+    for (let i = 0; i < roundCount; i++) {
+      t.mock.timers.tick(10_000)
+      await writer.archive(60_000)
+    }
+    return calls.splice(0).length
+  }
+  assert.deepEqual([await callsIn(6), await callsIn(60)], [6, 10])
+  committed[2] = 6
+  assert.deepEqual([await callsIn(1), await callsIn(1)], [2, 1])
+})

@@ -1,0 +1,114 @@
+/**
+ * Backups in an S3 bucket. ADR 85 has the reasons for the design.
+ *
+ * 1. A failed request fails the call. It is never evidence that an object is absent or damaged.
+ * 2. Only objects with the names that Quorate writes are deleted, and only the uploads that it has recorded are aborted.
+ */
+import { type FileHandle, open } from 'node:fs/promises'
+import { posix } from 'node:path'
+import { type Disk, MemoryDisk, rethrow, snapshotName } from '@quorate/log'
+import { backupFolderPattern, compareBackups, manifestName, parseManifest, type StoredBackup } from '@quorate/log/internal'
+import type { BackupMedium } from '../backup-medium.ts'
+import type { BucketError } from './bucket-error.ts'
+import { Bucket, type BucketEntry } from './bucket.ts'
+
+/** Exists until the snapshot is stored. During a multipart upload, it holds the snapshot's name and the upload's ID. */
+const markerName = '.upload.partial'
+const snapshotPattern = /^snapshot\.[\da-f]+$/
+/** Logs, temporary files, and the markers that a tool may have added for their folders. */
+const restPattern =
+  /^(?:groups\/(?:\d+\/)?)?(?:version-2\/(?:log\.[\da-f]+)?)?(?:\.(?:upload|server\d+)\.partial)?$/
+
+export class BucketMedium implements BackupMedium {
+  readonly #bucket = new Bucket()
+
+  async list(folder: string): Promise<readonly string[]> {
+    const names = await Array.fromAsync(this.#bucket.list(folder), ({ name }) => name.split('/')[0]!)
+    return [...new Set(names)].filter((name) => name !== '')
+  }
+
+  async backupsIn(folder: string): Promise<readonly StoredBackup[]> {
+    const backups: StoredBackup[] = []
+    for (const name of (await this.list(folder)).filter((each) => backupFolderPattern.test(each))) {
+      const [path, file] = [`${folder}/${name}`, `${folder}/${name}/${manifestName}`]
+      const text = await this.#bucket.read(file).then(String, async (error: BucketError) => {
+        if (error.code === 'NoSuchKey' || error.code === 'InvalidObjectState') return ''
+        // Without the right to list the whole bucket, S3 answers 403 for an absent object.
+        if (error.status === 403 && (await this.#bucket.size(file)) === undefined) return ''
+        throw error
+      })
+      const manifest = parseManifest(text)
+      if (manifest !== undefined) backups.push({ path, manifest })
+    }
+    return backups.toSorted(compareBackups)
+  }
+
+  async hasSnapshot({ path, manifest }: StoredBackup): Promise<boolean> {
+    return (await this.#bucket.size(`${path}/${snapshotName(manifest.zxid)}`)) === manifest.bytes
+  }
+
+  async changedAtMs(folder: string): Promise<number> {
+    return (await this.#objectsIn(folder)).reduce((ms, it) => Math.max(ms, it.modifiedAtMs), 0)
+  }
+
+  async diskWith(file: string): Promise<Disk> {
+    const [disk, bytes] = [new MemoryDisk(), await this.#bucket.read(file)]
+    disk.makeDirectory(posix.dirname(file))
+    disk.openForWrite(file, { truncate: true }).write(bytes, 0, bytes.length, 0, rethrow)
+    return disk
+  }
+
+  create(folder: string): Promise<void> {
+    return this.#bucket.put(`${folder}/${markerName}`, '\n')
+  }
+
+  async copy(from: string, to: string, verify: (path: string) => Promise<void>): Promise<number> {
+    const marker = `${posix.dirname(to)}/${markerName}`
+    // The open file outlives a purge.
+    const file = await open(from)
+    try {
+      const { size: bytes } = await file.stat()
+      await verify(from)
+      const started = (id: string) => this.#bucket.put(marker, `${posix.basename(to)}\n${id}`)
+      await this.#bucket.upload(to, chunksOf(file), { bytes, started })
+      await this.#bucket.delete([marker]).catch(() => {})
+      return bytes
+    } finally {
+      await file.close()
+    }
+  }
+
+  async add(file: string, parts: readonly Uint8Array[]): Promise<void> {
+    if (!(await this.#bucket.putIfAbsent(file, Buffer.concat(parts))))
+      throw new Error(`another member has written ${file}`)
+  }
+
+  async writeManifest(backup: StoredBackup, text: string): Promise<void> {
+    if (!(await this.hasSnapshot(backup)))
+      throw new Error(`the snapshot in ${backup.path} is missing or incomplete`)
+    await this.#bucket.put(`${backup.path}/${manifestName}`, text)
+  }
+
+  async remove(folder: string): Promise<void> {
+    const names = (await this.#objectsIn(folder)).map(({ name }) => name)
+    const urlOf = (name: string): string => `${folder}/${name}`
+    if (names.includes(manifestName)) await this.#bucket.delete([urlOf(manifestName)])
+    else if (names.includes(markerName)) {
+      const [name, uploadId] = String(await this.#bucket.read(urlOf(markerName))).split('\n')
+      if (uploadId) await this.#bucket.abort(urlOf(name!), uploadId)
+    }
+    // Once the snapshot is gone, a late write of the manifest cannot make the rest count as a backup.
+    for (const pattern of [snapshotPattern, restPattern])
+      await this.#bucket.delete(names.filter((name) => pattern.test(name)).map(urlOf))
+  }
+
+  #objectsIn(folder: string): Promise<readonly BucketEntry[]> {
+    return Array.fromAsync(this.#bucket.list(folder, { isRecursive: true }))
+  }
+}
+
+/** Unlike a stream, it reuses one buffer and so leaves no garbage. */
+async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
+  const chunk = Buffer.allocUnsafe(1_048_576)
+  for (let length; (length = (await file.read(chunk)).bytesRead) > 0;) yield chunk.subarray(0, length)
+}
