@@ -25,9 +25,10 @@ test('lists and deletes more than a page, and nothing of a sibling prefix', asyn
 test('a conditional put survives a lost reply, and loses a race', async (t) => {
   const { bucket, url, inject } = await faultyStore(t)
   inject(/^PUT/, loseReply, 1)
-  assert.equal(await bucket.putIfAbsent(`${url}/1`, a), true)
+  await bucket.putIfAbsent(`${url}/1`, a)
   inject(/^PUT/, ({ pass }) => bucket.put(`${url}/2`, b).then(pass), 1)
-  assert.equal(await bucket.putIfAbsent(`${url}/2`, a), false)
+  await assert.rejects(bucket.putIfAbsent(`${url}/2`, a), { status: 412 })
+  await assert.rejects(bucket.upload(`${url}/2`, Readable.from([large])), { status: 412 })
   assert.deepEqual(await bucket.read(`${url}/2`), b)
 })
 
@@ -36,8 +37,8 @@ test('works with a store that has neither conditional writes nor new checksums',
   inject(/./, (it) =>
     /if-none-match|checksum|trailer/.test(Object.keys(it.headers).join()) ? refuse(501, 'NotImplemented')(it) : it.pass(),
   )
-  assert.deepEqual([await bucket.putIfAbsent(url, a), await bucket.putIfAbsent(url, b)], [true, false])
   await bucket.upload(url, Readable.from([large]))
+  await assert.rejects(bucket.putIfAbsent(url, b), { status: 412 })
   await bucket.delete([url])
 })
 
@@ -86,13 +87,14 @@ test('silence ends a request, but slow progress does not', async (t) => {
   assert.equal((await impatient.read(url)).length, 20)
 })
 
-test('takes the endpoint and credentials from files, and notices their repair', async (t) => {
+test('takes credentials from a file, and notices their repair', async (t) => {
   const { bucket, url, port } = await faultyStore(t)
   const file = (process.env['AWS_CONFIG_FILE'] = `${scratchDirectory('aws')}/config`)
   const configure = (secret?: string): void =>
-    writeFileSync(file, `[default]\nendpoint_url=http://localhost:${port}\naws_access_key_id=quorate-test\naws_secret_access_key=${secret}\n`)
+    writeFileSync(file, `[default]\naws_access_key_id=quorate-test\naws_secret_access_key=${secret}\n`)
+  process.env['AWS_ENDPOINT_URL'] = `http://localhost:${port}`
   configure('hidden')
-  for (const name of ['ENDPOINT_URL', 'ACCESS_KEY_ID', 'SECRET_ACCESS_KEY']) delete process.env[`AWS_${name}`]
+  for (const name of ['ACCESS_KEY_ID', 'SECRET_ACCESS_KEY']) delete process.env[`AWS_${name}`]
   await assert.rejects(bucket.put(url, a), /^(?!.*hidden).*SignatureDoesNotMatch.*Check AWS_ACCESS/)
   configure(minio.env['AWS_SECRET_ACCESS_KEY'])
   await bucket.put(url, a)

@@ -14,6 +14,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/Skewed/, "Correct this machine's clock"],
   [/NoSuchBucket/, 'Create the bucket, or correct its name'],
   [/NoSuchKey/, 'Check the name'],
+  [/ 409| 412/, 'Another writer has taken this name'],
   [/InvalidObjectState/, 'Restore the object from its archival storage class'],
   [/Quota|Full| 507/, 'Free space in the store, or raise its quota'],
   [/AccessDenied| 403/, 'Allow this action in the policies of the user and the bucket'],

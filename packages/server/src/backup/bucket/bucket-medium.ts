@@ -6,7 +6,7 @@
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import { posix } from 'node:path'
-import { type Disk, MemoryDisk, rethrow, snapshotName } from '@quorate/log'
+import { type Disk, MemoryDisk, snapshotName } from '@quorate/log'
 import { backupFolderPattern, compareBackups, manifestName, parseManifest, type StoredBackup } from '@quorate/log/internal'
 import type { BackupMedium } from '../backup-medium.ts'
 import type { BucketError } from './bucket-error.ts'
@@ -52,9 +52,8 @@ export class BucketMedium implements BackupMedium {
   }
 
   async diskWith(file: string): Promise<Disk> {
-    const [disk, bytes] = [new MemoryDisk(), await this.#bucket.read(file)]
-    disk.makeDirectory(posix.dirname(file))
-    disk.openForWrite(file, { truncate: true }).write(bytes, 0, bytes.length, 0, rethrow)
+    const disk = new MemoryDisk()
+    disk.install(file, await this.#bucket.read(file))
     return disk
   }
 
@@ -79,8 +78,7 @@ export class BucketMedium implements BackupMedium {
   }
 
   async add(file: string, parts: readonly Uint8Array[]): Promise<void> {
-    if (!(await this.#bucket.putIfAbsent(file, Buffer.concat(parts))))
-      throw new Error(`another member has written ${file}`)
+    await this.#bucket.putIfAbsent(file, Buffer.concat(parts))
   }
 
   async writeManifest(backup: StoredBackup, text: string): Promise<void> {

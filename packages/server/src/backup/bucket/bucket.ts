@@ -1,4 +1,4 @@
-/** The objects of one S3 bucket. Each method takes a URL in the form that `parseBucketUrl` returns, and throws `BucketError`. */
+/** The objects of an S3 bucket. Each method takes a URL in the form that `parseBucketUrl` returns, and throws `BucketError`. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CompletedPart, S3 } from '@aws-sdk/client-s3'
@@ -22,9 +22,8 @@ export interface UploadOptions {
 const partBytesMin = 8 * 1_048_576
 const partCountMax = 10_000
 const deletesPerRequest = 1_000
-const notImplemented = 501
 /** A long transfer survives a brief outage, which the SDK's own retries do not. */
-const retryPausesMs = [1_000, 4_000, 10_000]
+const retryPausesMs: readonly number[] = [1_000, 4_000, 10_000]
 
 export class Bucket {
   readonly #s3: S3Connection
@@ -59,11 +58,11 @@ export class Bucket {
   }
 
   /** A download that breaks is resumed, as long as each attempt makes progress. */
-  async *get(url: string): AsyncGenerator<Uint8Array> {
+  async *get(url: string, pausesMs: readonly number[] = retryPausesMs): AsyncGenerator<Uint8Array> {
     for (let offset = 0, rest = {}; ;) {
       const [start, input] = [offset, { ...objectAt(url), ...rest }]
       const request = () => this.#s3.send('GetObject', (s3) => s3.getObject(input))
-      const { Body, ETag } = await (start === 0 ? request() : withRetries(request))
+      const { Body, ETag } = await withRetries(request, pausesMs)
       try {
         for await (const chunk of Body as AsyncIterable<Uint8Array>) {
           offset += chunk.length
@@ -79,36 +78,25 @@ export class Bucket {
 
   /** The whole of a small object. */
   async read(url: string): Promise<Buffer> {
-    return Buffer.concat(await Array.fromAsync(this.get(url)))
+    return Buffer.concat(await Array.fromAsync(this.get(url, [])))
   }
 
   async put(url: string, body: Uint8Array | string): Promise<void> {
     await this.#s3.send('PutObject', (s3) => s3.putObject({ ...objectAt(url), Body: body }))
   }
 
-  /** @returns false if the object exists with other contents */
-  async putIfAbsent(url: string, body: Uint8Array): Promise<boolean> {
-    // Some stores ignore the condition.
-    if ((await this.size(url)) === undefined) {
-      const IfNoneMatch = this.#hasConditionalWrites ? '*' : undefined
-      const input = { ...objectAt(url), Body: body, IfNoneMatch }
-      try {
-        await this.#s3.send('PutObject', (s3) => s3.putObject(input))
-        return true
-      } catch (error) {
-        const { status, code } = error as BucketError
-        if (IfNoneMatch && (status === notImplemented || code === 'NotImplemented')) {
-          this.#hasConditionalWrites = false
-          return await this.putIfAbsent(url, body)
-        }
-        if (status !== 412) throw error
-      }
+  /** Fails with status 412 if the object exists with other contents. */
+  async putIfAbsent(url: string, body: Uint8Array): Promise<void> {
+    const input = { ...objectAt(url), Body: body }
+    try {
+      await this.#ifAbsent(url, (s3, IfNoneMatch) => s3.putObject({ ...input, IfNoneMatch }))
+    } catch (error) {
+      // The object may come from an attempt whose reply was lost.
+      if ((error as BucketError).status !== 412 || !(await this.read(url)).equals(body)) throw error
     }
-    // The object may come from an attempt whose reply was lost.
-    return (await this.read(url)).equals(body)
   }
 
-  /** Holds one part in memory. The object appears only if `source` ends without an error. */
+  /** Holds one part in memory. The object appears only if `source` ends without an error. Status 412 means that another exists. */
   async upload(
     url: string,
     source: AsyncIterable<Uint8Array>,
@@ -123,7 +111,7 @@ export class Bucket {
     try {
       for await (const Body of partsOf(source, partBytes)) {
         if (UploadId === undefined) {
-          if (Body.length < partBytes) return await this.put(url, Body)
+          if (Body.length < partBytes) return await this.putIfAbsent(url, Body)
           UploadId = (await write((s3) => s3.createMultipartUpload({ ...object, Metadata }))).UploadId!
           await started?.(UploadId)
         }
@@ -132,7 +120,8 @@ export class Bucket {
         Parts.push({ PartNumber: part.PartNumber, ETag })
       }
       const input = { ...object, UploadId, MultipartUpload: { Parts } }
-      await write((s3) => s3.completeMultipartUpload(input)).catch(async (error: unknown) => {
+      const complete = () => this.#ifAbsent(url, (s3, IfNoneMatch) => s3.completeMultipartUpload({ ...input, IfNoneMatch }))
+      await withRetries(complete).catch(async (error: unknown) => {
         // An attempt whose reply was lost may have completed the upload.
         const head = await this.#s3.send('GetObject', (s3) => s3.headObject(object)).catch(() => {})
         if (head?.Metadata?.['upload'] !== Metadata.upload) throw error
@@ -164,6 +153,23 @@ export class Bucket {
       })
     }
   }
+
+  async #ifAbsent(url: string, put: (s3: S3, condition?: '*') => Promise<unknown>): Promise<void> {
+    // Some stores ignore the condition, and some refuse it.
+    if ((await this.size(url)) !== undefined) {
+      const refusal = { name: 'PreconditionFailed', $metadata: { httpStatusCode: 412 } }
+      throw new BucketError('PutObject', { ...refusal, message: '' })
+    }
+    const condition = this.#hasConditionalWrites ? '*' : undefined
+    try {
+      await this.#s3.send('PutObject', (s3) => put(s3, condition))
+    } catch (error) {
+      const { status, code } = error as BucketError
+      if (!condition || (status !== 501 && code !== 'NotImplemented')) throw error
+      this.#hasConditionalWrites = false
+      await this.#ifAbsent(url, put)
+    }
+  }
 }
 
 function objectAt(url: string): { readonly Bucket: string; readonly Key: string } {
@@ -171,8 +177,8 @@ function objectAt(url: string): { readonly Bucket: string; readonly Key: string 
   return { Bucket: bucket!, Key: segments.join('/') }
 }
 
-async function withRetries<T>(request: () => Promise<T>): Promise<T> {
-  for (const pauseMs of retryPausesMs) {
+async function withRetries<T>(request: () => Promise<T>, pausesMs = retryPausesMs): Promise<T> {
+  for (const pauseMs of pausesMs) {
     try {
       return await request()
     } catch (error) {

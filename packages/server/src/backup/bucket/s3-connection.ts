@@ -1,9 +1,11 @@
 /** Loads AWS's SDK at the first request, and sets it up for S3 and compatible stores. No request waits for ever without progress. */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import type { IncomingMessage } from 'node:http'
 import type { S3 } from '@aws-sdk/client-s3'
 import { BucketError, type SdkError } from './bucket-error.ts'
+
+/** The client passes its options on to the providers of credentials. */
+const credentialOptions: object = { ignoreCache: true }
 
 export class S3Connection {
   readonly #silenceMsMax: number
@@ -37,19 +39,21 @@ export class S3Connection {
 
   async #connect(): Promise<S3> {
     const sdk = await import('@aws-sdk/client-s3')
+    const { Agent } = await import('node:https')
     const { config } = new sdk.S3()
     const caFile = process.env['AWS_CA_BUNDLE']
     const s3 = new sdk.S3({
       region: this.#region ?? (await config.region().catch(() => 'us-east-1')),
       // A private store rarely has a host name for each bucket.
       forcePathStyle: (await config.serviceConfiguredEndpoint?.()) !== undefined,
-      ignoreCache: true,
+      ...credentialOptions,
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       requestHandler: this.#handler ?? {
         connectionTimeout: this.#silenceMsMax,
         socketTimeout: this.#silenceMsMax,
-        httpsAgent: caFile ? { ca: await readFile(caFile) } : {},
+        // For a large body, the SDK ignores an agent's options, but not an agent.
+        ...(caFile && { httpsAgent: new Agent({ ca: await readFile(caFile), keepAlive: true }) }),
       },
     })
     this.#handler = s3.config.requestHandler
@@ -60,28 +64,14 @@ export class S3Connection {
       },
       { step: 'build', priority: 'low' },
     )
-    s3.middlewareStack.add(
-      (next) => async (args) => {
-        const result = await next(args)
-        // The SDK's timeout ends with the headers of the response.
-        const { body } = result.response as { readonly body: IncomingMessage }
-        if (!body.complete)
-          body.setTimeout(this.#silenceMsMax, () => body.destroy(this.#silence('TimeoutError')))
-        return result
-      },
-      { step: 'deserialize', priority: 'low' },
-    )
     return s3
   }
 
   async #awaitCredentials(s3: S3): Promise<void> {
     const { promise, reject } = Promise.withResolvers<never>()
-    const timer = setTimeout(() => reject(this.#silence('CredentialsTimeout')), this.#silenceMsMax)
+    const silence = { name: 'CredentialsTimeout', message: 'their source does not respond' }
+    const timer = setTimeout(() => reject(silence), this.#silenceMsMax)
     await Promise.race([s3.config.credentials(), promise]).finally(() => clearTimeout(timer))
-  }
-
-  #silence(name: string): Error {
-    return Object.assign(new Error(`no response for ${this.#silenceMsMax / 1_000} s`), { name })
   }
 }
 
