@@ -35,7 +35,9 @@ test('a conditional put survives a lost reply, and loses a race', async (t) => {
 test('works with a store that has neither conditional writes nor new checksums', async (t) => {
   const { bucket, url, inject } = await faultyStore(t)
   inject(/./, (it) =>
-    /if-none-match|checksum|trailer/.test(Object.keys(it.headers).join()) ? refuse(501, 'NotImplemented')(it) : it.pass(),
+    /if-none-match|checksum|trailer/.test(Object.keys(it.headers).join())
+      ? refuse(501, 'NotImplemented')(it)
+      : it.pass(),
   )
   await bucket.upload(url, Readable.from([large]))
   await assert.rejects(bucket.putIfAbsent(url, b), { status: 412 })
@@ -91,7 +93,10 @@ test('takes credentials from a file, and notices their repair', async (t) => {
   const { bucket, url, port } = await faultyStore(t)
   const file = (process.env['AWS_CONFIG_FILE'] = `${scratchDirectory('aws')}/config`)
   const configure = (secret?: string): void =>
-    writeFileSync(file, `[default]\naws_access_key_id=quorate-test\naws_secret_access_key=${secret}\n`)
+    writeFileSync(
+      file,
+      `[default]\naws_access_key_id=quorate-test\naws_secret_access_key=${secret}\n`,
+    )
   process.env['AWS_ENDPOINT_URL'] = `http://localhost:${port}`
   configure('hidden')
   for (const name of ['ACCESS_KEY_ID', 'SECRET_ACCESS_KEY']) delete process.env[`AWS_${name}`]

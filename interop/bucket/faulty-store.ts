@@ -6,8 +6,8 @@ import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { after, type TestContext } from 'node:test'
-import { Bucket } from '@quorate/server/internal'
 import { Minio, storeEnvironment } from '../../harness/minio.ts'
+import { Bucket, collect } from '../../packages/server/src/backup/bucket/bucket.ts'
 
 export interface Exchange {
   /** The method and the URL. */
@@ -46,7 +46,8 @@ export async function faultyStore(t: TestContext, tls?: ServerOptions) {
         const target = { host: '127.0.0.1', port: minio.port, method, path, headers }
         request(target, resolve).on('error', reject).end(body)
       })
-    const pass = () => forward().then((it) => it.pipe(response.writeHead(it.statusCode!, it.headers)))
+    const pass = () =>
+      forward().then((it) => it.pipe(response.writeHead(it.statusCode!, it.headers)))
     lines.push(line)
     const found = faults.find((each) => each.pattern.test(line) && each.count-- > 0)
     await (found?.fault ?? pass)({ line, headers, body, response, forward, pass })
@@ -66,8 +67,10 @@ export async function faultyStore(t: TestContext, tls?: ServerOptions) {
     url,
     port,
     lines,
-    inject: (pattern: RegExp, fault: Fault, count = Infinity) => void faults.push({ pattern, fault, count }),
+    inject: (pattern: RegExp, fault: Fault, count = Infinity) =>
+      void faults.push({ pattern, fault, count }),
     heal: () => void faults.splice(0),
-    names: (folder = url) => Array.fromAsync(bucket.list(folder, { isRecursive: true }), ({ name }) => name),
+    names: async (folder = url) =>
+      (await collect(bucket.list(folder, { isRecursive: true }))).map(({ name }) => name),
   }
 }

@@ -43,7 +43,10 @@ test('retention deletes only its own names, and ignores a late manifest', option
   await take()
   assert.ok((await names(good)).includes('backup.json'))
   await take()
-  assert.deepEqual([await names(good), await names(hollow), await names(rival)], [[], [], ['snapshot.1']])
+  assert.deepEqual(
+    [await names(good), await names(hollow), await names(rival)],
+    [[], [], ['snapshot.1']],
+  )
 })
 
 test('backups count without the right to delete, which is reported', options, async (t) => {
@@ -114,41 +117,45 @@ test('a damaged snapshot is not uploaded', async (t) => {
   assert.deepEqual(lines, [])
 })
 
-test('a backup is continued in its copy, from a directory to a bucket and back', options, async (t) => {
-  const { bucket, url, names, lines } = await faultyStore(t)
-  const [before, after] = [temporaryDirectory(), temporaryDirectory()]
-  const configuration = [`quorate.backup.dir=${before}`, 'quorate.backup.interval=60s']
-  await using server = await startQuorate({ configuration })
-  await using zk = new ZooKeeper(server.address)
-  const switchTo = (place: string): void => {
-    server.configure('quorate.backup.dir', place)
-    server.program.signal('SIGHUP')
-  }
-  await untilArchived(before)
-  await zk.create('/a', '')
-  await untilArchived(before)
-  for (const name of fs.readdirSync(before, { recursive: true, encoding: 'utf8' })) {
-    const path = `${before}/${name}`
-    if (fs.statSync(path).isDirectory()) await bucket.put(`${url}/${name}/`, '')
-    else await bucket.put(`${url}/${name}`, fs.readFileSync(path))
-  }
-  lines.length = 0
-  switchTo(url)
-  await until(() => lines.length > 0)
-  await zk.create('/b', '')
-  await until(() => /PUT \S+log\..*PUT \S+backup\.json/.test(lines.join(' ')))
-  for (const name of (await names()).filter((each) => !each.endsWith('/'))) {
-    fs.mkdirSync(dirname(`${after}/${name}`), { recursive: true })
-    fs.writeFileSync(`${after}/${name}`, await bucket.read(`${url}/${name}`))
-  }
-  switchTo(after)
-  await zk.create('/c', '')
-  await untilArchived(after)
-  assert.equal(backupsIn(after).length, 1)
-  assert.doesNotMatch(server.program.output, /BACKUP_(?:FAILED|ARCHIVE_ENDED)/)
-  const dataDirectory = temporaryDirectory()
-  await quorate.run(['restore', after, dataDirectory])
-  await using rescue = await startQuorate({ dataDirectory })
-  await using restored = new ZooKeeper(rescue.address)
-  for (const path of ['/a', '/b', '/c']) await restored.get(path)
-})
+test(
+  'a backup is continued in its copy, from a directory to a bucket and back',
+  options,
+  async (t) => {
+    const { bucket, url, names, lines } = await faultyStore(t)
+    const [before, after] = [temporaryDirectory(), temporaryDirectory()]
+    const configuration = [`quorate.backup.dir=${before}`, 'quorate.backup.interval=60s']
+    await using server = await startQuorate({ configuration })
+    await using zk = new ZooKeeper(server.address)
+    const switchTo = (place: string): void => {
+      server.configure('quorate.backup.dir', place)
+      server.program.signal('SIGHUP')
+    }
+    await untilArchived(before)
+    await zk.create('/a', '')
+    await untilArchived(before)
+    for (const name of fs.readdirSync(before, { recursive: true, encoding: 'utf8' })) {
+      const path = `${before}/${name}`
+      if (fs.statSync(path).isDirectory()) await bucket.put(`${url}/${name}/`, '')
+      else await bucket.put(`${url}/${name}`, fs.readFileSync(path))
+    }
+    lines.length = 0
+    switchTo(url)
+    await until(() => lines.length > 0)
+    await zk.create('/b', '')
+    await until(() => /PUT \S+log\..*PUT \S+backup\.json/.test(lines.join(' ')))
+    for (const name of (await names()).filter((each) => !each.endsWith('/'))) {
+      fs.mkdirSync(dirname(`${after}/${name}`), { recursive: true })
+      fs.writeFileSync(`${after}/${name}`, await bucket.read(`${url}/${name}`))
+    }
+    switchTo(after)
+    await zk.create('/c', '')
+    await untilArchived(after)
+    assert.equal(backupsIn(after).length, 1)
+    assert.doesNotMatch(server.program.output, /BACKUP_(?:FAILED|ARCHIVE_ENDED)/)
+    const dataDirectory = temporaryDirectory()
+    await quorate.run(['restore', after, dataDirectory])
+    await using rescue = await startQuorate({ dataDirectory })
+    await using restored = new ZooKeeper(rescue.address)
+    for (const path of ['/a', '/b', '/c']) await restored.get(path)
+  },
+)

@@ -9,7 +9,17 @@
  */
 import { setImmediate } from 'node:timers/promises'
 import { isBucketUrl } from '@quorate/config/internal'
-import { checkBackupConsistent, groupsDirectory, LogError, LogFileReader, logName, parseLogName, readBackup, runSettling, snapshotName } from '@quorate/log'
+import {
+  checkBackupConsistent,
+  groupsDirectory,
+  LogError,
+  LogFileReader,
+  logName,
+  parseLogName,
+  readBackup,
+  runSettling,
+  snapshotName,
+} from '@quorate/log'
 import {
   archivedLogDirectory,
   backupFolderPattern,

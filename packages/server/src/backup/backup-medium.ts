@@ -32,4 +32,3 @@ export interface DirectorySettings {
   /** The server's `dataDir` and `dataLogDir`. */
   readonly dataDirectories: readonly string[]
 }
-

@@ -359,8 +359,9 @@ export class BackupSchedule implements ScheduledBackups {
 
   #archiveEnded({ path, manifest }: StoredBackup, reason: 'gap' | 'lost'): void {
     this.#warnEnded(
-      reason === 'lost' ? `Files of the backup ${path} have been deleted or damaged. Check for a clean-up job or a lifecycle rule. A new backup follows.` :
-      `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because this server no longer has the transactions that follow. A new backup follows.`,
+      reason === 'lost'
+        ? `Files of the backup ${path} have been deleted or damaged. Check for a clean-up job or a lifecycle rule. A new backup follows.`
+        : `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because this server no longer has the transactions that follow. A new backup follows.`,
     )
     this.#endedEarlyCount++
   }

@@ -3,7 +3,12 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { type Disk, fileSize, rethrow, snapshotName } from '@quorate/log'
-import { archivedLogDirectory, findBackups, manifestName, type StoredBackup } from '@quorate/log/internal'
+import {
+  archivedLogDirectory,
+  findBackups,
+  manifestName,
+  type StoredBackup,
+} from '@quorate/log/internal'
 import { blockBytesOf } from '../disk/disk-full.ts'
 import { blockingDisk } from '../disk/node-disk.ts'
 import type { BackupMedium, DirectorySettings } from './backup-medium.ts'

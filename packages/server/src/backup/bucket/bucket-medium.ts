@@ -7,10 +7,16 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { type Disk, MemoryDisk, snapshotName } from '@quorate/log'
-import { backupFolderPattern, compareBackups, manifestName, parseManifest, type StoredBackup } from '@quorate/log/internal'
+import {
+  backupFolderPattern,
+  compareBackups,
+  manifestName,
+  parseManifest,
+  type StoredBackup,
+} from '@quorate/log/internal'
 import type { BackupMedium } from '../backup-medium.ts'
 import type { BucketError } from './bucket-error.ts'
-import { Bucket, type BucketEntry } from './bucket.ts'
+import { Bucket, type BucketEntry, collect } from './bucket.ts'
 
 /** Exists until the snapshot is stored. During a multipart upload, it holds the snapshot's name and the upload's ID. */
 const markerName = '.upload.partial'
@@ -23,7 +29,7 @@ export class BucketMedium implements BackupMedium {
   readonly #bucket = new Bucket()
 
   async list(folder: string): Promise<readonly string[]> {
-    const names = await Array.fromAsync(this.#bucket.list(folder), ({ name }) => name.split('/')[0]!)
+    const names = (await collect(this.#bucket.list(folder))).map(({ name }) => name.split('/')[0]!)
     return [...new Set(names)].filter((name) => name !== '')
   }
 
@@ -101,12 +107,13 @@ export class BucketMedium implements BackupMedium {
   }
 
   #objectsIn(folder: string): Promise<readonly BucketEntry[]> {
-    return Array.fromAsync(this.#bucket.list(folder, { isRecursive: true }))
+    return collect(this.#bucket.list(folder, { isRecursive: true }))
   }
 }
 
 /** Unlike a stream, it reuses one buffer and so leaves no garbage. */
 async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
   const chunk = Buffer.allocUnsafe(1_048_576)
-  for (let length; (length = (await file.read(chunk)).bytesRead) > 0;) yield chunk.subarray(0, length)
+  for (let length; (length = (await file.read(chunk)).bytesRead) > 0;)
+    yield chunk.subarray(0, length)
 }

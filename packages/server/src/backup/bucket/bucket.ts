@@ -34,7 +34,10 @@ export class Bucket {
   }
 
   /** The objects and folders directly below `url`, or all objects below it. */
-  async *list(url: string, { isRecursive = false } = {}): AsyncGenerator<BucketEntry> {
+  async *list(
+    url: string,
+    { isRecursive }: { isRecursive?: boolean } = {},
+  ): AsyncGenerator<BucketEntry> {
     const { Key: Prefix, ...bucket } = objectAt(`${url}/`)
     const query = { ...bucket, Prefix, Delimiter: isRecursive ? undefined : '/' }
     let token: string | undefined
@@ -78,7 +81,7 @@ export class Bucket {
 
   /** The whole of a small object. */
   async read(url: string): Promise<Buffer> {
-    return Buffer.concat(await Array.fromAsync(this.get(url, [])))
+    return Buffer.concat(await collect(this.get(url, [])))
   }
 
   async put(url: string, body: Uint8Array | string): Promise<void> {
@@ -112,7 +115,8 @@ export class Bucket {
       for await (const Body of partsOf(source, partBytes)) {
         if (UploadId === undefined) {
           if (Body.length < partBytes) return await this.putIfAbsent(url, Body)
-          UploadId = (await write((s3) => s3.createMultipartUpload({ ...object, Metadata }))).UploadId!
+          UploadId = (await write((s3) => s3.createMultipartUpload({ ...object, Metadata })))
+            .UploadId!
           await started?.(UploadId)
         }
         const part = { ...object, UploadId, PartNumber: Parts.length + 1, Body }
@@ -120,7 +124,10 @@ export class Bucket {
         Parts.push({ PartNumber: part.PartNumber, ETag })
       }
       const input = { ...object, UploadId, MultipartUpload: { Parts } }
-      const complete = () => this.#ifAbsent(url, (s3, IfNoneMatch) => s3.completeMultipartUpload({ ...input, IfNoneMatch }))
+      const complete = () =>
+        this.#ifAbsent(url, (s3, IfNoneMatch) =>
+          s3.completeMultipartUpload({ ...input, IfNoneMatch }),
+        )
       await withRetries(complete).catch(async (error: unknown) => {
         // An attempt whose reply was lost may have completed the upload.
         const head = await this.#s3.send('GetObject', (s3) => s3.headObject(object)).catch(() => {})
@@ -170,6 +177,12 @@ export class Bucket {
       await this.#ifAbsent(url, put)
     }
   }
+}
+
+export async function collect<T>(source: AsyncIterable<T>): Promise<T[]> {
+  const items: T[] = []
+  for await (const item of source) items.push(item)
+  return items
 }
 
 function objectAt(url: string): { readonly Bucket: string; readonly Key: string } {
