@@ -1,6 +1,7 @@
 /** Checks the relative links of a Markdown page, including their anchors. */
-import { posix } from 'node:path'
-import { exists, readText } from './repository.ts'
+import { statSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { exists, readText, rootDirectory } from './repository.ts'
 
 /** The links in `text`, the content of `page`, whose file or heading does not exist. */
 export function brokenLinks(page: string, text: string): readonly string[] {
@@ -42,7 +43,8 @@ function resolves(link: string, from: { readonly page: string; readonly text: st
   const [path = '', anchor] = link.split('#')
   if (path === '') return anchorsOf(from.text).has(anchor ?? '')
   const target = posix.join(posix.dirname(from.page), path)
-  if (!exists(target)) return false
+  // The site cannot publish a directory.
+  if (!exists(target) || statSync(join(rootDirectory, target)).isDirectory()) return false
   return anchor === undefined || !target.endsWith('.md') || anchorsOf(readText(target)).has(anchor)
 }
 

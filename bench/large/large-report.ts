@@ -27,7 +27,7 @@ export function renderLoads(medians: Medians): string {
   const cases = medians.cases.toSorted((a, b) => rankOf(a) - rankOf(b))
   const rows = cases.flatMap((name) =>
     medians.servers.flatMap((server) => {
-      const { outcome, detail, measuredOn, scale = 1 } = figuresOf(medians, name, server)
+      const { outcome, detail, measuredOn, version, scale = 1 } = figuresOf(medians, name, server)
       const title = scenarios[name]?.title ?? phaseTitles[name]
       if (outcome === undefined || (title === undefined && name.includes(':'))) return []
       const cells = Object.keys(columns).map((figure) =>
@@ -35,7 +35,8 @@ export function renderLoads(medians: Medians): string {
       )
       const load = `${title ?? name}${scale === 1 ? '' : ` (× ${scale})`}`
       const result = `${outcome}${detail ? `: ${detail}` : ''}`
-      return [[load, `${medians.label(server)}${measuredOn ? ' †' : ''}`, result, ...cells]]
+      const system = version === undefined ? medians.label(server) : `${server} ${version}`
+      return [[load, `${system}${measuredOn ? ' †' : ''}`, result, ...cells]]
     }),
   )
   const grouped = rows.map((row, i) => (row[0] === rows[i - 1]?.[0] ? row.with(0, '') : row))

@@ -241,16 +241,17 @@ test('links between pages lead to existing files and headings', () => {
   assert.deepEqual(broken, [])
 })
 
-test('the link check reports missing files and missing headings', () => {
+test('the link check reports missing files, missing headings and directories', () => {
   const text = [
     '# Title',
     '[a](#title) [b](#absent) [c](reference/glossary.md#glossary) [d](reference/glossary.md#absent)',
-    '[e](absent.md) [f](https://example.org/#absent) [g](../package.json#L1)',
+    '[e](absent.md) [f](https://example.org/#absent) [g](../package.json#L1) [h](reference)',
   ].join('\n')
   assert.deepEqual(brokenLinks('docs/page.md', text), [
     'docs/page.md → #absent',
     'docs/page.md → reference/glossary.md#absent',
     'docs/page.md → absent.md',
+    'docs/page.md → reference',
   ])
 })
 

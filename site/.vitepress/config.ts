@@ -10,6 +10,9 @@ const logo = 'packages/console/static/favicon.svg'
 /** Linked files that are not pages, such as sources and deployment files. They are published as plain text. */
 const isAttachment = (link: string): boolean => !/^(?:[a-z]+:|#)|\.(?:md|png|svg)(?:#|$)/.test(link)
 const withIndex = (path: string): string => path.replace(/README\.md/, 'index.md')
+/** Pages that are published, but left out of the search. */
+const forContributors =
+  /^(?:docs\/(?:adr|internals)\/|bench\/|harness\/|interop\/|CONTRIBUTING|STYLE|packages\/(?!client|recipes|testkit|server))/
 
 /** The pages and files that can be reached from the README. */
 const pages = new Set(['README.md'])
@@ -70,16 +73,14 @@ export default defineConfig({
       provider: 'local',
       options: {
         detailedView: true,
+        _render: (source, page, markdown) =>
+          forContributors.test(page.relativePath) ? '' : markdown.render(source, page),
         miniSearch: {
           searchOptions: {
             combineWith: 'AND',
-            // Pages for users come before those about the project.
+            // Task pages come first.
             boostDocument: (id: string) =>
-              /^\/(?:docs\/(?:adr|internals)|CHANGELOG)/.test(id)
-                ? 0.3
-                : id.startsWith('/docs/reference')
-                  ? 0.6
-                  : 1,
+              id.startsWith('/CHANGELOG') ? 0.3 : id.startsWith('/docs/reference') ? 0.6 : 1,
           },
         },
       },

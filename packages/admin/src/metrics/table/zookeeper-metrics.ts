@@ -271,7 +271,10 @@ export const zookeeperCounters: MetricGroup = {
     mntrSummary('fsynctime', 'Duration of each fsync of the transaction log, in ms.'),
     mntrSummary('snapshottime', 'Time to write a snapshot, in ms.'),
     mntrSummary('election_time', 'Duration of elections, in ms.'),
-    mntrSummary('unavailable_time', 'Time for which the server did not serve, as during an election, in ms.'),
+    mntrSummary(
+      'unavailable_time',
+      'Time for which the server did not serve, as during an election, in ms.',
+    ),
     mntrSummary(
       'leader_unavailable_time',
       'Time for which the server did not serve before it became the leader, in ms.',
