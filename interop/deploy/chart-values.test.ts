@@ -158,6 +158,8 @@ describe('a value that cannot work is refused by name', { concurrency: 2 }, () =
     [{ config: { dataLogDir: '/datalog' } }, /config\.dataLogDir is "\/datalog"/],
     [{ config: { 'datadir.autocreate': false } }, /config\.datadir\.autocreate keeps/],
     [{ config: { 'quorate.backup.dir': '/backup' } }, /quorate\.backup\.dir is "\/backup"/],
+    [{ config: { dataLogDir: 's3://a/b' } }, /config\.dataLogDir is "s3:/],
+    [{ backup: { url: 's3://key:secret@a/b' } }, /backup.url/],
     [{ restore: { enabled: true } }, /Set backup\.enabled/],
     [{ join: 'old:2181' }, /Set joinSecret\.existingSecret/],
     [{ join: 'old:2181', restore: { enabled: true } }, /join names the existing one/],
@@ -256,6 +258,30 @@ describe('backups', { concurrency: 2 }, () => {
     const shipped = readFileSync(join(repositoryRoot, 'deploy/prometheus/alerts.yml'), 'utf8')
     assert.ok(rulesOf(spec).length > 0)
     assert.deepEqual(rulesOf(spec), rulesOf(parse(shipped)))
+  })
+
+  test('may go to a bucket, which needs no claim and is the source of a restore', async () => {
+    const objects = await objectsOf({
+      backup: { enabled: true, url: 's3://a/b/', existingSecret: 'keys' },
+      restore: { enabled: true, from: 'history-1' },
+      observers: { replicas: 1 },
+    })
+    const { data } = objects.find(({ kind }) => kind === 'ConfigMap')!
+    assert.match(data!['zoo.cfg']!, /^quorate\.backup\.dir=s3:\/\/a\/b\/$/m)
+    assert.equal(JSON.parse(data!['release.json']!).restore.from, 's3://a/b/history-1')
+    assert.ok(!objects.some(({ kind }) => kind === 'PersistentVolumeClaim'))
+    const pods = JSON.stringify(objects.filter(isStatefulSet))
+    assert.doesNotMatch(pods, /backup/)
+    assert.equal(pods.match(/"envFrom":\[{"secretRef":{"name":"keys"}}]/g)?.length, 2)
+  })
+
+  test('may use the role of the service account', async () => {
+    const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/a' }
+    const backup = { enabled: true, url: 's3://a' }
+    const objects = await objectsOf({ backup, serviceAccount: { annotations } })
+    const account = objects.find(({ kind }) => kind === 'ServiceAccount')
+    assert.partialDeepStrictEqual(account, { metadata: { annotations } })
+    assert.doesNotMatch(JSON.stringify(objects), /envFrom/)
   })
 
   test('may go to an existing claim', async () => {

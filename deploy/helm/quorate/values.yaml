@@ -43,12 +43,18 @@ administrator:
   existingSecret: ''
   key: password
 
-# Scheduled backups and archived logs, on one volume that all pods mount. The chart never deletes it.
+# Scheduled backups and archived logs, in a bucket or on one volume that all pods mount. The chart never deletes them.
 # The pod that takes the backups needs up to 130Mi more memory.
 backup:
   enabled: false
   interval: 6h
   retainCount: 12
+  # s3://BUCKET/PREFIX, in place of the volume. No other ensemble may write there.
+  url: ''
+  # A Secret whose keys become variables of the pods: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store other
+  # than Amazon S3, AWS_ENDPOINT_URL. With a role for the service account, no Secret is needed.
+  existingSecret: ''
+  # The size of the volume.
   size: 20Gi
   # A class that offers ReadWriteMany volumes, such as NFS, EFS or Azure Files. Default: the cluster's default storage class.
   storageClass: ''
@@ -57,12 +63,12 @@ backup:
   # With serviceMonitor.enabled, adds the backup alerts as a PrometheusRule. Turn it off if Prometheus loads deploy/prometheus/alerts.yml.
   alerts: true
 
-# Creates the ensemble from the backup volume. The servers' claims must not exist. Turn it off again once the pods are ready.
+# Creates the ensemble from the backups. The servers' claims must not exist. Turn it off again once the pods are ready.
 restore:
   enabled: false
   # For example 2026-03-02T14:30:00Z. Default: the last archived transaction.
   toTime: ''
-  # A folder of the backup volume, such as history-ID. Default: the whole volume.
+  # A folder of the backups, such as history-ID. Default: all of them.
   from: ''
 
 # Each Secret holds a key store (the private key and its certificate chain in one file) and a trust store.
@@ -120,6 +126,10 @@ ports:
 
 service:
   type: ClusterIP
+  annotations: {}
+
+serviceAccount:
+  # For example eks.amazonaws.com/role-arn, for access to backup.url.
   annotations: {}
 
 serviceMonitor:

@@ -85,11 +85,12 @@
   {{- end -}}
 {{- end -}}
 {{- $writable := list "/data/" "/dev/" -}}
-{{- if .values.backup.enabled }}{{ $writable = append $writable "/backup/" }}{{ end -}}
+{{- if include "quorate.hasBackupVolume" .root }}{{ $writable = append $writable "/backup/" }}{{ end -}}
 {{- range .values.extraVolumeMounts -}}
   {{- if not .readOnly }}{{ $writable = append $writable (printf "%s/" (clean .mountPath)) }}{{ end -}}
 {{- end -}}
 {{- $paths := pick .settings "dataDir" "dataLogDir" "quorate.backup.dir" -}}
+{{- if dig "quorate.backup.dir" "value" "" $paths | hasPrefix "s3://" }}{{ $_ := unset $paths "quorate.backup.dir" }}{{ end -}}
 {{- if and (include "quorate.isOn" (list .settings "audit.enable")) (.values.securityContext).readOnlyRootFilesystem -}}
   {{- $_ := merge $paths (pick .settings "quorate.audit.file") -}}
 {{- end -}}
@@ -119,7 +120,7 @@
   {{- $volumes = append $volumes "administrator" -}}
   {{- $paths = append $paths "/run/quorate/administrator" -}}
 {{- end -}}
-{{- if .values.backup.enabled -}}
+{{- if include "quorate.hasBackupVolume" .root -}}
   {{- $volumes = append $volumes "backup" -}}
   {{- $paths = append $paths "/backup" -}}
 {{- end -}}
@@ -156,7 +157,7 @@
 {{- define "quorate.checkRestore" -}}
 {{- if .values.restore.enabled -}}
   {{- if not .values.backup.enabled -}}
-    {{- include "quorate.refuse" (list "restore.enabled needs the backup volume. Set backup.enabled.") -}}
+    {{- include "quorate.refuse" (list "restore.enabled needs the backups. Set backup.enabled.") -}}
   {{- end -}}
   {{- range (lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace "").items -}}
     {{- if regexMatch (printf "^data-%s-\\d+$" (include "quorate.name" $.root)) .metadata.name -}}

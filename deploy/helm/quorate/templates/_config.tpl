@@ -21,7 +21,7 @@
   {{- $_ := set $own "quorate.storage.cacheMb" $values.storage.cacheMb -}}
 {{- end -}}
 {{- if $values.backup.enabled -}}
-  {{- $_ := set $own "quorate.backup.dir" "/backup" -}}
+  {{- $_ := set $own "quorate.backup.dir" ($values.backup.url | default "/backup") -}}
   {{- $_ := set $own "quorate.backup.interval" $values.backup.interval -}}
   {{- $_ := set $own "quorate.backup.retainCount" $values.backup.retainCount -}}
 {{- end -}}
@@ -64,10 +64,14 @@
 {{- end -}}
 {{- end -}}
 
+{{- define "quorate.hasBackupVolume" -}}
+{{- if and .Values.backup.enabled (not .Values.backup.url) }}true{{ end -}}
+{{- end -}}
+
 {{/* What the scripts in files/ need to know about the release. */}}
 {{- define "quorate.release" -}}
 {{- $joinPort := include "quorate.clientPorts" . | fromYaml | dig "client" .Values.ports.secureClient -}}
-{{- $restore := dict "from" (printf "/backup/%s" (.Values.restore.from | default "")) "toTime" (.Values.restore.toTime | default "") -}}
+{{- $restore := dict "from" (printf "%s/%s" (.Values.backup.url | default "/backup" | trimSuffix "/") (.Values.restore.from | default "")) "toTime" (.Values.restore.toTime | default "") -}}
 {{- dict
   "statefulSet" (include "quorate.name" .)
   "namespace" .Release.Namespace

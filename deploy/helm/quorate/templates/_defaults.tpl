@@ -6,7 +6,7 @@ so the defaults are repeated here. A value that is not listed, such as `resource
 */}}
 {{- define "quorate.defaults" -}}
 {{- include "quorate.fill" (list .Values (include "quorate.requiredValues" . | fromYaml)) -}}
-{{- range $map := list .Values.podLabels .Values.podAnnotations .Values.nodeSelector .Values.service.annotations .Values.serviceMonitor.labels -}}
+{{- range $map := list .Values.podLabels .Values.podAnnotations .Values.nodeSelector .Values.service.annotations .Values.serviceAccount.annotations .Values.serviceMonitor.labels -}}
   {{- range $key, $value := $map -}}
     {{- if kindIs "invalid" $value }}{{ $_ := unset $map $key }}{{ end -}}
   {{- end -}}
@@ -33,6 +33,7 @@ observers:
   autoscaling: { minReplicas: 1, maxReplicas: 5, metric: cpu, targetCPUUtilizationPercentage: 70, scaleDownStabilizationSeconds: 300 }
 ports: { client: 2181, secureClient: 2281, quorum: 2888, election: 3888, admin: 8080 }
 service: { type: ClusterIP, annotations: {} }
+serviceAccount: { annotations: {} }
 serviceMonitor: { labels: {} }
 networkPolicy: { allowClients: true }
 nodeSelector: {}

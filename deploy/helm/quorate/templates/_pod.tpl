@@ -51,6 +51,10 @@ spec:
         {{- with $values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with $values.backup.existingSecret }}
+      envFrom:
+        - secretRef: { name: {{ quote . }} }
+      {{- end }}
       ports:
         {{- range $name, $port := include "quorate.clientPorts" $root | fromYaml }}
         - name: {{ $name }}
@@ -99,7 +103,7 @@ spec:
         {{- if $adminSecret }}
         - { name: administrator, mountPath: /run/quorate/administrator, readOnly: true }
         {{- end }}
-        {{- if $values.backup.enabled }}
+        {{- if include "quorate.hasBackupVolume" $root }}
         - { name: backup, mountPath: /backup }
         {{- end }}
         {{- range $use, $tls := $values.tls }}
@@ -132,7 +136,7 @@ spec:
         items:
           - { key: {{ quote $values.administrator.key }}, path: password }
     {{- end }}
-    {{- if $values.backup.enabled }}
+    {{- if include "quorate.hasBackupVolume" $root }}
     - name: backup
       persistentVolumeClaim:
         claimName: {{ $values.backup.existingClaim | default (printf "%s-backup" (include "quorate.name" $root)) | quote }}

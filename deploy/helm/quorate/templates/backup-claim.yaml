@@ -1,5 +1,5 @@
 {{- include "quorate.defaults" . -}}
-{{- if and .Values.backup.enabled (not .Values.backup.existingClaim) }}
+{{- if and (include "quorate.hasBackupVolume" .) (not .Values.backup.existingClaim) }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -3,6 +3,10 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "quorate.metadata" (list . "") | nindent 2 }}
+  {{- with .Values.serviceAccount.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 # A server that stops reads its StatefulSet to recognize a scale-down or a rollout, and the other servers' pods to see which are ready.
 apiVersion: rbac.authorization.k8s.io/v1
