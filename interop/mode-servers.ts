@@ -40,6 +40,7 @@ export class ModeServers implements AsyncDisposable {
   async start(
     lines: readonly string[],
     programs: readonly QuorateProgram[] = [quorate, quorate, quorate],
+    environment: ServerOptions['environment'] = {},
   ): Promise<ServerGroup<ServerProcess>> {
     const backups = [`quorate.backup.dir=${this.backups}`, 'quorate.backup.interval=1m']
     const defaults = [
@@ -51,7 +52,7 @@ export class ModeServers implements AsyncDisposable {
       ...(this.has('joined') ? promptAutopilot : []),
     ]
     const configuration = withDefaults(defaults, lines)
-    const options = { configuration, wrapper: await this.#conditions.wrapper('libc') }
+    const options = { configuration, environment, wrapper: await this.#conditions.wrapper('libc') }
     await (this.has('joined')
       ? this.#join(options, programs)
       : this.#startStatic(options, programs))

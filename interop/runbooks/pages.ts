@@ -12,6 +12,11 @@ const exemptions = [
     reason: "It needs npm's registry. long/debian builds the package and installs it.",
   },
   {
+    page: 'backup',
+    pattern: /s3:\/\//,
+    reason: 'It needs an object store. interop/disaster runs it.',
+  },
+  {
     page: 'containers',
     pattern: /^docker /,
     reason:

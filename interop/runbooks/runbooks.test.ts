@@ -171,7 +171,7 @@ step('damage.md accepts a loss on every member', async () => {
 
 step('rolling-restart.md applies scheduled backups and a new password', async () => {
   await site.run(block('deploy', '> admin-password'))
-  await site.onVoters(`${block('backup', 'quorate.backup.dir')}
+  await site.onVoters(`${block('backup', 'quorate.backup.dir=/')}
     ${append(inline('checklist', 'datadir.autocreate=false'))}
     scp root@operator:admin-password /var/lib/quorate/`)
   // This only shortens the later steps in which servers join.
@@ -261,7 +261,7 @@ step('membership.md adds and removes a server', async () => {
 
 step('backup.md takes backups and undoes a mistake', async () => {
   await site.run(
-    `${block('backup', 'quorate backup')} quorate snapshot --verify before-upgrade.snap`,
+    `${block('backup', 'backup before')} quorate snapshot --verify before-upgrade.snap`,
   )
   const time = new Date()
   const typed = `{ ${block('backup', 'POST')} } <<< "$(cat ~/quorate/admin-password)"`
@@ -279,7 +279,7 @@ step('backup.md copies a subtree to a standalone server, and restores that', asy
   await site.run(
     `scp root@operator:quorate/admin-password /etc/quorate; chown quorate /etc/quorate/admin-password
     ${append('quorate.adminPasswordFile=/etc/quorate/admin-password')}
-    ${block('backup', 'quorate.backup.dir')} systemctl start quorate`,
+    ${block('backup', 'quorate.backup.dir=/')} systemctl start quorate`,
     'staging',
   )
   try {
@@ -301,7 +301,7 @@ step(
     await awaitArchive('zk1')
     await whileStopped(async () => {
       await site.onVoters(`mkdir old; mv /var/lib/quorate/* old\n${block('backup', 'version-2')}`)
-      await site.run(atTime(block('backup', '/var/lib/quorate --to-time'), time), 'zk3')
+      await site.run(atTime(block('backup', 'quorate /var/lib/quorate --to-time'), time), 'zk3')
     })
     await site.run(block('deploy', 'until scp'))
   },

@@ -51,7 +51,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
     ['partitions', 'list, move or merge the units of a partitioned ensemble', () => import('./partitions/partitions-command.ts')],
   ],
   'Back up and repair': [
-    ['backup', 'save a verified snapshot of a running server', () => import('./backup/backup-command.ts')],
+    ['backup', 'save a verified snapshot of a running server, or list backups', () => import('./backup/backup-command.ts')],
     ['undo', 'put a subtree back as it was, while the ensemble runs', () => import('./undo/undo-command.ts')],
     ['restore', 'build data directories from a backup, up to a point in time', () => import('./restore/restore-command.ts')],
     ['recover', 'rebuild an ensemble that has permanently lost its majority', () => import('./recover/recover-command.ts')],

@@ -6,7 +6,7 @@
  * With the value `join`, the ensemble exists elsewhere, so no pod starts one.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { configFile, isObserver, ordinal, podSettings, readScale, release } from './pod.mjs'
 
@@ -28,6 +28,9 @@ function joinArguments() {
 
 /** Until the server has created the ensemble, each start repeats the restore, which also finishes an interrupted one. */
 function restore({ from, toTime }) {
+  // The downloads of killed attempts would fill the volume.
+  for (const path of globSync(join(release.dataDir, 'restore-scratch-*')))
+    rmSync(path, { recursive: true })
   // The last line makes the restore prepare the data of a new ensemble, and not that of a standalone server.
   const target = join(release.dataDir, 'restore.cfg')
   writeFileSync(target, `${readFileSync(configFile, 'utf8')}quorate.bootstrap=true\n`)

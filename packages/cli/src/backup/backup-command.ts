@@ -1,4 +1,4 @@
-/** `quorate backup`: saves a verified snapshot of a running server. */
+/** `quorate backup`: saves a verified snapshot of a running server, or lists scheduled backups. */
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import {
@@ -7,32 +7,41 @@ import {
   adminTargetOf,
   requestTo,
 } from '../connection/admin-target.ts'
-import type { Messages } from '../terminal/messages.ts'
 import { pipeBackup, saveBackup } from './save-backup.ts'
 
-interface BackupArguments {
-  readonly destination: string
-  readonly target: AdminTarget
-}
+type BackupArguments =
+  | { readonly destination: string; readonly target: AdminTarget }
+  | { readonly location: string; readonly isJson: boolean }
 
 const syntax = defineSyntax({
   name: 'backup',
-  usage: ['FILE|DIRECTORY|- [options]'],
+  usage: ['FILE|DIRECTORY|- [options]', '--list DIRECTORY [--json]'],
   description: `Saves a consistent snapshot of a running server, through its admin server and
 with an administrator's credentials. The file gets its name only after its
 checksums and digest are verified. Only you can read it, and it never replaces
 another file. In a DIRECTORY, it is named snapshot.ZXID.TIME.
 
 "-" writes the backup to standard output, after verifying it in a temporary file
-in TMPDIR. "quorate restore" accepts a gzipped backup.`,
+in TMPDIR. "quorate restore" accepts a gzipped backup.
+
+A FILE or DIRECTORY may be s3://BUCKET/PATH, which uses the AWS_* variables and
+TMPDIR. End a new directory with a slash.`,
   operandsMax: 1,
-  options: adminOptions,
+  options: {
+    list: { help: 'list the scheduled backups in DIRECTORY, and the times that they can restore' },
+    json: { help: 'print the list as one object' },
+    ...adminOptions,
+  },
   examples: [
     '/backups --server zk1,zk2,zk3 --digest-user admin',
     '- --digest-user admin | gzip > backup.gz',
+    '--list s3://bucket/prefix',
   ],
-  exitCodes: { 0: 'the backup is saved', 1: 'it failed' },
+  exitCodes: { 0: 'the backup is saved, or backups are listed', 1: 'it failed, or there are none' },
   parse(values, [destination = ''], { given }): BackupArguments {
+    if (values.list && destination === '') throw new Error('Name the quorate.backup.dir to list')
+    if (values.list) return { location: destination, isJson: values.json }
+    if (values.json) throw new Error('--json requires --list')
     if (destination === '') throw new Error('Name one file or directory for the backup')
     if (destination === '-' && process.stdout.isTTY)
       throw new Error(
@@ -42,10 +51,12 @@ in TMPDIR. "quorate restore" accepts a gzipped backup.`,
   },
 })
 
-export const run: Command = defineCommand(syntax, work)
-
-async function work({ destination, target }: BackupArguments, messages: Messages): Promise<void> {
+export const run: Command = defineCommand(syntax, async (options, messages, output) => {
+  if ('location' in options)
+    return await (await import('./list-backups.ts')).listBackups(options, messages, output)
+  const { destination, target } = options
   const request = await requestTo(target, messages)
   if (destination === '-') await pipeBackup(request, messages)
   else await saveBackup(destination, request, messages)
-}
+  return 0
+})

@@ -2,12 +2,20 @@ import { CodedError } from '@quorate/data-tools/reporting'
 import type { AdminErrorCode } from '@quorate/partition'
 import type { MaintenanceErrorCode } from '@quorate/server'
 
-/** Why `quorate backup`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed. */
+/** Why `quorate backup`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed, or why a command cannot use a bucket. */
 export type DataToolErrorCode =
   /** The output file exists. Choose another name. */
   | 'OUTPUT_EXISTS'
   /** The output file cannot be written. Check its directory and the free disk space. */
   | 'OUTPUT_UNWRITABLE'
+  /** The location is not of the form `s3://BUCKET/PREFIX`. */
+  | 'BUCKET_URL_INVALID'
+  /** The object store is unreachable, or refused a request. The message has the cause and the remedy. */
+  | 'BUCKET_REQUEST_FAILED'
+  /** The bucket has nothing at that location. Check the prefix. */
+  | 'BUCKET_PATH_MISSING'
+  /** Retention removed the backup during its download. Repeat the command. */
+  | 'BUCKET_BACKUP_REMOVED'
   /** The server cannot be reached, stopped answering, or ended the connection early. */
   | 'SERVER_UNREACHABLE'
   /** The reply to a change was lost, so the change may have been made. Check that before you repeat it. */

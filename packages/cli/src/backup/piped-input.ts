@@ -2,6 +2,7 @@
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { startProgress } from '../terminal/progress.ts'
+import { deliverSignals } from '../terminal/signals.ts'
 import { PrivateFile } from './private-file.ts'
 
 /**
@@ -27,6 +28,7 @@ export async function withInputFile<T>(
     return await work(file.path)
   } finally {
     progress.end()
+    await deliverSignals()
     file.close()
   }
 }

@@ -15,26 +15,27 @@ import { dirname, join } from 'node:path'
 import { toolDisk } from '@quorate/data-tools/files'
 import { reasonOf } from '@quorate/data-tools/reporting'
 import { rethrow } from '@quorate/log'
-import { stopSignals } from '../terminal/signals.ts'
+import { cleanUpOnSignal } from '../terminal/signals.ts'
 import { DataToolError } from './data-tool-error.ts'
 
 export class PrivateFile {
   /** The temporary name. */
   readonly path: string
+  /** Removes the temporary name. Call it once. */
+  readonly close: () => void
   readonly #directory: string
   readonly #descriptor: number
   #isOpen = true
-  readonly #interrupted = (signal: NodeJS.Signals): void => {
-    this.close()
-    process.kill(process.pid, signal)
-  }
 
   /** @throws DataToolError, as do all methods */
   constructor(directory: string) {
     this.#directory = directory
     this.path = join(directory, `.quorate-${randomBytes(6).toString('hex')}.partial`)
     this.#descriptor = this.#writing(() => openSync(this.path, 'wx', 0o600))
-    for (const signal of stopSignals) process.on(signal, this.#interrupted)
+    this.close = cleanUpOnSignal(() => {
+      if (this.#isOpen) closeSync(this.#descriptor)
+      rmSync(this.path, { force: true })
+    })
   }
 
   /** A file in the directory of `path`, which must not exist. */
@@ -72,13 +73,6 @@ export class PrivateFile {
     })
   }
 
-  /** Removes the temporary name. Call it once. */
-  close(): void {
-    for (const signal of stopSignals) process.off(signal, this.#interrupted)
-    if (this.#isOpen) closeSync(this.#descriptor)
-    rmSync(this.path, { force: true })
-  }
-
   #writing<T>(work: () => T): T {
     try {
       return work()
@@ -94,6 +88,6 @@ export class PrivateFile {
   }
 }
 
-function exists(path: string): DataToolError {
+export function exists(path: string): DataToolError {
   return new DataToolError('OUTPUT_EXISTS', `${path} exists already. Choose another name.`)
 }

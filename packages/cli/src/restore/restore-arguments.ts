@@ -1,6 +1,7 @@
 /** The arguments of `quorate restore`. */
 import { existsSync } from 'node:fs'
 import type { RestoreRequest } from '@quorate/data-tools'
+import { isBucketUrl } from '@quorate/server/internal'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
 import { whole } from '../arguments/values.ts'
@@ -30,7 +31,8 @@ All sessions end, their ephemeral nodes are deleted, and zxids continue in a
 later epoch. If the command is interrupted, run it again.
 
 BACKUP may also be a quorate.backup.dir, or a server's dataDir. Both have their
-own logs, and restore the latest state unless you name an earlier point.`,
+own logs, and restore the latest state unless you name an earlier point. A
+backup file or directory may be s3://BUCKET/PATH, with the AWS_* variables.`,
   operandsMax: Infinity,
   options: {
     output: { value: 'DIR', help: 'build DIR/server-ID for every member, to copy to its machine' },
@@ -74,10 +76,10 @@ own logs, and restore the latest state unless you name an earlier point.`,
     if (output !== undefined && servers.length > 1) throw new Error('--output takes one zoo.cfg')
     if (zxid !== undefined && time !== undefined)
       throw new Error('Use only one of --to-zxid and --to-time')
-    if ((zxid ?? time) !== undefined && logs.length === 0 && !existsSync(`${backup}/.`))
-      throw new Error(
-        `--to-zxid and --to-time require --logs, because ${backup} is not a directory`,
-      )
+    if ([...servers, output ?? ''].some(isBucketUrl))
+      throw new Error('A restore cannot write to a bucket. Name the backup first')
+    const problem = pointProblem({ backup, logs, toZxid: zxid, toTimeMs: time })
+    if (problem !== undefined && !isBucketUrl(backup)) throw new Error(problem)
     return {
       backup,
       servers,
@@ -92,3 +94,15 @@ own logs, and restore the latest state unless you name an earlier point.`,
     }
   },
 })
+
+/** A single file has only one state. */
+export function pointProblem({
+  backup,
+  logs,
+  toZxid,
+  toTimeMs,
+}: Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'>): string | undefined {
+  if ((toZxid ?? toTimeMs) === undefined || logs.length > 0 || existsSync(`${backup}/.`))
+    return undefined
+  return `--to-zxid and --to-time require --logs, because ${backup} is not a directory`
+}

@@ -15,7 +15,12 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
-import { checkDataPlace, damageWarnings, restoredZxidOf } from '@quorate/server/internal'
+import {
+  checkDataPlace,
+  damageWarnings,
+  isBucketUrl,
+  restoredZxidOf,
+} from '@quorate/server/internal'
 import { explainFileError } from '../terminal/file-error.ts'
 
 interface Finding {
@@ -129,10 +134,11 @@ function directoryProblem(directory: string, isCreated: boolean): string | undef
   return writeProblem(files, 'dataDir and dataLogDir')
 }
 
-/** An unusable backup directory does not stop a server, so it is only a warning. */
+/** An unusable backup directory does not stop a server, so it is only a warning. A bucket is not contacted. */
 function backupWarnings({ backup }: ServerConfig): readonly Finding[] {
-  const problem = backup && writeProblem(backup.directory, 'quorate.backup.dir')
-  if (backup === undefined || problem === undefined) return []
+  if (backup === undefined || isBucketUrl(backup.directory)) return []
+  const problem = writeProblem(backup.directory, 'quorate.backup.dir')
+  if (problem === undefined) return []
   const message = printableText(`Backups to ${backup.directory} would fail. ${problem}`)
   return [{ level: 'warn', code: 'BACKUP_FAILED', message }]
 }

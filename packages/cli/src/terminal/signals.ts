@@ -15,3 +15,19 @@ export function ignoreSignals(): void {
   process.on('SIGUSR1', () => {})
   if (outlivesTerminal) process.on('SIGHUP', () => {})
 }
+
+/** Runs `cleanUp` before a stop signal ends the process. @returns a function that runs it now instead */
+export function cleanUpOnSignal(cleanUp: () => void): () => void {
+  const finish = (signal?: NodeJS.Signals): void => {
+    for (const each of stopSignals) process.off(each, finish)
+    cleanUp()
+    if (signal !== undefined) process.kill(process.pid, signal)
+  }
+  for (const signal of stopSignals) process.on(signal, finish)
+  return finish
+}
+
+/** A signal that arrives during blocking work is lost if its listener is removed before the event loop has polled again. */
+export function deliverSignals(): Promise<void> {
+  return new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
+}

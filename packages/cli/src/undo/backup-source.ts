@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { childPath, type Stat } from '@quorate/client'
 import { unless } from '@quorate/client/internal-core'
-import { loadSource } from '@quorate/data-tools'
+import { loadSource, type LocalSource } from '@quorate/data-tools'
 import { backupPorts } from '@quorate/data-tools/files'
 import { formatTime } from '@quorate/data-tools/reporting'
 import { BackupError } from '@quorate/log'
@@ -24,6 +24,7 @@ import {
   sequenceOf,
   UndoError,
 } from '@quorate/data-tools/undo'
+import { withMirror } from '../backup/bucket-mirror.ts'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
@@ -34,18 +35,30 @@ type Witness = readonly [path: string, stat: Stat]
 const topWitnessesMax = 256
 
 /** @throws BackupError, UndoError */
-export async function compareWithBackup(
+export function compareWithBackup(
   zk: Client,
   scope: Scope,
   options: UndoArguments,
-  { warn }: Pick<Messages, 'warn'>,
+  messages: Messages,
+): ReturnType<typeof compare> {
+  return withMirror(messages, async (mirror, { warn }) => {
+    const from = await mirror.open(options.from!)
+    return await compare(zk, scope, { ...options, from }, { warn, fetch: mirror.fetch })
+  })
+}
+
+async function compare(
+  zk: Client,
+  scope: Scope,
+  options: UndoArguments,
+  { warn, fetch }: Pick<LocalSource, 'warn' | 'fetch'>,
 ): Promise<{ readonly past: PastNodes; readonly live: LiveNodes }> {
   const { from, toTimeMs, toZxid, isFromFile, deleted, storage } = options
   const store = storage === 'rocksdb' ? new ScratchStore(tmpdir(), defaultBudgetBytes) : undefined
   try {
     const { state } = await loadSource(
       { backup: from!, logs: [], toZxid, toTimeMs },
-      { say() {}, warn, startProgress, scratch: store?.tree },
+      { say() {}, warn, fetch, startProgress, scratch: store?.tree },
     )
     state.checkConsistent()
     const { newestChangeMs } = state.summary
@@ -85,7 +98,7 @@ export async function compareWithBackup(
         (it) => it.manifest.untilMs,
       )
       const earlierMs = Math.max(0, ...ends.filter((it) => it < toTimeMs)) || undefined
-      return await compareWithBackup(zk, scope, { ...options, toTimeMs: earlierMs }, { warn })
+      return await compare(zk, scope, { ...options, toTimeMs: earlierMs }, { warn, fetch })
     }
     // Unlike a restore, an undo from a directory needs a time or a zxid.
     if (error instanceof BackupError) error.message = error.message.replace(/,? or omit [^.]*/, '')

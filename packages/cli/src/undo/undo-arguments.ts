@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import type { UndoTarget } from '@quorate/data-tools/undo'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { readTime } from '../arguments/time.ts'
+import { UsageError } from '../arguments/usage-error.ts'
 import {
   isSystemPath,
   type SessionArguments,
@@ -18,6 +19,7 @@ export interface UndoArguments extends SessionArguments, WriteLimits, UndoTarget
   readonly root: string
   readonly partial: boolean
   readonly isFromFile: boolean
+  readonly isInBucket: boolean
   readonly from: string | undefined
   readonly storage: 'memory' | 'rocksdb' | undefined
   readonly writes: boolean
@@ -25,6 +27,8 @@ export interface UndoArguments extends SessionArguments, WriteLimits, UndoTarget
   /** The options on the command line that the reverse command needs too. None is a secret. */
   readonly sharedWords: readonly string[]
 }
+
+const pointAdvice = 'Pass --deleted, or --to-time with a time before the mistake'
 
 export const undoSyntax: Syntax<UndoArguments> = defineSyntax({
   name: 'undo',
@@ -44,7 +48,7 @@ alone. Without --yes, it only shows what it would do.`,
     'to-zxid': { value: 'ZXID', read: readZxid, help: 'the last change to keep' },
     from: {
       value: 'PATH',
-      help: 'a backup file, or a backup or data directory (default: the servers)',
+      help: 'a backup file, a backup or data directory, or s3://BUCKET/PATH (default: the servers)',
     },
     partial: { help: 'if some values are gone, list them and put back the rest' },
     yes: { help: 'make the changes' },
@@ -65,13 +69,14 @@ alone. Without --yes, it only shows what it would do.`,
     if (path === undefined) throw new Error('Name one path to undo')
     if (isSystemPath(session, checkedPath('path', path)))
       throw new Error(`${path} belongs to the servers, and cannot be undone`)
-    if (from !== undefined && !existsSync(from))
+    const isInBucket = /^s3:\/\//i.test(from ?? '')
+    if (from !== undefined && !isInBucket && !existsSync(from))
       throw new Error(
         `Invalid --from "${from}": expected a backup file, or a readable backup or data directory`,
       )
-    const isFromFile = from !== undefined && !statSync(from).isDirectory()
-    if (!deleted && !isFromFile && (toTimeMs ?? toZxid) === undefined)
-      throw new Error('Pass --deleted, or --to-time with a time before the mistake')
+    const isFromFile = from !== undefined && !isInBucket && !statSync(from).isDirectory()
+    if (!deleted && !isFromFile && !isInBucket && (toTimeMs ?? toZxid) === undefined)
+      throw new Error(pointAdvice)
     if (!deleted && toTimeMs !== undefined && toZxid !== undefined)
       throw new Error('Pass either --to-time or --to-zxid')
     return {
@@ -83,6 +88,7 @@ alone. Without --yes, it only shows what it would do.`,
       deleted,
       partial,
       isFromFile,
+      isInBucket,
       from,
       storage,
       writes: values.yes,
@@ -94,3 +100,12 @@ alone. Without --yes, it only shows what it would do.`,
     }
   },
 })
+
+/** Only the store knows whether a URL names a file. @throws UsageError, DataToolError */
+export async function withSourceKind(options: UndoArguments): Promise<UndoArguments> {
+  if (!options.isInBucket) return options
+  const isFromFile = await (await import('../backup/bucket-location.ts')).isObject(options.from!)
+  if (!options.deleted && !isFromFile && (options.toTimeMs ?? options.toZxid) === undefined)
+    throw UsageError.withAdvice(new Error(pointAdvice), 'undo', 'options')
+  return { ...options, isFromFile }
+}

@@ -14,14 +14,15 @@ import { type Client, withSession } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { printLines } from '../terminal/text-output.ts'
-import { type UndoArguments, undoSyntax } from './undo-arguments.ts'
+import { type UndoArguments, undoSyntax, withSourceKind } from './undo-arguments.ts'
 import { deletionLines, outcomeLines, planLines } from './undo-report.ts'
 import { undoCommandOf } from './undo-words.ts'
 
 const rollback = 'To undo this undo and also discard every later write, preview this'
 
-export const run: Command = defineCommand(undoSyntax, (options, messages, output) =>
-  withSession(
+export const run: Command = defineCommand(undoSyntax, async (given, messages, output) => {
+  const options = await withSourceKind(given)
+  return await withSession(
     options,
     messages,
     async (zk, credentials) => {
@@ -62,8 +63,8 @@ export const run: Command = defineCommand(undoSyntax, (options, messages, output
       if (writes) checkComplete(report, options)
     },
     { onExpired: 'renew' },
-  ),
-)
+  )
+})
 
 function prepare(
   zk: Client,

@@ -18,6 +18,7 @@ import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
 import { run } from '../../src/restore/restore-command.ts'
 import { runTool } from '../tool-run.ts'
 import { backupsIn } from './archive.ts'
+import { assertSameFromBucket } from './disk-bucket.ts'
 
 /** The numbers of the writes that a tree has. */
 export type State = readonly number[]
@@ -40,6 +41,8 @@ export class BackedUpServer {
   state: State = []
   clockOffsetMs = 0
   isMounted = true
+  /** The comparison triples the time of a restore. */
+  comparesWithBucket = true
   readonly #lines: string
   readonly #calls: Promise<unknown>[] = []
   #server: RunningServer | undefined
@@ -189,10 +192,16 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
     return copy
   }
 
-  /** Restores into a new directory. */
-  restore(from: string, ...args: string[]): Promise<Restored> {
+  /** Restores into a new directory, and compares that with a restore from a bucket. */
+  async restore(from: string, ...args: string[]): Promise<Restored> {
     const dataDir = temporaryDirectory()
-    return this.#restore([from, dataDir, ...args], dataDir)
+    if (this.comparesWithBucket && from.startsWith(this.directory)) {
+      // The server may extend the original between the two runs.
+      const copy = temporaryDirectory()
+      fs.cpSync(this.directory, copy, { recursive: true })
+      await assertSameFromBucket(from.replace(this.directory, copy), [dataDir, ...args])
+    }
+    return await this.#restore([from, dataDir, ...args], dataDir)
   }
 
   async restoreInPlace(from: string): Promise<void> {

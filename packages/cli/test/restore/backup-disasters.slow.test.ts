@@ -167,6 +167,7 @@ for (const [i, [mode, lines, more]] of modes.entries()) {
   const seed = firstSeed + i
   test(`backups survive disasters: ${mode}, seed ${seed}`, { timeout: 300_000 }, async (t) => {
     const server = await BackedUpServer.start(t, lines)
+    server.comparesWithBucket = false
     const disasters = new Disasters(server)
     const step = fc.tuple(fc.constantFrom(...common, ...more), fc.nat(999))
     const steps = fc.sample(step, { seed, numRuns: stepCount, unbiased: true })

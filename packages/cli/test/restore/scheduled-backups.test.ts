@@ -10,6 +10,7 @@ import { run } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixturePath, runTool } from '../tool-run.ts'
 import { backupsIn } from './archive.ts'
+import { assertSameFromBucket } from './disk-bucket.ts'
 
 const scratch = scratchFolder()
 /** `/v` is set to 1 and 2, the second backup is taken, and `/v` is set to 3, 4 and 5. */
@@ -20,6 +21,7 @@ const whole = `${at('55.516')} to ${at('56.589')}`
 /** @returns the value of `/v` and the epoch, or the error */
 async function restore(directory: string, ...args: string[]): Promise<string> {
   const dataDir = fs.mkdtempSync(join(scratch, 'data-'))
+  await assertSameFromBucket(directory, [dataDir, ...args])
   const { code, notices } = await runTool(run, [directory, dataDir, ...args])
   if (code !== 0) return notices.join('\n')
   const folder = join(dataDir, 'version-2')

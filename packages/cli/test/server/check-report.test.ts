@@ -48,4 +48,6 @@ test('--check warns about a backup directory that the server could not create', 
   assert.equal(exitCode, 0)
   assert.match(text, /^warning: Backups to .* would fail.*\(BACKUP_FAILED\)$/m)
   assert.doesNotMatch((await backupTo('backups')).text, /BACKUP_FAILED/)
+  const bucket = await check(`dataDir=${root}/new\nquorate.backup.dir=s3://bucket/a`)
+  assert.doesNotMatch(bucket.text, /BACKUP_FAILED/)
 })

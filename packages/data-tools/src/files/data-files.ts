@@ -8,6 +8,7 @@ import {
   listSnapshots,
   versionDirectory,
 } from '@quorate/log'
+import { isBucketUrl } from '@quorate/server/internal'
 import { dataDirectoryOf, DirectoryError, namesDirectory } from './data-directory.ts'
 import { toolDisk } from './tool-disk.ts'
 
@@ -18,6 +19,10 @@ type FileKind = 'logs' | 'snapshots' | 'newest snapshot'
  * @throws DirectoryError if a directory has none
  */
 export function filesNamed(names: readonly string[], kind: FileKind): readonly string[] {
+  if (names.some(isBucketUrl))
+    throw new DirectoryError(
+      'This command reads only local files. Copy them with any S3 tool, or verify a backup in a bucket with "quorate restore --dry-run".',
+    )
   return names.flatMap((name) => (namesDirectory(name) ? filesIn(name, kind) : name))
 }
 

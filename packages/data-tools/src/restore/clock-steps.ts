@@ -7,6 +7,7 @@ import { compareZxids, type StoredBackup } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
 import { formatTime, type Messages } from '../reporting.ts'
 import { type ArchivedTxn, archivedTxns, groupsOf } from './archived-log.ts'
+import type { SourcePorts } from './local-source.ts'
 import { endOf } from './scheduled-backups.ts'
 
 /** A manifest's `untilMs` is the start of a round of archiving, which also copies the transactions that are committed while it runs. */
@@ -41,20 +42,20 @@ export function latestTimeOf(backup: StoredBackup, { warn }: Messages): number {
  * @param all in the order of `findBackups`
  * @throws BackupError BACKUP_POINT_UNREACHABLE if a later backup has a state from before that time
  */
-export function checkClocks(
+export async function checkClocks(
   chosen: StoredBackup,
   all: readonly StoredBackup[],
   toTimeMs: number,
-  { warn }: Messages,
-): void {
+  { warn, fetch }: SourcePorts,
+): Promise<void> {
   const history = all.filter(({ manifest }) => manifest.history === chosen.manifest.history)
   const later = history.slice(history.indexOf(chosen) + 1)
-  const rival = later.findLast((each) => goesBackTo(toTimeMs, { chosen, later: each }))
-  if (rival !== undefined)
-    throw new BackupError(
-      'BACKUP_POINT_UNREACHABLE',
-      `A clock was set back, so ${formatTime(toTimeMs)} names no single point: ${chosen.path} covers that time, but the later backup ${rival.path} has a state from before it. Name one of these folders, or find the transaction with "quorate log" and pass --to-zxid.`,
-    )
+  for (const rival of later.toReversed())
+    if (await goesBackTo(toTimeMs, { chosen, later: rival }, fetch))
+      throw new BackupError(
+        'BACKUP_POINT_UNREACHABLE',
+        `A clock was set back, so ${formatTime(toTimeMs)} names no single point: ${chosen.path} covers that time, but the later backup ${rival.path} has a state from before it. Name one of these folders, or find the transaction with "quorate log" and pass --to-zxid.`,
+      )
   const archivedMs = Math.min(
     ...[chosen, ...later].map(({ manifest }) => manifest.untilMs).filter((it) => it >= toTimeMs),
   )
@@ -93,10 +94,11 @@ function describe({ zxid, timeMs }: ArchivedTxn): string {
   return `transaction 0x${formatZxid(zxid)} is dated ${formatTime(timeMs)}`
 }
 
-function goesBackTo(
+async function goesBackTo(
   toTimeMs: number,
   { chosen, later }: { readonly chosen: StoredBackup; readonly later: StoredBackup },
-): boolean {
+  fetch: SourcePorts['fetch'],
+): Promise<boolean> {
   const { fromMs, untilMs, ends } = later.manifest
   // A time before the chosen backup comes from a clock that was behind, and does not compete with it.
   const competes = (timeMs: number): boolean =>
@@ -105,6 +107,7 @@ function goesBackTo(
   if (competes(untilMs)) return true
   // A server replaces a backup as soon as the clock is set to before its start, so the others need not be read.
   if (toTimeMs < fromMs && fromMs <= untilMs) return false
+  await fetch(later.path, 'logs')
   for (const group of groupsOf(later))
     for (const { zxid, timeMs } of archivedTxns(later, group))
       if (zxid > (chosen.manifest.ends[group] ?? 0) && competes(timeMs)) return true

@@ -10,7 +10,7 @@ import {
   type SnapshotFile,
   versionDirectory,
 } from '@quorate/log'
-import { findBackups, historyPattern } from '@quorate/log/internal'
+import { findBackups, historyPattern, type StoredBackup } from '@quorate/log/internal'
 import { decode, OpCode, txn, type TxnBody, type Zxid } from '@quorate/protocol'
 import { ifReadable } from '@quorate/protocol/internal'
 import { accessPath, accessPolicyOf } from '@quorate/replica/internal'
@@ -20,23 +20,43 @@ import { dataDirectoryOf } from '../files/data-directory.ts'
 import { toolDisk } from '../files/tool-disk.ts'
 import { logAfter } from '../history/log-file.ts'
 import { MembershipTrace } from '../history/membership-trace.ts'
+import { CodedError } from '../reporting.ts'
+import type { LocalSource } from './local-source.ts'
 import type { RestoreRequest } from './restoration.ts'
+
+/** The newest scheduled backup, if the restore may leave out a part of it. A failed download is only a warning, like damage. */
+export async function newestBackup(
+  { backup, fetch, warn }: LocalSource,
+  { toZxid, toTimeMs }: RestoreRequest,
+): Promise<StoredBackup | undefined> {
+  // The folder or snapshot of one scheduled backup has the later ones beside it.
+  const history = [resolve(backup, '..'), resolve(backup, '../..')].find((it) =>
+    historyPattern.test(basename(it)),
+  )
+  if ((history ?? toZxid ?? toTimeMs) === undefined) return undefined
+  try {
+    if (history !== undefined) await fetch(history, 'manifests')
+    const [newest] = (
+      ifReadable(() => findBackups(toolDisk, history ?? resolve(backup)).backups) ?? []
+    ).toSorted((a, b) => b.manifest.ends[0]! - a.manifest.ends[0]!)
+    if (newest) for (const part of ['snapshot', 'logs'] as const) await fetch(newest.path, part)
+    return newest
+  } catch (error) {
+    if (!(error instanceof CodedError)) throw error
+    warn(`The users and grants are not compared with those of the newest backup. ${error.message}`)
+    return undefined
+  }
+}
 
 /** Undefined if none of the files has readable rules. */
 export function latestAccess(
   replaced: readonly Directories[],
   { backup, logs, toZxid, toTimeMs }: RestoreRequest,
+  newest: StoredBackup | undefined,
 ): LatestAccess | undefined {
   const traces = replaced.map(traceOfServer)
   const stopsEarly = (toZxid ?? toTimeMs) !== undefined
-  // The folder or snapshot of one scheduled backup has the later ones beside it.
-  const history = [resolve(backup, '..'), resolve(backup, '../..')].find((it) =>
-    historyPattern.test(basename(it)),
-  )
-  const [newest] = (
-    ifReadable(() => findBackups(toolDisk, history ?? resolve(backup)).backups) ?? []
-  ).toSorted((a, b) => b.manifest.ends[0]! - a.manifest.ends[0]!)
-  if (newest !== undefined && (stopsEarly || history !== undefined)) {
+  if (newest !== undefined) {
     const { path, manifest } = newest
     traces.push(new AccessTrace(path).load(path).replay(versionDirectory(path), manifest.starts[0]))
   } else if (stopsEarly && logs.length === 0)

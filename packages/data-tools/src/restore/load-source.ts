@@ -1,6 +1,7 @@
 /** Loads the state to restore: the backup, advanced by the logs if there are any. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import {
   BackupError,
   type BackupSource,
@@ -28,6 +29,7 @@ import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
 import { counted, formatTime, type Messages, type Progress, type Reporter } from '../reporting.ts'
 import { checkWhole } from './source-damage.ts'
 import { checkClocks, latestTimeOf } from './clock-steps.ts'
+import type { SourcePorts } from './local-source.ts'
 import type { RestoreRequest } from './restoration.ts'
 import {
   checkOrigin,
@@ -40,6 +42,8 @@ import {
 const replayLabel = 'Replaying the logs'
 /** The root, `/zookeeper`, and its `config` and `quota`. */
 const systemNodeCount = 4
+/** A command with temporary files handles signals on the event loop. */
+const pause = (): Promise<void> => setImmediate()
 
 export interface Source {
   readonly state: BackupState
@@ -58,7 +62,7 @@ interface Input extends SourceRequest {
   readonly isPartitioned?: boolean
 }
 
-export interface Loading extends Reporter {
+export interface Loading extends Reporter, SourcePorts {
   /** Undefined loads the tree into memory. */
   readonly scratch: ScratchTree | undefined
 }
@@ -74,7 +78,7 @@ export async function loadSource(options: SourceRequest, loading: Loading): Prom
   if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
     throw new BackupError(
       'BACKUP_DAMAGED',
-      `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory. If each member has its own backup directory, the backups may be on another one.`,
+      `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory on disk. If each member has its own backup directory, the backups may be on another one.`,
     )
   const { dataLogDir } = dataDirectoryOf(backup, 'read')
   return await loadPinned({ ...options, logs: [dataLogDir] }, loading)
@@ -113,12 +117,14 @@ async function loadScheduled(
       'BACKUP_AMBIGUOUS',
       'Scheduled backups have their own logs. Omit --logs, or name one snapshot file in place of the directory.',
     )
-  const chosen = chooseBackup(backups, options)
+  const chosen = await chooseBackup(backups, options, loading)
   const { path, manifest } = chosen
   const { isPartitioned, zxid, ends } = manifest
   loading.say(`The backups can restore ${describeRanges(backups)}. Using ${path}.`)
   const { toZxid, toTimeMs } = options
-  if (toTimeMs !== undefined) checkClocks(chosen, backups, toTimeMs, loading)
+  await loading.fetch(path, 'logs')
+  if (toTimeMs !== undefined) await checkClocks(chosen, backups, toTimeMs, loading)
+  await loading.fetch(path, 'snapshot')
   const input = {
     disk: backupPorts.disk,
     backup: join(path, snapshotName(zxid)),
@@ -129,7 +135,8 @@ async function loadScheduled(
     isPartitioned,
   }
   // A snapshot that is truncated between two of its sections still has valid checksums.
-  const bytes = statSync(input.backup, { throwIfNoEntry: false })?.size ?? manifest.bytes
+  const bytes = statSync(input.backup, { throwIfNoEntry: false })?.size
+  if (bytes === undefined) throw incomplete(input.backup, 'is missing')
   if (bytes < manifest.bytes)
     throw incomplete(input.backup, `has only ${bytes} of its ${manifest.bytes} bytes`)
   try {
@@ -172,7 +179,7 @@ async function load(options: Input, loading: Loading): Promise<Source> {
   loading.say(`${name}: zxid 0x${formatZxid(lastZxid)}, ${counted(znodes.count, 'node')}.`)
   if (point === undefined) return { state, sourceZxid: lastZxid }
   const replay = await withDiskProgress(startProgress(replayLabel), () =>
-    runSettling(point.replay(state), scratch),
+    runSettling(point.replay(state), scratch, pause),
   )
   if (replay === undefined && options.isPartitioned === true)
     throw incomplete(path, "lacks the section that records where each group's log continues")
@@ -189,7 +196,10 @@ export function loadBackup(
   progress?: Progress,
 ): Promise<BackupState> {
   const steps = BackupState.load({ ...backupPorts, ...ports, path }, scratch)
-  const loaded = runSettling(steps, scratch, (now) => progress && showLoad(progress, now))
+  const loaded = runSettling(steps, scratch, (now) => {
+    if (progress) showLoad(progress, now)
+    return pause()
+  })
   return loaded.finally(() => progress?.end())
 }
 
@@ -223,7 +233,7 @@ async function replayOneLog(
   const steps = replayLogsInSteps(state, { ...backupPorts, disk, directory, ...limits })
   const { count, lastTimeMs, highestZxid } = await withDiskProgress(
     startProgress(replayLabel),
-    () => runSettling(steps, scratch),
+    () => runSettling(steps, scratch, pause),
   )
   const time = lastTimeMs === undefined ? '' : ` of ${formatTime(lastTimeMs)}`
   say(

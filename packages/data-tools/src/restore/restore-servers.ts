@@ -13,8 +13,9 @@ import {
   type ServerSearch,
   withStoppedServers,
 } from '../servers/stopped-servers.ts'
-import { latestAccess } from './latest-access.ts'
+import { latestAccess, newestBackup } from './latest-access.ts'
 import { loadSource } from './load-source.ts'
+import type { LocalSource } from './local-source.ts'
 import {
   checkReplaceable,
   chooseEpoch,
@@ -31,8 +32,8 @@ import { RestoredServer } from './restored-server.ts'
 
 export interface RestorePorts extends Reporter {
   readonly namedServers: (names: readonly string[]) => ServerList
-  /** Provides the backup under a path that can be read more than once. */
-  readonly withInputFile: <T>(name: string, work: (path: string) => Promise<T>) => Promise<T>
+  /** Any temporary files, which may be in `dataDir`, exist while `work` runs. */
+  readonly withSource: <T>(dataDir: string, work: (source: LocalSource) => Promise<T>) => Promise<T>
 }
 
 /** @throws RestoreError, BackupError, or the coded error of a port */
@@ -71,7 +72,22 @@ async function work(
   if (zxid === undefined) {
     checkReplaceable(servers, options.replaces)
     const scratch = scratchStoreFor(servers, options)
-    return await begin(servers, lock, scratch, options, ports).finally(() => scratch?.remove())
+    try {
+      const state = await ports.withSource(servers[0]!.target.dataDir, (source) => {
+        const local = { ...options, backup: source.backup, logs: source.logs }
+        return prepare(servers, lock, scratch, local, { ...ports, ...source })
+      })
+      if (options.isDryRun)
+        return ports.say(
+          `Dry run: nothing was changed. The restored state would have zxid 0x${formatZxid(state.tree.lastZxid)}.`,
+        )
+      for (const { target } of servers) removeScratchStores(target.dataDir, scratch)
+      const progress = ports.startProgress('Writing and verifying')
+      await withDiskProgress(progress, () => restore(servers, state))
+      return reportDone(servers, state.tree.lastZxid, ports)
+    } finally {
+      scratch?.remove()
+    }
   }
   ports.warn(
     `The restore to zxid 0x${formatZxid(zxid)} was interrupted. It continues with the state that it prepared, and does not read ${options.backup}.`,
@@ -91,17 +107,15 @@ function scratchStoreFor(servers: Servers, { storage }: RestoreRequest): Scratch
   return new ScratchStore(dataDir, storeBudgetBytes)
 }
 
-async function begin(
+async function prepare(
   servers: Servers,
   lock: () => void,
   scratch: ScratchStore | undefined,
   options: RestoreRequest,
-  ports: RestorePorts,
-): Promise<void> {
-  const { say, startProgress, withInputFile } = ports
-  const { state, sourceZxid } = await withInputFile(options.backup, (backup) =>
-    loadSource({ ...options, backup }, { ...ports, scratch: scratch?.tree }),
-  )
+  ports: Reporter & LocalSource,
+): Promise<BackupState> {
+  const { say, startProgress } = ports
+  const { state, sourceZxid } = await loadSource(options, { ...ports, scratch: scratch?.tree })
   const { tree } = state
   state.checkConsistent()
   checkTtlNodes(servers, state, ports)
@@ -121,17 +135,12 @@ async function begin(
     )
   }
   const replaced = servers.filter(({ hasData }) => hasData).map(({ target }) => target)
+  const newest = await newestBackup(ports, options)
   const latest = await withDiskProgress(startProgress('Comparing the users and grants'), () =>
-    latestAccess(replaced, options),
+    latestAccess(replaced, options, newest),
   )
   for (const line of restoredAccessWarnings(tree, latest)) ports.warn(line)
-  if (options.isDryRun)
-    return say(
-      `Dry run: nothing was changed. The restored state would have zxid 0x${formatZxid(tree.lastZxid)}.`,
-    )
-  for (const { target } of servers) removeScratchStores(target.dataDir, scratch)
-  await withDiskProgress(startProgress('Writing and verifying'), () => restore(servers, state))
-  reportDone(servers, tree.lastZxid, ports)
+  return state
 }
 
 function checkTtlNodes(servers: Servers, { tree }: BackupState, { warn }: Messages): void {

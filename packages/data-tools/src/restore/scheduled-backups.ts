@@ -5,6 +5,7 @@ import { archivedLogDirectory, compareZxids, type StoredBackup } from '@quorate/
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import { formatTime } from '../reporting.ts'
 import { archivedTxns, groupsOf } from './archived-log.ts'
+import type { SourcePorts } from './local-source.ts'
 import type { RestoreRequest } from './restoration.ts'
 
 type Limit = Pick<RestoreRequest, 'toZxid' | 'toTimeMs'>
@@ -12,7 +13,11 @@ type Limit = Pick<RestoreRequest, 'toZxid' | 'toTimeMs'>
 type Backups = readonly StoredBackup[]
 
 /** @throws BackupError BACKUP_AMBIGUOUS, BACKUP_POINT_UNREACHABLE */
-export function chooseBackup(backups: Backups, { toZxid, toTimeMs }: Limit): StoredBackup {
+export async function chooseBackup(
+  backups: Backups,
+  { toZxid, toTimeMs }: Limit,
+  { fetch }: SourcePorts,
+): Promise<StoredBackup> {
   const histories = historiesOf(backups)
   checkSuccession(histories, toTimeMs !== undefined)
   if (toZxid !== undefined) return chooseByZxid(backups, toZxid)
@@ -22,6 +27,7 @@ export function chooseBackup(backups: Backups, { toZxid, toTimeMs }: Limit): Sto
     .toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs)
     .filter(({ manifest }) => manifest.fromMs <= toTimeMs && toTimeMs <= manifest.untilMs)
   // Consecutive backups overlap briefly, and only one of them may be intact.
+  if (covering.length > 1) for (const { path } of covering) await fetch(path, 'logs')
   const isIntact = (backup: StoredBackup): boolean =>
     covering.length === 1 || toTimeMs < (firstGapOf(backup)?.timeMs ?? Infinity)
   const chosen = covering.findLast(isIntact) ?? covering.at(-1)
@@ -143,9 +149,14 @@ function chooseByZxid(backups: Backups, zxid: Zxid): StoredBackup {
   )
 }
 
+export function timeRangesOf(backups: Backups): readonly [fromMs: number, toMs: number][] {
+  return merged(backups.map(({ manifest }) => [manifest.fromMs, manifest.untilMs]))
+}
+
 export function describeRanges(backups: Backups): string {
-  const ranges = merged(backups.map(({ manifest }) => [manifest.fromMs, manifest.untilMs]))
-  const texts = ranges.map(([from, to]) => `${formatTime(from)} to ${formatTime(to)}`)
+  const texts = timeRangesOf(backups).map(
+    ([from, to]) => `${formatTime(from)} to ${formatTime(to)}`,
+  )
   return texts.join(', and ') || 'no point in time'
 }
 

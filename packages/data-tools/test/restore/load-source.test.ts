@@ -40,7 +40,7 @@ async function loadedZxid(backup: string, meanwhile = (): void => {}): Promise<n
   }
   const { state } = await loadSource(
     { backup, logs: [], toZxid: undefined, toTimeMs: undefined },
-    { say() {}, warn() {}, startProgress, scratch: undefined },
+    { say() {}, warn() {}, async fetch() {}, startProgress, scratch: undefined },
   )
   return state.tree.lastZxid
 }
