@@ -14,7 +14,8 @@ export interface Component extends Pick<
 }
 
 /** These have no licence file. An addon has that of its main package, and notices.txt covers the rest. */
-const coveredElsewhere = /^(?:@harperfast\/rocksdb-js-|@koromix\/koffi-|abstract-logging$)/
+const coveredElsewhere =
+  /^(?:@harperfast\/rocksdb-js-|@koromix\/koffi-|@aws-sdk\/|abstract-logging$)/
 
 export function writeBillOfMaterials(
   tree: string,

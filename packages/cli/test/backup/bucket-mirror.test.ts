@@ -39,7 +39,7 @@ async function restore(path: string, ...args: string[]): Promise<string> {
 function beforeEach(t: TestContext, method: 'get' | 'list', hook: (path: string) => unknown): void {
   t.mock.method(Bucket.prototype, method, async function* (url: string, options?: object) {
     hook(url.slice(disk.length))
-    yield* diskBucket[method](url, options)
+    yield* method === 'get' ? diskBucket.get(url) : diskBucket.list(url, options)
   })
 }
 
