@@ -221,6 +221,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/terminal', 5, 'light', interop('install/terminal')],
   ['interop/testkit', 90, 'heavy', interop('testkit/*')],
   ['interop/timing', 75, 'alone', interop('{crash/stall,ensemble/slow-disk,security/client-tls}')],
+  ['interop/traces', 130, 'light', interop('traces/*')],
   ['interop/undo', 230, 'heavy', { ...interop('undo/undo'), ...interopPart('undo/undo', '^(?!.*partitions).*(backup:|undone)') }],
   ['interop/undo-partitions', 230, 'heavy', interopPart('undo/undo', 'partitions')],
   ['interop/forget', 140, 'heavy', interop('undo/forget')],

@@ -23,6 +23,7 @@ export function assembleLibraries(): void {
   modules.add('packages/server/dist/partitions/group-worker.js')
   modules.add('packages/server/dist/storage/file-check/scan-worker.js')
   modules.add('packages/server/dist/storage/undo/search-worker.js')
+  modules.add('packages/server/dist/tracing/trace-worker.js')
   for (const [file, text] of relocatedFiles(modules, ['.js', '.d.ts'])) {
     const target = join(rootDirectory, file)
     mkdirSync(dirname(target), { recursive: true })

@@ -32,8 +32,8 @@ export interface TracedState extends StateChange {
 export interface Tracer {
   /** Whether calls are being traced. While it is false, `callStarted` is not called. */
   readonly isActive: boolean
-  /** Called when a call is made. @returns a function that the client calls when the call settles */
-  callStarted(call: TracedCall): (error?: ZooKeeperError) => void
+  /** Called when a call is made. @returns a function that the client calls when the call settles, with `SESSION/XID` if it was sent */
+  callStarted(call: TracedCall): (error?: ZooKeeperError, requestId?: string) => void
   connectionChanged(change: TracedConnection): void
   stateChanged(change: TracedState): void
 }

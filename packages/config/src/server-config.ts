@@ -82,6 +82,8 @@ export interface ServerConfig extends StorageSettings, SecurityConfig, SessionSe
   readonly outstandingBytesMax: number
   /** `quorate.slowRequestMs`; 0 turns the log event off. If absent, the key's default applies. */
   readonly slowRequestMs?: number
+  /** `quorate.traces.endpoint`. It may contain credentials. */
+  readonly tracesEndpoint?: string
   /** `quorate.longWatchPathBytes`. If absent, the key's default applies. */
   readonly longWatchPathBytesMax?: number
   /** `quorate.memoryBytesMax`. Default: the container's limit, or the machine's memory. */
@@ -272,6 +274,9 @@ function configOf(settings: Settings, reading: ConfigReading) {
     ...autoscaleOf(settings),
     ...liveConfigOf(settings),
     ...(settings.has('quorate.logFormat') && { logFormat: settings.text('quorate.logFormat') }),
+    ...(settings.has('quorate.traces.endpoint') && {
+      tracesEndpoint: settings.text('quorate.traces.endpoint'),
+    }),
     ...partitionsOf(settings, found),
     ...connectionsOf(settings),
     ...sessionTimesOf(settings),

@@ -48,7 +48,8 @@ export {
   type Usage,
 } from './admission/traffic-report.ts'
 export type { Verdict } from './admission/admission.ts'
-export { isAnnounced, operationOf } from './front/operations.ts'
+export { changesTree, isAnnounced, operationOf } from './front/operations.ts'
+export type * from './front/request-tracer.ts'
 export { type Frame, RequestView } from './front/request-view.ts'
 export { ReadRequest } from './requests/read-request.ts'
 export { keeperResultBytesMax } from './requests/planned-reads.ts'

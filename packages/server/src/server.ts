@@ -119,7 +119,7 @@ export class Server implements RunningServer {
       }
       const { superDigest } = security.administrator ?? config
       const own = { ...options, config: { ...config, superDigest } }
-      server = new Server(own, lock, security, await loadModules(options))
+      server = new Server(own, lock, security, await loadModules(own))
       await server.#open(options.reloader)
       security.audit?.serverStarted()
       return server
@@ -136,7 +136,7 @@ export class Server implements RunningServer {
     options: ServerOptions,
     lock: Releasable | undefined,
     security: ServerSecurity,
-    { newAgent, Partitions }: OptionalModules,
+    { newAgent, Partitions, tracer }: OptionalModules,
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
     const log = (this.#log = new RateLimitedLog(options.log, monotonicMs))
@@ -152,6 +152,7 @@ export class Server implements RunningServer {
       serverId: options.ensemble?.serverId ?? 0,
       hasObserverMasters: (options.ensemble?.observerMasterPort ?? 0) !== 0,
       log,
+      tracer,
       replica: () => this.#driver.replica,
       memberships: () => this.#ensemble?.memberships,
     })
@@ -186,10 +187,9 @@ export class Server implements RunningServer {
       chooseSyncMode: () => this.#chooseSyncMode(),
       synced: (durationMs) => this.#synced(durationMs),
     })
-    this.#driver = this.#newDriver(
-      isDiskless,
-      Partitions && ((root) => this.#partition(Partitions, root, machine)),
-    )
+    const compose: ReplicaDriverOptions['compose'] =
+      Partitions && ((root) => this.#partition(Partitions, root, machine))
+    this.#driver = this.#newDriver(isDiskless, compose)
     this.#clientPort = new ClientPort<ServedConnection>(
       { ...clientPortOptionsOf(config), tls: security.clientTls, acceptJoin: options.acceptJoin },
       this.#partitions ?? this.#driver,
@@ -387,6 +387,7 @@ export class Server implements RunningServer {
       config: this.#config,
       settings: this.#config.partitions!,
       root,
+      tracer: this.#diagnosis.tracer,
       memorySlots: this.#memory.pressure.slots,
       spaceSums: this.#files.space.ledger.sums,
       machine,
@@ -400,7 +401,7 @@ export class Server implements RunningServer {
   }
 
   #newDriver(isDiskless: boolean, compose: ReplicaDriverOptions['compose']): ReplicaDriver {
-    const [config, ensemble] = [this.#config, this.#ensemble]
+    const [config, ensemble, timer] = [this.#config, this.#ensemble, this.#diagnosis.tracer?.txns]
     return new ReplicaDriver({
       ...this.#files.driverOptions({ write: (line) => this.#report(line) }),
       compose,
@@ -415,8 +416,9 @@ export class Server implements RunningServer {
       historyObserver: new ObservedHistory({
         digests: config.digestEnabled ? this.#digests : undefined,
         ensemble: ensemble?.terms,
+        timer,
       }),
-      termObserver: termObservers(this.#diagnosis, ensemble?.terms),
+      termObserver: termObservers(this.#diagnosis, ensemble?.terms, timer),
       eventEnded: () => {
         this.#diagnosis.eventEnded()
         ensemble?.eventEnded()
@@ -432,8 +434,8 @@ export class Server implements RunningServer {
   }
 
   #replicaOptions(): ReplicaOptions {
-    const options: ReplicaOptions = {
-      ...replicaOptionsOf(this.#config),
+    return {
+      ...replicaOptionsOf(this.#config, this.#ensemble?.config),
       sasl: this.#security.clientSasl,
       sessionPasswords: this.#security.sessionKeys?.passwords(),
       audit: this.#security.audit?.record,
@@ -443,9 +445,6 @@ export class Server implements RunningServer {
       admitSession: (attempt) => this.#clientPort.admitSession(attempt),
       ensembleNameChecked: (outcome) => void this.#meters.ensembleAuthCounts[outcome]++,
     }
-    if (this.#ensemble === undefined) return options
-    const { serverId, localSessionsEnabled, localSessionsUpgradingEnabled } = this.#ensemble.config
-    return { ...options, serverId, localSessionsEnabled, localSessionsUpgradingEnabled }
   }
 
   /** A member opens its ports before it loads its data, and a standalone server afterwards, as in Apache ZooKeeper. */
@@ -558,6 +557,6 @@ export class Server implements RunningServer {
     await this.#files.close(this.#driver.replica)
     if (this.#ownsSecurity) this.#security.close()
     this.#lock?.release()
-    await this.#memory.limitRead
+    await Promise.all([this.#memory.limitRead, this.#diagnosis.tracer?.stop()])
   }
 }

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { resolveConfig, type ServerConfig } from '@quorate/config'
 import type { Codec } from '@quorate/protocol'
-import type { Machine } from '../src/machine.ts'
+import type { ServerOptions } from '../src/lifecycle/server-inputs.ts'
 import { Server } from '../src/server.ts'
 import { LineLog } from './line-log.ts'
 import type { RawSession } from '../../../harness/raw-session.ts'
@@ -41,7 +41,10 @@ export function standaloneConfig(dataDir: string, lines = ''): ServerConfig {
 export async function startStandalone(
   t: TestContext,
   lines = '',
-  { dataDir = temporaryDirectory(), ...options }: { dataDir?: string; machine?: Machine } = {},
+  {
+    dataDir = temporaryDirectory(),
+    ...options
+  }: { dataDir?: string } & Partial<ServerOptions> = {},
 ) {
   const log = new LineLog()
   const server = await Server.start({ config: standaloneConfig(dataDir, lines), log, ...options })

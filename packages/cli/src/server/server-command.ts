@@ -158,6 +158,7 @@ async function start(options: AdminOptions): Promise<Running> {
       log,
       reloader,
       onWaiting,
+      traceEnvironment: process.env,
     })
     admin?.attach(server)
     return { server, admin }

@@ -82,8 +82,10 @@ export class XidSequence {
     this.#last = last
   }
 
-  next(): number {
+  /** @param isTraced whether the xid must be at least 2^30, from which servers derive a trace's ID without the zxid */
+  next(isTraced = false): number {
     this.#last = this.#last === 0x7fff_ffff ? 1 : this.#last + 1
+    if (isTraced) this.#last |= 2 ** 30
     return this.#last
   }
 }
@@ -262,7 +264,7 @@ export class Connection implements FrameSink {
     const isExtended = call.operation.isLinearizable === true && this.#readsLinearizably
     if (call.operation.isLinearizable && !isExtended) this.#sendSyncBefore(call)
     const start = this.#writer.position
-    const xid = this.#xids.next()
+    const xid = this.#xids.next(call.tracedXid !== undefined)
     try {
       const length = isExtended
         ? this.#frame(xid, OpCode.linearizableRead, (writer) => {
@@ -287,6 +289,7 @@ export class Connection implements FrameSink {
       return
     }
     call.sent(this.#writer.position - start)
+    if (call.tracedXid !== undefined) call.tracedXid = xid
     this.#window.sent(call)
     this.#inFlightByXid.set(xid, call)
     if (call.operation.holdsWrites) this.#holdsInFlight++

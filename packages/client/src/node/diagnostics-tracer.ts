@@ -14,6 +14,8 @@ import type { ZooKeeperError } from '../zookeeper-error.ts'
 export interface CallMessage extends TracedCall {
   /** Set if the call failed. */
   error?: ZooKeeperError
+  /** `SESSION/XID`. Set when a call that was sent has settled. */
+  requestId?: string
 }
 
 export const callChannelName = 'quorate.client.call'
@@ -43,7 +45,8 @@ export const diagnosticsTracer: Tracer = {
     // Stores bound to the start channel apply only inside the callback. It is empty, because the reply arrives later.
     start.runStores(message, () => {})
     end.publish(message)
-    return (failure) => {
+    return (failure, requestId) => {
+      if (requestId !== undefined) message.requestId = requestId
       if (failure !== undefined) {
         message.error = failure
         error.publish(message)

@@ -1,4 +1,5 @@
 /** A bridge from the client's diagnostics channels to OpenTelemetry. The application passes in the OpenTelemetry API. */
+import { createHash } from 'node:crypto'
 import { tracingChannel } from 'node:diagnostics_channel'
 import { callChannelName, type CallMessage } from './diagnostics-tracer.ts'
 
@@ -19,6 +20,7 @@ export interface OpenTelemetrySpan {
   setAttribute(name: string, value: string): unknown
   recordException(error: Error): void
   setStatus(status: { readonly code: number; readonly message?: string }): unknown
+  addLink?(link: { context: { traceId: string; spanId: string; traceFlags: number } }): unknown
   end(): void
 }
 
@@ -27,7 +29,7 @@ const statusError = 2
 
 /**
  * Creates an OpenTelemetry span for each request of every client in this process. Its parent is the span that is active when the call is
- * made.
+ * made. It links to the servers' trace of the request, which exists if they found it slow or sampled it.
  *
  *     import * as api from '@opentelemetry/api'
  *     const stop = traceCalls(api)
@@ -52,6 +54,11 @@ export function traceCalls(api: OpenTelemetryApi): () => void {
         span.setAttribute('error.type', call.error.code)
         span.recordException(call.error)
         span.setStatus({ code: statusError, message: call.error.message })
+      }
+      if (call.requestId !== undefined) {
+        const id = createHash('sha256').update(call.requestId).digest('hex')
+        const context = { traceId: id.slice(0, 32), spanId: id.slice(32, 48), traceFlags: 0 }
+        span.addLink?.({ context })
       }
       span.end()
     },

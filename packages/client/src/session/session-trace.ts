@@ -1,4 +1,5 @@
 /** Reports a session's calls and connections to the tracer, with the session ID. */
+import { formatSessionId } from '@quorate/protocol'
 import type { Call } from '../calls/call.ts'
 import type { ServerAddress } from '../connection/server-address.ts'
 import type { SessionClaim } from './session-claim.ts'
@@ -18,7 +19,12 @@ export class SessionTrace {
     if (!this.#tracer?.isActive) return
     const { name: op, path } = call.operation
     const sessionId = this.#claim.identity?.id
-    call.onSettled(this.#tracer.callStarted({ op, path, sessionId, server }))
+    const settled = this.#tracer.callStarted({ op, path, sessionId, server })
+    call.tracedXid = 0
+    call.onSettled((error) => {
+      const id = sessionId ?? this.#claim.identity?.id
+      settled(error, id && call.tracedXid ? `${formatSessionId(id)}/${call.tracedXid}` : undefined)
+    })
   }
 
   connectionChanged(type: TracedConnection['type'], server: ServerAddress, cause?: unknown): void {

@@ -49,6 +49,11 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     doc: 'A request that takes at least this long is logged as `REQUEST_SLOW`, with the stage that was slow. 0 turns this off.',
   },
   {
+    name: 'quorate.traces.endpoint',
+    kind: text('a URL such as http://collector:4318'),
+    doc: 'The OTLP/HTTP endpoint to which the server exports [traces](diagnostics.md#traces). It overrides the endpoint variables of OpenTelemetry. The value is hidden like a password.',
+  },
+  {
     name: 'quorate.memoryBytesMax',
     kind: integer(67_108_864, 2 ** 50, 'bytes'),
     property: 'quorate.memoryBytesMax',

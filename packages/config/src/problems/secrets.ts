@@ -3,7 +3,7 @@
 export const hidden = '<hidden>'
 
 const secretWord = 'passw(?:or)?d|passphrase|secret|superDigest|credentials?'
-const secretName = new RegExp(`${secretWord}|pwd`, 'i')
+const secretName = new RegExp(`${secretWord}|pwd|traces.endpoint`, 'i')
 /** Text after a word such as "password" in a key name is treated as a password whose "=" is missing. */
 const afterSecretWord = new RegExp(`(${secretWord})(?!(?:Path|File)?$)[^]*`, 'i')
 /** A colon before a port number ends a host name, such as `zk-secret:2888`. */

@@ -168,7 +168,10 @@ const table = {
 
   SESSION_EXPIRED: { area: 'clients', level: 'info', meaning: 'A session timed out, or an administrator ended it. Its ephemeral nodes are deleted.' },
   SESSION_EXPIRY_CAUSE: { area: 'clients', level: 'info', meaning: 'What this server knows about an expired session: `cause`, `lastContactAgoMs`, and any election or stall since that contact.', action: 'If `askServerId` is set, search that server’s log for the `sessionId`.' },
-  REQUEST_SLOW: { area: 'clients', level: 'warn', meaning: 'A request took at least `quorate.slowRequestMs`. `stage` is `queue`, `fsync`, `event-loop`, `election` or `commit`.', action: 'Check the load, the disk, the host, or the other servers, depending on the stage.' },
+  REQUEST_SLOW: { area: 'clients', level: 'warn', meaning: 'A request took at least `quorate.slowRequestMs`. `stage` is `queue`, `fsync`, `event-loop`, `election` or `commit`. With tracing, `traceId` names a [trace](diagnostics.md#traces).', action: 'Check the load, the disk, the host, or the other servers, depending on the stage.' },
+  TRACE_EXPORT_STARTED: { area: 'process', level: 'info', meaning: 'Tracing is on, or the collector accepts spans again.' },
+  TRACE_EXPORT_FAILED: { area: 'process', level: 'warn', meaning: 'Spans cannot be exported, and are dropped. Clients are not affected.', action: 'Check the collector, the endpoint and the credentials.' },
+  TRACE_SETTING_IGNORED: { area: 'configuration', level: 'warn', meaning: 'The endpoint, protocol or sampler for [traces](diagnostics.md#traces) is unusable.', action: 'Correct it, or set `OTEL_TRACES_EXPORTER=none`.' },
   SESSION_REFUSED: { area: 'clients', level: 'warn', meaning: 'A client tried to resume an ended session, or sent the wrong session password.', action: 'It must open a new session.' },
   SESSION_MOVED: { area: 'clients', level: 'warn', meaning: 'A session reconnected, so its old connection is closed.' },
   CONNECTIONS_RELEASED: { area: 'clients', level: 'info', meaning: 'A leader change closed client connections, which the fields count by [reason](diagnostics.md#released-connections). The clients reconnect with their sessions.' },

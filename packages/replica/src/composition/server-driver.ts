@@ -24,8 +24,12 @@ export interface HistoryObserver {
   replaying?(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
   /** The transaction `bytes[start, end)` was appended to the log. */
   appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
+  /** The transaction has been delivered, and is about to be applied. */
+  applying?(zxid: Zxid): void
   /** The transaction was applied to the tree: on delivery or, with `isReplay`, during a load. */
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number, isReplay: boolean): void
+  /** An fsync of the log begins. */
+  syncing?(): void
   /** The log is durable up to this transaction. */
   synced(zxid: Zxid): void
   /** The transactions after this one were removed from the log. None had been applied, so the tree stays. */

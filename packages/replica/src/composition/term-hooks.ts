@@ -17,6 +17,7 @@ export interface TermHooks {
   readonly auditor?: Auditor | undefined
   /** Called before each event. */
   entered(): void
+  applying?(proposal: Proposal): void
   /** The transaction has been applied. */
   applied(proposal: Proposal): void
   /** A learner asks the leader to resume a session. */
@@ -34,6 +35,7 @@ class HookedHost<Host extends LeaderHost | LearnerHost> {
 
   deliver(proposal: Proposal): void {
     this.hooks.entered()
+    this.hooks.applying?.(proposal)
     const { auditor } = this.hooks
     if (auditor === undefined) this.host.deliver(proposal)
     else auditor.deliver(proposal, this.host)

@@ -375,6 +375,10 @@ export class TermHost
     this.stats.counters.revalidate_count++
   }
 
+  applying({ zxid }: Proposal): void {
+    this.driver.historyObserver?.applying?.(zxid)
+  }
+
   applied(proposal: Proposal): void {
     const { zxid, bytes } = proposal
     assertInvariant(this.tree === this.#termTree, 'a term delivers to the tree it began with', zxid)

@@ -4,7 +4,7 @@
  * 1. A reply is sent only after all replies of its connection that have a lower ordinal, and each request is answered once.
  * 2. A reply that is ready early is encoded and queued, so it shows the state of that moment. A waiting read is executed when it is next.
  */
-import { assertInvariant, ErrorCode, type Zxid } from '@quorate/protocol'
+import { assertInvariant, ErrorCode, readLong, type Zxid } from '@quorate/protocol'
 import type { ClientConnection } from './client-connection.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 
@@ -88,6 +88,7 @@ export class ReplyOrder {
     )
     this.#heldByConnection.set(request.connection, held.set(request.ordinal, { request, answer }))
     this.#countHeld(answer, 1)
+    if (typeof answer !== 'function') request.zxid = readLong(answer, 4)
   }
 
   #countHeld(answer: HeldAnswer['answer'], change: 1 | -1): void {

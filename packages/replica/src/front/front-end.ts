@@ -20,6 +20,7 @@ import { invalidLength } from './frame-splitter.ts'
 import type { FrontConnection, FrontHost } from './front-connection.ts'
 import type { FrontStats } from './front-stats.ts'
 import { ReplyBuffers } from './reply-buffers.ts'
+import type { RequestTracer } from './request-tracer.ts'
 import type { Frame } from './request-view.ts'
 import { type LeasePorts, SessionLeases } from './session-leases.ts'
 import { SharedReplies } from './shared-replies.ts'
@@ -74,6 +75,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly thresholds: Thresholds
+  readonly tracer?: RequestTracer | undefined
   readonly #backend: Backend<Connection>
   readonly #options: FrontOptions
   /** A reload changes the value. */
@@ -100,6 +102,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     this.thresholds = options.thresholds ?? thresholdDefaults
     // A gateway meters the clients of lanes, and reports their slow requests.
     this.#threshold = (backend.storedLimits && options.observer) ?? { slowRequestMs: Infinity }
+    this.tracer = backend.storedLimits && options.observer?.tracer
     this.gate = new AccessGate(backend, stats.refusals, () => this.#unread.bytesMax / 2)
     this.admission = new Admission({
       ...backend,
@@ -233,8 +236,9 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
     if (type === OpCode.createSession) return
     this.admission.replied(connection.admitted, type, connection.takeReplyBytes(), frame)
     if (type === OpCode.auth || type === OpCode.sasl) this.release(connection)
-    if (latencyMs >= this.#threshold.slowRequestMs)
-      this.#options.observer!.requestSlow(connection, request, nowMs)
+    const isSlow = latencyMs >= this.#threshold.slowRequestMs
+    this.tracer?.answered(connection, request, zxid, isSlow ? latencyMs : 0)
+    if (isSlow) this.#options.observer!.requestSlow(connection, request, nowMs)
   }
 
   /**
@@ -250,7 +254,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   ): void {
     const xid = readInt32(bytes, start)
     const type = readInt32(bytes, start + 4)
-    if (this.#runConnection !== connection) {
+    if (this.#runConnection !== connection || this.tracer?.samplesRead(connection, xid) === true) {
       this.endRun()
       const receivedAtMs = connection.requestedAtMs
       this.answered(connection, { type, xid, receivedAtMs }, zxid, { bytes, start, end })
@@ -320,6 +324,7 @@ export class FrontEnd<Connection extends FrontConnection> implements Required<Fr
   /** It may drop any connection, including this one. */
   flush(connection: Connection): void {
     connection.flush()
+    if (this.tracer !== undefined && !connection.flow.isHeld) this.tracer.flushed(connection)
     if (this.#dirty.at(-1) === connection) this.#dirty.pop()
     this.#bound(connection)
   }

@@ -193,6 +193,7 @@ export class HistoryLog {
     const upTo = this.#lastZxid
     this.#syncWaiters = []
     this.#isSyncing = true
+    this.#options.observer?.syncing?.()
     this.#log.sync((error) => {
       this.#isSyncing = false
       if (this.#hasFailed) return this.#leave()

@@ -53,6 +53,8 @@ export interface OrderedRequest extends Write {
   readonly submittedAtMs?: number
   /** Its position among the connection's ordered requests, starting at 1. */
   readonly ordinal: number
+  /** The zxid of a reply that had to wait for an earlier one. */
+  zxid?: Zxid
   /** Set only while auditing. Called before the reply with the applied transaction, or with none if the request was refused here. */
   settled?: (txn?: Uint8Array) => void
   /** Set for a linearizable read: asks the current leader for its confirmation. */

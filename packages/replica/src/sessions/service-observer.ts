@@ -2,6 +2,7 @@
 import type { SessionId } from '@quorate/protocol'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontConnection } from '../front/front-connection.ts'
+import type { RequestTracer } from '../front/request-tracer.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 
 /** How a connection ended while its session lived. */
@@ -42,6 +43,8 @@ export interface AnsweredRequest {
 export interface ServiceObserver {
   /** The latency from which {@link requestSlow} is called; Infinity for never. */
   readonly slowRequestMs: number
+  /** It is unsupported, and may change in any release. */
+  readonly tracer?: RequestTracer | undefined
   requestSlow(connection: FrontConnection, request: AnsweredRequest, answeredAtMs: number): void
   sessionConnected(connection: ClientConnection): void
   /** The connection has been kept through a leader change, and this many of its writes are submitted again. */

@@ -12,6 +12,7 @@ import type {
 } from '@quorate/replica'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
+import type { ServerTracer } from '../tracing/server-tracer.ts'
 import { expiryLine, type SlowRequest, slowRequestLine } from './diagnosis-lines.ts'
 import { Recent } from './recent.ts'
 import { type ObservedRole, RoleHistory } from './role-history.ts'
@@ -25,7 +26,8 @@ export interface ServerDiagnosisOptions {
   readonly hasObserverMasters?: boolean
   /** 0 for a standalone server. */
   readonly serverId: number
-  readonly log: LogSink<LogCode>
+  readonly log: LogSink<LogCode> & { admits?(code: LogCode): boolean }
+  readonly tracer?: ServerTracer | undefined
   /** The replica and the memberships are not accessed during construction. */
   readonly replica: () => ServerReplica
   /** Returns undefined on a standalone server. */
@@ -47,7 +49,10 @@ const evidenceMsMin = 3_000
 /** The time that members get to connect to a new leader before they count as unreachable. */
 const joinMs = 1_000
 
-export class ServerDiagnosis implements Required<Omit<ServiceObserver, 'sessionResumed'>> {
+export class ServerDiagnosis implements Required<
+  Omit<ServiceObserver, 'sessionResumed' | 'tracer'>
+> {
+  readonly tracer?: ServerTracer | undefined
   readonly serverId: number
   slowRequestMs: number = Infinity
   /** On the monotonic clock. */
@@ -72,6 +77,7 @@ export class ServerDiagnosis implements Required<Omit<ServiceObserver, 'sessionR
   constructor(options: ServerDiagnosisOptions) {
     this.#options = options
     this.serverId = options.serverId
+    this.tracer = options.tracer
     this.reloaded()
     this.#setRole('looking')
   }
@@ -189,7 +195,9 @@ export class ServerDiagnosis implements Required<Omit<ServiceObserver, 'sessionR
       this.#slowest.answeredAtMs,
     )
     const during = { fsyncs: this.#longFsyncs.list(), pauses, hasElection: elections.length > 0 }
-    log.write(slowRequestLine(this.#slowest, this.#slowCount, during))
+    const line = slowRequestLine(this.#slowest, this.#slowCount, during)
+    const traceId = this.tracer?.cite(log.admits?.(line.code) ?? true)
+    log.write(traceId === undefined ? line : { ...line, fields: { ...line.fields, traceId } })
     this.#slowest = undefined
     this.#slowCount = 0
   }

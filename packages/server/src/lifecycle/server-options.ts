@@ -1,6 +1,6 @@
 /** Derives the options of the replica and the client port from the configuration. */
 import { hash } from 'node:crypto'
-import type { ServerConfig } from '@quorate/config'
+import type { EnsembleConfig, ServerConfig } from '@quorate/config'
 import type { Disk } from '@quorate/log'
 import { type DiskStorage, replicaDefaults, type ReplicaOptions } from '@quorate/replica'
 import { userSasl } from '@quorate/security/internal'
@@ -10,11 +10,16 @@ import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 import { memoryBudgetOf } from '../memory/memory-budget.ts'
 
-/** The options of a standalone server. An ensemble member adds its own. */
-export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
+/** Without `member`, these are the options of a standalone server. */
+export function replicaOptionsOf(config: ServerConfig, member?: EnsembleConfig): ReplicaOptions {
   const { digestAlgorithm = 'sha1' } = config
   return {
     ...replicaDefaults,
+    ...(member && {
+      serverId: member.serverId,
+      localSessionsEnabled: member.localSessionsEnabled,
+      localSessionsUpgradingEnabled: member.localSessionsUpgradingEnabled,
+    }),
     tickTimeMs: config.tickTimeMs,
     minSessionTimeoutMs: config.minSessionTimeoutMs,
     maxSessionTimeoutMs: config.maxSessionTimeoutMs,

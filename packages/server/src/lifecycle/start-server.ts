@@ -13,7 +13,7 @@ import type { ServerOptions } from './server-inputs.ts'
 /** {@link DiskFullSupervisor} locks the directories of a server that is started this way. */
 export interface StartOptions extends Pick<
   ServerOptions,
-  'config' | 'log' | 'machine' | 'reloader'
+  'config' | 'log' | 'machine' | 'reloader' | 'traceEnvironment'
 > {
   /** Ends the wait of a server that has not joined yet. The start then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined

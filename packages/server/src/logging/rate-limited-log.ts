@@ -18,6 +18,12 @@ export class RateLimitedLog implements LogSink<LogCode> {
     this.#nowMs = nowMs
   }
 
+  /** Whether the next line with this code would be written. */
+  admits(code: LogCode): boolean {
+    const { count = 0, startedAtMs = 0 } = this.#periodsByCode.get(code) ?? {}
+    return count < linesByCodeMax || this.#nowMs() - startedAtMs >= periodMs
+  }
+
   write(line: LogLine<LogCode>): void {
     const nowMs = this.#nowMs()
     const period = this.#periodsByCode.get(line.code)

@@ -1,6 +1,7 @@
 import { lowHalf, type Zxid } from '@quorate/protocol'
 import type { HistoryObserver } from '@quorate/replica'
 import { Recent } from '../diagnosis/recent.ts'
+import type { TxnTimer } from '../tracing/txn-timer.ts'
 
 /** Apache ZooKeeper records the tree's digest every `interval` zxids, and keeps `entriesMax` of them. */
 const interval = 128
@@ -45,10 +46,12 @@ export interface ObservedHistoryOptions {
   readonly digests: DigestHistory | undefined
   /** Undefined on a standalone server, which also records no digests while it replays its log. */
   readonly ensemble: { appended(lengthBytes: number): void } | undefined
+  /** Undefined unless tracing is on. */
+  readonly timer?: TxnTimer | undefined
 }
 
-/** Feeds the proposal sizes and tree digests that the four-letter words report. */
-export class ObservedHistory implements Required<Omit<HistoryObserver, 'tailTruncated'>> {
+/** Feeds the proposal sizes and tree digests that the four-letter words report, and the traces. */
+export class ObservedHistory implements Required<HistoryObserver> {
   readonly ignoresReplay = true
   readonly #options: ObservedHistoryOptions
 
@@ -56,19 +59,37 @@ export class ObservedHistory implements Required<Omit<HistoryObserver, 'tailTrun
     this.#options = options
   }
 
-  appended(_zxid: Zxid, _bytes: Uint8Array, start: number, end: number): void {
+  appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     this.#options.ensemble?.appended(end - start)
+    this.#options.timer?.appended(zxid, bytes, start)
+  }
+
+  applying(zxid: Zxid): void {
+    this.#options.timer?.applying(zxid)
   }
 
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     this.#options.digests?.record(zxid, bytes, start, end)
+    this.#options.timer?.applied(zxid)
   }
 
   replaying(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (this.#options.ensemble !== undefined) this.applied(zxid, bytes, start, end)
   }
 
-  synced(): void {}
+  syncing(): void {
+    this.#options.timer?.syncing()
+  }
 
-  loaded(): void {}
+  synced(zxid: Zxid): void {
+    this.#options.timer?.synced(zxid)
+  }
+
+  tailTruncated(): void {
+    this.loaded()
+  }
+
+  loaded(): void {
+    this.#options.timer?.clear()
+  }
 }

@@ -8,6 +8,7 @@ import type { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import type { Digest } from '../monitoring/digest-history.ts'
 import type { GroupFigures } from '../monitoring/group-figures.ts'
+import type { TxnTiming } from '../tracing/trace-spans.ts'
 
 export interface GroupSetup {
   readonly group: GroupId
@@ -20,6 +21,8 @@ export interface GroupSetup {
   /** The text of the membership with which to create the group's directory. Undefined if it exists. */
   readonly firstMembership: string | undefined
   readonly isAudited: boolean
+  /** Undefined unless tracing is on. */
+  readonly traceRatio?: number | undefined
   /** See `SharedPressure.slots`. */
   readonly memorySlots: Uint32Array
   readonly spaceSums: BigInt64Array
@@ -55,6 +58,7 @@ export type FromGroup =
 export type GroupReport =
   | { readonly type: 'log'; readonly line: LogLine<LogCode> }
   | { readonly type: 'audit'; readonly events: readonly AuditEvent[] }
+  | { readonly type: 'timing'; readonly timing: TxnTiming }
   | { readonly type: 'loaded' }
   /** Every half tick. The digests are those since the last such report. */
   | {

@@ -24,11 +24,13 @@ import type { FileMembershipStore } from '../membership-store/file-membership-st
 import { DigestHistory, ObservedHistory } from '../monitoring/digest-history.ts'
 import { groupFiguresOf } from '../monitoring/group-figures.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
+import { termObservers } from '../monitoring/term-observers.ts'
 import { ReplicaDriver } from '../replica-driver.ts'
 import { claimEngine } from '../storage/engine-check.ts'
 import { writeLayoutId } from '../storage/group-directories.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { ReplicaFiles } from '../storage/replica-files.ts'
+import type { TxnTimer } from '../tracing/txn-timer.ts'
 import { openMemberships, writeFirstMembership } from './group-memberships.ts'
 import type { GroupReport, GroupSetup } from './group-messages.ts'
 import { MemoryMonitor } from '../memory/memory-monitor.ts'
@@ -68,7 +70,7 @@ export class GroupServer {
         await writeFirstMembership(disk, config.dataDir, firstMembership)
       }
       await claimEngine(disk, { ...config, ensemble })
-      return new GroupServer(setup, owner)
+      return new GroupServer(setup, owner, await timerOf(setup, owner))
     } catch (error) {
       owner.report(failureOf(error instanceof ServerError ? error : recoveryFailed(error)))
       owner.report({ type: 'stopped' })
@@ -76,7 +78,7 @@ export class GroupServer {
     }
   }
 
-  private constructor(setup: GroupSetup, owner: GroupOwner) {
+  private constructor(setup: GroupSetup, owner: GroupOwner, timer: TxnTimer | undefined) {
     const { config, ensemble } = setup
     const meters = this.#meters
     this.#setup = setup
@@ -109,7 +111,7 @@ export class GroupServer {
       })
     const replica = (): ReplicaDriver['replica'] => this.#driver.replica
     this.#terms = ensemble && new TermRecord({ serverId: ensemble.engine.serverId, log, replica })
-    this.#driver = this.#newDriver()
+    this.#driver = this.#newDriver(timer)
   }
 
   /** Runs an event of the replica, unless the replica has stopped. */
@@ -127,7 +129,7 @@ export class GroupServer {
     this.#files.reloaded(this.#setup.config, this.#driver.replica)
   }
 
-  #newDriver(): ReplicaDriver {
+  #newDriver(timer: TxnTimer | undefined): ReplicaDriver {
     const { group, patterns, config } = this.#setup
     const terms = this.#terms
     const write: LogSink<LogCode>['write'] = (line) => {
@@ -144,8 +146,9 @@ export class GroupServer {
       historyObserver: new ObservedHistory({
         digests: config.digestEnabled ? this.#digests : undefined,
         ensemble: terms,
+        timer,
       }),
-      termObserver: terms,
+      termObserver: termObservers(terms, timer),
       eventEnded: () => this.#isRecovered && terms?.meters.observe(this.#driver.replica.state),
       failed: (error) => this.#fail(error),
     })
@@ -233,6 +236,13 @@ export class GroupServer {
     await this.#files.close(this.#driver.replica)
     this.#owner.report({ type: 'stopped' })
   }
+}
+
+async function timerOf(setup: GroupSetup, owner: GroupOwner): Promise<TxnTimer | undefined> {
+  const { config, traceRatio: ratio } = setup
+  if (ratio === undefined) return undefined
+  const { TxnTimer: Timer } = await import('../tracing/txn-timer.ts')
+  return new Timer({ config, ratio, timed: (timing) => owner.report({ type: 'timing', timing }) })
 }
 
 function failureOf(error: ServerError): GroupReport {

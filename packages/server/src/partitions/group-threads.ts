@@ -68,6 +68,7 @@ export class GroupThreads implements LocalReplicas {
       memorySlots,
       spaceSums,
       isAudited: audit !== undefined,
+      traceRatio: this.#options.tracer?.ratio,
     })
     const { loaded } = replica
     this.#replicaByGroup.set(group, replica)

@@ -8,6 +8,7 @@ import { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
 import type { HostedFigures } from '../monitoring/group-figures.ts'
+import type { ServerTracer } from '../tracing/server-tracer.ts'
 import type { GroupFailure, GroupReport } from './group-messages.ts'
 
 export interface GroupHost {
@@ -15,6 +16,7 @@ export interface GroupHost {
   readonly serverId: number
   readonly log: LogSink<LogCode>
   readonly audit: AuditSink | undefined
+  readonly tracer?: ServerTracer | undefined
   readonly figures: HostedFigures
   /** Runs an event of the root group's driver. */
   readonly enter: (event: () => void) => void
@@ -50,6 +52,8 @@ export abstract class HostedGroup {
         return this.#log(report.line)
       case 'audit':
         return this.#host.audit?.(report.events)
+      case 'timing':
+        return this.#host.tracer?.timed({ ...report.timing, group: this.#group })
       case 'figures':
         if (this.#stopped !== undefined) return
         return this.#host.figures.reported(this.#group, report.figures, report.digests)

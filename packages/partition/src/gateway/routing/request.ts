@@ -34,6 +34,8 @@ export class Request {
   receivedAtMs = 0
   /** When a write or sync was last sent to its group. */
   submittedAtMs: number | undefined = undefined
+  /** The zxid in its group's reply. Set only while tracing. */
+  zxid: number | undefined = undefined
   /** The last event from another group that the client may have seen before it sent this request. */
   foreignEventAt: Moment = 0
   sentAt: Moment = 0

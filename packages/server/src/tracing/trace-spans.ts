@@ -1,0 +1,124 @@
+/** Turns what one server has measured into spans. Times are those of `performance.now()`, which all threads of a process share. */
+import { hash } from 'node:crypto'
+import { formatSessionId, opName, type SessionId, type Zxid } from '@quorate/protocol'
+
+interface Identity {
+  readonly sessionId: SessionId
+  readonly xid: number
+  /** Undefined unless the request is a write. */
+  readonly zxid: Zxid | undefined
+  /** OpCode */
+  readonly type: number
+  readonly rank: number
+  readonly isSlow: boolean
+  readonly receivedAtMs: number
+}
+
+/** A request on the server that its client is connected to. */
+export interface RequestTiming extends Identity {
+  readonly address: string
+  readonly submittedAtMs: number | undefined
+  readonly answeredAtMs: number
+  flushedAtMs?: number
+}
+
+/** A transaction on one replica. */
+export interface TxnTiming extends Identity {
+  readonly group?: number
+  readonly role: string
+  /** How much longer than usual it took to arrive from the leader. */
+  readonly lateMs: number
+  readonly syncStartedAtMs: number
+  readonly syncedAtMs: number
+  readonly committedAtMs: number
+  readonly appliedAtMs: number
+}
+
+export type Timing = RequestTiming | TxnTiming
+
+export interface SpanTree {
+  readonly name: string
+  readonly startMs: number
+  readonly endMs: number
+  readonly attributes?: Readonly<Record<string, string | number | boolean | undefined>>
+  readonly children?: readonly SpanTree[]
+}
+
+/** Either the root span of a trace, or children of it. */
+export interface TracePart {
+  readonly traceId: string
+  readonly rootId: string
+  readonly isRoot: boolean
+  readonly spans: readonly SpanTree[]
+}
+
+/**
+ * Some clients restart their xids on each connection, so the zxid or the time tells their requests apart. An xid from 2^30 counts as
+ * unique, which lets `traceCalls` of Quorate's client derive the same IDs without a reply.
+ */
+export function idsOf(timing: Timing): Pick<TracePart, 'traceId' | 'rootId'> {
+  const { sessionId, xid, zxid, receivedAtMs } = timing
+  const suffix = xid >= 2 ** 30 ? '' : `/${zxid ?? `@${receivedAtMs}`}`
+  const digest = hash('sha256', `${formatSessionId(sessionId)}/${xid}${suffix}`)
+  return { traceId: digest.slice(0, 32), rootId: digest.slice(32, 48) }
+}
+
+export function partsOf(timings: readonly Timing[], serverId: number): TracePart[] {
+  const txns = timings.filter((it) => 'role' in it)
+  return timings.map((timing) => {
+    const ids = idsOf(timing)
+    if ('role' in timing) return { ...ids, isRoot: false, spans: txnSpans(timing, serverId) }
+    const txn = txns.find(({ rank, zxid }) => rank === timing.rank && zxid === timing.zxid)
+    return { ...ids, isRoot: true, spans: [requestSpan(timing, txn)] }
+  })
+}
+
+function requestSpan(request: RequestTiming, txn: TxnTiming | undefined): SpanTree {
+  const { receivedAtMs, submittedAtMs, answeredAtMs, flushedAtMs } = request
+  const children = [span('admission', receivedAtMs, submittedAtMs ?? answeredAtMs)]
+  if (submittedAtMs !== undefined) {
+    if (txn === undefined) children.push(span('commit', submittedAtMs, answeredAtMs))
+    else if (txn.role !== 'leading') children.push(span('forward', submittedAtMs, txn.receivedAtMs))
+  }
+  if (flushedAtMs !== undefined) children.push(span('reply', answeredAtMs, flushedAtMs))
+  const name = opName(request.type) ?? 'unknown'
+  const attributes = {
+    ...attributesOf(request),
+    'db.system.name': 'zookeeper',
+    'db.operation.name': name,
+    'client.address': request.address,
+  }
+  return { ...span(name, receivedAtMs, flushedAtMs ?? answeredAtMs), attributes, children }
+}
+
+function txnSpans(txn: TxnTiming, serverId: number): SpanTree[] {
+  const { receivedAtMs, syncStartedAtMs, committedAtMs } = txn
+  const place = serverId === 0 ? '' : ` on server ${serverId}`
+  const children = [span(`fsync${place}`, syncStartedAtMs, txn.syncedAtMs)]
+  if (syncStartedAtMs - receivedAtMs >= 5)
+    children.push(span(`fsync queue${place}`, receivedAtMs, syncStartedAtMs))
+  const attributes = {
+    ...attributesOf(txn),
+    'zookeeper.transaction': opName(txn.type),
+    'quorate.role': txn.role,
+    'quorate.group': txn.group,
+    'quorate.late_ms': Math.floor(txn.lateMs),
+  }
+  return [
+    { ...span(`quorum${place}`, receivedAtMs, committedAtMs), attributes, children },
+    span(`apply${place}`, committedAtMs, txn.appliedAtMs),
+  ]
+}
+
+function attributesOf({ sessionId, xid, zxid, isSlow }: Timing): SpanTree['attributes'] {
+  return {
+    'zookeeper.session': formatSessionId(sessionId),
+    'zookeeper.xid': xid,
+    'zookeeper.zxid': zxid && `0x${zxid.toString(16)}`,
+    'quorate.slow': isSlow,
+  }
+}
+
+function span(name: string, startMs: number, endMs: number): SpanTree {
+  return { name, startMs, endMs }
+}

@@ -1,0 +1,67 @@
+/** The entry point of the export thread. It receives parts of traces, or undefined to stop, and reports the outcome of each export. */
+import { randomBytes } from 'node:crypto'
+import { parentPort, workerData } from 'node:worker_threads'
+import { ROOT_CONTEXT, type SpanContext, SpanKind, trace, TraceFlags } from '@opentelemetry/api'
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
+import * as resources from '@opentelemetry/resources'
+import * as sdk from '@opentelemetry/sdk-trace'
+import type { SpanTree, TracePart } from './trace-spans.ts'
+
+const port = parentPort!
+const { url, serverId, version } = workerData as { url: string; serverId: number; version: string }
+const exporter = new OTLPTraceExporter({ url })
+const processor = new sdk.BatchSpanProcessor({
+  exporter: {
+    export: (spans, done) =>
+      exporter.export(spans, (result) => {
+        port.postMessage(result.code ? causeOf(result.error) : undefined)
+        done(result)
+      }),
+    shutdown: () => exporter.shutdown(),
+  },
+  scheduledDelayMillis: 0,
+  maxQueueSize: 4_096,
+})
+/** The IDs of the span that is being created. */
+const next = { traceId: '', spanId: '' }
+const detectors = [resources.resourceAttributesEnvDetector, resources.serviceNameEnvDetector]
+const provider = new sdk.TracerProvider({
+  resource: resources
+    .resourceFromAttributes({
+      'service.name': 'quorate',
+      'service.version': version,
+      'service.instance.id': String(serverId),
+    })
+    .merge(resources.detectResources({ detectors })),
+  sampler: new sdk.AlwaysOnSampler(),
+  idGenerator: { generateTraceId: () => next.traceId, generateSpanId: () => next.spanId },
+  spanProcessors: [processor],
+})
+const tracer = provider.getTracer('@quorate/server', version)
+let originMs = performance.timeOrigin
+
+/** An error's message may quote the endpoint, a header or the collector's reply. */
+function causeOf(error: (Error & { readonly code?: string | number }) | undefined): string {
+  if (typeof error?.code === 'number') return `HTTP status ${error.code}`
+  return error?.code ?? 'the collector is overloaded or does not answer'
+}
+
+function record(tree: SpanTree, parent: SpanContext, isRoot = false): void {
+  next.traceId = parent.traceId
+  next.spanId = isRoot ? parent.spanId : randomBytes(8).toString('hex')
+  const kind = isRoot ? SpanKind.SERVER : SpanKind.INTERNAL
+  const options = { kind, root: isRoot, startTime: originMs + tree.startMs }
+  const span = tracer.startSpan(tree.name, options, trace.setSpanContext(ROOT_CONTEXT, parent))
+  span.setAttributes(tree.attributes ?? {}).end(originMs + tree.endMs)
+  for (const child of tree.children ?? []) record(child, span.spanContext())
+}
+
+port.on('message', (parts: readonly TracePart[] | undefined): void => {
+  if (parts === undefined) return void provider.shutdown().finally(() => process.exit())
+  // The origin is more precise than Date, but does not follow a step of the clock.
+  const [beforeMs, wallMs, afterMs] = [performance.now(), Date.now(), performance.now()]
+  if (wallMs < originMs + beforeMs - 2 || wallMs > originMs + afterMs + 2)
+    originMs = wallMs - afterMs
+  for (const { traceId, rootId: spanId, isRoot, spans } of parts)
+    for (const it of spans) record(it, { traceId, spanId, traceFlags: TraceFlags.SAMPLED }, isRoot)
+})
