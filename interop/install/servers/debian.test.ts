@@ -136,7 +136,7 @@ describe('the Debian package', () => {
     await machines.run(
       'for n in 1 2 3; do ssh zk$n tar -cC old/backups . | ssh zk2 tar -xC /var/backups --one-top-level=quorate; done',
     )
-    const restore = block('backup', '/var/lib/quorate --to-time').replace(
+    const restore = block('backup', 'quorate /var/lib/quorate --to-time').replace(
       /--to-time .*/,
       '--storage rocksdb',
     )

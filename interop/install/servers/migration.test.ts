@@ -121,7 +121,9 @@ step('ZooKeeper is purged without stopping Quorate', 'node', async () => {
 
 step('the dependent unit starts Quorate, with its settings and files', 'node', async () => {
   brokers = undefined
-  await machines.onServers(`${block('backup', 'quorate.backup.dir')} systemctl stop broker quorate`)
+  await machines.onServers(
+    `${block('backup', 'quorate.backup.dir=/')} systemctl stop broker quorate`,
+  )
   const reports = await machines.onServers(`systemctl start broker; systemctl is-enabled quorate
     ! find /{etc,var/lib,var/log,var/backups}/quorate -nouser -o -nogroup -o -xtype l | grep . &&
       quorate server --check-unit quorate`)
