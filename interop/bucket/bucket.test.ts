@@ -16,10 +16,16 @@ const [a, b, large] = [Buffer.from('a'), Buffer.from('b'), randomBytes(16 * 2 **
 test('lists and deletes more than a page, and nothing of a sibling prefix', async (t) => {
   const { bucket, url, names } = await faultyStore(t)
   const urls = Array.from({ length: 1_001 }, (_, i) => `${url}/${i}`)
-  await Promise.all([...urls, `${url}2/x`].map((each) => bucket.put(each, a)))
+  for (const each of [...urls, `${url}2/x`]) await bucket.put(each, a)
   assert.equal((await names()).length, urls.length)
   await bucket.delete(urls)
   assert.deepEqual([await names(), await names(`${url}2`)], [[], ['x']])
+})
+
+test("a proxy's page is not an empty listing", async (t) => {
+  const { inject, names } = await faultyStore(t)
+  inject(/./, ({ response }) => response.end('<html><body>Maintenance</body></html>'))
+  await assert.rejects(names(), { code: 'InvalidReply' })
 })
 
 test('a conditional put survives a lost reply, and loses a race', async (t) => {

@@ -117,45 +117,41 @@ test('a damaged snapshot is not uploaded', async (t) => {
   assert.deepEqual(lines, [])
 })
 
-test(
-  'a backup is continued in its copy, from a directory to a bucket and back',
-  options,
-  async (t) => {
-    const { bucket, url, names, lines } = await faultyStore(t)
-    const [before, after] = [temporaryDirectory(), temporaryDirectory()]
-    const configuration = [`quorate.backup.dir=${before}`, 'quorate.backup.interval=60s']
-    await using server = await startQuorate({ configuration })
-    await using zk = new ZooKeeper(server.address)
-    const switchTo = (place: string): void => {
-      server.configure('quorate.backup.dir', place)
-      server.program.signal('SIGHUP')
-    }
-    await untilArchived(before)
-    await zk.create('/a', '')
-    await untilArchived(before)
-    for (const name of fs.readdirSync(before, { recursive: true, encoding: 'utf8' })) {
-      const path = `${before}/${name}`
-      if (fs.statSync(path).isDirectory()) await bucket.put(`${url}/${name}/`, '')
-      else await bucket.put(`${url}/${name}`, fs.readFileSync(path))
-    }
-    lines.length = 0
-    switchTo(url)
-    await until(() => lines.length > 0)
-    await zk.create('/b', '')
-    await until(() => /PUT \S+log\..*PUT \S+backup\.json/.test(lines.join(' ')))
-    for (const name of (await names()).filter((each) => !each.endsWith('/'))) {
-      fs.mkdirSync(dirname(`${after}/${name}`), { recursive: true })
-      fs.writeFileSync(`${after}/${name}`, await bucket.read(`${url}/${name}`))
-    }
-    switchTo(after)
-    await zk.create('/c', '')
-    await untilArchived(after)
-    assert.equal(backupsIn(after).length, 1)
-    assert.doesNotMatch(server.program.output, /BACKUP_(?:FAILED|ARCHIVE_ENDED)/)
-    const dataDirectory = temporaryDirectory()
-    await quorate.run(['restore', after, dataDirectory])
-    await using rescue = await startQuorate({ dataDirectory })
-    await using restored = new ZooKeeper(rescue.address)
-    for (const path of ['/a', '/b', '/c']) await restored.get(path)
-  },
-)
+test('a backup continues in a copy, in a bucket and back on disk', options, async (t) => {
+  const { bucket, url, names, lines } = await faultyStore(t)
+  const [before, after] = [temporaryDirectory(), temporaryDirectory()]
+  const configuration = [`quorate.backup.dir=${before}`, 'quorate.backup.interval=60s']
+  await using server = await startQuorate({ configuration })
+  await using zk = new ZooKeeper(server.address)
+  const switchTo = async (place: string): Promise<void> => {
+    server.configure('quorate.backup.dir', place)
+    await quorate.run(['reload', '--pid', `${server.pid}`])
+  }
+  await untilArchived(before)
+  await zk.create('/a', '')
+  await untilArchived(before)
+  for (const name of fs.readdirSync(before, { recursive: true, encoding: 'utf8' })) {
+    const path = `${before}/${name}`
+    if (fs.statSync(path).isDirectory()) await bucket.put(`${url}/${name}/`, Buffer.alloc(0))
+    else await bucket.put(`${url}/${name}`, fs.readFileSync(path))
+  }
+  lines.length = 0
+  await switchTo(url)
+  await until(() => lines.length > 0)
+  await zk.create('/b', '')
+  await until(() => /PUT \S+log\..*PUT \S+backup\.json/.test(lines.join(' ')))
+  for (const name of (await names()).filter((each) => !each.endsWith('/'))) {
+    fs.mkdirSync(dirname(`${after}/${name}`), { recursive: true })
+    fs.writeFileSync(`${after}/${name}`, await bucket.read(`${url}/${name}`))
+  }
+  await switchTo(after)
+  await zk.create('/c', '')
+  await untilArchived(after)
+  assert.equal(backupsIn(after).length, 1)
+  assert.doesNotMatch(server.program.output, /BACKUP_(?:FAILED|ARCHIVE_ENDED)/)
+  const dataDirectory = temporaryDirectory()
+  await quorate.run(['restore', after, dataDirectory])
+  await using rescue = await startQuorate({ dataDirectory })
+  await using restored = new ZooKeeper(rescue.address)
+  for (const path of ['/a', '/b', '/c']) await restored.get(path)
+})

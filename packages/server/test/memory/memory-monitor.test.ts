@@ -102,10 +102,12 @@ it("frees a group's garbage when the process nears the budget", (t) => {
 })
 
 it('counts the child process of scheduled backups before it runs', () => {
-  const backup = standaloneConfig('data', 'quorate.backup.dir=/backups').backup!
-  const gauge = new FakeGauge()
-  const monitor = new MemoryMonitor({ config: { ...config, backup }, gauge, log: { write() {} } })
-  monitor.start()
-  monitor.stop()
-  assert.equal(monitor.usedBytes - gauge.read().residentBytes, 32 * 2 ** 20)
+  for (const [place, mebibytes] of Object.entries({ '/backups': 32, 's3://backups': 64 })) {
+    const backup = standaloneConfig('data', `quorate.backup.dir=${place}`).backup!
+    const gauge = new FakeGauge()
+    const monitor = new MemoryMonitor({ config: { ...config, backup }, gauge, log: { write() {} } })
+    monitor.start()
+    monitor.stop()
+    assert.equal(monitor.usedBytes - gauge.read().residentBytes, mebibytes * 2 ** 20)
+  }
 })

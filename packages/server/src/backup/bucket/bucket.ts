@@ -1,7 +1,12 @@
 /** The objects of an S3 bucket. Each method takes a URL in the form that `parseBucketUrl` returns, and throws `BucketError`. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CompletedPart, S3 } from '@aws-sdk/client-s3'
+import type {
+  CompletedPart,
+  ListObjectsV2Output,
+  ListObjectsV2Request,
+  S3,
+} from '@aws-sdk/client-s3'
 import { BucketError } from './bucket-error.ts'
 import { S3Connection } from './s3-connection.ts'
 
@@ -42,8 +47,7 @@ export class Bucket {
     const query = { ...bucket, Prefix, Delimiter: isRecursive ? undefined : '/' }
     let token: string | undefined
     do {
-      const input = { ...query, ContinuationToken: token }
-      const page = await this.#s3.send('ListBucket', (s3) => s3.listObjectsV2(input))
+      const page = await this.#page({ ...query, ContinuationToken: token })
       for (const { Key, Size, LastModified } of page.Contents ?? [])
         yield { name: Key!.slice(Prefix.length), bytes: Size!, modifiedAtMs: Number(LastModified) }
       for (const folder of page.CommonPrefixes ?? [])
@@ -55,8 +59,7 @@ export class Bucket {
   /** Undefined if there is no such object. Unlike HEAD, a listing tells that from a missing bucket or permission. */
   async size(url: string): Promise<number | undefined> {
     const { Key: Prefix, ...bucket } = objectAt(url)
-    const input = { ...bucket, Prefix, Delimiter: '/' }
-    const page = await this.#s3.send('ListBucket', (s3) => s3.listObjectsV2(input))
+    const page = await this.#page({ ...bucket, Prefix, Delimiter: '/' })
     return page.Contents?.find(({ Key }) => Key === Prefix)?.Size
   }
 
@@ -159,6 +162,15 @@ export class Bucket {
         if (failed) throw Object.assign(new Error(failed.Message), { code: failed.Code })
       })
     }
+  }
+
+  #page(input: ListObjectsV2Request): Promise<ListObjectsV2Output> {
+    return this.#s3.send('ListBucket', async (s3) => {
+      const page = await s3.listObjectsV2(input)
+      // The SDK reads any other document, such as a proxy's page, as an empty listing.
+      if (page.IsTruncated === false || page.NextContinuationToken) return page
+      throw Object.assign(new Error('the reply is not a listing'), { code: 'InvalidReply' })
+    })
   }
 
   async #ifAbsent(url: string, put: (s3: S3, condition?: '*') => Promise<unknown>): Promise<void> {
