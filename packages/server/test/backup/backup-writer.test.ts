@@ -91,12 +91,12 @@ it('adds no backup if the data was replaced while it was taken', async () => {
   assert.equal(calls.at(-1), 'diverged')
 })
 
-it('reads the directory again after a failed write', async () => {
+it('reads the directory again after a failed write, and reports a backup that is gone', async () => {
   const { writer, calls, failing } = await writerWith([7, 5, 5])
   failing.add('append')
   await assert.rejects(writer.archive(), /full/)
   await writer.archive()
-  assert.deepEqual(calls, ['append 0', 'newest'])
+  assert.deepEqual(calls, ['append 0', 'newest', 'ended'])
 })
 
 it('renews the manifest of an idle log rarely, but archives a transaction at once', async (t) => {
