@@ -21,7 +21,19 @@ export interface Exchange {
 
 type Fault = (exchange: Exchange) => unknown
 
-export const minio = await Minio.start()
+export interface FaultyStore {
+  readonly bucket: Bucket
+  /** A prefix of this test's own. */
+  readonly url: string
+  readonly port: number
+  readonly lines: string[]
+  /** Applies to the next `count` requests whose line matches. Default: all. */
+  readonly inject: (pattern: RegExp, fault: Fault, count?: number) => void
+  readonly heal: () => void
+  readonly names: (folder?: string) => Promise<string[]>
+}
+
+export const minio: Minio = await Minio.start()
 after(() => minio[Symbol.asyncDispose]())
 
 export function refuse(status: number, code: string, headers = {}): Fault {
@@ -35,7 +47,7 @@ export const loseReply: Fault = async ({ forward, response }) => {
   response.destroy()
 }
 
-export async function faultyStore(t: TestContext, tls?: ServerOptions) {
+export async function faultyStore(t: TestContext, tls?: ServerOptions): Promise<FaultyStore> {
   const lines: string[] = []
   const faults: { pattern: RegExp; fault: Fault; count: number }[] = []
   const serve = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -67,8 +79,7 @@ export async function faultyStore(t: TestContext, tls?: ServerOptions) {
     url,
     port,
     lines,
-    inject: (pattern: RegExp, fault: Fault, count = Infinity) =>
-      void faults.push({ pattern, fault, count }),
+    inject: (pattern, fault, count = Infinity) => void faults.push({ pattern, fault, count }),
     heal: () => void faults.splice(0),
     names: async (folder = url) =>
       (await collect(bucket.list(folder, { isRecursive: true }))).map(({ name }) => name),
