@@ -21,6 +21,7 @@ import { placed } from '../../../server/test/partitions/placed-units.ts'
 import { AdminPort } from '../../../testkit/src/server/admin-port.ts'
 import { quorate } from '../../src/commands.ts'
 import { backupsIn, untilArchived } from '../restore/archive.ts'
+import { assertSameFromBucket } from '../restore/disk-bucket.ts'
 import { runTool } from '../tool-run.ts'
 
 const effects = (notices: readonly string[]) =>
@@ -228,6 +229,8 @@ for (const [mode, lines] of Object.entries(linesByMode)) {
       `${file} ${dataDir} --replace --dry-run`,
     ])
       assert.deepEqual(await restore(line), expected, line)
+    await assertSameFromBucket(backups, point.split(' '))
+    await assertSameFromBucket(earlier, empty.split(' '))
     assert.match((await restore(`${file} ${empty}`)).join(), /to off .*gone, kept.*No later rules/)
     assert.deepEqual(await restore(`${backups} ${dataDir} --replace --dry-run`), [])
     if (mode === 'memory') {
