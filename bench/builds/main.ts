@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path'
 import { setTimeout as elapsed } from 'node:timers/promises'
+import { startOtlpReceiver } from '../../harness/otlp-receiver.ts'
 import { freePort } from '../../harness/ports.ts'
 import { runChecked } from '../../harness/run-program.ts'
 import { Poller } from '../admin/poller.ts'
@@ -24,6 +25,7 @@ type Ratios = Readonly<Record<'throughput' | 'cpu', number>>
 const options = parseOptions({
   other: '',
   polled: false,
+  traced: false,
   pairs: count(16),
   seconds: positive(8),
   connections: count(20),
@@ -37,7 +39,11 @@ const swapIntervalMs = 100
 const warmUpSeconds = 4
 const poller = options.polled ? new Poller(await freePort()) : undefined
 const settings = snapshotEvery(1_000_000)
-const thisBuild = quorate('this', { settings: [...settings, ...(poller?.serverSettings ?? [])] })
+await using collector = options.traced ? await startOtlpReceiver() : undefined
+const tracing = collector === undefined ? [] : [`quorate.traces.endpoint=${collector.url}`]
+const thisBuild = quorate('this', {
+  settings: [...settings, ...tracing, ...(poller?.serverSettings ?? [])],
+})
 const otherBuild = quorate('other', { settings, checkout: resolve(options.other) })
 
 async function pin(pid: number, core: number): Promise<void> {
@@ -101,5 +107,6 @@ while (pairs.length < options.pairs) {
   pairs.push({ throughput: Math.sqrt(a.throughput * b.throughput), cpu: Math.sqrt(a.cpu * b.cpu) })
   console.log(JSON.stringify({ pair: pairs.length, ...pairs.at(-1) }))
 }
+if (collector?.spans.length === 0) throw new Error('The server has exported no spans.')
 const result = { throughput: summary(pairs, 'throughput'), cpu: summary(pairs, 'cpu') }
 console.log(JSON.stringify(result))
