@@ -21,8 +21,8 @@ const otherFailuresMax = 3
 interface Attempt {
   readonly leaderId: number
   readonly sinceMs: number
-  /** A peer's election connection ended or its vote changed, which suggests a crash or a race rather than a blocked port. */
-  hasLostPeer: boolean
+  /** The peers whose election connection ended or whose vote changed, which suggests a crash or a race rather than a blocked port. */
+  readonly lostIds: Set<number>
 }
 
 export class LeaderAvoidance {
@@ -48,13 +48,18 @@ export class LeaderAvoidance {
 
   /** This server begins to lead or to follow. */
   began(leaderId: number, nowMs: number): void {
-    this.#attempt = { leaderId, sinceMs: nowMs, hasLostPeer: false }
+    this.#attempt = { leaderId, sinceMs: nowMs, lostIds: new Set() }
   }
 
   peerLost(serverId: number): void {
     const attempt = this.#attempt
     if (attempt?.leaderId === serverId || attempt?.leaderId === this.#serverId)
-      attempt.hasLostPeer = true
+      attempt.lostIds.add(serverId)
+  }
+
+  /** The peer is still in the round that began this attempt, so it has not restarted. Its connection was only replaced. */
+  peerStayed(serverId: number): void {
+    this.#attempt?.lostIds.delete(serverId)
   }
 
   served(): void {
@@ -87,7 +92,7 @@ export class LeaderAvoidance {
     // The leader has rejected this server for being ahead, and could not fetch its history. Electing it again would only waste epochs.
     if (progress === 'epoch') return this.#avoided.has(this.#serverId)
     if (nowMs - attempt.sinceMs < this.#attemptMsMin) return false
-    if (!attempt.hasLostPeer || this.#hasAssumedCrash) return true
+    if (attempt.lostIds.size === 0 || this.#hasAssumedCrash) return true
     this.#hasAssumedCrash = true
     return false
   }

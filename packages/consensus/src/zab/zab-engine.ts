@@ -235,6 +235,7 @@ export class ZabEngine {
     if (notification.state === PeerState.following)
       this.#newerLeader.followed(notification.peerEpoch)
     if (notification.state === PeerState.leading) this.#leaderHeard(from, notification.peerEpoch)
+    if (notification.electionEpoch === this.#election.vote.round) this.#avoidance.peerStayed(from)
     this.#election.received(from, notification)
   }
 
