@@ -45,7 +45,7 @@ export async function startStandalone(
     dataDir = temporaryDirectory(),
     ...options
   }: { dataDir?: string } & Partial<ServerOptions> = {},
-) {
+): Promise<{ server: Server; log: LineLog; port: number; dataDir: string }> {
   const log = new LineLog()
   const server = await Server.start({ config: standaloneConfig(dataDir, lines), log, ...options })
   t.after(() => server.stop())
