@@ -173,9 +173,12 @@ export class Network {
   #answer(dial: Dial, pauseUs = 0): void {
     const { near, target } = dial
     const isGone = near.isOver || near.life !== near.host.life
-    if (isGone || near.isSilent || !target.isUp) return
+    if (isGone || near.isSilent) return
+    // TCP repeats an unanswered request, so a machine that restarts before the timeout receives it.
+    const retryUs = Math.max(dialRetryUs, 2 * pauseUs)
+    if (!target.isUp && retryUs >= this.conditions.dialTimeoutUs) return
     const link = this.link(near.host.name, target.name)
-    if (link.drops(0)) return this.#ask(dial, Math.max(dialRetryUs, 2 * pauseUs))
+    if (!target.isUp || link.drops(0)) return this.#ask(dial, retryUs)
     if (link.blockedBy !== undefined) {
       this.#world.faults.hit(link.blockedBy)
       link.whenFree(() => this.#answer(dial))
