@@ -53,6 +53,7 @@ const regressions = [
   '--seed 89010031 --faults drill.outage',
   '--seed 90110060 --faults drill.cut-links',
   '--seed 90130100 --consensus raft --faults drill.cut-links',
+  '--seed 90130247 --consensus raft --faults drill.cut-links',
   '--seed 4 --faults drill.busy-holders',
   '--seed 912601030 --faults drill.slow-disks',
   '--seed 912601019 --faults drill.graceful-stops',

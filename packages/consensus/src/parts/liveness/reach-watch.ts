@@ -10,6 +10,10 @@ import type { RoleLife } from '../role-life.ts'
 import { heartbeatTiming, offersHeartbeats, usualSilenceLimitMs } from './heartbeats.ts'
 
 export const reachCheckMs = 100
+/** TCP, TLS and the greeting. A connection that took longer was waiting for its peer, which may have been rebooting. */
+const setupRoundTripsMax = 4
+/** A paused peer also greets late. That must not raise the limit above the 4 s for which a Raft or Paxos winner waits by default. */
+const electionSetupMsMax = 2_000
 
 /** How long a server may leave this one without an answer. */
 export class ReachLimit {
@@ -29,7 +33,8 @@ export class ReachLimit {
   /** 1,350 ms by default, in which TCP repeats a lost request. After two failures it doubles, in case the links have slowed down. */
   msFor(serverId: number): number {
     const setups = this.#setupMsByTarget
-    const setupMs = Math.max(setups.get(serverId) ?? 0, setups.get('quorum') ?? 0)
+    const electionMs = Math.min(electionSetupMsMax, setups.get(serverId) ?? 0)
+    const setupMs = Math.max(electionMs, setups.get('quorum') ?? 0)
     return Math.max(this.#ms, Math.ceil(1.5 * setupMs)) * (this.exceededCount < 2 ? 1 : 2)
   }
 
@@ -39,15 +44,16 @@ export class ReachLimit {
       const sinceMs = ports.clock.nowMs
       const target = port === 'election' ? serverId : 'quorum'
       let isTimed = isMember(ports.memberships, serverId)
-      const record = (): void => {
-        if (isTimed) this.#setupMsByTarget.set(target, ports.clock.nowMs - sinceMs)
+      const record = (msMax = Infinity): void => {
+        if (isTimed) this.#setupMsByTarget.set(target, Math.min(msMax, ports.clock.nowMs - sinceMs))
       }
       const opened: DialListener['opened'] = (...link) => {
         // With Zab, a connection to a higher ID only asks for a call-back, and receives nothing.
         if (port === 'election') record()
+        const openedMs = ports.clock.nowMs
         const inner = listener.opened(...link)
         const received: typeof inner.received = (bytes, start, end) => {
-          record()
+          if (isTimed) record(setupRoundTripsMax * (ports.clock.nowMs - openedMs))
           isTimed = false
           inner.received(bytes, start, end)
         }
