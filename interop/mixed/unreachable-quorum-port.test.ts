@@ -74,5 +74,8 @@ function testCase(
 
 describe('an unreachable quorum port', { concurrency: 2 }, () => {
   for (const each of cases) testCase(each)
-  testCase(cases[1], ['quorate.partitions=/tenants/*', 'quorate.partitions.groups=1'])
+  testCase(
+    ['never answers', 'quorate', 'quorate', 'quorate'],
+    ['quorate.partitions=/tenants/*', 'quorate.partitions.groups=1'],
+  )
 })

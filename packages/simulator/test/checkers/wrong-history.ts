@@ -76,7 +76,11 @@ export function createBody(path: string, isEphemeral = false): TxnBody {
   }
 }
 
-export function setBody(path: string, version: number, data = new Uint8Array(0)): TxnBody {
+export function setBody(
+  path: string,
+  version: number,
+  data: Uint8Array = new Uint8Array(0),
+): TxnBody {
   return { type: OpCode.setData, path, data, version }
 }
 
