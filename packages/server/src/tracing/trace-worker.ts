@@ -43,6 +43,8 @@ let originMs = performance.timeOrigin
 /** An error's message may quote the endpoint, a header or the collector's reply. */
 function causeOf(error: (Error & { readonly code?: string | number }) | undefined): string {
   if (typeof error?.code === 'number') return `HTTP status ${error.code}`
+  if (error?.code === 'HPE_INVALID_CONSTANT')
+    return 'the reply is not HTTP/1.1, so the port may be for gRPC; the HTTP port is usually 4318'
   return error?.code ?? 'the collector is overloaded or does not answer'
 }
 

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import * as sdk from '@opentelemetry/sdk-trace'
 import { traceCalls, ZooKeeper } from '@quorate/client'
@@ -141,6 +144,16 @@ for (const status of [401, 503, 0])
     assert.deepEqual(codes(), ['STARTED', 'FAILED', 'STARTED'])
     assert.doesNotMatch(JSON.stringify([log.lines, await fourLetterWord(port, 'conf')]), /hunter2/)
   })
+
+test("the warning explains an endpoint that is the collector's gRPC port", async (t) => {
+  await using collector = createServer().listen(0, '127.0.0.1')
+  await once(collector, 'listening')
+  const { port } = collector.address() as AddressInfo
+  const { client, log } = await start(t, `http://127.0.0.1:${port}`)
+  await client.get('/')
+  await until(() => log.lines.some(({ code }) => code === 'TRACE_EXPORT_FAILED'))
+  assert.match(JSON.stringify(log.lines), /gRPC.*4318/)
+})
 
 test('a collector that hangs does not hold up a stop', { timeout: 25_000 }, async (t) => {
   await using receiver = await startOtlpReceiver()
