@@ -1,5 +1,5 @@
 /** `quorate backup --list`: the scheduled backups in a directory or a bucket, as their manifests describe them. */
-import { opendirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { describeRanges, timeRangesOf } from '@quorate/data-tools'
 import { toolDisk } from '@quorate/data-tools/files'
@@ -22,14 +22,15 @@ export function listBackups(
   return withMirror(messages, async (mirror, { say, warn }) => {
     const directory = resolve(await mirror.open(location))
     // A mistyped path must not look like an empty directory.
-    opendirSync(directory).closeSync()
+    readdirSync(directory)
     const found = findBackups(toolDisk, directory)
     const { whole = [], broken = [] } = Object.groupBy(found.backups, ({ path, manifest }) =>
       mirror.has(join(path, snapshotName(manifest.zxid))) ? 'whole' : 'broken',
     )
     for (const problem of found.problems) warn(problem)
     for (const { path } of broken) warn(`Cannot use ${path}: its snapshot is missing.`)
-    if (whole.length === 0) warn(`${directory} holds no complete scheduled backup.`)
+    if (whole.length === 0)
+      warn(`${directory} holds no complete scheduled backup. Name the whole quorate.backup.dir.`)
     const groups = Map.groupBy(whole, ({ path }) => mirror.withUrls(dirname(path)))
     const histories = Array.from(groups, ([path, backups]) => ({
       path,

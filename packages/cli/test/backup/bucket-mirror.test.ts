@@ -137,3 +137,14 @@ for (const scheme of ['', disk])
     fs.rmSync(`${newer}/backup.json`)
     assert.equal((await list()).code, 1)
   })
+
+async function listNotices(path: string): Promise<string> {
+  return (await runTool(backup, ['--list', path])).notices.join()
+}
+
+test('a mistyped or incomplete location is explained', async () => {
+  const parent = dirname(copy().top)
+  assert.match(await listNotices(`${parent}/typo`), /typo does not exist/)
+  assert.match(await listNotices(disk + parent), /whole quorate.backup.dir/)
+  assert.match(await restore(parent), /with its prefix/)
+})

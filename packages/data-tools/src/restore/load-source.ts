@@ -78,7 +78,7 @@ export async function loadSource(options: SourceRequest, loading: Loading): Prom
   if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
     throw new BackupError(
       'BACKUP_DAMAGED',
-      `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory on disk. If each member has its own backup directory, the backups may be on another one.`,
+      `${backup} holds no complete scheduled backup. Name the whole quorate.backup.dir (in a bucket, with its prefix), a backup file or a server's data directory on disk. If each member has its own backup directory, the backups may be on another one.`,
     )
   const { dataLogDir } = dataDirectoryOf(backup, 'read')
   return await loadPinned({ ...options, logs: [dataLogDir] }, loading)

@@ -7,10 +7,14 @@ export interface SdkError extends Error {
   readonly $response?: { readonly headers?: Readonly<Record<string, string>> }
 }
 
-/** The first pattern that matches the error's code and HTTP status applies. */
+/** The first pattern that matches the action, the error's code and HTTP status applies. */
 // prettier-ignore
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/Credentials|AccessKey|Signature|Token/, 'Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the profile or the role'],
+  [/INVALID_CHAR/, 'Remove the line break or other stray character from the credentials'],
+  [/INVALID_URL|EPROTO/, 'Begin AWS_ENDPOINT_URL with the scheme that the store uses, http:// or https://'],
+  [/ListBucket NoSuchKey/, "Remove the bucket's name from AWS_ENDPOINT_URL"],
+  [/ENOENT|EISDIR/, 'Check the files that the AWS_* variables name'],
   [/Skewed/, "Correct this machine's clock"],
   [/NoSuchBucket/, 'Create the bucket, or correct its name'],
   [/NoSuchKey/, 'Check the name'],
@@ -35,8 +39,9 @@ export class BucketError extends Error {
   constructor(action: string, error: SdkError) {
     const [code, status] = [error.code ?? error.name, error.$metadata?.httpStatusCode]
     const kind = (status ?? 0) < 300 ? code : `${code}, HTTP ${status}`
-    const [, remedy] = remedies.find(([pattern]) => pattern.test(kind))!
-    const detail = withoutSecrets(error.message).split('\n')[0]!.slice(0, 300).replace(/\.$/, '')
+    const [, remedy] = remedies.find(([pattern]) => pattern.test(`${action} ${kind}`))!
+    const text = code === 'TimeoutError' ? 'there was no reply in time' : error.message
+    const detail = withoutSecrets(text).split('\n')[0]!.slice(0, 300).replace(/\.$/, '')
     super(`s3:${action} failed (${kind})${detail && `: ${detail}`}. ${remedy}`)
     this.code = code
     this.status = status
