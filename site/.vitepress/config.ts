@@ -31,7 +31,7 @@ for (const page of pages) {
 function adaptMarkdown(markdown: MarkdownRenderer): void {
   const { link_open: renderLink, fence: renderFence } = markdown.renderer.rules
   markdown.renderer.rules['link_open'] = (tokens, index, ...rest) => {
-    const token = tokens[index]!
+    const token = tokens[index]
     const link = token.attrGet('href')!
     token.attrSet(
       'href',
@@ -40,7 +40,7 @@ function adaptMarkdown(markdown: MarkdownRenderer): void {
     return renderLink!(tokens, index, ...rest)
   }
   markdown.renderer.rules.fence = (tokens, index, ...rest) => {
-    const { info, content } = tokens[index]!
+    const { info, content } = tokens[index]
     if (info.trim() !== 'mermaid') return renderFence!(tokens, index, ...rest)
     return `<MermaidDiagram source="${encodeURIComponent(content)}" />`
   }

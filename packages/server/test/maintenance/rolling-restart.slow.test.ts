@@ -169,7 +169,7 @@ it(
     const join = { 'quorate.join': servers.address(0) }
     const others = [await servers.start(1, join), await servers.start(2, join)]
     // Only the leader knows the tolerance, and the founder may have lost an election meanwhile.
-    await until(() => [founder, ...others].some((it) => statusAt(it).failureTolerance === 1))
+    await until(() => [founder, ...others].some((each) => statusAt(each).failureTolerance === 1))
     const clients = await BusyClients.start(
       t,
       [0, 1, 2].map((slot) => servers.port(slot)),
