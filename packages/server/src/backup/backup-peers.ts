@@ -11,6 +11,8 @@ export interface MemberReport {
   readonly isReady: boolean
   /** Whether it takes the backups. */
   readonly isActive: boolean
+  /** Whether it is active, but has neither stored nor continued a backup since it took over. */
+  readonly isStarting?: boolean
   /** Whether it is taking one now. */
   readonly isRunning: boolean
   /** Its last failure, unless it has succeeded since. */
@@ -63,13 +65,14 @@ export class BackupPeers {
     return this.reports.find(({ isActive }) => isActive)
   }
 
-  /** @param asksAll if false, only the active member is asked for as long as it stays active */
+  /** @param asksAll if false, only the active member is asked, once it has succeeded and for as long as it stays active */
   async survey(asksAll: boolean): Promise<readonly MemberReport[]> {
     if (this.#ensemble === undefined) return []
     const { memberships, config } = this.#ensemble
     const known = asksAll ? undefined : this.active
     const report = known && (await this.#ask(known.serverId))
-    if (typeof report === 'object' && report.isActive) return (this.reports = [report])
+    if (typeof report === 'object' && report.isActive && !report.isStarting)
+      return (this.reports = [report])
     const ids = [...memberships.committed.memberById.keys()].filter((id) => id !== config.serverId)
     const answers = await Promise.all(ids.map((id) => this.#ask(id)))
     const reports = answers.filter((each) => typeof each === 'object')

@@ -70,6 +70,7 @@ export class BackupSchedule implements ScheduledBackups {
   readonly #volume: BackupVolume
   #isLoaded = false
   #isActive = false
+  #isStarting = false
   #writer: BackupWriter | undefined
   #taking: Promise<void> | undefined
   #saving: Promise<void> = Promise.resolve()
@@ -113,9 +114,7 @@ export class BackupSchedule implements ScheduledBackups {
     const ageSince = (timeMs = startedAtMs): number => Math.abs(Date.now() - timeMs)
     const ageMs = ageSince(last?.timeMs)
     // Members take turns during an outage. A failure stands until the next member has succeeded.
-    const failed = reports.find(
-      ({ failure }) => failure && (!active || failure.atMs > (archivedUntilMs ?? 0)),
-    )
+    const failed = reports.find(({ failure }) => failure && (!active || active.isStarting))
     return {
       settings,
       serverId: active?.serverId,
@@ -212,6 +211,7 @@ export class BackupSchedule implements ScheduledBackups {
       serverId: this.#serverId,
       isReady,
       isActive: isReady && this.#isActive,
+      isStarting: this.#isActive && this.#isStarting,
       isRunning: this.#taking !== undefined,
       failure: this.#archiveFailure ?? this.#backupFailure,
       pruneProblem: this.#pruneProblem,
@@ -297,6 +297,7 @@ export class BackupSchedule implements ScheduledBackups {
 
   async #claim(): Promise<void> {
     this.#isActive = true
+    this.#isStarting = true
     await this.#survey()
     if (this.#peers.active !== undefined || !this.#isReady) this.#resign()
   }
@@ -340,6 +341,7 @@ export class BackupSchedule implements ScheduledBackups {
       const writer = this.#currentWriter()
       const bytes = await writer.archive(isBucket ? bucketIdleMs : 0)
       if (writer.newest) this.#record.stored(writer.newest)
+      this.#isStarting &&= !writer.newest
       this.#failedRoundCount = 0
       this.#archiveFailure = undefined
       return bytes
@@ -399,6 +401,7 @@ export class BackupSchedule implements ScheduledBackups {
       const backup = await writer.take()
       const { zxid, bytes } = backup.manifest
       this.#record.stored(writer.newest ?? backup)
+      this.#isStarting = false
       await this.#checkpoint()
       await this.#prune(writer, backup)
       this.#failedBackupCount = 0

@@ -1,4 +1,4 @@
-/** Scheduled backups of a standalone server, with the real child process and real files. */
+/** Scheduled backups, with the real child process and real files. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -7,8 +7,11 @@ import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { findBackups, type StoredBackup } from '@quorate/log/internal'
 import { until } from '../../../../harness/wait.ts'
+import { BackupSchedule } from '../../src/backup/backup-schedule.ts'
+import type { MemberReport } from '../../src/backup/backup-peers.ts'
 import { DirectoryProcess } from '../../src/backup/directory-process.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
+import { createEnsemble } from '../ensemble/test-ensemble.ts'
 import { startStandalone, temporaryDirectory } from '../server-fixture.ts'
 
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
@@ -104,3 +107,57 @@ test('a directory that hangs delays neither writes nor the stop', options, async
   t.after(() => child.close())
   await assert.rejects(child.call('newest', manifest.history), /did not respond for 0.3 s/)
 })
+
+for (const [clock, aheadMs] of Object.entries({ ahead: 3_600_000, behind: -3_600_000 }))
+  test(
+    `a member's failure stands until another succeeds, if its clock is ${clock}`,
+    options,
+    async (t) => {
+      const [directory, links] = [temporaryDirectory(), temporaryDirectory()]
+      const linkOf = (id: number): string => join(links, `${id}`)
+      const ensemble = await createEnsemble(t, 'quorate.backup.interval=6s')
+      for (const id of ensemble.ids) {
+        fs.symlinkSync(directory, linkOf(id))
+        ensemble.configure(id, { 'quorate.backup.dir': linkOf(id) })
+      }
+      const statuses = () =>
+        ensemble.running.map((id) => ensemble.server(id).operations.backups!.status)
+      const store = Promise.withResolvers<void>()
+      const call = Reflect.get(DirectoryProcess.prototype, 'call')
+      const answer = Reflect.get(BackupSchedule.prototype, 'answer')
+      const askers: number[] = []
+      t.mock.method(
+        BackupSchedule.prototype,
+        'answer',
+        async function (this: BackupSchedule, question: { from: number }) {
+          const { failure, ...report } = (await answer.call(this, question)) as MemberReport
+          if (report.isActive) askers.push(question.from)
+          return { ...report, failure: failure && { ...failure, atMs: failure.atMs + aheadMs } }
+        },
+      )
+      await ensemble.startAll()
+      await until(() => statuses().every(({ last }) => last !== undefined))
+      const first = statuses()[0].last!.serverId
+
+      // The active member loses its directory for good, and that of the next one is slow.
+      t.mock.method(
+        DirectoryProcess.prototype,
+        'call',
+        async function (this: DirectoryProcess, ...args: Parameters<typeof call>) {
+          if (!statuses()[first - 1]?.isActive) await store.promise
+          return await call.apply(this, args)
+        },
+      )
+      fs.unlinkSync(linkOf(first))
+      fs.writeFileSync(linkOf(first), '')
+      await until(() => statuses().every(({ serverId = first }) => serverId !== first))
+      askers.length = 0
+      await until(() => askers.filter((id) => id !== first).length >= 3)
+      for (const { problem } of statuses()) assert.match(problem ?? 'ok', /ENOTDIR/)
+
+      store.resolve()
+      const nowMs = Date.now()
+      await until(() => statuses().every(({ archivedUntilMs }) => archivedUntilMs! > nowMs))
+      for (const { problem } of statuses()) assert.equal(problem, undefined)
+    },
+  )
