@@ -184,7 +184,7 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/directory', 130, 'heavy', interop('damage/directory')],
   ['interop/access', 220, 'light', interop('access/!(effects)')],
   ['interop/access-effects', 90, 'heavy', interop('access/effects')],
-  ['interop/bucket', 60, 'light', interop('bucket/*', 'minio')],
+  ['interop/bucket', 75, 'light', interop('bucket/*', 'minio')],
   ['interop/chart-values', 15, 'light', interop('deploy/chart-values', 'kubernetes')],
   ['interop/client', 255, 'light', interop('client/*')],
   // Chromium aborts its pending requests when another suite adds a network interface.

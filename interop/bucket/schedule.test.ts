@@ -1,7 +1,7 @@
 /** Scheduled backups of a standalone server into MinIO, with the real child process. */
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
@@ -106,6 +106,47 @@ test('a stalled upload delays neither the log nor a stop, and is aborted', optio
   const idsOf = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? [])
   assert.deepEqual(idsOf(/^DELETE.*uploadId=([^&]+)/), [idsOf(/^PUT.*uploadId=([^&]+)/)[0]])
   assert.doesNotMatch((await names()).join(), /partial/)
+})
+
+test(
+  'a backup that a rival replaces while it is read is not taken for damaged',
+  options,
+  async (t) => {
+    const { bucket, url, inject } = await faultyStore(t)
+    const { server, first, take } = await start(t, url)
+    const second = await take()
+    await server.stop()
+    const manifest = await bucket.read(`${second}/backup.json`)
+    await bucket.delete([`${second}/backup.json`])
+    const directory = new BackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
+    const replace = () =>
+      bucket.put(`${second}/backup.json`, manifest).then(() => directory.remove(first))
+    inject(/^GET.*snapshot/, ({ pass }) => replace().then(pass), 1)
+    const newest = await directory.newest(basename(dirname(first)))
+    assert.deepEqual([newest?.path, newest?.tailByGroup?.size], [second, 1])
+  },
+)
+
+test('only an intact marker of a known format has its upload aborted', async (t) => {
+  const { bucket, url, names, lines } = await faultyStore(t)
+  const directory = new BackupDirectory({ directory: url, serverId: 1, dataDirectories: [] })
+  const path = await directory.begin('history')
+  assert.equal(String(await bucket.read(`${path}/.upload.partial`)), '{"format":1}\n')
+  for (const [text, aborted, kept] of [
+    ['{"format":1,"name":"snapshot.1f","uploadId":"abc"}\n', ['snapshot.1f?uploadId=abc'], []],
+    ['{"format":1}\n', [], []],
+    ['{"format":2,"name":"snapshot.1f","uploadId":"abc"}\n', [], ['.upload.partial']],
+    ['{"name":"snapshot.1f","uploadId":"abc"}', [], []],
+    ['{"format":1,"name":"notes.txt","uploadId":"abc"}', [], []],
+    ['{"format":1,"name":"snapshot.1f","uploadId":""}', [], []],
+    ['{"format":1,"name":"snap', [], []],
+    ['null', [], []],
+  ] as const) {
+    await bucket.put(`${path}/.upload.partial`, text)
+    await directory.remove(path)
+    const aborts = lines.splice(0).flatMap((line) => /^DELETE.*\/([^&]+)/.exec(line)?.[1] ?? [])
+    assert.deepEqual([aborts, await names(path)], [aborted, kept], text)
+  }
 })
 
 test('a damaged snapshot is not uploaded', async (t) => {

@@ -74,8 +74,18 @@ export class BackupDirectory {
   }
 
   async newest(history: string): Promise<NewestBackup | undefined> {
-    const backup = (await this.#backupsOf(history)).at(-1)
-    if (backup === undefined || !(await this.#medium.hasSnapshot(backup))) return backup
+    let found: NewestBackup | undefined
+    // Files are also missing if another member has just replaced the backup with a newer one.
+    while (found?.tailByGroup === undefined) {
+      const backup = (await this.#backupsOf(history)).at(-1)
+      if (backup === undefined || backup.path === found?.path) break
+      found = await this.#withTails(backup)
+    }
+    return found
+  }
+
+  async #withTails(backup: StoredBackup): Promise<NewestBackup> {
+    if (!(await this.#medium.hasSnapshot(backup))) return backup
     const { path, manifest } = backup
     const listed = await this.#medium.list(groupsDirectory(path))
     const names = [...Object.keys(manifest.starts), ...listed]

@@ -40,7 +40,9 @@ export async function createEnsemble(
 }
 
 /** Like {@link createEnsemble}, but starts all members and waits for their leader. */
-export async function startEnsemble(...options: Parameters<typeof createEnsemble>) {
+export async function startEnsemble(
+  ...options: Parameters<typeof createEnsemble>
+): Promise<{ ensemble: TestEnsemble; leader: number; follower: number }> {
   const ensemble = await createEnsemble(...options)
   await ensemble.startAll()
   const leader = await ensemble.leader()
@@ -48,7 +50,11 @@ export async function startEnsemble(...options: Parameters<typeof createEnsemble
 }
 
 /** A certificate for all members, and the lines of zoo.cfg that name its stores. They do not turn TLS on. */
-export async function peerTlsSettings(host = '127.0.0.1') {
+export async function peerTlsSettings(host = '127.0.0.1'): Promise<{
+  ca: DevelopmentCa
+  identity: Awaited<ReturnType<DevelopmentCa['issue']>>
+  stores: string
+}> {
   const ca = await DevelopmentCa.create()
   const identity = await ca.issue({ name: 'peer', hosts: [host] })
   const stores = `ssl.quorum.keyStore.location=${temporaryFile('peer.pem', identity.key + identity.cert)}

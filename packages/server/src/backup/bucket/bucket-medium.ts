@@ -14,12 +14,14 @@ import {
   parseManifest,
   type StoredBackup,
 } from '@quorate/log/internal'
+import { isJsonObject, parseJson } from '@quorate/protocol/internal'
 import type { BackupMedium } from '../backup-medium.ts'
 import type { BucketError } from './bucket-error.ts'
 import { Bucket, type BucketEntry, collect } from './bucket.ts'
 
 /** Exists until the snapshot is stored. During a multipart upload, it holds the snapshot's name and the upload's ID. */
 const markerName = '.upload.partial'
+const markerFormat = 1
 const snapshotPattern = /^snapshot\.[\da-f]+$/
 /** Logs, temporary files, and the markers that a tool may have added for their folders. */
 const restPattern =
@@ -64,7 +66,7 @@ export class BucketMedium implements BackupMedium {
   }
 
   create(folder: string): Promise<void> {
-    return this.#bucket.put(`${folder}/${markerName}`, '\n')
+    return this.#bucket.put(`${folder}/${markerName}`, markerText())
   }
 
   async copy(from: string, to: string, verify: (path: string) => Promise<void>): Promise<number> {
@@ -74,7 +76,8 @@ export class BucketMedium implements BackupMedium {
     try {
       const { size: bytes } = await file.stat()
       await verify(from)
-      const started = (id: string) => this.#bucket.put(marker, `${posix.basename(to)}\n${id}`)
+      const started = (uploadId: string) =>
+        this.#bucket.put(marker, markerText({ name: posix.basename(to), uploadId }))
       await this.#bucket.upload(to, chunksOf(file), { bytes, started })
       await this.#bucket.delete([marker]).catch(() => {})
       return bytes
@@ -98,8 +101,14 @@ export class BucketMedium implements BackupMedium {
     const urlOf = (name: string): string => `${folder}/${name}`
     if (names.includes(manifestName)) await this.#bucket.delete([urlOf(manifestName)])
     else if (names.includes(markerName)) {
-      const [name, uploadId] = String(await this.#bucket.read(urlOf(markerName))).split('\n')
-      if (uploadId) await this.#bucket.abort(urlOf(name!), uploadId)
+      const marker = parseJson(String(await this.#bucket.read(urlOf(markerName))))
+      const { format, name, uploadId } = isJsonObject(marker) ? marker : {}
+      // Only a release that knows the format can free its upload.
+      if (typeof format === 'number' && format > markerFormat) return
+      const isOwn =
+        format === markerFormat && typeof name === 'string' && snapshotPattern.test(name)
+      if (isOwn && typeof uploadId === 'string' && uploadId !== '')
+        await this.#bucket.abort(urlOf(name), uploadId)
     }
     // Once the snapshot is gone, a late write of the manifest cannot make the rest count as a backup.
     for (const pattern of [snapshotPattern, restPattern])
@@ -109,6 +118,10 @@ export class BucketMedium implements BackupMedium {
   #objectsIn(folder: string): Promise<readonly BucketEntry[]> {
     return collect(this.#bucket.list(folder, { isRecursive: true }))
   }
+}
+
+function markerText(upload?: { readonly name: string; readonly uploadId: string }): string {
+  return `${JSON.stringify({ format: markerFormat, ...upload })}\n`
 }
 
 /** Unlike a stream, it reuses one buffer and so leaves no garbage. */
