@@ -121,7 +121,7 @@ for (const [clock, aheadMs] of Object.entries({ ahead: 3_600_000, behind: -3_600
         ensemble.configure(id, { 'quorate.backup.dir': linkOf(id) })
       }
       const statuses = () =>
-        ensemble.running.map((id) => ensemble.server(id).operations.backups!.status)
+        ensemble.running.map((id) => ensemble.server(id).operations!.backups!.status)
       const store = Promise.withResolvers<void>()
       const call = Reflect.get(DirectoryProcess.prototype, 'call')
       const answer = Reflect.get(BackupSchedule.prototype, 'answer')

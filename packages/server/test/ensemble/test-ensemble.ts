@@ -27,7 +27,7 @@ export const threeVoters: readonly string[] = ['participant', 'participant', 'pa
 export async function createEnsemble(
   t: TestContext,
   settings = '',
-  roles = threeVoters,
+  roles: readonly string[] = threeVoters,
   hostOf?: (id: number) => string,
 ): Promise<TestEnsemble> {
   const root = temporaryDirectory()
@@ -118,7 +118,7 @@ export class TestEnsemble {
     const file = this.#configFile(this.#member(id))
     const kept = readFileSync(file, 'utf8')
       .split('\n')
-      .filter((line) => !(line.split('=')[0] in settings))
+      .filter((line) => !(line.split('=').at(0)! in settings))
     const added = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
     writeFileSync(file, [...kept, ...added].join('\n'))
   }
@@ -136,7 +136,7 @@ export class TestEnsemble {
   }
 
   #zooCfg({ id, directory }: TestMember): string {
-    const hasClientPort = this.#lines[id - 1].includes(';')
+    const hasClientPort = this.#lines.at(id - 1)!.includes(';')
     return [
       `dataDir=${directory}`,
       ...(hasClientPort ? [] : ['clientPort=0', 'clientPortAddress=127.0.0.1']),
@@ -179,8 +179,8 @@ export class TestEnsemble {
   }
 
   peerPorts(id: number): Record<'quorum' | 'election', number> {
-    const [, quorum, election] = this.#lines[id - 1].split(':').map(Number)
-    return { quorum, election }
+    const [, quorum, election] = this.#lines.at(id - 1)!.split(':')
+    return { quorum: Number(quorum), election: Number(election) }
   }
 
   /** A new session on a member. Its connection closes when the member stops. */
@@ -211,7 +211,7 @@ export class TestEnsemble {
       const modes = await Promise.all(
         this.running.map((id) => fourLetterWord(this.port(id), 'srvr')),
       )
-      const leader = this.running.find((_, index) => modes[index].includes('Mode: leader'))
+      const leader = this.running.find((_, index) => modes.at(index)!.includes('Mode: leader'))
       if (leader !== undefined && modes.every((text) => text.includes('Mode: ')))
         if (this.running.every((id) => this.#epochOf(id) === this.#epochOf(leader))) return leader
       await Promise.race(seen.map(({ log, from }) => log.until('TERM_STARTED', { from })))
@@ -227,7 +227,7 @@ export class TestEnsemble {
   }
 
   /** Writes through the first running member, and reads through all. */
-  async assertReplicates(path: string, value = path): Promise<void> {
+  async assertReplicates(path: string, value: string = path): Promise<void> {
     await this.leader()
     for (const [index, id] of this.running.entries()) {
       const client = await this.client(id)
@@ -244,6 +244,6 @@ export class TestEnsemble {
   }
 
   #member(id: number): TestMember {
-    return this.#members[id - 1]
+    return this.#members.at(id - 1)!
   }
 }
