@@ -118,7 +118,7 @@ export class TestEnsemble {
     const file = this.#configFile(this.#member(id))
     const kept = readFileSync(file, 'utf8')
       .split('\n')
-      .filter((line) => !(line.split('=').at(0)! in settings))
+      .filter((line) => !Object.hasOwn(settings, line.split('=').at(0)!))
     const added = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
     writeFileSync(file, [...kept, ...added].join('\n'))
   }
