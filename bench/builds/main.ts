@@ -36,7 +36,8 @@ const options = parseOptions({
 if (options.other === '') throw new Error('--other must name the directory of the other build.')
 
 const swapIntervalMs = 100
-const warmUpSeconds = 4
+/** The export thread loads its code during the warm-up, on the core that the compiler needs. */
+const warmUpSeconds = options.traced ? 10 : 4
 const poller = options.polled ? new Poller(await freePort()) : undefined
 const settings = snapshotEvery(1_000_000)
 await using collector = options.traced ? await startOtlpReceiver() : undefined
