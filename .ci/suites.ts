@@ -167,7 +167,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/migration', 300, 'heavy', interop('install/servers/migration', 'packaging')],
     ['long/arm64', 150, 'heavy', interop('install/servers/arm64', 'packaging')],
     ['long/upgrade', 850, 'heavy', interop('upgrade/*')],
-    ['long/runbooks', 390, 'heavy', interop('runbooks/*')],
+    ['long/runbooks', 440, 'heavy', interop('runbooks/*')],
     ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
     ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
     ['long/fresh-seeds', 270, 'light', fresh(rotation, 20, short)],

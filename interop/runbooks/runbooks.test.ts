@@ -368,6 +368,16 @@ step(
   'new',
 )
 
+step('zones.md moves the leader into its zone', async () => {
+  // The server that restarts last is a follower afterwards.
+  for (const [at, host] of voters.entries())
+    await site.run(append(block('zones', 'leaderZone').replace('1b', `1${'cba'[at]}`)), host)
+  await restartWith(block('rolling-restart', 'systemctl restart'))
+  const event = inline('zones', 'LEADER_ZONE_TRANSFER')
+  await until(() => voters.some((it) => site.journal(it).includes(event)), { timeoutMs: 90_000 })
+  await administer(`until quorate status | grep -E 'zk3:2281 +leader'; do sleep 1; done`)
+})
+
 step('checklist.md still holds, and the backups can be restored', async () => {
   await assertChecklist()
   await site.run(
