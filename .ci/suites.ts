@@ -77,7 +77,7 @@ const tenants = '--tenant-clients 3 --storage mixed --clients 2 --load 30 --dura
 // prettier-ignore
 const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]>> = {
   static: () => [
-    ['build', 20, 'alone', { command: 'npm run -s build && tsc -p .ci' }],
+    ['build', 20, 'alone', { command: 'npm run -s build && tsc -p .ci && npm run -s types:published' }],
     ['lint', 25, 'heavy', { command: 'npm run -s lint' }],
     ['layers', 25, 'heavy', { command: 'npm run -s layers' }],
   ],

@@ -6,3 +6,6 @@ export * from './platform/if-readable.ts'
 export * from './platform/coded-error.ts'
 export * from './platform/json.ts'
 export * from './platform/code-probes.ts'
+
+/** `Required<T>` for members that may be undefined. Unlike that, it also holds in a program without `exactOptionalPropertyTypes`. */
+export type Complete<T> = T & Record<keyof T, unknown>

@@ -18,6 +18,7 @@ import {
   type TermObserver,
 } from '@quorate/replica'
 import type { SessionId } from '@quorate/protocol'
+import type { Complete } from '@quorate/protocol/internal'
 import type { SnapshotImage } from '@quorate/tree'
 import { onProgress, progressed, progressIntervalMs } from './event-loop/progress.ts'
 import { alignedDelayMs, monotonicMs, Timers } from './event-loop/timers.ts'
@@ -48,7 +49,7 @@ export interface ReplicaDriverOptions {
   readonly failed: (error: Error) => void
 }
 
-export class ReplicaDriver implements Required<ServerDriver>, ClientPortHandler<ClientConnection> {
+export class ReplicaDriver implements Complete<ServerDriver>, ClientPortHandler<ClientConnection> {
   readonly replica: ServerReplica
   readonly historyObserver: HistoryObserver | undefined
   readonly termObserver: TermObserver | undefined

@@ -17,7 +17,7 @@ import type {
   Term,
 } from '@quorate/consensus'
 import { assertInvariant } from '@quorate/protocol'
-import { isSimulated } from '@quorate/protocol/internal'
+import { type Complete, isSimulated } from '@quorate/protocol/internal'
 import type { Tree } from '@quorate/tree'
 import { ClientService, type ServicePorts } from '../client-service.ts'
 import type { Auditor } from '../audit/auditor.ts'
@@ -55,7 +55,7 @@ export interface TermHostParts {
 }
 
 export class TermHost
-  implements Required<ConsensusHost>, Required<TermHooks>, Required<ServicePorts>
+  implements Complete<ConsensusHost>, Complete<TermHooks>, Complete<ServicePorts>
 {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>

@@ -9,6 +9,7 @@ import {
   membershipInNode,
 } from '@quorate/consensus'
 import { assertInvariant, isWellFormedTxn } from '@quorate/protocol'
+import type { Complete } from '@quorate/protocol/internal'
 import type { Deployment } from '../composition/deployment.ts'
 import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import { DriverClock, type PeerDriver, type ServerDriver } from '../composition/server-driver.ts'
@@ -45,7 +46,7 @@ type MemberOption = 'keepsEpochFiles' | 'consensus' | 'awaitsLostState' | 'keeps
 /** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
 const readOnlyDelayMsMin = 2_000
 
-export class EnsembleDeployment implements Required<Deployment> {
+export class EnsembleDeployment implements Complete<Deployment> {
   readonly isStandalone = false
   readonly history: MemberHistory
   readonly snapshots: PeriodicSnapshots | undefined

@@ -31,7 +31,7 @@ import {
 } from '@quorate/log'
 import { truncateLogTail, whenDiskIdle } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
-import { codeProbe, isSimulated } from '@quorate/protocol/internal'
+import { type Complete, codeProbe, isSimulated } from '@quorate/protocol/internal'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
@@ -68,7 +68,7 @@ interface Load {
 
 export class DiskHistory
   extends DeprecatedHistoryMembers
-  implements Required<MemberHistory>, Required<SnapshotSource>
+  implements Complete<MemberHistory>, Complete<SnapshotSource>
 {
   readonly changeJournal: ChangeJournal | undefined
   /** It is unsupported, and may change in any release. */
