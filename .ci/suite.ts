@@ -16,7 +16,14 @@ export type Stage = 'static' | 'tests' | 'always' | 'rotating' | 'full'
 export type Load = 'light' | 'heavy' | 'alone'
 
 /** `.ci/install` provides all but `shared`, the folder of reference suites beside the clone. Without it, those are left out. */
-export type Need = 'debian' | 'spin' | 'kubernetes' | 'minio' | 'packaging' | 'acceptance' | 'shared'
+export type Need =
+  | 'debian'
+  | 'spin'
+  | 'kubernetes'
+  | 'minio'
+  | 'packaging'
+  | 'acceptance'
+  | 'shared'
 
 export interface Check {
   /** A bash command that runs in the root of the clone. `$WORK` is an empty directory. */

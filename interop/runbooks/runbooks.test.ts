@@ -374,7 +374,9 @@ step('zones.md moves the leader into its zone', async () => {
     await site.run(append(block('zones', 'leaderZone').replace('1b', `1${'cba'[at]}`)), host)
   await restartWith(block('rolling-restart', 'systemctl restart'))
   const event = inline('zones', 'LEADER_ZONE_TRANSFER')
-  await until(() => voters.some((it) => site.journal(it).includes(event)), { timeoutMs: 90_000 })
+  await until(() => voters.some((host) => site.journal(host).includes(event)), {
+    timeoutMs: 90_000,
+  })
   await administer(`until quorate status | grep -E 'zk3:2281 +leader'; do sleep 1; done`)
 })
 
