@@ -4,7 +4,7 @@ import { CodedError } from '@quorate/protocol/internal'
 export type ClusterErrorCode =
   /** The registry's znode is damaged or has an unknown format. */
   | 'REGISTRY_UNREADABLE'
-  /** The registry has not been created yet. */
+  /** The znode that lists the members has not been created yet. */
   | 'REGISTRY_MISSING'
   /** A UUID or zone is not acceptable. */
   | 'MEMBER_INVALID'
