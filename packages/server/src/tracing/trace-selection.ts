@@ -8,8 +8,10 @@
  */
 import type { Timing } from './trace-spans.ts'
 
-const rankCount = 2 ** 30
+export const rankCount: number = 2 ** 30
 const poolSizeMax = 20
+/** The sample stops growing at this many requests a second, so that the export costs a busy server little. */
+const sampledRateMax = 2_000
 const quietMs = 150
 const extensionCountMax = 5
 /** A client may repeat an xid without end. */
@@ -27,16 +29,18 @@ class Pool {
   readonly timingsByRank = new Map<number, Timing[]>()
   /** The lowest rank that is refused. */
   bound: number
+  readonly #sizeMax: number
 
   constructor(ratio: number) {
     this.bound = Math.round(ratio * rankCount)
+    this.#sizeMax = Math.min(poolSizeMax, Math.ceil(ratio * sampledRateMax))
   }
 
   add(timing: Timing): boolean {
     const timings = this.timingsByRank.get(timing.rank) ?? []
     if (timing.rank >= this.bound || timings.length === timingsPerRankMax) return false
     this.timingsByRank.set(timing.rank, [...timings, timing])
-    if (this.timingsByRank.size > poolSizeMax) {
+    if (this.timingsByRank.size > this.#sizeMax) {
       this.bound = Math.max(...this.timingsByRank.keys())
       this.timingsByRank.delete(this.bound)
     }

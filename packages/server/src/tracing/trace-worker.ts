@@ -1,5 +1,4 @@
 /** The entry point of the export thread. It receives parts of traces, or undefined to stop, and reports the outcome of each export. */
-import { randomBytes } from 'node:crypto'
 import { parentPort, workerData } from 'node:worker_threads'
 import { ROOT_CONTEXT, type SpanContext, SpanKind, trace, TraceFlags } from '@opentelemetry/api'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
@@ -24,6 +23,7 @@ const processor = new sdk.BatchSpanProcessor({
 })
 /** The IDs of the span that is being created. */
 const next = { traceId: '', spanId: '' }
+const randomIds = new sdk.RandomIdGenerator()
 const detectors = [resources.resourceAttributesEnvDetector, resources.serviceNameEnvDetector]
 const provider = new sdk.TracerProvider({
   resource: resources
@@ -50,7 +50,7 @@ function causeOf(error: (Error & { readonly code?: string | number }) | undefine
 
 function record(tree: SpanTree, parent: SpanContext, isRoot = false): void {
   next.traceId = parent.traceId
-  next.spanId = isRoot ? parent.spanId : randomBytes(8).toString('hex')
+  next.spanId = isRoot ? parent.spanId : randomIds.generateSpanId()
   const kind = isRoot ? SpanKind.SERVER : SpanKind.INTERNAL
   const options = { kind, root: isRoot, startTime: originMs + tree.startMs }
   const span = tracer.startSpan(tree.name, options, trace.setSpanContext(ROOT_CONTEXT, parent))

@@ -1,14 +1,19 @@
-/** Times the transactions of one replica. Any of them may turn out to be slow, so each has a row of numbers until it is durable and applied. */
+/** Times the transactions of one replica. Each that may turn out to be exported has a row of numbers until it is durable and applied. */
 import { performance } from 'node:perf_hooks'
 import type { Role } from '@quorate/consensus'
 import { OpCode, readInt32, readLong, sessionIdOf, txnType, type Zxid } from '@quorate/protocol'
 import type { TermObserver } from '@quorate/replica'
-import { rankOf, TraceSelection } from './trace-selection.ts'
+import { rankCount, rankOf, TraceSelection } from './trace-selection.ts'
 import type { TxnTiming } from './trace-spans.ts'
 
 /** Further transactions in flight are not traced. */
 const rowCountMax = 16_384
 const mask = rowCountMax - 1
+/**
+ * Transactions in flight are delayed together, and only the lowest ranks among them are exported. So among many, about this many of the
+ * lowest ranks get a row.
+ */
+const timedCountGoal = 128
 /** A replica sees only a part of the request's latency. */
 const slowShare = 0.9
 const lagPeriodMs = 60_000
@@ -30,9 +35,11 @@ export class TxnTimer implements TermObserver {
   readonly #selection: TraceSelection
   // prettier-ignore
   readonly #rows = {
-    zxid: column(), sessionHigh: column(), sessionLow: column(), xid: column(), type: column(), rank: column(), late: column(),
+    position: column(), zxid: column(), sessionHigh: column(), sessionLow: column(), xid: column(), type: column(), rank: column(), late: column(),
     received: column(), syncStarted: column(), synced: column(), committed: column(), applied: column(),
   }
+  /** Also counts the transactions without a row. */
+  #position = 0
   #appendedCount = 0
   #syncedCount = 0
   #appliedCount = 0
@@ -69,10 +76,20 @@ export class TxnTimer implements TermObserver {
   appended(zxid: Zxid, bytes: Uint8Array, start: number): void {
     // Outside a term, the replica is catching up.
     if (!this.#isInTerm) return
-    const sessionHigh = readInt32(bytes, start)
-    const sessionLow = readInt32(bytes, start + 4)
+    const session = readInt32(bytes, start) ^ readInt32(bytes, start + 4)
+    const rank = rankOf(session, readInt32(bytes, start + 8))
+    const oldest = Math.min(this.#syncedCount, this.#appliedCount)
+    const position = ++this.#position
+    if (oldest < this.#appendedCount) {
+      const inFlightCount = position - this.#rows.position[oldest & mask]!
+      const isLow = rank * inFlightCount < rankCount * timedCountGoal
+      if (!isLow && !this.#selection.wants(rank, true, false)) return
+    }
+    this.#addRow(zxid, bytes, start, rank)
+  }
+
+  #addRow(zxid: Zxid, bytes: Uint8Array, start: number, rank: number): void {
     const xid = readInt32(bytes, start + 8)
-    const rank = rankOf(sessionHigh ^ sessionLow, xid)
     const nowMs = this.#now(rank)
     const lateMs = this.#lateness(nowMs, readLong(bytes, start + 20))
     const type = txnType(bytes, start)
@@ -82,8 +99,9 @@ export class TxnTimer implements TermObserver {
     const rows = this.#rows
     const at = this.#appendedCount++ & mask
     rows.zxid[at] = zxid
-    rows.sessionHigh[at] = sessionHigh
-    rows.sessionLow[at] = sessionLow
+    rows.position[at] = this.#position
+    rows.sessionHigh[at] = readInt32(bytes, start)
+    rows.sessionLow[at] = readInt32(bytes, start + 4)
     rows.rank[at] = rank
     rows.xid[at] = xid
     rows.type[at] = type

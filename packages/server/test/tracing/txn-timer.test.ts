@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { encode, OpCode, sessionIdOf, txnHeader } from '@quorate/protocol'
-import { TraceSelection } from '../../src/tracing/trace-selection.ts'
+import { rankOf, TraceSelection } from '../../src/tracing/trace-selection.ts'
 import { idsOf } from '../../src/tracing/trace-spans.ts'
 import { TxnTimer } from '../../src/tracing/txn-timer.ts'
 
@@ -68,6 +68,27 @@ test('the choice among many slow writes does not depend on their order', (t) => 
   assert.equal(first.length, 20)
   assert.deepEqual(first, second)
 })
+
+for (const count of [30, 300, 30_000])
+  test(`the lowest ranks of ${count} slow writes in flight are all timed`, (t) => {
+    const { append, finish, xids } = follower(t)
+    const all = Array.from({ length: count }, (_, at) => at + 1)
+    for (const xid of all) append(xid)
+    finish(count, 2_000)
+    const lowest = all.toSorted((a, b) => rankOf(1 ^ 2, a) - rankOf(1 ^ 2, b)).slice(0, 20)
+    assert.deepEqual(new Set(xids()), new Set(lowest))
+  })
+
+for (const [ratio, count] of [
+  [0.001, 2],
+  [0.5, 20],
+])
+  test(`a busy second has ${count} sampled writes at a ratio of ${ratio}`, (t) => {
+    const { append, finish, xids } = follower(t, { ratio })
+    for (let at = 1; at <= 10_000; at++) append(at)
+    finish(10_000)
+    assert.equal(xids().length, count)
+  })
 
 test('a repeated xid gives separate traces, and a bounded number of them', (t) => {
   const { selection, append, finish } = follower(t, { ratio: 1 })
