@@ -117,3 +117,12 @@ test('a refusal of the store is reported with its cause', async () => {
     /NoSuchBucket.*Create the bucket.*BUCKET_REQUEST_FAILED/,
   )
 })
+
+test('a line break in the key ID is reported, and leaves no timer that delays the exit', async () => {
+  const { status, errors } = await quorate.run(['backup', '--list', scheduled], {
+    environment: { ...environment, AWS_ACCESS_KEY_ID: 'key\n' },
+    timeoutMs: 15_000,
+  })
+  assert.equal(status, 1)
+  assert.match(errors, /Remove the line break/)
+})

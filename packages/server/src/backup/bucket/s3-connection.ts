@@ -71,7 +71,11 @@ export class S3Connection {
     const { promise, reject } = Promise.withResolvers<never>()
     const silence = { name: 'CredentialsTimeout', message: 'their source does not respond' }
     const timer = setTimeout(() => reject(silence), this.#silenceMsMax)
-    await Promise.race([s3.config.credentials(), promise]).finally(() => clearTimeout(timer))
+    const found = Promise.race([s3.config.credentials(), promise])
+    const { accessKeyId, sessionToken = '' } = await found.finally(() => clearTimeout(timer))
+    // If the SDK meets this error, it leaves a timer behind, which delays the exit of a command.
+    const { validateHeaderValue } = await import('node:http')
+    validateHeaderValue('authorization', accessKeyId + sessionToken)
   }
 }
 
