@@ -30,7 +30,7 @@ export const corrections: readonly Correction[] = [
   },
   {
     reason: 'An export and an import lost the versions of nodes.',
-    releases: ['0.5.0', '0.6.0'],
+    releases: ['0.5.0', '0.6.0', '0.7.0'],
     results: [
       [/^json .*export .* \.version$/, '3'],
       [/^json .*export .* \.nodes\.\d\.version$/, '1'],

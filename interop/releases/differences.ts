@@ -1,7 +1,11 @@
 /** Matches the differences between a release and this checkout against the list of corrections. */
 import type { Results } from './observe.ts'
 
-export const commitsByRelease = { '0.5.0': 'fc11eed2', '0.6.0': '78128781' } as const
+export const commitsByRelease = {
+  '0.5.0': 'fc11eed2',
+  '0.6.0': '78128781',
+  '0.7.0': '6e8d362e',
+} as const
 export type Release = keyof typeof commitsByRelease
 
 /** The value of a result that a version does not have, such as a node that it did not create. */

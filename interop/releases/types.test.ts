@@ -39,6 +39,7 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
     'Reading.access.recordingSinceMs is required',
     'Reading.access.usesKerberos is required',
   ],
+  '0.7.0': [],
 }
 
 for (const [release, commit] of Object.entries(commitsByRelease))

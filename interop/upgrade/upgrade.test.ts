@@ -1,7 +1,7 @@
 /**
  * Follows docs/operations/upgrade.md from the previous release, back to it and forward again, while clients write. `INTEROP_UPGRADE` has
  * modes of `ModeServers`, separated by spaces. In a mode, `stock` adds kazoo, Curator, and Apache's Java and C clients, and `0.5.0`
- * or `0.7.0` starts from that release.
+ * or `0.6.0` starts from that release.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -24,7 +24,7 @@ import { Ledger } from './ledger.ts'
 
 const modes =
   process.env['INTEROP_UPGRADE'] ??
-  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0 raft,0.7.0'
+  'zab,joined,tls,stock raft,partitions paxos,rocksdb zab,joined,0.5.0 zab,joined,0.6.0'
 /** Its value names the stage of the test. */
 const stagePath = '/tenants/stage'
 
@@ -87,7 +87,7 @@ class UpgradeRun {
         await this.#untilHealthy()
         assert.equal(
           (await serverMetrics(member.port)).get('version')!.includes(packageVersion),
-          program === quorate || this.#servers.has(packageVersion),
+          program === quorate,
         )
       })
       await Promise.all(this.ledgers.map((ledger) => ledger.awaitProgress()))
@@ -162,9 +162,9 @@ for (const name of modes.split(' '))
     `an upgrade, a rollback and another upgrade lose no write or session: ${name}`,
     { timeout: 600_000 },
     async (t) => {
-      await using servers = new ModeServers(name, ['stock', '0.5.0', '0.7.0'])
-      const older = commitsByRelease[servers.has('0.5.0') ? '0.5.0' : '0.6.0']
-      const released = await quorateAt(servers.has('0.7.0') ? '6e8d362e' : older)
+      await using servers = new ModeServers(name, ['stock', '0.5.0', '0.6.0'])
+      const older = (['0.5.0', '0.6.0'] as const).find((it) => servers.has(it)) ?? '0.7.0'
+      const released = await quorateAt(commitsByRelease[older])
       const installations = [1, 2, 3].map(() => new Installation(released))
       const group = await servers.start(['tickTime=2000', 'snapCount=1000'], installations)
       const zk = servers.connect()

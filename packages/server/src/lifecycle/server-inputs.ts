@@ -42,7 +42,7 @@ export interface ServerOptions {
 export interface OptionalModules {
   readonly newAgent: AgentFactory | undefined
   readonly Partitions: typeof PartitionHost | undefined
-  readonly tracer: ServerTracer | undefined
+  readonly tracer?: ServerTracer | undefined
 }
 
 export async function loadModules(options: ServerOptions): Promise<OptionalModules> {
