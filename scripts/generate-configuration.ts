@@ -90,7 +90,9 @@ function defaultOf(key: ConfigKey): string {
 
 /** Only where the page's rule does not give the property. */
 function propertyNote({ name, property }: ConfigKey): string {
-  const usual = name.startsWith('quorate.') ? name : `zookeeper.${name}`
+  const usual = /^(?:quorate|java|jute|readonlymode|znode)\./.test(name)
+    ? name
+    : `zookeeper.${name}`
   if (property === undefined || property === usual) return ''
   return ` System property: \`${property}\`.`
 }

@@ -38,7 +38,7 @@ export const peerSecurityKeys: readonly ConfigKey[] = keysOf(
       name: 'quorum.auth.kerberos.servicePrincipal',
       kind: text('a Kerberos principal'),
       default: 'zkquorum/localhost',
-      doc: 'Kerberos principal of the other servers. `_HOST` stands for the host of each.',
+      doc: 'Kerberos principal of the other servers. `_HOST` stands for the host in each peer’s server line.',
     },
     {
       name: 'sslQuorum',

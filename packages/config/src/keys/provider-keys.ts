@@ -43,7 +43,7 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'quorate.sessionProtection',
     kind: choice('off', 'accept', 'issue', 'require'),
-    doc: 'Whether the server accepts, also issues, or requires secret session passwords. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.',
+    doc: 'With `accept`, the server accepts secret session passwords. With `issue`, it also gives them to clients, and with `require` it refuses all others. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.',
   },
   {
     name: 'requireClientAuthScheme',
