@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
+import { startEnsemble } from '@quorate/testkit'
 import { type LocalEnsemble, type Member, startLocalEnsemble } from './console-servers.ts'
 import {
   assertAccessible,
@@ -28,6 +29,28 @@ export function ensembleCases(shared: () => Shared): void {
     test('an administrator transfers the leadership, drains a server and undoes that', () =>
       maintenance(shared(), ensemble))
   })
+  test('the timeline names the address of each server on one host, also of a removed one', () =>
+    addresses(shared()))
+}
+
+async function addresses({ ui }: Shared): Promise<void> {
+  const settings = { reconfigEnabled: 'true', skipACL: 'yes', tickTime: 2_000 }
+  await using ensemble = await startEnsemble(2, { observers: 1, admin: true, settings })
+  const leader = await ensemble.leader()
+  await using zk = new ZooKeeper(leader.connectString)
+  await zk.reconfig({ leaving: '3' })
+  const page = await ui.open(`${leader.adminUrl}/#/timeline`)
+  await page.getByText(`Server 3 (${ensemble.members[2]!.connectString}) was removed`).waitFor()
+  await page.getByText(`Server ${leader.id} (${leader.connectString}) leads`).waitFor()
+  for (const { id, connectString } of ensemble.members)
+    await page
+      .locator('.lane-name', { hasText: `Server ${id}` })
+      .getByText(connectString)
+      .waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'timeline-addresses')
+  await assertFitsNarrowWindow(page, 'timeline-addresses')
+  await page.close()
 }
 
 async function overview({ ui }: Shared, { members, connectString }: LocalEnsemble): Promise<void> {

@@ -1,5 +1,5 @@
 /** A bounded record of what happened to this server. Each kind has its own limit. Times are on the monotonic clock. */
-import { formatServerLine, type Membership } from '@quorate/consensus'
+import { formatServerLine, type Member, type Membership } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import { Recent } from './recent.ts'
 
@@ -31,6 +31,8 @@ export interface MembershipEvent {
   readonly added: readonly number[]
   readonly removed: readonly number[]
   readonly changed: readonly number[]
+  /** The removed and changed members, as they were before. */
+  readonly previous?: readonly Member[]
 }
 
 export interface EventWindow {
@@ -120,8 +122,16 @@ export class ServerEvents {
     const changed = [...is.keys()].filter(
       (id) => was.has(id) && formatServerLine(was.get(id)!) !== formatServerLine(is.get(id)!),
     )
+    const previous = [...removed, ...changed].map((id) => was.get(id)!)
     if (added.length + removed.length + changed.length > 0)
-      this.#membershipChanges.add({ atMs, version: after.version, added, removed, changed })
+      this.#membershipChanges.add({
+        atMs,
+        version: after.version,
+        added,
+        removed,
+        changed,
+        previous,
+      })
   }
 }
 

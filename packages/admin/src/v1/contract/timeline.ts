@@ -53,6 +53,12 @@ export const largeDeleteSchema = z.object({
 })
 export type LargeDelete = z.infer<typeof largeDeleteSchema>
 
+const addressSpanSchema = z.object({
+  serverId: z.number(),
+  address: z.string().describe('The host in its server line, with the client port if it has one.'),
+  to: z.number().nullable().describe('When the line was changed or removed; otherwise null.'),
+})
+
 export const timelineSchema = z.object({
   serverId: z.number().describe('The server that answers.'),
   since: z.number(),
@@ -61,6 +67,7 @@ export const timelineSchema = z.object({
   elections: z.array(electionSchema),
   membershipChanges: z.array(membershipChangeSchema),
   stalls: z.array(stallSchema),
+  addresses: z.array(addressSpanSchema).optional(),
   deletes: z.array(largeDeleteSchema).optional(),
 })
 export type Timeline = z.infer<typeof timelineSchema>

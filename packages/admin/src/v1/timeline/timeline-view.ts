@@ -1,6 +1,7 @@
 /** The server's record of events, in the form of the API. */
 import { formatZxid } from '@quorate/protocol'
-import type { ElectionEvent, ServerDiagnosis, StallEvent } from '@quorate/server'
+import type { ElectionEvent, Member, ServerDiagnosis, StallEvent } from '@quorate/server'
+import { shownAddressOf } from '@quorate/server/internal'
 import type { Election, Stall, Timeline } from '../contract/timeline.ts'
 import type { MemberRoles } from './member-roles.ts'
 import { wallTimeOf } from './wall-time.ts'
@@ -33,7 +34,21 @@ export function timelineView(diagnosis: ServerDiagnosis, others: MemberRoles): T
       changed: [...change.changed],
     })),
     stalls: events.stalls().map(stallView),
+    addresses: [
+      ...events.membershipChanges().flatMap((it) => addressSpans(it.previous, wallTimeOf(it.atMs))),
+      ...addressSpans(membership?.memberById.values(), null),
+    ],
   }
+}
+
+function addressSpans(
+  members: Iterable<Member> | undefined,
+  to: number | null,
+): NonNullable<Timeline['addresses']> {
+  return [...(members ?? [])].flatMap((member) => {
+    const address = shownAddressOf(member)
+    return address === undefined ? [] : { serverId: member.id, address, to }
+  })
 }
 
 export function electionView(election: ElectionEvent): Election {

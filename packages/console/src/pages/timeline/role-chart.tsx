@@ -5,7 +5,7 @@ import { useWidth } from '../../components/use-width.ts'
 import { formatDate, formatDuration, formatTime } from '../../format/format.ts'
 import { roleLooks, serverName } from '../../format/roles.ts'
 import { percentOf, ticksOf, type TimeWindow } from './time-window.ts'
-import type { TimelineEvent } from './timeline-events.ts'
+import { addressAt, type TimelineEvent } from './timeline-events.ts'
 
 export interface RoleChartProps {
   readonly timeline: Timeline
@@ -43,6 +43,7 @@ export function RoleChart({ timeline, events, shown, isStandalone }: RoleChartPr
       {serverIds.map((id) => [
         <strong key={`name ${id}`} class="lane-name">
           {serverName(id, isStandalone)}
+          <span class="lane-address mono">{addressAt(timeline, id, shown.to)}</span>
         </strong>,
         <ol key={id} class="lane" aria-label={serverName(id, isStandalone)}>
           {spans

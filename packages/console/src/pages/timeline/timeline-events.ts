@@ -9,7 +9,6 @@ import type {
 } from '@quorate/admin/contract'
 import type { Tone } from '../../components/badge.tsx'
 import { formatPlural } from '../../format/format.ts'
-import { serverName } from '../../format/roles.ts'
 
 export interface TimelineEvent {
   readonly key: string
@@ -27,54 +26,68 @@ export interface TimelineEvent {
 /** The servers of a new ensemble do not start at the same moment. */
 const startupMsMax = 10_000
 
+/** The address that a server had at that time, or else its last one. A replacement on another host can have the same ID. */
+export function addressAt(
+  { addresses = [] }: Timeline,
+  id: number,
+  at: number,
+): string | undefined {
+  const own = addresses.filter(({ serverId }) => serverId === id)
+  return (own.find(({ to }) => at <= (to ?? Infinity)) ?? own.at(-1))?.address
+}
+
+/** Such as `3 (zk3:2181)`. */
+type Label = (id: number) => string
+
 /** @returns the events, newest first */
 export function eventsOf(timeline: Timeline): readonly TimelineEvent[] {
+  const labelAt = (at: number) => (id: number) => {
+    const address = addressAt(timeline, id, at)
+    return address === undefined ? `${id}` : `${id} (${address})`
+  }
   return [
-    ...timeline.elections.map(electionEvent),
-    ...timeline.membershipChanges.map(membershipEvent),
-    ...timeline.roles.filter(isOutage).map(outageEvent),
+    ...timeline.elections.map((it, index) => electionEvent(it, index, labelAt(it.startedAt))),
+    ...timeline.membershipChanges.map((it) => membershipEvent(it, labelAt(it.at))),
+    ...timeline.roles.filter(isOutage).map((it) => outageEvent(it, labelAt(it.from))),
     ...timeline.stalls.map(stallEvent),
     ...(timeline.deletes ?? []).map(deleteEvent),
   ].toSorted((a, b) => b.at - a.at)
 }
 
-function electionEvent(election: Election, index: number): TimelineEvent {
+function electionEvent(election: Election, index: number, label: Label): TimelineEvent {
   return {
     key: `election ${election.startedAt} ${index}`,
     at: election.startedAt,
     durationMs: election.durationMs,
     kind: 'Election',
     tone: election.durationMs === null ? 'warning' : 'accent',
-    title: electionTitle(election),
+    title: electionTitle(election, label),
     detail: election.reason.charAt(0).toUpperCase() + election.reason.slice(1),
     code: election.cause,
   }
 }
 
-function electionTitle(election: Election): string {
+function electionTitle(election: Election, label: Label): string {
   const { durationMs, leaderId, epoch, previousLeaderId, previousEpoch } = election
   if (durationMs === null) return 'Looking for a leader'
   if (leaderId === null) return 'This server is serving again'
   const inEpoch = epoch === null ? '' : ` in epoch ${epoch}`
   if (epoch !== null && epoch === previousEpoch)
-    return `This server rejoined server ${leaderId}${inEpoch}`
-  if (previousLeaderId === null) return `${serverName(leaderId)} leads${inEpoch}`
+    return `This server rejoined server ${label(leaderId)}${inEpoch}`
+  if (previousLeaderId === null) return `Server ${label(leaderId)} leads${inEpoch}`
   return previousLeaderId === leaderId
-    ? `${serverName(leaderId)} was elected again${inEpoch}`
-    : `${serverName(leaderId)} took over from server ${previousLeaderId}${inEpoch}`
+    ? `Server ${label(leaderId)} was elected again${inEpoch}`
+    : `Server ${label(leaderId)} took over from server ${label(previousLeaderId)}${inEpoch}`
 }
 
-function membershipEvent({
-  at,
-  version,
-  added,
-  removed,
-  changed,
-}: MembershipChange): TimelineEvent {
+function membershipEvent(
+  { at, version, added, removed, changed }: MembershipChange,
+  label: Label,
+): TimelineEvent {
   const parts = [
-    ...added.map((id) => `${serverName(id)} was added`),
-    ...removed.map((id) => `${serverName(id)} was removed`),
-    ...changed.map((id) => `${serverName(id)} has a new role or address`),
+    ...added.map((id) => `Server ${label(id)} was added`),
+    ...removed.map((id) => `Server ${label(id)} was removed`),
+    ...changed.map((id) => `Server ${label(id)} has a new role or address`),
   ]
   return {
     key: `membership ${at} ${version}`,
@@ -98,14 +111,14 @@ function isOutage(
   return hasRun || (to ?? Infinity) - from > startupMsMax
 }
 
-function outageEvent({ serverId, from, to }: RoleSpan): TimelineEvent {
+function outageEvent({ serverId, from, to }: RoleSpan, label: Label): TimelineEvent {
   return {
     key: `outage ${from} ${serverId}`,
     at: from,
     durationMs: to === null ? null : to - from,
     kind: 'Outage',
     tone: 'danger',
-    title: `${serverName(serverId)} ${to === null ? 'is' : 'was'} unreachable`,
+    title: `Server ${label(serverId)} ${to === null ? 'is' : 'was'} unreachable`,
   }
 }
 

@@ -70,3 +70,27 @@ test('a server that starts a little after the others has had no outage', () => {
     ['Server 3 was unreachable'],
   )
 })
+
+test('an event names the host that the server had at the time', () => {
+  const events = eventsOf({
+    ...empty,
+    elections: [election],
+    membershipChanges: [
+      { at: 500, version: '0x1', added: [], removed: [2, 3], changed: [] },
+      { at: 600, version: '0x2', added: [2], removed: [], changed: [] },
+    ],
+    addresses: [
+      { serverId: 2, address: 'old', to: 500 },
+      { serverId: 3, address: 'zk3:2181', to: 500 },
+      { serverId: 2, address: 'new', to: null },
+    ],
+  })
+  assert.deepEqual(
+    events.map(({ title }) => title),
+    [
+      'Server 2 (new) took over from server 3 (zk3:2181) in epoch 2',
+      'Server 2 (new) was added',
+      'Server 2 (old) was removed. Server 3 (zk3:2181) was removed',
+    ],
+  )
+})
