@@ -1,8 +1,9 @@
-/** `quorate status` on an ensemble with an Apache member and the default whitelist. */
+/** `quorate status` and `debug` on an ensemble with an Apache member and the default whitelist. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { quorate } from '../../harness/quorate-server.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 
 it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 }, async (t) => {
   await using ensemble = await Ensemble.start({
@@ -17,6 +18,10 @@ it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 },
   assert.match(healthy.output, /^Undo: reaches back/m)
   assert.doesNotMatch((await quorate.run([...args, '--no-discover'])).output, /Undo/)
   t.diagnostic(healthy.output)
+
+  const archive = `${scratchDirectory('debug')}/debug.tar.gz`
+  const debug = await quorate.run(['debug', ...args.slice(1), '--output', archive])
+  assert.match(debug.output, /settings.json.*The server is Apache ZooKeeper[^]*^Wrote /m)
 
   await ensemble.members.find(({ id }) => id === 2)!.kill()
   assert.notEqual((await quorate.run(args)).status, 0)

@@ -39,6 +39,7 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
   ],
   'Operate an ensemble': [
     ['status', 'show the role, lag and health of each member', () => import('./status/status-command.ts')],
+    ['debug', 'write an archive for a bug report, without values or secrets', () => import('./debug/debug-command.ts')],
     ['top', 'show the busiest clients and paths', () => import('./traffic/top-command.ts')],
     ['du', 'sum up the nodes, bytes and watches of each subtree', () => import('./traffic/du-command.ts')],
     ['limits', 'list, set or remove limits on identities, addresses and subtrees', () => import('./traffic/limits-command.ts')],

@@ -5,6 +5,7 @@ export * from './platform/binary-search.ts'
 export * from './platform/if-readable.ts'
 export * from './platform/coded-error.ts'
 export * from './platform/json.ts'
+export * from './platform/nearest-word.ts'
 export * from './platform/code-probes.ts'
 
 /** `Required<T>` for members that may be undefined. Unlike that, it also holds in a program without `exactOptionalPropertyTypes`. */

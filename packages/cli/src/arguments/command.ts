@@ -102,7 +102,7 @@ export function defineGroup(syntax: GroupSyntax<CommandEntry>): Command {
       warn('No command was given.')
       output.notice(`\n${groupHelp(syntax).text}`)
     } else {
-      const error = UsageError.withAdvice(unknownCommand(syntax, word), syntax.name, 'commands')
+      const error = UsageError.withAdvice(unknownCommand(syntax, args), syntax.name, 'commands')
       warn(`${error.message} (${error.code})`)
     }
     return 2

@@ -31,7 +31,8 @@ export function duration({ minMs = 1, maxMs = 2 ** 31 - 1 }: Range = {}): Read {
   }
 }
 
-/** Lets an option that was released with a bare number, which `readNumber` converts to milliseconds, take a unit too. */
-export function durationOr(readNumber: Read, range: Range = {}): Read {
-  return (text, flag) => (/\d[a-z]+$/.test(text) ? duration(range) : readNumber)(text, flag)
+/** Lets an option that was released with a bare number take a unit too. The result, like that of `readNumber`, is in units of `unitMs`. */
+export function durationOr(readNumber: Read, range: Range = {}, unitMs = 1): Read {
+  return (text, flag) =>
+    Number.isNaN(Number(text)) ? duration(range)(text, flag) / unitMs : readNumber(text, flag)
 }

@@ -1,5 +1,6 @@
 /** Splits command lines and formats help with `commander`. A line that `splitPlainLine` accepts does not load this module. */
 import { Command, CommanderError, Option } from 'commander'
+import { commandHint, nearMiss, optionByGuess } from './guesses.ts'
 import {
   exitCodesOf,
   type GroupSyntax,
@@ -45,7 +46,7 @@ function split(syntax: Syntax<unknown>, args: readonly string[]): SplitLine | He
   try {
     const { operands, unknown } = command.parseOptions([...args])
     if (unknown.some(isHelp)) return helpOf(syntax, command)
-    if (unknown.length > 0) throw unknownOption(syntax, command, unknown[0]!)
+    if (unknown.length > 0) throw unknownOption(syntax, unknown[0]!)
     return { textsByOption, operands, trailing: args.slice(end + 1) }
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
@@ -61,7 +62,7 @@ function missingValue({ options }: Syntax<unknown>, name: string): Error {
   return new Error(`--${name} needs a value, as in --${name} ${options[name]!.value}.`)
 }
 
-function unknownOption({ options }: Syntax<unknown>, command: Command, arg: string): Error {
+function unknownOption({ options }: Syntax<unknown>, arg: string): Error {
   const [flag, name] = /^--?([\w.-]*)/.exec(arg)!
   const isKnown = Object.hasOwn(options, name!)
   if (isKnown && arg.startsWith(`--${name}=`)) return new Error(`${flag} takes no value.`)
@@ -70,19 +71,10 @@ function unknownOption({ options }: Syntax<unknown>, command: Command, arg: stri
     return new Error(
       `Unknown option ${flag}. Other users can see arguments, so pass --${name}-file, or set ${passwordFile.replace(/_FILE$/, '')}.`,
     )
-  const suggestion = isKnown ? ` Did you mean --${name}?` : suggestionOf(command, `--${name}`)
-  return new Error(`Unknown option ${flag}.${suggestion}`)
-}
-
-/** A sentence with a leading space, or nothing. Commander offers its suggestions only within error messages. */
-function suggestionOf(command: Command, word: string): string {
-  try {
-    command.parse([word], { from: 'user' })
-    return ''
-  } catch (error) {
-    const [, question] = /\n\((Did you mean .*)\)$/.exec((error as Error).message) ?? []
-    return question === undefined ? '' : ` ${question}`
-  }
+  const names = Object.keys(options).filter((one) => options[one]!.isHidden !== true)
+  const counterpart = names.find((one) => one === optionByGuess.get(name!))
+  const meant = isKnown ? name : (counterpart ?? nearMiss(name!, names))
+  return new Error(`Unknown option ${flag}.${meant ? ` Did you mean --${meant}?` : ''}`)
 }
 
 function silentCommand(name: string, usage: readonly string[], description: string): Command {
@@ -139,8 +131,10 @@ export function groupHelp(syntax: GroupSyntax): Help {
   return new Help(group, examplesOf(syntax), more)
 }
 
-export function unknownCommand(syntax: GroupSyntax, word: string): Error {
+export function unknownCommand(syntax: GroupSyntax, words: readonly string[]): Error {
+  const word = words[0]!
   if (word.startsWith('-'))
     return new Error(`Expected a command before the option ${/^[\w.-]*/.exec(word)![0]}.`)
-  return new Error(`Unknown command ${JSON.stringify(word)}.${suggestionOf(groupOf(syntax), word)}`)
+  const hint = commandHint(syntax.name, words, [...Object.keys(syntax.commands), 'help']) ?? ''
+  return new Error(`Unknown command ${JSON.stringify(word)}. ${hint}`)
 }

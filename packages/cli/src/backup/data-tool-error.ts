@@ -2,7 +2,7 @@ import { CodedError } from '@quorate/data-tools/reporting'
 import type { AdminErrorCode } from '@quorate/partition'
 import type { MaintenanceErrorCode } from '@quorate/server'
 
-/** Why `quorate backup`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed, or why a command cannot use a bucket. */
+/** Why `quorate backup`, `debug`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed, or why a command cannot use a bucket. */
 export type DataToolErrorCode =
   /** The output file exists. Choose another name. */
   | 'OUTPUT_EXISTS'

@@ -1,5 +1,5 @@
 /** Parses and validates the options of `quorate bench`. */
-import type { Read } from '../arguments/duration.ts'
+import { durationOr, type Read } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { aclOf, aclOption } from '../connection/acl-option.ts'
 import {
@@ -64,16 +64,16 @@ Modes:
     size: { value: 'N', read: integer(0, 1_000_000), default: '1024', help: 'value size in bytes' },
     keys: { value: 'N', read: integer(1, 10_000_000), default: '1000', help: 'number of nodes' },
     seconds: {
-      value: 'N',
-      read: decimal(0.1, 86_400),
-      default: '4',
-      help: 'duration of the measurement',
+      value: 'DURATION',
+      read: seconds(0.1, 86_400),
+      default: '4s',
+      help: 'duration of the measurement; a bare number means seconds',
     },
     'warm-up': {
-      value: 'N',
-      read: decimal(0, 3_600),
-      default: '1',
-      help: 'load: seconds before the measurement',
+      value: 'DURATION',
+      read: seconds(0, 3_600),
+      default: '1s',
+      help: 'load: time before the measurement; a bare number means seconds',
     },
     rounds: {
       value: 'N',
@@ -82,10 +82,10 @@ Modes:
       help: 'watch: number of rounds',
     },
     interval: {
-      value: 'N',
-      read: decimal(0, 60_000),
-      default: '1',
-      help: 'pauses: milliseconds between pings',
+      value: 'DURATION',
+      read: durationOr(decimal(0, 60_000), { minMs: 0, maxMs: 60_000 }),
+      default: '1ms',
+      help: 'pauses: time between pings; a bare number means milliseconds',
     },
     threads: {
       value: 'N',
@@ -101,10 +101,10 @@ Modes:
     },
     path: { value: 'PATH', default: '/', help: 'probe: node to read' },
     timeout: {
-      value: 'N',
-      read: decimal(0.1, 86_400),
-      default: '60',
-      help: 'probe: seconds to wait',
+      value: 'DURATION',
+      read: seconds(0.1, 86_400),
+      default: '60s',
+      help: 'probe: how long to wait; a bare number means seconds',
     },
     'server-pid': {
       value: 'N,...',
@@ -150,6 +150,10 @@ Modes:
     }
   },
 })
+
+function seconds(min: number, max: number): Read {
+  return durationOr(decimal(min, max), { minMs: min * 1_000, maxMs: max * 1_000 }, 1_000)
+}
 
 function integer(min: number, max: number): Read {
   return (text, flag) => {

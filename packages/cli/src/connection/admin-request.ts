@@ -22,6 +22,7 @@ export interface AdminRequest {
   readonly body?: object
   /** Default: a new connection. */
   readonly agent?: Agent
+  readonly signal?: AbortSignal
 }
 
 export interface AdminAnswer {
@@ -72,7 +73,7 @@ export async function ask(
 }
 
 export function send(
-  { url, credentials, timeoutMs, method, body, agent }: AdminRequest,
+  { url, credentials, timeoutMs, method, body, agent, signal }: AdminRequest,
   sent: () => void = () => {},
 ): Promise<IncomingMessage> {
   const { verifyHostname = true, ...tls } = credentials.tls ?? {}
@@ -87,6 +88,7 @@ export function send(
       ...(body !== undefined && { 'content-type': 'application/json' }),
     },
     method,
+    signal,
     agent: agent ?? false,
     timeout: timeoutMs,
   }
@@ -118,15 +120,21 @@ function authorizationOf(security: ConnectionSecurity): string | undefined {
     : `Basic ${Buffer.from(digest).toString('base64')}`
 }
 
-export async function readAnswer(
-  response: IncomingMessage,
-  lengthMax: number = answerBytesMax,
-): Promise<AdminAnswer> {
+/** Stops reading once the text is longer than `lengthMax`. */
+export async function readText(response: IncomingMessage, lengthMax: number): Promise<string> {
   let body = ''
   for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {
     body += chunk
     if (body.length > lengthMax) break
   }
+  return body
+}
+
+export async function readAnswer(
+  response: IncomingMessage,
+  lengthMax: number = answerBytesMax,
+): Promise<AdminAnswer> {
+  const body = await readText(response, lengthMax)
   const status = response.statusCode ?? 0
   if (body.startsWith(httpsOnly)) return { status, json: { message: `${httpsOnly} ${tlsAdvice}` } }
   return { status, json: { ...(parseJson(body) as object | undefined) } }

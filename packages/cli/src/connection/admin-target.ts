@@ -23,8 +23,8 @@ export const adminOptions: SessionOptions = {
   server: serverOption("client addresses, or an admin server's URL"),
   timeout: {
     ...sessionOptions.timeout,
-    default: '600000',
-    help: 'the longest wait for the server',
+    default: '10m',
+    help: 'the longest wait for the server; a bare number means milliseconds',
   },
   ...securityOptions(/^(?:sasl|kerberos)/),
 }

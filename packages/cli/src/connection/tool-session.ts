@@ -38,10 +38,10 @@ export type SessionOptions = SecurityOptions & {
 export const sessionOptions: SessionOptions = {
   server: serverOption(),
   timeout: {
-    value: 'MS',
+    value: 'DURATION',
     read: durationOr(whole()),
-    default: '30000',
-    help: 'the longest wait for a reply',
+    default: '30s',
+    help: 'the longest wait for a reply; a bare number means milliseconds',
   },
   ...securityOptions(),
 }

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { UnitPlace } from '@quorate/partition'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
@@ -41,10 +42,10 @@ The balancer leaves the unit in that group for an hour, and may move it after th
   operandsMax: 2,
   options: {
     wait: {
-      value: 'MS',
-      read: whole(),
-      default: '600000',
-      help: 'the longest wait for the move, which continues after it',
+      value: 'DURATION',
+      read: durationOr(whole()),
+      default: '10m',
+      help: 'the longest wait for the move, which continues after it; a bare number means milliseconds',
     },
     json: { help: 'print one JSON object' },
     ...sessionOptions,

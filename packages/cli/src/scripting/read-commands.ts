@@ -57,6 +57,8 @@ is changing.`,
       recursive: { short: 'r', help: 'print the full paths of all descendants' },
       ...scriptOptions,
     },
+    // zkCli and ls(1) spell the option -R.
+    normalize: (args) => args.map((arg) => (arg === '-R' ? '-r' : arg)),
     examples: ['/app', '/app --recursive --json'],
     exitCodes: exitCodesWith(101),
     parse: (values, operands, { given }) => ({

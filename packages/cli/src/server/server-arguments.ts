@@ -1,6 +1,7 @@
 /** The command line of `quorate server`. Errors never repeat an argument's value, which may be a password. */
 import { existsSync } from 'node:fs'
 import type { ConfigSources } from '@quorate/server'
+import { refuseGuess } from '../arguments/guesses.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
 export type Flag = NonNullable<ConfigSources['flags']>[number]
@@ -86,6 +87,7 @@ one JSON object per line. The event SERVER_SERVING reports the address and port.
     4: 'a configured HTTP port cannot be opened',
   },
   normalize(args) {
+    refuseGuess('server', args)
     if (!args.some((arg) => arg.startsWith('-D'))) return args
     throw new Error(
       '-D is not an option of this command. Use --set NAME=VALUE, or put the property in JVMFLAGS.',

@@ -1,6 +1,7 @@
 /** The shell: holds one connection at a time and the command history, and runs commands. line-reading.ts reads the input. */
 import { parseConnectString, ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { printableText } from '@quorate/log'
+import { commandHint } from '../arguments/guesses.ts'
 import {
   causeWithCode,
   clientSecurityOf,
@@ -182,7 +183,8 @@ export class Shell implements ShellControl, CommandContext {
     const command = commandsByName.get(name)
     if (command === undefined) {
       this.output.notice(usageText())
-      throw new CommandError(unknownCommandText(name))
+      const hint = commandHint('shell', [name, ...rest], [...commandsByName.keys()])
+      throw new CommandError(unknownCommandText(name) + (hint ? `\n${hint}` : ''))
     }
     const words = command.takesSecret ? ['--', ...rest.filter((word) => word !== '--')] : rest
     const invocation = parseInvocation(words, command.options ?? {})

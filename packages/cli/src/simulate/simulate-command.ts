@@ -8,6 +8,7 @@ import {
 } from '@quorate/simulator'
 import { printSeeds, type SeedRuns } from '@quorate/simulator/node'
 import { type Command, defineCommand } from '../arguments/command.ts'
+import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type Given, type Syntax } from '../arguments/syntax.ts'
 import { whole, wholeNumber } from '../arguments/values.ts'
 import { withProgress } from '../terminal/polled-progress.ts'
@@ -27,7 +28,11 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
   options: {
     seed: { value: 'N', read: count, help: 'the seed, or the first of several' },
     seeds: { value: 'K|A..B', help: 'run K seeds, starting at --seed, or all seeds from A to B' },
-    minutes: { value: 'M', read: count, help: 'start no new seed after M minutes' },
+    minutes: {
+      value: 'DURATION',
+      read: durationOr(count, { minMs: 0 }, 60_000),
+      help: 'start no new seed after this time; a bare number means minutes',
+    },
     consensus: {
       value: 'ENGINE',
       choices: consensusNames,
@@ -62,7 +67,7 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
     faults: {
       value: 'NAMES',
       read: faultNamesOf,
-      help: `inject only these comma-separated faults, or none: ${faultNames.join(', ')}`,
+      help: 'inject only these comma-separated faults, such as process.kill, or none; an unknown name prints the list',
     },
     workload: {
       value: 'NAME',
@@ -111,9 +116,9 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
       help: 'operations per virtual second (default: up to 150, and bursts around faults)',
     },
     'duration-ms': {
-      value: 'N',
-      read: count,
-      help: 'virtual time during which faults occur (default: up to 20000)',
+      value: 'DURATION',
+      read: durationOr(count, { minMs: 0 }),
+      help: 'virtual time during which faults occur; a bare number means milliseconds (default: up to 20s)',
     },
     steps: { value: 'N', read: count, help: 'maximum number of events during that time' },
     jobs: { value: 'N', read: positive, default: '1', help: 'number of processes that run seeds' },

@@ -1,4 +1,5 @@
 /** The arguments of `quorate snapshot`. */
+import { refuseGuess } from '../arguments/guesses.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
 export interface SnapshotArguments {
@@ -44,7 +45,10 @@ read instead. --verify skips the markers of checkpoints that have been replaced.
   },
   examples: ['--verify /var/lib/quorate', 'snapshot.2a --summary /app --depth 2'],
   exitCodes: { 0: 'all files are intact', 1: 'a file is damaged or unreadable' },
-  normalize: joinSummaryPath,
+  normalize(args) {
+    refuseGuess('snapshot', args)
+    return joinSummaryPath(args)
+  },
   parse({ json, verify, summary, depth, data }, files): SnapshotArguments {
     const parsed = {
       files,

@@ -4,12 +4,13 @@ import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput } from '../terminal/text-output.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 import { assess, type Health } from './assessment.ts'
 import { withLoginChecked } from './login-check.ts'
 import { surveyAutopilot, surveyEnsemble } from './survey.ts'
 import { type StatusArguments, statusSyntax } from './status-arguments.ts'
-import { statusJson, statusLines } from './status-report.ts'
+import { type Status, statusJson, statusLines } from './status-report.ts'
 
 const exitCodes: Readonly<Record<Health, number>> = {
   healthy: 0,
@@ -32,6 +33,15 @@ async function report(
   output: TextOutput,
 ): Promise<number> {
   const security = await loadConnectionSecurity(options.connection, process.env, warn)
+  const status = await statusOf(options, security)
+  printLines(output, options.isJson ? [statusJson(status)] : statusLines(status))
+  return exitCodes[status.health]
+}
+
+export async function statusOf(
+  options: StatusArguments,
+  security: ConnectionSecurity,
+): Promise<Status> {
   const survey = await surveyEnsemble(options, security)
   const assessed = assess(survey, options.lagMax)
   const status = options.discovers
@@ -44,7 +54,5 @@ async function report(
   if (status.health === 'unreachable' && notes.length === 0) notes.push(unreachableAdvice)
   const autopilot = await surveyAutopilot(survey.members, security, options.timeoutMs)
   const undoFromMs = undoReachOf(survey.members.map(({ listing }) => listing?.undoFromMsByGroup))
-  const shown = { ...status, notes, autopilot, undoFromMs }
-  printLines(output, options.isJson ? [statusJson(shown)] : statusLines(shown))
-  return exitCodes[status.health]
+  return { ...status, notes, autopilot, undoFromMs }
 }

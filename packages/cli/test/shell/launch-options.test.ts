@@ -28,6 +28,9 @@ it('takes options up to the command, and leaves the command its own', () => {
 
 it('says what is wrong', () => {
   assert.throws(() => parse(shellSyntax, ['-server']), /--server needs a value/)
-  assert.throws(() => parse(shellSyntax, ['-timeout', 'soon']), /"soon": expected a whole number/)
+  assert.throws(
+    () => parse(shellSyntax, ['-timeout', 'soon']),
+    /"soon": expected a number with the unit/,
+  )
   assert.throws(() => parse(shellSyntax, ['-x']), /Unknown option -x/)
 })

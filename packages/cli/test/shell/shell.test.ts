@@ -42,6 +42,18 @@ describe('the shell', () => {
     assert.equal(notices[1], 'Command not found: Command not found frobnicate')
   })
 
+  it('names the right command for a guess', async () => {
+    assert.equal(await execute('rmr /a'), false)
+    assert.match(notices[1], /\nUse "deleteall PATH"\.$/)
+    await execute('member list')
+    assert.match(notices[1], /\nOutside this shell, use "quorate status"\.$/)
+  })
+
+  it('reads the unit of a TTL', async () => {
+    await execute('create -t 99999d /a')
+    assert.match(notices[0], /expected a duration from 1ms to 12725d/)
+  })
+
   it('shows the usage of a command that lacks arguments', async () => {
     assert.equal(await execute('create -s'), false)
     assert.deepEqual(notices, ['create [-s] [-e] [-c] [-t ttl] path [data] [acl]'])

@@ -1,9 +1,9 @@
 /** `4lw.commands.whitelist`. As in Apache ZooKeeper, spaces around a word are ignored, case matters, and srvr is always allowed. */
+import { nearestWord } from '@quorate/protocol/internal'
 import { fourLetterWords, isKeeperWord, keeperControlWords, keeperWords } from './words.ts'
 import { describeSource } from '../problems/config-problem.ts'
 import { commaList } from '../values/config-value.ts'
 import type { Settings } from '../settings/settings.ts'
-import { nearestWord } from '../problems/suggestion.ts'
 import { withoutComment } from '../values/value-decoration.ts'
 
 const name = '4lw.commands.whitelist'

@@ -1,4 +1,5 @@
 /** All configuration keys: the one table that parsing, messages and the reference page are made from. */
+import { nearestWord } from '@quorate/protocol/internal'
 import { adminKeys } from './admin-keys.ts'
 import { autopilotKeys } from './autopilot-keys.ts'
 import { autoscaleKeys } from './autoscale-keys.ts'
@@ -14,7 +15,6 @@ import { requestKeys } from './request-keys.ts'
 import { saslKeys } from './sasl-keys.ts'
 import { storageKeys } from './storage-keys.ts'
 import { tlsKeys } from './tls-keys.ts'
-import { nearestWord } from '../problems/suggestion.ts'
 
 export const configKeys: readonly ConfigKey[] = [
   ...basicKeys,

@@ -1,9 +1,9 @@
 /** `authProvider.N`: which authentication schemes the server offers. Only the built-in providers of Apache ZooKeeper exist. */
+import { nearestWord } from '@quorate/protocol/internal'
 import { ConfigError } from '../problems/config-problem.ts'
 import { describeSetting, type RawSetting } from '../settings/raw-setting.ts'
 import type { Settings } from '../settings/settings.ts'
 import { warnIgnoredByBoth } from '../settings/source-notices.ts'
-import { nearestWord } from '../problems/suggestion.ts'
 
 const javaPackage = 'org.apache.zookeeper.server.auth.'
 

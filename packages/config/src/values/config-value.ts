@@ -1,6 +1,6 @@
 /** Parses the text of a value, or returns a sentence that says which values are allowed. */
+import { nearestWord } from '@quorate/protocol/internal'
 import type { ConfigKey, ValueKind } from '../keys/config-key.ts'
-import { nearestWord } from '../problems/suggestion.ts'
 
 export type ConfigValue = number | boolean | string
 

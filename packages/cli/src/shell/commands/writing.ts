@@ -1,5 +1,6 @@
 /** Commands that change nodes: create, set, delete, deleteall, sync. */
 import { ZooKeeperError, type CreateOptions } from '@quorate/client'
+import { duration } from '../../arguments/duration.ts'
 import { parseAclWords } from '../acl-text.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
@@ -101,7 +102,10 @@ function createOptions(invocation: Invocation): CreateOptions {
       '-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.',
     )
   }
-  const ttl = invocation.integer('t', { kind: 'long' })
+  const text = invocation.value('t') ?? ''
+  const ttl = /^[\d.]+(?:ms|[smhd])$/.test(text)
+    ? duration({ maxMs: ttlMax })(text, '-t')
+    : invocation.integer('t', { kind: 'long' })
   if (ttl === undefined) return { ephemeral, sequential, container }
   if (ephemeral) throw new CommandError('TTLs cannot be used with Ephemeral znodes')
   if (container) throw new CommandError('TTLs cannot be used with Container znodes')

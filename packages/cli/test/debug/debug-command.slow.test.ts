@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { it, type TestContext } from 'node:test'
+import { creatorAcl, digestId, ZooKeeper } from '@quorate/client'
+import { startEnsemble, startServer } from '@quorate/testkit'
+import { freePorts } from '../../../../harness/ports.ts'
+import { quorate } from '../../../../harness/quorate-server.ts'
+import { eventually } from '../../../../harness/wait.ts'
+import { storeRules, verifier } from '../../../admin/test/access/stored-rules.ts'
+import { run } from '../../src/debug/debug-command.ts'
+import { scratchFolder } from '../scratch-folder.ts'
+import { runTool } from '../tool-run.ts'
+import { debug } from './debug-run.ts'
+
+const scratch = scratchFolder()
+const settings = { '4lw.commands.whitelist': 'srvr' }
+
+function file(name: string, text: string): string {
+  writeFileSync(join(scratch, name), text, { mode: 0o600 })
+  return join(scratch, name)
+}
+
+function tlsFlags(pems: object): string[] {
+  return Object.entries(pems).flatMap(([name, pem]) => [`--tls-${name}`, file(name, pem as string)])
+}
+
+function login(user: string, password: string): string[] {
+  return ['--digest-user', user, '--digest-password-file', file('login', password)]
+}
+
+for (const consensus of ['zab', 'raft', 'paxos'] as const)
+  it(`collects every ${consensus} member from one address, also without a quorum`, async () => {
+    await using ensemble = await startEnsemble(2, {
+      observers: 1,
+      admin: true,
+      consensus,
+      settings,
+    })
+    const [first, second, observer] = ensemble.connectString.split(',')
+    const healthy = await debug(first)
+    assert.doesNotMatch(healthy.summary, /Missing/)
+    assert.match(healthy.output, /Healthy: 3 of 3[^]*does have host names/)
+    for (const { id, connectString } of ensemble.members)
+      assert.match(healthy.read(connectString, 'metrics.txt'), new RegExp(`server_id="${id}"`))
+
+    await ensemble.members[1].kill()
+    await ensemble.settled()
+    const broken = await debug(first)
+    assert.equal(broken.code, 0)
+    assert.match(broken.summary, new RegExp(`No quorum[^]*${second}:\n.*connection refused`))
+    assert.match(broken.read(observer, 'timeline.json'), /"durationMs": null/)
+    assert.match(broken.read(observer, 'settings.json'), /4lw.commands.whitelist/)
+    assert.doesNotMatch((await debug(first, '--no-discover')).summary, new RegExp(observer))
+    assert.equal((await debug(second)).code, 4)
+  })
+
+it('falls back on four-letter words without an admin server, and never replaces a file', async () => {
+  await using server = await startServer({ settings: { '4lw.commands.whitelist': 'mntr' } })
+  const { namesOf, summary, path } = await debug(server.connectString)
+  assert.deepEqual(namesOf(server.connectString), ['mntr.txt', 'srvr.txt'])
+  assert.match(summary, /timeline.json.*has no admin server.*\n {2}envi.txt, conf.txt: .*whitelist/)
+  assert.equal(statSync(path).mode & 0o777, 0o600)
+  const before = readFileSync(path)
+  const { notices } = await runTool(run, [server.connectString, '--output', path])
+  assert.match(notices.join(), /OUTPUT_EXISTS/)
+  assert.deepEqual(readFileSync(path), before)
+})
+
+it('works over TLS, and records what the user may not read', async () => {
+  const superuser = { 'DigestAuthenticationProvider.superDigest': digestId('super:pw') }
+  await using server = await startServer({ tls: true, admin: true, settings: superuser })
+  const address = server.connectString
+  const tls = tlsFlags(await server.certificate())
+  const full = await debug(address, ...tls, ...login('super', 'pw'))
+  assert.doesNotMatch(full.everything, /Missing|-----BEGIN/)
+  const denied = await debug(address, ...tls)
+  assert.match(denied.summary, /timeline.json.*HTTP 401.*log in as an administrator/)
+  assert.ok(denied.namesOf(address).includes('metrics.txt'))
+  assert.match((await debug(address)).summary, /accepts only TLS/)
+})
+
+it('logs in with a certificate over HTTPS, and says which members it cannot locate', async () => {
+  await using ensemble = await startEnsemble(2, {
+    tls: true,
+    admin: true,
+    settings: { 'admin.forceHttps': 'true' },
+  })
+  const address = ensemble.members[0].connectString
+  const tls = tlsFlags(await ensemble.certificate())
+  assert.doesNotMatch((await debug(ensemble.connectString, ...tls)).summary, /Missing/)
+  await ensemble.members[1].kill()
+  await ensemble.settled()
+  assert.match((await debug(address, ...tls)).summary, /server 2:\n.*List every member/)
+})
+
+it('holds no secret from nodes, logins, settings, variables, arguments or events', async (t) => {
+  const [port, adminPort, unusedPort] = await freePorts(3)
+  const address = `127.0.0.1:${port}`
+  const lines = `dataDir=${scratch}/data
+    clientPort=${port}
+    clientPortAddress=127.0.0.1
+    admin.serverPort=${adminPort}
+    4lw.commands.whitelist=*
+    # canary-comment
+    unknown.key=canary-unknown
+    canary-line
+    ssl.keyStore.password=canary-store
+    ssl.keyStore.pin=canary-family
+    metricsProvider.token=canary-token
+    DigestAuthenticationProvider.superDigest=${digestId('super:canary-super')}
+    quorate.traces.endpoint=http://127.0.0.1:${unusedPort}/canary-endpoint
+    serverCnxnFactory=https://canary-user:canary/url@127.0.0.1/?sig=canary-query
+    audit.impl.class=Audit token=canary-joined`
+  const args = ['server', file('zoo.cfg', lines), '--set', 'ssl.trustStore.password=canary-flag']
+  const JVMFLAGS = '-Dzookeeper.ssl.quorum.keyStore.password=canary-jvm -Dother=canary-property'
+  const server = await quorate.start(args, { environment: { JVMFLAGS, TOKEN: 'canary-variable' } })
+  t.after(() => server.stop())
+  await server.awaitOutput(/SERVER_SERVING/)
+  await using zk = new ZooKeeper(address, { timeout: 40_000 })
+  await zk.addAuth('digest', 'super:canary-super')
+  await storeRules(zk, ['app'], {})
+  await zk.create('/app', 'canary-value', { acl: creatorAcl })
+  const paths = Array.from({ length: 120 }, (_, at) => `/app/${at}`)
+  await Promise.all(paths.map((path) => zk.create(path, 'canary-deleted')))
+  await Promise.all(paths.map((path) => zk.delete(path)))
+
+  const wrong = await debug(address, ...login('app', 'canary-wrong'))
+  assert.match(wrong.summary, /the password is wrong/)
+  const user = await debug(address, ...login('app', 'pw'))
+  assert.doesNotMatch(user.read(address, 'timeline.json'), /"\/app"/)
+  const full = await eventually({ what: 'the delete', timeoutMs: 30_000 }, async () => {
+    const result = await debug(address, ...login('super', 'canary-super'))
+    return result.read(address, 'timeline.json').includes('"/app"') ? result : undefined
+  })
+  assert.match(full.read(address, 'zoo-cfg.json'), /ssl.keyStore.password=<hidden>/)
+  const hashes = ['super:canary-super', 'app:pw'].map((one) => digestId(one).split(':')[1])
+  const bytes = [Buffer.from('canary'), Buffer.from(zk.sessionPassword!)]
+  const encoded = bytes.flatMap((one) => [one.toString('hex'), one.toString('base64')])
+  const ids = [zk.sessionId!.toString(16), zk.sessionId!.toString()]
+  const secrets = ['canary', verifier, ...hashes, ...encoded, ...ids]
+  const all = [wrong, user, full].flatMap(({ everything }) => everything.split('\n'))
+  assert.deepEqual(
+    all.filter((line) => secrets.some((one) => line.includes(one))),
+    [],
+  )
+})
+
+/** A member whose client port is also its admin port. It never finishes an answer over HTTP. */
+async function tricklingMember(t: TestContext): Promise<string> {
+  const server = createServer((socket) => {
+    socket.on('error', () => {})
+    socket.once('data', (request) => {
+      const admin = { address: '127.0.0.1', port, acceptsHttp: true, commandUrl: '/commands' }
+      if (String(request) === 'admn') socket.end(JSON.stringify({ clientPorts: [port], admin }))
+      else if (request.length === 4)
+        socket.end('This ZooKeeper instance is not currently serving requests\n')
+      else {
+        socket.write('HTTP/1.1 200 OK\r\n\r\n')
+        const timer = setInterval(() => socket.write(' '), 50)
+        socket.once('close', () => clearInterval(timer))
+      }
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  const { port } = server.address() as AddressInfo
+  return `127.0.0.1:${port}`
+}
+
+it('gives up on an answer that never ends', async (t) => {
+  const { summary } = await debug(await tricklingMember(t), '--timeout', '2s')
+  assert.match(summary, /metrics.txt.*no answer within 6000 ms[^]*any other members/)
+})
