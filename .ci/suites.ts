@@ -170,6 +170,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/upgrade', 850, 'heavy', interop('upgrade/*')],
     ['long/runbooks', 440, 'heavy', interop('runbooks/*')],
     ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
+    ['long/soak', 3_750, 'alone', { command: 'npm run -s --ignore-scripts interop:soak', needs: ['debian'] }],
     ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
     ['long/fresh-seeds', 270, 'light', fresh(rotation, 20, short)],
     ['long/probes', 360, 'light', slow('packages/simulator/test/probes/*')],
