@@ -143,7 +143,11 @@ export class PeerTls implements ConnectionUpgrade {
     try {
       held = await this.#authenticate(handshake)
     } catch (error) {
-      return this.#refuse(handshake, describeTlsError(error))
+      // A healthy peer cancels dials when it changes its role or stops. One that rejects this server's certificate warns by itself.
+      const { code } = error as NodeJS.ErrnoException
+      const isHangUp =
+        error instanceof HandshakeAborted || code === 'ECONNRESET' || code === 'EPIPE'
+      return this.#refuse(handshake, describeTlsError(error), isHangUp ? 'info' : 'warn')
     }
     // Outside the try block: an error in the engine is not a failed handshake.
     if (this.#settle(handshake)) held.release(handshake.admission.accepted)
@@ -191,12 +195,12 @@ export class PeerTls implements ConnectionUpgrade {
     this.#refuse(victim, `more than ${handshakesMax} handshakes were in progress`)
   }
 
-  #refuse(handshake: Handshake, reason: string): void {
+  #refuse(handshake: Handshake, reason: string, level: 'info' | 'warn' = 'warn'): void {
     if (!this.#settle(handshake)) return
     const { socket, address, admission } = handshake
     socket.destroy()
     this.#options.log.write({
-      level: 'warn',
+      level,
       code: 'PEER_TLS_FAILED',
       message: `Refused ${address} on the ${admission.portName} port: ${reason}.`,
       fields: { address },

@@ -209,9 +209,11 @@ describe('a peer port with TLS', () => {
   ]
   for (const [title, identity, setup, expected] of cases) {
     it(title, async () => {
-      const { port, outcome } = await server(setup)
+      const { port, outcome, log } = await server(setup)
       visit(port, await identity)
       assert.match(await outcome, expected)
+      if ((await outcome) !== 'admitted')
+        assert.equal((await log.until('PEER_TLS_FAILED')).level, 'warn')
     })
   }
 
@@ -254,6 +256,18 @@ describe('a peer port with TLS', () => {
     socket.write(Buffer.concat([Buffer.from([23, 3, 3, 0, 32]), Buffer.alloc(32)]))
     assert.equal(await received, '')
   })
+
+  for (const hangUp of ['destroy', 'resetAndDestroy'] as const)
+    it(`does not warn of a peer that cancels its dial: ${hangUp}`, async () => {
+      const { port, log } = await server()
+      const socket = tracked(connect(port, host)).once('data', () => socket[hangUp]())
+      const relay = new Duplex({
+        read() {},
+        write: (chunk: Buffer, _encoding, done) => void socket.write(chunk, done),
+      })
+      tracked(secureConnect({ socket: relay, host }))
+      assert.equal((await log.until('PEER_TLS_FAILED')).level, 'info')
+    })
 
   it('ends a handshake that takes too long', async () => {
     const { port, outcome } = await server({ tls: { handshakeTimeoutMs: 20 } })
