@@ -57,24 +57,24 @@ export class Load {
       const lock = await new Mutex(zk, `/soak/held/${at}`).acquire()
       this.#repeat('a holder', 1_000, async () => assert.ok(lock.isHeld, `lock ${at} is lost`))
     }
-    this.#repeat('the probe', 97, async () => {
+    this.#repeat('the probe', 193, async () => {
       const startMs = performance.now()
       await this.#write(probe, '/soak/probe')
       this.latenciesMs.push(performance.now() - startMs)
     })
     // About 1.3 MiB/s, so that each cycle of faults includes a purge at the default of 1 GiB.
-    this.#repeat('the bulk writer', 250, async (round) => {
-      const paths = range(80).map((at) => `/soak/${(round * 80 + at) % 1_000}`)
+    this.#repeat('the bulk writer', 500, async (round) => {
+      const paths = range(160).map((at) => `/soak/${(round * 160 + at) % 1_000}`)
       await Promise.all(paths.map((path) => this.#write(writer, path, 4_096)))
     })
-    this.#repeat('the watchers', 500, async () => {
+    this.#repeat('the watchers', 1_000, async () => {
       const reads = await Promise.all(this.#residents.map((zk) => zk.getAndWatch('/soak/settings')))
       await this.#write(writer, '/soak/settings')
       for (const { changed } of reads) assert.equal((await changed).type, 'nodeDataChanged')
       this.counts.events += reads.length
     })
     for (const at of range(8))
-      this.#repeat('a visitor', 2_000 + 37 * at, (round) => this.#visit(at, round))
+      this.#repeat('a visitor', 3_000 + 37 * at, (round) => this.#visit(at, round))
     for (const [library, source] of [
       ['kazoo', 'kazoo_soak.py'],
       ['curator', 'CuratorSoak.java'],
@@ -152,7 +152,7 @@ export class Load {
     this.#repeat(`a rival of ${layout}`, 0, async () => {
       await using lock = await mutex.acquire()
       mkdirSync(join(this.#directory, layout))
-      await delay(300)
+      await delay(700)
       rmdirSync(join(this.#directory, layout))
       assert.ok(lock.isHeld, `the lock that is shared with ${layout} is lost`)
       this.counts.locks++

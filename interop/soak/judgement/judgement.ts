@@ -35,16 +35,27 @@ export function levels(samples: readonly Sample[]): readonly Level[] {
   })
 }
 
-const election = ['LEADER_LOST', 'LEADER_LEFT', 'VOTER_LEFT', 'REQUEST_SLOW', 'SESSION_UNCONFIRMED']
+/** A new client that waits for a second dials another server too, and cancels the slower handshake. */
+const waiting = ['REQUEST_SLOW', 'SESSION_UNCONFIRMED', 'CLIENT_TLS_FAILED']
+const election = [...waiting, 'LEADER_LOST', 'LEADER_LEFT', 'VOTER_LEFT']
 const handover = [...election, 'LEADER_HANDED_OVER']
+/** Autopilot reports the missing voter, and a dial to it can end during the handshake. */
+const absence = ['AUTOPILOT_WAITING', 'PEER_TLS_FAILED']
+/** The second voter reconnects when it is promoted, which leaves the first without a quorum. */
+const growth = [
+  'AUTOPILOT_WAITING',
+  'MEMBERSHIP_CHANGED',
+  'LEADER_WITHOUT_QUORUM',
+  'LEADER_AVOIDED',
+]
 const codesByFault: Readonly<Record<Fault['kind'], readonly string[]>> = {
-  setup: [...handover, 'MEMBERSHIP_CHANGED'],
+  setup: [...handover, ...growth],
   'transfer away': handover,
   'transfer back': handover,
-  'stop follower': [],
-  'stop leader': handover,
-  'kill follower': ['LOG_TAIL_CUT'],
-  'kill leader': [...election, 'LEADER_UNREACHABLE', 'LOG_TAIL_CUT'],
+  'stop follower': absence,
+  'stop leader': [...absence, ...handover],
+  'kill follower': [...absence, 'LOG_TAIL_CUT'],
+  'kill leader': [...absence, ...election, 'LEADER_UNREACHABLE', 'LOG_TAIL_CUT'],
 }
 const aftermathMs = 5_000
 

@@ -23,7 +23,7 @@ public class CuratorSoak {
             var held = new InterProcessMutex(resident, path + "/held");
             var shared = new InterProcessMutex(resident, path + "/lock");
             held.acquire();
-            for (int round = 1; !stop.isDone(); Thread.sleep(700)) {
+            for (int round = 1; !stop.isDone(); Thread.sleep(2_000)) {
                 shared.acquire();
                 Path marker = Files.createDirectory(Path.of(args[4]));
                 Thread.sleep(100);

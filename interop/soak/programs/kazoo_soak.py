@@ -32,7 +32,7 @@ resident = connect()
 held, shared = resident.Lock(path + "/held"), resident.Lock(path + "/lock")
 held.acquire()
 rounds = 0
-while not select.select([sys.stdin], [], [], 0.7)[0]:
+while not select.select([sys.stdin], [], [], 2)[0]:
     # The wait ends without the lock if the connection is lost repeatedly.
     if not shared.acquire():
         continue
