@@ -35,7 +35,7 @@ const list = subcommand({
 const add = subcommand({
   name: 'grants add',
   summary: 'give a subtree to a subject',
-  description: `Gives the subtree at PATH, within any chroot, to a subject, and replaces the subject's
+  description: `Gives the subtree at PATH, relative to any chroot, to a subject, and replaces its earlier
 grant on that path. The ACLs of the nodes still apply. SUBJECT is the name of a user,
 role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
   operands: ['SUBJECT', 'PATH'],

@@ -74,7 +74,8 @@ const rotate = subcommand({
   name: 'users rotate',
   summary: "change a user's password",
   description: `Changes a password. When the old one ends, its clients are disconnected. Digest ACLs that
-name earlier passwords keep matching. To end the old password early, give the current one.`,
+name earlier passwords keep matching. To end the old password early, run the command
+again with the new one in --password-file.`,
   operands: ['NAME'],
   options: {
     ...passwordOption,
@@ -117,7 +118,7 @@ const remove = subcommand({
 const revoke = subcommand({
   name: 'users revoke',
   summary: 'disconnect an identity, and refuse its logins',
-  description: `Disconnects an identity and refuses its logins, in every mode. Its grants are kept.
+  description: `Disconnects an identity and refuses its logins, even with grants off. Its grants are kept.
 SUBJECT is the name of a user, x509:SUBJECT or sasl:PRINCIPAL. Give the whole name, as
 "quorate top" shows it.`,
   operands: ['SUBJECT'],

@@ -31,7 +31,7 @@ const subjectOptions = {
   address: { value: 'CIDR', help: 'the clients at this IP address or in this range' },
   path: {
     value: 'PATH',
-    help: 'the requests for this node and its descendants, within any chroot',
+    help: 'the requests for this node and its descendants, relative to any chroot',
   },
 } as const
 
