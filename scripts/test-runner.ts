@@ -29,6 +29,10 @@ export const lowCpuFlags: readonly string[] = [
   '--max-semi-space-size=64',
   '--initial-old-space-size=512',
   '--no-turbo-inlining',
+  '--no-incremental-marking',
+  '--no-flush-bytecode',
+  // Otherwise every 64 MB of buffers cause a full collection. Other versions may not know this flag.
+  ...(process.version.startsWith('v24.') ? ['--external-memory-accounted-in-global-limit'] : []),
 ]
 
 /** @throws Error if no file matches */
