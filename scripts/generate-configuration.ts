@@ -25,7 +25,7 @@ export function renderConfiguration(): string {
     ),
     '## Keys without effect',
     '',
-    'Quorate accepts these keys so that an existing `zoo.cfg` can be used unchanged. A value other than the default is logged at info level (*note*) or as a warning (*warn*). On a standalone server, keys that apply to ensembles are only noted.',
+    'Quorate accepts these keys so that an existing `zoo.cfg` can be used unchanged. A value other than the default is logged at info level (*note*) or as a warning (*warn*). On a standalone server, keys that apply to ensembles never cause a warning.',
     '',
     '| keys and their defaults | other values | reason |',
     '|---|---|---|',

@@ -6,7 +6,7 @@ const sections: Readonly<Record<LogArea, { readonly title: string; readonly intr
   configuration: {
     title: 'Configuration',
     intro:
-      'These events are logged at startup. `quorate server --check` reports the warnings without starting the server.',
+      'These events are logged at startup or on a reload. `quorate server --check` reports the warnings without starting the server.',
   },
   storage: { title: 'Storage and recovery' },
   data: { title: 'Data tree' },
@@ -15,7 +15,7 @@ const sections: Readonly<Record<LogArea, { readonly title: string; readonly intr
   roles: {
     title: 'Role changes',
     intro:
-      'Each of these events gives the reason why a server stopped leading, following or observing. The server holds its client connections and rejoins the ensemble by itself, usually through an election. A single event is normal during a restart or a reconfiguration.',
+      'Most of these events say why a server stopped leading, following or observing. The server keeps its client connections open, and rejoins the ensemble by itself, usually through an election. A single event is normal during a restart or a reconfiguration.',
   },
   replication: { title: 'Replication' },
   membership: { title: 'Membership and peer ports' },

@@ -7,7 +7,10 @@ export type ClientErrorName =
   | 'Aborted'
   /** The client was closed. */
   | 'Closed'
-  /** The changes after the cursor are no longer retained or precede the client's grant, or the ensemble was restored. Start again without a cursor, with `initial`. */
+  /**
+   * A change stream cannot resume: the changes after its cursor are no longer retained, they were made before the client was granted
+   * access, or the ensemble was restored. Open a new stream with the option `initial` and no cursor.
+   */
   | 'CursorExpired'
   /** The cursor is from another ensemble, or a restore or recovery undid its changes. Proceed as for `CursorExpired`. */
   | 'CursorForeign'

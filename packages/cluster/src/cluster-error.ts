@@ -2,11 +2,11 @@
 import { CodedError } from '@quorate/protocol/internal'
 
 export type ClusterErrorCode =
-  /** The registry's znode is damaged or has an unknown format. */
+  /** The znode that lists the members is damaged or has an unknown format. */
   | 'REGISTRY_UNREADABLE'
   /** The znode that lists the members has not been created yet. */
   | 'REGISTRY_MISSING'
-  /** A UUID or zone is not acceptable. */
+  /** A member's UUID or zone name is malformed. */
   | 'MEMBER_INVALID'
   /** The server belongs to another ensemble. */
   | 'CLUSTER_MISMATCH'

@@ -8,7 +8,7 @@ export type LogErrorCode =
    * backup, or run `quorate accept-loss`.
    */
   | 'LOG_DAMAGED'
-  /** The log's folder or an epoch has been lost, or a repair is unfinished. Proceed as for `LOG_HOLE`. */
+  /** The transaction log's directory or a stored epoch has been lost, or a repair is unfinished. Proceed as for `LOG_HOLE`. */
   | 'DATA_DAMAGED'
   /** An intact record is too short, or its epoch is too large. Proceed as for `LOG_DAMAGED`. */
   | 'LOG_BAD_RECORD'
@@ -54,7 +54,7 @@ export type LogErrorCode =
   | 'STATE_STREAM_BAD'
   /**
    * The directory keeps its tree in a store. Set `quorate.storage=rocksdb`, or run `quorate convert --storage memory`. If the server
-   * stopped while it installed a store from its leader, start it once.
+   * stopped while it installed a store from its leader, first start it once with `quorate.storage=rocksdb`.
    */
   | 'STORE_REQUIRED'
   /** The store cannot be opened, read or written. No acknowledged write is lost. Free disk space or fix the disk error, and restart. */

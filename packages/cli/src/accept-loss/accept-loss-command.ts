@@ -13,9 +13,10 @@ const syntax: Syntax<LossRequest> = defineSyntax({
 history that has no gap. Acknowledged writes after that part are lost, unless a
 running peer has them. Replaced files are kept as damaged.N.NAME.
 
-Use it only if no quorum of other servers can repair this one, and its files
-cannot be put back. On intact data, it only removes the record of what this
-server and its peers had stored, which ends a VOTER_EMPTIED wait.`,
+Use it only if no quorum of other servers can repair this one, and its files cannot be put
+back. If the data is intact, the command only makes the server forget how much it and its
+peers had stored. A server that has logged VOTER_EMPTIED then stops waiting for the absent
+voters.`,
   operandsMax: 1,
   options: {
     'dry-run': { help: 'show what is lost and what would change' },
@@ -23,7 +24,7 @@ server and its peers had stored, which ends a VOTER_EMPTIED wait.`,
       value: '[GROUP=]ID',
       multiple: true,
       read: readConsensusId,
-      help: "the other members' consensus ID, if consensusState is lost; can be repeated",
+      help: "the other members' consensus ID, if the file consensusState is lost; can be repeated",
     },
   },
   examples: ['zoo.cfg --dry-run', 'zoo.cfg'],

@@ -43,7 +43,7 @@ interface Subcommand<O extends OptionSpecs> extends Pick<
 const commonOptions = { json: { help: 'print one JSON object' }, ...adminOptions }
 const changeOptions = {
   'dry-run': { help: 'list the clients that this would affect, and change nothing' },
-  yes: { help: 'on a terminal, do not ask before cutting clients off' },
+  yes: { help: 'on a terminal, do not ask before clients lose access' },
 }
 
 export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): CommandEntry {

@@ -35,9 +35,9 @@ const list = subcommand({
 const add = subcommand({
   name: 'grants add',
   summary: 'give a subtree to a subject',
-  description: `Gives the subtree at PATH, relative to any chroot, to a subject, and replaces its earlier
-grant on that path. The ACLs of the nodes still apply. SUBJECT is the name of a user,
-role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
+  description: `Gives SUBJECT access to the subtree at PATH, and replaces its earlier grant on that path.
+PATH is relative to any chroot. The ACLs of the nodes still apply. SUBJECT is the name of
+a user, role:NAME, x509:SUBJECT, sasl:PRINCIPAL, ip:RANGE or everyone.`,
   operands: ['SUBJECT', 'PATH'],
   options: {
     allow: {
@@ -66,8 +66,9 @@ const remove = subcommand({
 const showOrSetMode = subcommand({
   name: 'grants mode',
   summary: 'show or set whether grants are enforced',
-  description: `Shows or sets the mode. A request without a grant is allowed in off, allowed and recorded
-in report, and fails with NoAuth in enforce. Passwords and revocations always apply.`,
+  description: `Shows or sets how servers treat a request without a grant: "off" allows it, "report"
+allows and records it, and "enforce" fails it with NoAuth. Passwords and revocations
+always apply.`,
   operands: ['[off|report|enforce]'],
   operandChoices: Object.keys(meaningByMode),
   example: 'report',
@@ -87,9 +88,10 @@ const report = subcommand({
   isReadOnly: true,
   summary: 'show what lacks a grant, and propose grants',
   description: `Lists what lacks a grant: recorded requests, and sessions' watches and ephemeral nodes.
-Proposes commands that would allow them. Review these: any client can add to the report.
-A doubtful command is printed as a comment. In the report, "probe" means that a client
-checked whether a node exists, and "parent" that it created an empty node.`,
+Proposes commands that would allow them. Review the commands, because any client's
+requests can cause a proposal. A command that has a warning or special characters is
+commented out. In the report, "probe" means that a client checked whether a node exists,
+and "parent" that it created an empty node.`,
   example: '--server zk1:2181',
   async run(call) {
     const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')

@@ -26,7 +26,7 @@ import {
 const passwordOption = {
   'password-file': {
     value: 'FILE',
-    help: 'its first line is the password; without it, one is generated and printed once',
+    help: 'a file whose first line is the password (default: generate a password, and print it once)',
   },
   'save-password': {
     value: 'FILE',
@@ -34,7 +34,7 @@ const passwordOption = {
   },
 } as const
 const endOption = {
-  'end-sessions': { help: 'also end the sessions, which deletes their ephemeral nodes' },
+  'end-sessions': { help: 'also end the sessions of the disconnected clients, which deletes their ephemeral nodes' },
 } as const
 
 const list = subcommand({
@@ -73,9 +73,9 @@ or SASL DIGEST-MD5. Those that use the name with another password are disconnect
 const rotate = subcommand({
   name: 'users rotate',
   summary: "change a user's password",
-  description: `Changes a password. When the old one ends, its clients are disconnected. Digest ACLs that
-name earlier passwords keep matching. To end the old password early, run the command
-again with the new one in --password-file.`,
+  description: `Changes a password. When the old password expires, the clients that use it are
+disconnected. Digest ACLs that name earlier passwords keep matching. To end the old
+password early, run the command again with the new one in --password-file.`,
   operands: ['NAME'],
   options: {
     ...passwordOption,

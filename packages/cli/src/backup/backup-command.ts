@@ -16,16 +16,16 @@ type BackupArguments =
 const syntax = defineSyntax({
   name: 'backup',
   usage: ['FILE|DIRECTORY|- [options]', '--list DIRECTORY [--json]'],
-  description: `Saves a consistent snapshot of a running server, through its admin server and
-with an administrator's credentials. The file gets its name only after its
-checksums and digest are verified. Only you can read it, and it never replaces
-another file. In a DIRECTORY, it is named snapshot.ZXID.TIME.
+  description: `Saves a consistent snapshot of a running server, through its admin server and with an
+administrator's credentials. The file gets its final name only after its checksums and
+digest are verified. Only you can read it, and it never replaces another file. In a
+DIRECTORY, it is named snapshot.ZXID.TIME.
 
 "-" writes the backup to standard output, after verifying it in a temporary file
 in TMPDIR. "quorate restore" accepts a gzipped backup.
 
-A FILE or DIRECTORY may be s3://BUCKET/PATH, which uses the AWS_* variables and
-TMPDIR. End a new directory with a slash.`,
+A FILE or DIRECTORY may be s3://BUCKET/PATH, which uses the AWS_* variables and TMPDIR.
+If DIRECTORY does not exist yet, end its name with a slash.`,
   operandsMax: 1,
   options: {
     list: { help: 'list the scheduled backups in DIRECTORY, and the times that they can restore' },

@@ -34,11 +34,11 @@ export type DataToolErrorCode =
   | 'IMPORT_FILE_INVALID'
   /** A node exists already. Choose another path with `--to`, or use `--existing`. */
   | 'IMPORT_NODE_EXISTS'
-  /** A write or the connection failed, and earlier nodes stay. Repeat with `--existing overwrite` or `--existing skip`. */
+  /** A write or the connection failed, and imported nodes remain. Repeat with `--existing overwrite` or `--existing skip`. */
   | 'IMPORT_INCOMPLETE'
   /** `quorate.partitions` is not set. */
   | 'PARTITION_NOT_ENABLED'
-  /** A list needs READ on the nodes above the units, and a move needs ADMIN. */
+  /** `quorate partitions list` needs READ on the ancestors of the units, and `move` needs ADMIN on them. */
   | 'PARTITION_DENIED'
   /** The move has not finished within `--wait`. If it has begun, it continues. */
   | 'PARTITION_MOVE_TIMEOUT'
@@ -50,7 +50,7 @@ export type DataToolErrorCode =
   | 'DRAIN_INCOMPLETE'
   /** `--undo` or a restart ended the drain early. */
   | 'DRAIN_CANCELLED'
-  /** The admin server refused a request without a code. Check `--server`, or upgrade an older server. */
+  /** The admin server refused a request, and gave no error code. Check `--server`, or upgrade an older server. */
   | 'ADMIN_REQUEST_UNSUPPORTED'
   | AdminErrorCode
   | MaintenanceErrorCode

@@ -6,9 +6,9 @@ export type CertificateErrorCode =
   | 'CERTIFICATE_DIRECTORY_UNUSABLE'
   /** `ca.pem` or `ca-key.pem` is missing, damaged or expired, or the two do not match. */
   | 'CERTIFICATE_AUTHORITY_UNUSABLE'
-  /** The default directory has no CA for client certificates. Name the servers' directory with `--out`. */
+  /** The default directory has no CA for client certificates. Pass the directory that has the servers' CA as `--out`. */
   | 'CERTIFICATE_AUTHORITY_MISSING'
-  /** A file from another CA is not overwritten. */
+  /** The command refuses to overwrite a file that its CA did not issue. Move the file away. */
   | 'CERTIFICATE_FOREIGN'
 
 export class CertificateError extends CodedError<CertificateErrorCode> {

@@ -22,9 +22,9 @@ export const convertSyntax: Syntax<ConvertArguments> = defineSyntax({
 observers, gets the most recent history and a later epoch. If the command is
 interrupted, run it again; a server refuses to start until it is converted.
 
-A SERVER is its zoo.cfg, which is updated. A server without server lines can be
-named as DATADIR[:LOGDIR] instead; then add the new setting to its command
-yourself. The --data-dir of "quorate ensemble" names all its servers.
+SERVER is the path of a zoo.cfg, which the command updates. A server without server.N
+lines can be named as DATADIR[:LOGDIR] instead; then add the new setting to that server's
+command line yourself. The --data-dir of "quorate ensemble" names all its servers.
 
 If the members are on different machines, run the command on each machine with
 that machine's SERVER and --exchange. Pass the exchange directory from machine
@@ -43,7 +43,7 @@ Both conversions include all groups of a partitioned server.`,
     'dry-run': { help: 'check the servers and print the plan; change nothing' },
     exchange: {
       value: 'DIR',
-      help: "a new directory for the members' reports and the chosen history",
+      help: "a new directory through which the machines compare and copy their data",
     },
     without: {
       value: 'IDS',
@@ -58,7 +58,7 @@ Both conversions include all groups of a partitioned server.`,
     1: 'a file could not be written; fix the error and run the command again',
     2: 'invalid arguments, missing or inconsistent members, or an unsupported setting',
     3: 'a server is running, or its files or the exchange directory are unusable',
-    4: 'the listed servers are frozen, and wait for the reports of other members',
+    4: 'the listed servers cannot start yet; run the command for the other members',
   },
   parse(values, operands): ConvertArguments {
     if (operands.length === 0)

@@ -37,8 +37,8 @@ export const leaveSyntax: Syntax<LeaveArguments> = defineSyntax({
   description: `Removes a member from its ensemble. The leader checks that the others keep their
 quorum. The member then moves its clients away, is removed, and exits.
 
-With a configuration, the command removes the server that it describes, running
-or not, and uses its join secret or peer certificate. It needs no other login.`,
+With ZOO.CFG, the command removes the server that the file describes, running or not. It
+authenticates with that server's join secret or peer certificate.`,
   operandsMax: 1,
   options: {
     'secret-file': { value: 'FILE', help: 'file with the join secret (quorate.joinSecretFile)' },

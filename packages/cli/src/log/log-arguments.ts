@@ -24,14 +24,14 @@ every checksum. A data directory stands for all its logs, oldest first, one
 partition group after the other. The input files are never modified, so the
 server may be running.
 
-The format is that of ZooKeeper's TxnLogToolkit, but times are in UTC, as
-"quorate restore --to-time" reads them. That limit is inclusive: to undo a
-transaction, restore to an earlier time than its own. Line breaks and control
-characters are printed as escapes (\\n, \\u001b). Problems are reported on
-standard error, with the file and the offset.
+The format is that of ZooKeeper's TxnLogToolkit, but times are in UTC. You can pass a
+printed time to "quorate restore --to-time". The restore includes the transactions at that
+time, so to undo a transaction, pass an earlier time. Line breaks and control characters
+are printed as escapes (\\n, \\u001b). Problems are reported on standard error, with the
+file and the offset.
 
-A server distrusts a log that is shorter than it was. After you replace a file
-with a copy from --recover or --chop, run "quorate accept-loss".`,
+A server treats a log that has become shorter as damaged. After you replace a file with a
+copy from --recover or --chop, run "quorate accept-loss".`,
   operandsMax: Infinity,
   options: {
     path: {

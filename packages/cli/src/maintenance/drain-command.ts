@@ -28,10 +28,10 @@ interface DrainArguments {
 const syntax = defineSyntax({
   name: 'drain',
   usage: ['[--force] [options]', '--undo [options]'],
-  description: `Prepares one server for a stop, and waits until it is drained. The server hands
-over its leaderships, fails its readiness probe and moves its clients to other
-servers. It remains a member and keeps voting. The drain lasts until --undo or
-a restart. The command needs an administrator's credentials.`,
+  description: `Prepares one server for a stop, and waits until it is drained. The server transfers any
+leadership that it has, fails its readiness probe and moves its clients to other servers.
+It remains a member and keeps voting. The drain lasts until --undo or a restart. The
+command needs an administrator's credentials.`,
   options: {
     force: {
       help: 'drain even if stopping the server would lose a quorum, or no other server can take over a leadership',

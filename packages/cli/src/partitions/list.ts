@@ -32,9 +32,9 @@ interface ListArguments extends SessionArguments {
 const syntax = defineSyntax({
   name: 'partitions list',
   usage: ['[options]'],
-  description: `Shows the groups with their servers, leaders and load, the units, and the last
-decisions of the balancer. Group 0 is the root group. Needs the READ permission on /
-and on the other nodes above the units.`,
+  description: `Shows each partition group's servers, leader and load, the units (subtrees that move
+between groups), and the last decisions of the balancer. Group 0 is the root group. Needs
+the READ permission on / and on the other nodes above the units.`,
   options: {
     group: { value: 'GROUP', read: groupNumber, help: 'list only the units of this group' },
     'no-units': { help: 'leave out the units' },

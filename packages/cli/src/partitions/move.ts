@@ -37,15 +37,15 @@ connected; their writes to the unit pause briefly. UNIT is the path of the unit'
 node, without a chroot. Group 0 is the root group. Needs the ADMIN permission on /
 and on the other nodes above the unit.
 
-The move waits while the new group has fewer working replicas than the old one.
-The balancer leaves the unit in that group for an hour, and may move it after that.`,
+The move waits while the new group has fewer working replicas than the old one. The
+balancer does not move the unit again for an hour.`,
   operandsMax: 2,
   options: {
     wait: {
       value: 'DURATION',
       read: durationOr(whole()),
       default: '10m',
-      help: 'the longest wait for the move, which continues after it; a bare number means milliseconds',
+      help: 'how long to wait for the move, which a timeout does not cancel; a bare number means milliseconds',
     },
     json: { help: 'print one JSON object' },
     ...sessionOptions,

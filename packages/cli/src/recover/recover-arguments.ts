@@ -23,15 +23,15 @@ files) as a SURVIVOR in one of these forms:
   ZOO.CFG:DATADIR[:LOGDIR]     its configuration file, with the data elsewhere
   --data-dir DATADIR[:LOGDIR]  its data only; you then edit its zoo.cfg yourself
 
-A partitioned ensemble is recovered if any of its groups has lost its majority.
-Stop and list all its remaining servers, also if the other groups are intact.`,
+A partitioned ensemble is recovered if any of its groups has lost its majority. Stop and
+list all remaining servers of the ensemble, even if the other groups are intact.`,
   operandsMax: Infinity,
   options: {
     plan: {
       help: "change nothing; show each survivor's history, which history is best, which writes may be lost, and what --commit would do",
     },
     commit: {
-      help: 'make the survivors a new ensemble with the best history, in a later epoch; changed files are backed up in DATADIR/recover-EPOCH/before',
+      help: 'make the survivors a new ensemble with the best (most recent) history, in a later epoch; changed files are backed up in DATADIR/recover-EPOCH/before',
     },
     yes: { help: 'confirm --commit (required)' },
     'dry-run': { help: 'with --commit, show only the plan' },

@@ -23,23 +23,24 @@ DATADIR. Then start every server with its usual command: the restored one
 creates a new ensemble, and the others join it with empty directories. A
 standalone server starts from such a directory too.
 
-To keep the members of an ensemble, restore every one, including observers. Name
-its data directory if it has joined, and otherwise its zoo.cfg, with ID= if it
-has no myid file yet. The --data-dir of "quorate ensemble" names all members.
+To keep the members of an ensemble, restore every one, including observers. For a member
+that used --bootstrap or --join, name its data directory. For any other member, name its
+zoo.cfg, with ID= if the myid file is missing. The --data-dir of "quorate ensemble" names
+all members.
 
 All sessions end, their ephemeral nodes are deleted, and zxids continue in a
 later epoch. If the command is interrupted, run it again.
 
-BACKUP may also be a quorate.backup.dir, or a server's dataDir. Both have their
-own logs, and restore the latest state unless you name an earlier point. A
-backup file or directory may be s3://BUCKET/PATH, with the AWS_* variables.`,
+BACKUP may also be a quorate.backup.dir, or a server's dataDir. Both contain transaction
+logs, so the command restores the latest state unless you name an earlier point. A backup
+file or directory may be s3://BUCKET/PATH, with the AWS_* variables.`,
   operandsMax: Infinity,
   options: {
     output: { value: 'DIR', help: 'build DIR/server-ID for every member, to copy to its machine' },
     logs: {
       value: 'DIR',
       multiple: true,
-      help: 'replay the transaction logs in DIR after the backup; for a partitioned ensemble, repeat it until all groups are covered',
+      help: 'replay the transaction logs in DIR after the backup; for a partitioned ensemble, repeat the option to supply the logs of all groups',
     },
     'to-zxid': {
       value: 'ZXID',

@@ -8,13 +8,13 @@ export type ScriptErrorCode =
   | 'VALUE_UNREADABLE'
   /** No value is retained for that zxid. Choose one from `quorate history`. */
   | 'VALUE_NOT_RETAINED'
-  /** Nothing was forgotten, for example because a member runs an earlier release. The message has the remedy. */
+  /** `quorate history --forget` changed nothing, for example because a member runs an earlier release. The message has the remedy. */
   | 'FORGET_REFUSED'
-  /** Some server may still show the values. Repeat the command when all members are up. */
+  /** After `quorate history --forget`, some server may still show the earlier values. Repeat the command when all members are up. */
   | 'FORGET_UNCONFIRMED'
   /** An unanswered write may have been applied. Read the node before retrying. */
   | 'OUTCOME_UNKNOWN'
-  /** `--wait` has passed, and the command was not run. */
+  /** The lock or leadership was not acquired within `--wait`, so the command was not run. */
   | 'LOCK_TIMEOUT'
   /** The lock or leadership was lost or not renewed in time. The command was stopped. */
   | 'LOCK_LOST'
@@ -50,10 +50,10 @@ const exits: Readonly<
     codes: ['OUTCOME_UNKNOWN', 'FORGET_UNCONFIRMED'],
   },
   122: {
-    meaning: 'the cursor has expired, or is not valid here',
+    meaning: 'the cursor in --from has expired or is invalid',
     codes: ['CursorExpired', 'CursorForeign', 'CursorInvalid'],
   },
-  124: { meaning: '--wait has passed', codes: ['LOCK_TIMEOUT'] },
+  124: { meaning: 'the time limit in --wait has passed', codes: ['LOCK_TIMEOUT'] },
   125: { meaning: 'the lock or leadership was lost', codes: ['LOCK_LOST'] },
   126: { meaning: 'COMMAND cannot be executed', codes: ['COMMAND_NOT_EXECUTABLE'] },
   127: { meaning: 'COMMAND was not found', codes: ['COMMAND_NOT_FOUND'] },

@@ -43,8 +43,8 @@ export const create: Command = defineScript(
   defineSyntax({
     name: 'create',
     usage: ['PATH [VALUE] [options]'],
-    description: `Creates a node and prints its path. If VALUE is "-", or is missing and standard
-input is not a terminal, the value is read from there. Pass '' for an empty one.`,
+    description: `Creates a node and prints its path. If VALUE is "-", or is missing and standard input is
+not a terminal, the value is read from there. Pass '' for an empty value.`,
     operandsMax: 2,
     normalize: withLiteralValue,
     options: {

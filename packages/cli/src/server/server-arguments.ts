@@ -69,9 +69,9 @@ one JSON object per line. The event SERVER_SERVING reports the address and port.
     advertise: {
       value: 'HOST[:P:P]',
       group,
-      help: 'own host, quorum port and election port; default: the host name, 2888 and 3888 (quorate.advertise)',
+      help: "this server's host, quorum port and election port; default: the host name, 2888 and 3888 (quorate.advertise)",
     },
-    zone: { value: 'NAME', group, help: 'own failure domain (quorate.zone)' },
+    zone: { value: 'NAME', group, help: "this server's failure domain (quorate.zone)" },
   },
   examples: [
     'zoo.cfg',

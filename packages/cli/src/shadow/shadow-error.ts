@@ -2,7 +2,7 @@ import { CodedError } from '@quorate/data-tools/reporting'
 
 /** Why `quorate shadow` did not start, or ended early. */
 export type ShadowErrorCode =
-  /** `--data-dir` has files that no shadow wrote. Choose an empty directory. */
+  /** `--data-dir` has files that `quorate shadow` did not write. Choose an empty directory. */
   | 'SHADOW_DIRECTORY_FOREIGN'
   /** `--data-dir` has a format that this release does not know. Use the release that wrote it, or choose an empty directory. */
   | 'SHADOW_DIRECTORY_VERSION'
@@ -12,9 +12,9 @@ export type ShadowErrorCode =
   | 'SHADOW_NO_LEADER'
   /** The leader's quorum port is unreachable, needs the join secret, TLS or SASL, or keeps disconnecting. */
   | 'SHADOW_REFUSED'
-  /** The shadow fell behind or was frozen, and left to protect the leader. */
+  /** `quorate shadow` fell behind or was paused, and disconnected so that no backlog grows on the leader. */
   | 'SHADOW_LAGGING'
-  /** The shadow could not store or apply the data. */
+  /** `quorate shadow` could not store or apply the data. */
   | 'SHADOW_FAILED'
 
 export class ShadowError extends CodedError<ShadowErrorCode> {

@@ -21,10 +21,10 @@ const positive = whole({ ...anyNumber, min: 1 })
 export const simulateSyntax: Syntax<SeedRuns> = defineSyntax({
   name: 'simulate',
   usage: ['--seed N [--seeds K] [options]', '--seeds A..B [options]'],
-  description: `Simulates an ensemble with its disks, network and clients in virtual time, injects
-faults, and checks the results. The seed determines the whole run, so it produces
-the same event log, and the same printed hash, on every machine. A run of several
-seeds lists the code probes (rare decisions of safety rules) that none reached.`,
+  description: `Simulates an ensemble with its disks, network and clients in virtual time, injects faults,
+and checks the results. The seed determines the whole run, so it produces the same event
+log, and the same printed hash, on every machine. A run of several seeds lists the code
+probes (marked branches of safety-critical code) that no seed reached.`,
   options: {
     seed: { value: 'N', read: count, help: 'the seed, or the first of several' },
     seeds: { value: 'K|A..B', help: 'run K seeds, starting at --seed, or all seeds from A to B' },
@@ -54,7 +54,7 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
       help: 'let servers join, leave and die while autopilot keeps --voters voters; the defaults are then 2 clients and --load 6',
     },
     partitions: {
-      help: 'partition the tree, and move its units between groups all the time; the defaults are then 7 scripted clients, 2 real ones and --duration-ms 3000',
+      help: 'partition the tree, and move its units between groups all the time; the defaults are then 7 scripted clients, 2 that use the client library, and --duration-ms 3000',
     },
     groups: {
       value: 'N',
@@ -62,7 +62,7 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
       help: 'number of data groups, or auto (default: set by the seed)',
     },
     'crash-steps': {
-      help: "with --partitions: each seed crashes one party at one step of a move or a session's close; 126 seeds cover all combinations",
+      help: "with --partitions: each seed crashes one process at one step of moving a unit or closing a session; 126 seeds cover all combinations",
     },
     faults: {
       value: 'NAMES',
@@ -82,18 +82,18 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
     'real-clients': {
       value: 'N',
       read: count,
-      help: 'how many of them use the client library (default 2 or 3 of 12)',
+      help: 'how many of the --clients use the client library (default: 2 or 3 in every 12)',
     },
     'recipe-clients': {
       value: 'N',
       read: count,
       help: 'extra clients that use locks and elections (default: set by the seed)',
     },
-    'data-clients': { value: 'N', read: count, help: 'the same for queues, counters and caches' },
+    'data-clients': { value: 'N', read: count, help: 'extra clients that use queues, counters and caches' },
     'member-clients': {
       value: 'N',
       read: count,
-      help: 'the same for groups, service discovery and barriers',
+      help: 'extra clients that use groups, service discovery and barriers',
     },
     'flood-clients': {
       value: 'N',
@@ -120,7 +120,7 @@ seeds lists the code probes (rare decisions of safety rules) that none reached.`
       read: durationOr(count, { minMs: 0 }),
       help: 'virtual time during which faults occur; a bare number means milliseconds (default: up to 20s)',
     },
-    steps: { value: 'N', read: count, help: 'maximum number of events during that time' },
+    steps: { value: 'N', read: count, help: 'maximum number of events during --duration-ms' },
     jobs: { value: 'N', read: positive, default: '1', help: 'number of processes that run seeds' },
     shrink: {
       value: 'N',

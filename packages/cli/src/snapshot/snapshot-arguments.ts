@@ -30,8 +30,9 @@ ever created.
 A data directory stands for the newest snapshot of each partition group, or with
 --verify for all its snapshots.
 
-With quorate.storage=rocksdb, a snapshot.ZXID file marks a checkpoint, which is
-read instead. --verify skips the markers of checkpoints that have been replaced.`,
+With quorate.storage=rocksdb, a snapshot.ZXID file is only a marker for a RocksDB
+checkpoint, and the command reads that checkpoint. --verify skips the markers of
+checkpoints that have been replaced.`,
   operandsMax: Infinity,
   options: {
     json: { help: 'print one JSON object per line: nodes, sessions, then the file' },

@@ -15,7 +15,7 @@ export type FileErrorCode =
   | 'FILE_ACCESS_DENIED'
   /** The disk or the user's quota is full. */
   | 'FILE_DISK_FULL'
-  /** The path is taken, too long, or a loop of symbolic links. */
+  /** The path already exists, is too long, or has a loop of symbolic links. */
   | 'FILE_PATH_UNUSABLE'
 
 /** `%` stands for the path. */

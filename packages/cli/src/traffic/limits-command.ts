@@ -65,7 +65,7 @@ const list = defineCommand(
     name: 'limits list',
     usage: ['[options]'],
     description: `Lists the limits, with the requests per second that each one matches, delays and refuses
-on all members. For a limit that only reports, these are what it would have done.`,
+on all members. A --report-only limit shows what it would have delayed and refused.`,
     options: { json: { help: 'print one JSON object' }, ...adminOptions },
     examples: ['--server zk1:2181'],
     exitCodes,
@@ -95,8 +95,8 @@ const set = defineCommand(
   defineSyntax({
     name: 'limits set',
     usage: [`${subjectUsage} [options]`],
-    description: `Sets a limit, and replaces any earlier one for the same subject. It takes effect within
-about a second, and survives restarts. Needs an administrator.
+    description: `Sets a limit, and replaces any earlier one for the same identity, address or path. It
+takes effect within about a second, and survives restarts. Needs an administrator.
 
 Each server enforces the limit on its own clients, as with maxClientCnxns. All matching
 requests share a rate, and wait when they exceed it. A request that exceeds a count or
@@ -112,7 +112,7 @@ a size fails with QuotaExceeded. Superusers and the servers' own sessions are ex
       sessions: {
         value: 'N',
         read: whole({ min: 0 }),
-        help: 'connected sessions; each request of a further session fails',
+        help: 'connected sessions; all requests of sessions beyond this number fail',
       },
       watches: { value: 'N', read: whole({ min: 0 }), help: 'watches of each session' },
       'value-size': {
@@ -167,7 +167,7 @@ const remove = defineCommand(
     name: 'limits remove',
     usage: [`${subjectUsage} [options]`],
     description:
-      'Removes a limit. Name its subject as "quorate limits" lists it, without any chroot.\nNeeds an administrator.',
+      'Removes a limit. Give its identity, address or path as "quorate limits" lists it, without any chroot.\nNeeds an administrator.',
     options: { ...subjectOptions, ...adminOptions },
     examples: ['--path /jobs --digest-user admin'],
     exitCodes,

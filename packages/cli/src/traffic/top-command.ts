@@ -19,11 +19,11 @@ const syntax = defineSyntax({
   usage: ['[options]'],
   description: `Shows the busiest clients and paths of the whole ensemble in the last few seconds, until
 Ctrl-C. If the output is not a terminal, each report is appended. TIME is the estimated
-share of one server's time. LIMIT is the last limit that the client exceeded. A path's
-row leaves out the traffic of busy paths below it.
+share of one server's time. LIMIT is the limit (see "quorate limits") that the client
+last exceeded. A path's row leaves out the traffic of busy paths below it.
 
-Only an administrator sees identities. For other users, a path ends at the last node
-that they could find by listing children.`,
+Only an administrator sees identities. For other users, each path is shortened to the
+deepest node that they could find by listing children.`,
   options: {
     sort: {
       value: 'COLUMN',
@@ -35,7 +35,7 @@ that they could find by listing children.`,
       value: 'N',
       read: whole({ max: 50 }),
       default: '10',
-      help: 'the most clients, and the most paths',
+      help: 'how many clients and how many paths to list',
     },
     interval: {
       value: 'DURATION',

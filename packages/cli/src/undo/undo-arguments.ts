@@ -36,15 +36,15 @@ export const undoSyntax: Syntax<UndoArguments> = defineSyntax({
     'PATH --deleted [--yes] [options]',
     'PATH --to-time TIME | --to-zxid ZXID | --from FILE [--yes] [options]',
   ],
-  description: `Puts back values, ACLs, node types and sequence counters while the ensemble
-runs. --deleted brings back what the latest run of deletes removed, and keeps
-newer writes; a time or a zxid selects another run. Without --deleted, the whole
-subtree goes back to that point. Ephemeral nodes and concurrent changes are left
-alone. Without --yes, it only shows what it would do.`,
+  description: `Puts back values, ACLs, node types and sequence counters while the ensemble runs.
+--deleted brings back what the latest series of deletes by one session removed, and keeps
+newer writes; --to-time or --to-zxid selects another series. Without --deleted, the whole
+subtree goes back to the given time, zxid or backup. Ephemeral nodes and concurrent
+changes are left alone. Without --yes, it only shows what it would do.`,
   operandsMax: 1,
   options: {
     deleted: { help: 'find a delete at or below PATH, and undo only that' },
-    'to-time': { value: 'TIME', read: readTime, help: 'such as 2026-03-01T14:30:00Z' },
+    'to-time': { value: 'TIME', read: readTime, help: 'the time to go back to, such as 2026-03-01T14:30:00Z' },
     'to-zxid': { value: 'ZXID', read: readZxid, help: 'the last change to keep' },
     from: {
       value: 'PATH',

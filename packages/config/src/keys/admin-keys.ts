@@ -22,7 +22,7 @@ export const adminKeys: readonly ConfigKey[] = keysOf('operation', [
     name: 'admin.serverPort',
     kind: port,
     default: '8080',
-    doc: 'Port of the admin server; 0 selects a free port. If the port is in use, the start fails if this key is set, and otherwise continues with a warning.',
+    doc: 'Port of the admin server; 0 selects a free port. If a port that you set is in use, the server refuses to start. If the default port is in use, it only warns.',
   },
   {
     name: 'admin.serverAddress',
@@ -95,13 +95,13 @@ export const adminKeys: readonly ConfigKey[] = keysOf('operation', [
     name: 'quorate.admin.allowedHosts',
     kind: list('comma-separated host names'),
     default: '',
-    doc: 'Further names under which the admin server may be addressed. `*.example.com` matches all subdomains, and `*` turns the check off.',
+    doc: 'Additional names that the admin server accepts in the `Host` header. `*.example.com` matches all subdomains, and `*` turns the check off.',
   },
   {
     name: 'quorate.admin.requestsPerSecond',
     kind: integer(0),
     default: '100',
-    doc: 'HTTP requests that one address may send per second, with bursts of five times as many. 0 means no limit. Probes are exempt.',
+    doc: 'HTTP requests that one address may send per second, with bursts of five times as many. 0 means no limit. Health probes are exempt.',
   },
   {
     name: 'quorate.admin.keyStores',

@@ -8,7 +8,7 @@ export const autopilotKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.autopilot',
       kind: onOff,
       default: 'false',
-      doc: 'Whether the leader promotes observers and replaces dead voters. Set it on every member.',
+      doc: 'Turns on [autopilot](membership.md#autopilot): the leader promotes observers and replaces dead voters. Set it on every member.',
     },
     {
       name: 'quorate.autopilot.voters',
@@ -41,7 +41,7 @@ export const autopilotKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'quorate.leaderZone',
       kind: text('the `quorate.zone` of some voters'),
-      doc: 'The zone in which the leader should be. A healthy voter there takes over after 15 stable ticks. Give every member the same value.',
+      doc: 'The zone in which the leader should be. A voter there [takes over](membership.md#the-preferred-leader) once it has been healthy and in sync for 15 ticks. Give every member the same value.',
     },
   ],
   { isOfEnsembles: true, property: 'none' },

@@ -37,7 +37,7 @@ export const autoscaleKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.autoscale.rebalance',
       kind: onOff,
       default: 'true',
-      doc: 'Whether servers gradually close connections so that a new server gets its share.',
+      doc: 'Whether servers gradually close connections so that a new server gets its share of the clients.',
     },
   ],
   { isOfEnsembles: true },

@@ -21,7 +21,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     isReloadable: true,
     kind: list('comma-separated four-letter commands, or *'),
     default: 'srvr',
-    doc: 'Four-letter commands that the server answers. `srvr` is always enabled, `auto` is enabled with autopilot or autoscaling, and `*` enables all except `csnp`, `rqld` and `ydld`, which [must be named](diagnostics.md#words-of-clickhouse-keeper).',
+    doc: 'Four-letter commands that the server answers. `srvr` is always enabled. The command `auto` is enabled if autopilot or autoscaling is on. `*` enables all except `csnp`, `rqld` and `ydld`, which [must be named](diagnostics.md#words-of-clickhouse-keeper).',
   },
   {
     name: 'quorate.logLevel',
@@ -41,14 +41,14 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     isReloadable: true,
     kind: milliseconds(0),
     default: String(drainTimeoutMsDefault),
-    doc: 'Longest time that a drain or a stop signal may take to hand over leaderships and move clients. With 0, a stop signal stops the server at once.',
+    doc: 'Time allowed for a server that is [draining](membership.md#draining) or stopping to transfer its leadership and move its clients. With 0, a stop signal stops the server at once.',
   },
   {
     name: 'metricsProvider.className',
     kind: text('a class name'),
     default: 'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider',
     property: 'none',
-    doc: 'The value `org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider` opens a port of its own for [metrics](metrics.md), even if the admin server is disabled.',
+    doc: 'The value `org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider` opens a separate port for [metrics](metrics.md), even if the admin server is disabled.',
   },
   {
     name: 'metricsProvider.httpHost',

@@ -6,13 +6,13 @@ export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
   {
     name: 'quorate.partitions',
     kind: list('comma-separated path patterns, such as /tenants/*'),
-    doc: 'Turns on [partitioning](../operations/partitioning.md). Each znode that matches a pattern is the top of a unit, which can move to a data group. Use the same `quorate.partitions*` values on all members. The patterns cannot be changed while the tree is partitioned.',
+    doc: 'Turns on [partitioning](../operations/partitioning.md). Each znode that matches a pattern is the root of a *unit*: a subtree that can move to a *data group*, which has its own leader and log. Use the same `quorate.partitions*` values on all members. The patterns cannot be changed while the tree is partitioned.',
   },
   {
     name: 'quorate.partitions.groups',
     kind: text(`auto, or a number from 0 to ${groupCountMax}`),
     default: String(partitionDefaults.groups),
-    doc: 'The number of data groups. With `auto`, the balancer adds and retires groups as the load changes.',
+    doc: 'The number of data groups. With `auto`, the [balancer](partitioning.md#the-balancer) adds and removes groups as the load changes.',
   },
   {
     name: 'quorate.partitions.groupsMax',
@@ -24,13 +24,13 @@ export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
     name: 'quorate.partitions.replicas',
     kind: integer(1, 9),
     default: String(partitionDefaults.replicas),
-    doc: 'The number of voters in each data group, if the ensemble has as many.',
+    doc: 'The number of voters in each data group, if the ensemble is large enough.',
   },
   {
     name: 'quorate.partitions.threads',
     kind: text('auto, true or false'),
     default: 'auto',
-    doc: 'Whether each data group runs on a [thread of its own](partitioning.md#threads). With `auto`, it does if the server may use more than two cores. Members may differ.',
+    doc: 'Whether each data group runs on a [thread of its own](partitioning.md#threads). With `auto`, it does if the server may use more than two cores. Members may use different values.',
   },
   {
     name: 'quorate.partitions.groupWritesPerSecond',
@@ -54,7 +54,7 @@ export const partitionKeys: readonly ConfigKey[] = keysOf('quorum', [
     name: 'quorate.partitions.checkpointIntervalMs',
     kind: milliseconds(50),
     default: String(partitionDefaults.checkpointIntervalMs),
-    doc: 'How often the root group records the positions of all groups. A client that reconnects may receive extra watch events for changes made since the last record.',
+    doc: 'How often the [root group](glossary.md#partitioning) records the log position of every group. A client that reconnects may receive extra watch events for changes made since the last record.',
   },
   {
     name: 'quorate.partitions.requireAdministrator',

@@ -43,7 +43,7 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'quorate.sessionProtection',
     kind: choice('off', 'accept', 'issue', 'require'),
-    doc: 'With `accept`, the server accepts secret session passwords. With `issue`, it also gives them to clients, and with `require` it refuses all others. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.',
+    doc: "With `accept`, the server accepts session passwords that are derived from the session secret. With `issue`, it also gives such passwords to clients. With `require`, it also refuses Apache ZooKeeper's predictable passwords. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.",
   },
   {
     name: 'requireClientAuthScheme',
@@ -55,13 +55,13 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'authProvider.*',
     kind: text('a Java class'),
-    doc: 'Enables a built-in provider of Apache ZooKeeper (Digest, Ensemble, IP, SASL or X509) by its class name. Any other class stops the start.',
+    doc: 'Enables a built-in provider of Apache ZooKeeper (Digest, Ensemble, IP, SASL or X509) by its class name. With any other class, the server refuses to start.',
   },
   {
     name: 'ssl.authProvider',
     kind: text('a scheme'),
     default: 'x509',
-    doc: 'Scheme of the provider that identifies TLS clients. Any other than `x509` stops the start.',
+    doc: 'Scheme of the provider that identifies TLS clients. The server refuses to start unless it is `x509`.',
   },
   {
     name: 'ensembleAuthName',
@@ -89,6 +89,6 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'netty.server.outstandingHandshake.limit',
     kind: optionalInteger(),
     default: '-1',
-    doc: 'Most TLS handshakes of clients that may be waiting or in progress. Further connections are closed. 0 and -1 mean 4096.',
+    doc: 'Maximum number of client TLS handshakes that are waiting or in progress. Further connections are closed. 0 and -1 mean 4096.',
   },
 ])

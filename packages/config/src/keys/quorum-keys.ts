@@ -118,7 +118,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.silentLeaderLimit',
       kind: decimal(-1, 1_000),
       default: '-1',
-      doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`. With -1, servers exchange heartbeats instead: a learner leaves a silent leader, and a leader without a quorum steps down, after 900 ms. That limit is 1.5 ticks if `tickTime` is below 600 and 0.3 ticks if it is above 3000.',
+      doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`. With -1, servers exchange heartbeats instead: a learner leaves a silent leader, and a leader without a quorum steps down, after 900 ms. The 900 ms become 1.5 ticks if `tickTime` is below 600, and 0.3 ticks if `tickTime` is above 3000.',
     },
     {
       name: 'quorate.holdConnections',
@@ -136,7 +136,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'leader.maxTimeToWaitForEpoch',
       kind: optionalInteger('ms'),
       default: '-1',
-      doc: 'How long a new leader waits for its epoch to be accepted after a voter has abandoned it. -1 means up to `initLimit`.',
+      doc: 'Once a new leader has waited this long for a quorum to connect, it steps down if a voter that elected it starts a new election. With -1, it waits up to `initLimit`.',
     },
     {
       name: 'leader.maxConcurrentSnapSyncs',

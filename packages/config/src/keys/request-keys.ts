@@ -39,7 +39,7 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     name: 'quorate.globalOutstandingBytes',
     kind: integer(1, undefined, 'bytes'),
     default: '67108864',
-    doc: 'Like `globalOutstandingLimit`, but for the memory held by writes in flight, the requests queued after them, and replies that wait for earlier ones.',
+    doc: 'Like `globalOutstandingLimit`, but limits the memory of writes in flight, of requests queued after them, and of replies that wait for earlier replies.',
   },
   {
     name: 'quorate.slowRequestMs',
@@ -63,7 +63,7 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     name: 'quorate.longWatchPathBytes',
     kind: integer(0, undefined, 'bytes'),
     default: '268435456',
-    doc: 'Memory for watches on long paths. Each watched path counts with the bytes after its first 1,024. At the limit, a request for a watch on another long path fails with `SystemError`.',
+    doc: 'Memory for watches on long paths. The first 1,024 bytes of each path are not counted. At the limit, a request for a watch on another long path fails with `SystemError`.',
   },
   {
     name: 'enforceQuota',

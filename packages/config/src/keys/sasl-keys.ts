@@ -18,7 +18,7 @@ export const saslKeys: readonly ConfigKey[] = keysOf('security', [
     name: 'java.security.auth.login.config',
     kind: text('a file'),
     property: 'java.security.auth.login.config',
-    doc: 'JAAS file with the SASL users and credentials. A [reload](server-process.md#files-of-secrets) applies its changed passwords.',
+    doc: 'JAAS file with the SASL users and credentials. A [reload](server-process.md#files-of-secrets) applies password changes in this file.',
   },
   {
     name: 'jaasLoginRenew',

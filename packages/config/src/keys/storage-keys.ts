@@ -23,7 +23,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'quorate.storage',
     kind: choice(...storageModes),
     default: 'memory',
-    doc: 'Where the tree is kept: all in memory, or in RocksDB with a cache. After a change, the next start converts the data directory. The members of an ensemble may differ.',
+    doc: 'Where the tree is kept: all in memory, or in RocksDB with a cache. After a change, the next start converts the data directory. The members of an ensemble may use different values.',
   },
   {
     name: 'quorate.storage.cacheMb',
@@ -43,7 +43,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     isReloadable: true,
     kind: integer(0, 16_384, 'MiB'),
     default: '256',
-    doc: 'Disk space for retained changes, for each group on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained. A change to or from 0 needs a restart.',
+    doc: 'Disk space for retained changes, for each [partition group](glossary.md#partitioning) on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained. A change to or from 0 needs a restart.',
   },
   {
     name: 'quorate.history.keepDeletedValues',
@@ -56,7 +56,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'quorate.backup.dir',
     isReloadable: true,
     kind: text('a directory or an s3:// URL'),
-    doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory or `s3://BUCKET/PREFIX`, with the transaction logs that follow them. The members may share it, or each have their own.',
+    doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory or `s3://BUCKET/PREFIX`, with the transaction logs that follow them. The members may share one location, or each have their own.',
   },
   {
     name: 'quorate.backup.interval',

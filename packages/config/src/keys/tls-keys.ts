@@ -20,17 +20,17 @@ function storeRows(store: string, contents: string): KeyRow[] {
     {
       name: `${store}.password`,
       kind: list('a password'),
-      doc: 'Password of that file.',
+      doc: 'Password of the store.',
     },
     {
       name: `${store}.passwordPath`,
       kind: text('a file'),
-      doc: 'File that holds the password. It takes precedence over the password key.',
+      doc: 'File that holds the password of the store. It overrides the `.password` key.',
     },
     {
       name: `${store}.type`,
       kind: text('PEM, PKCS12 or JKS'),
-      doc: 'Not needed: the format is detected from the content. Other types, such as BCFKS, stop the start.',
+      doc: 'Not needed: the format is detected from the content. With another type, such as BCFKS, the server refuses to start.',
     },
   ]
 }
@@ -53,7 +53,7 @@ function revocationRows(prefix: string, who: string): KeyRow[] {
       name: `${prefix}ocsp`,
       kind: onOff,
       default: 'false',
-      doc: 'Quorate does not query OCSP responders, so `true` stops the start of a server that uses TLS.',
+      doc: 'Quorate does not query OCSP responders, so with `true`, a server that uses TLS refuses to start.',
     },
   ]
 }
@@ -109,7 +109,7 @@ function rowsOf(prefix: string, who: 'clients' | 'peers'): KeyRow[] {
     {
       name: `${prefix}context.supplier.class`,
       kind: text('a Java class'),
-      doc: 'Quorate cannot load Java classes, so a value stops the start of a server that uses TLS.',
+      doc: 'Quorate cannot load Java classes, so a server that uses TLS refuses to start if this key is set.',
     },
     {
       name: `${prefix}handshakeDetectionTimeoutMillis`,

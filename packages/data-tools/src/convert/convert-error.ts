@@ -11,9 +11,9 @@ export type ConvertErrorCode =
   | 'CONVERT_SERVER_RUNS'
   /** The target engine does not support a setting, or the server is standalone. */
   | 'CONVERT_UNSUPPORTED'
-  /** The servers are not of one ensemble, or a different command began the conversion. */
+  /** The servers belong to different ensembles, or the conversion was begun with other arguments. */
   | 'CONVERT_CONTRADICTION'
-  /** Members are missing. List them, or use `--exchange` or `--without`. */
+  /** The command does not name every member. List them all, or use `--exchange` or `--without`. */
   | 'CONVERT_MEMBERS_MISSING'
   /** The exchange directory is incomplete, damaged, or left over from another conversion. */
   | 'CONVERT_EXCHANGE_UNUSABLE'

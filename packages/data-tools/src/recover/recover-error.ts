@@ -12,7 +12,7 @@ export type RecoverErrorCode =
   | 'RECOVER_MEMBERSHIP_UNKNOWN'
   /** A survivor's snapshots or logs are damaged. Omit that server, or repair its files. */
   | 'RECOVER_HISTORY_DAMAGED'
-  /** Only some survivors are partitioned. List those of one ensemble. */
+  /** Only some survivors are partitioned. List only servers of the same ensemble. */
   | 'RECOVER_PARTITIONED'
   /** Replicas of a group are too far behind, or were stopped while they caught up. Start the servers as the message says, and stop them again. */
   | 'RECOVER_GROUP_NOT_IN_SYNC'

@@ -2,13 +2,13 @@ import { CodedError } from '../reporting.ts'
 
 /** Why `quorate restore` failed. */
 export type RestoreErrorCode =
-  /** A zoo.cfg, a myid file or a data directory does not fit the restore. Nothing was changed. */
+  /** A zoo.cfg, a myid file or a data directory cannot be used, for the reason in the message. Nothing was changed. */
   | 'RESTORE_SERVER_UNUSABLE'
   /** A server is running. Stop the whole ensemble first. */
   | 'RESTORE_SERVER_RUNS'
   /** A data directory is not empty. Use `--replace` to move its files aside. */
   | 'RESTORE_DATA_EXISTS'
-  /** `--epoch` is required, or is not above the epochs that the files show. */
+  /** `--epoch` is too low, or is required because not all members are listed. The message suggests a value. */
   | 'RESTORE_EPOCH_NEEDED'
   /** A write failed. Fix the disk and repeat the command. */
   | 'RESTORE_WRITE_FAILED'

@@ -4,11 +4,11 @@ import { CodedError } from '../reporting.ts'
 export type UndoErrorCode =
   /** The history or backup lacks the requested time, or a value from that time. Pass a time that the message names, `--from` or `--partial`. */
   | 'UNDO_NOT_COVERED'
-  /** Several deletes may be the mistake. Run the printed command of each one that you want to undo. */
+  /** `quorate undo --deleted` found several deletes that you may mean, and printed a command for each. Run those that you need. */
   | 'UNDO_AMBIGUOUS'
   /** The backups belong to another ensemble. */
   | 'UNDO_FOREIGN_BACKUP'
-  /** The user may not read a node or its ACL, then or now. Log in as its owner or an administrator. */
+  /** The user may not read a node or its ACL, either now or at the time to be restored. Log in as its owner or an administrator. */
   | 'UNDO_DENIED'
   /** The subtree or a node is too large. The message has the limit. */
   | 'UNDO_TOO_LARGE'

@@ -26,7 +26,7 @@ export type AdminErrorCode =
   | 'PARTITION_NO_GROUP'
   /** The unit does not exist or cannot move. */
   | 'PARTITION_MOVE_REFUSED'
-  /** The unit is moving elsewhere, or the target group is less durable. Retry later. */
+  /** The unit is moving elsewhere, or the target group has fewer working replicas than the unit's current group. Retry later. */
   | 'PARTITION_BUSY'
   /** The root group has no leader. Repeat the request. */
   | 'PARTITION_UNAVAILABLE'

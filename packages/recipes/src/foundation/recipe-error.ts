@@ -6,7 +6,10 @@ export type RecipeErrorCode =
   | 'CacheTooLarge'
   /** An update lost to concurrent writers in each of `attemptsMax` attempts. It changed nothing. */
   | 'Contended'
-  /** ACLs kept a configuration from recording or reading a version. The error appears as a process warning and in `historyProblem`. Its message has the remedy. */
+  /**
+   * ACLs prevented the configuration recipe from writing or reading a version in its history. The error appears as a process warning and in
+   * `historyProblem`. Its message has the remedy.
+   */
   | 'HistoryIncomplete'
   /** The codec cannot decode a queue item. The error carries the item's bytes. */
   | 'InvalidItem'

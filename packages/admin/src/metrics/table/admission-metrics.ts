@@ -18,7 +18,7 @@ export const admissionMetrics: MetricGroup = {
     requests('queued', 'Requests that waited for their fair share of the server or the log.'),
     requests('delayed', 'Requests that a rate limit delayed.'),
     requests('refused', 'Requests that a count or size limit refused.'),
-    requests('reported', 'Requests that exceeded a limit that only reports.'),
+    requests('reported', 'Requests that exceeded a limit set with `--report-only`.'),
   ],
 }
 

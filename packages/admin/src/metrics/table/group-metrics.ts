@@ -42,7 +42,7 @@ function durations(name: string, help: string, read: Read<Totals>): Metric {
 export const groupMetrics: MetricGroup = {
   title: 'Partition groups',
   intro:
-    'A partitioned server has these for each replica that it runs. Group 0 is the root group. `mntr` does not show them.',
+    'A partitioned server exports these metrics for each replica that it runs, but not in `mntr`. Group 0 is the root group.',
   metrics: [
     level('has_quorum', '1 while the replica serves under a leader, otherwise 0.', ({ serving }) =>
       Number(serving !== undefined),
@@ -52,7 +52,7 @@ export const groupMetrics: MetricGroup = {
     ),
     level(
       'has_data_problem',
-      '1 while the replica is damaged or in a digest dispute, otherwise 0.',
+      '1 while the replica is damaged or has an unresolved digest mismatch, otherwise 0.',
       ({ dataState }) => Number(dataState !== undefined),
     ),
     level('epoch', 'The epoch in which the replica serves.', ({ serving }) => serving?.epoch),
@@ -102,12 +102,12 @@ export const groupMetrics: MetricGroup = {
     ),
     level(
       'store_disk_bytes',
-      'Size of its RocksDB store, without checkpoints.',
+      "Size of the replica's RocksDB store, without checkpoints.",
       ({ summable }) => summable.gauges['quorate_storage_store_disk_bytes'],
     ),
     total(
       'write_stalls',
-      'Times that writes waited for its RocksDB store.',
+      "Times that writes waited for the replica's RocksDB store.",
       ({ summable }) => summable.counters['quorate_storage_write_stalls'],
     ),
     total(
@@ -122,7 +122,7 @@ export const groupMetrics: MetricGroup = {
     ),
     level(
       'report_age_seconds',
-      'The age of these figures. Above half a tick, the replica is stalled.',
+      'Time since the replica last reported its metrics. Above half a tick, the replica is stalled.',
       ({ ageMs }) => secondsOf(ageMs),
     ),
   ],

@@ -23,7 +23,7 @@ export const loadMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_draining',
-      '1 while the server moves its clients away before it leaves, otherwise 0.',
+      '1 while the server moves its clients away before it stops or leaves the ensemble, otherwise 0.',
       ({ shedding }) => shedding && Number(shedding.isDraining),
     ),
   ],

@@ -15,7 +15,7 @@ export const memoryMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_memory_pressure',
-      '1 near the budget or a heap limit, 2 while the server refuses new load, otherwise 0.',
+      '1 while memory use is near the budget or a heap limit, and 2 while the server refuses new load, otherwise 0.',
       ({ memory }) => memory && numbersByLevel[memory.pressure.level],
     ),
     counter(

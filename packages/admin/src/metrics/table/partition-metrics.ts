@@ -23,9 +23,9 @@ export const partitionMetrics: MetricGroup = {
     ),
     total(
       'group_switches',
-      'Requests for another group than the previous one on their connection.',
+      'Requests that went to a different group than the previous request on the same connection.',
     ),
-    total('barriers', 'Waits for a group to catch up, which keep requests and events in order.'),
+    total('barriers', 'Times that the server waited for a group to catch up, to keep requests and watch events in order.'),
     total(
       'retries',
       'Requests that a group refused, usually during a move, and that were sent again.',

@@ -79,7 +79,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_data_problems',
       type: 'gauge',
       labels: ['state'],
-      help: `This server's replicas whose data is in this state: ${dataStates.join(', ')}.`,
+      help: "The number of this server's replicas in each state: damaged (awaits a repair), outvoted (a majority has another tree digest), verifying (waits for peers to confirm its digest), disputed (no majority has settled a digest mismatch) or unsaved (could not replace files that a restart needs).",
       read: ({ inspection }) => {
         const problems = inspection?.health.dataProblems ?? []
         return dataStates.map((state) => [
@@ -95,7 +95,7 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_data_repairs',
-      'How often damaged files were set aside, also before the last start. With partitions, the highest count of any replica.',
+      'How many times the server has set damaged files aside for a repair. The count survives restarts. With partitions, the highest count of any replica.',
       ({ inspection }) => inspection?.health.repairCount,
     ),
     gauge(
@@ -122,7 +122,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_request_duration_seconds',
       type: 'histogram',
       labels: ['kind'],
-      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms, and a read that waits for nothing counts as 0. A wait that a limit imposes is left out.`,
+      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms, and a read that waits for nothing counts as 0. Delays caused by rate limits are left out.`,
       read: ({ metrics }) =>
         requestKinds.map((kind) => [{ kind }, metrics?.requestLatencies[kind]]),
     },
@@ -135,7 +135,7 @@ export const quorateMetrics: MetricGroup = {
     {
       name: 'quorate_event_loop_delay_seconds',
       type: 'histogram',
-      help: 'How late a timer fires that is set every 100 ms, from the first scrape on. Requests wait about as long before they are read.',
+      help: 'Event-loop delay, sampled every 100 ms after the first scrape. Requests wait about as long before they are read.',
       read: ({ eventLoopDelays }) => eventLoopDelays,
     },
     {
@@ -176,7 +176,7 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_nodes_near_limit',
-      'Values and child lists at 80% of `jute.maxbuffer` or more, up to 64 in each group. The log event `NODE_NEAR_LIMIT` names them. A node counts from its first write after the server started.',
+      'Values and child lists at 80% of `jute.maxbuffer` or more, up to 64 in each group. The log event `NODE_NEAR_LIMIT` names them. Only nodes that were written since the server started are counted.',
       (reading) => reading.figure('quorate_nodes_near_limit'),
     ),
     counter(
@@ -205,12 +205,12 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_change_streams_waiting',
-      'Change streams that wait for their next page.',
+      'Change streams that are waiting for their next batch of changes.',
       (reading) => reading.figure('change_streams_waiting'),
     ),
     counter(
       'quorate_changes_delivered_total',
-      'Changes and listed nodes sent to change streams.',
+      'Events sent to change streams, including the nodes of initial listings.',
       (reading) => reading.figure('changes_delivered'),
     ),
   ],

@@ -6,7 +6,7 @@ const { level, total } = figuresOf('quorate_storage_')
 export const storageMetrics: MetricGroup = {
   title: 'Storage',
   intro:
-    'Only the first metric is present in the in-memory mode. `mntr` shows the others with the prefix `zk_` and without `_total`. The cache counters restart when the server loads a new tree.',
+    'With `quorate.storage=memory`, only `quorate_storage_info` is present. `mntr` shows the others with the prefix `zk_` and without `_total`. The cache counters restart when the server loads a new tree.',
   metrics: [
     {
       name: 'quorate_storage_info',
@@ -30,7 +30,7 @@ export const storageMetrics: MetricGroup = {
     ),
     level('store_disk_bytes', 'Size of the store on disk, without checkpoints.'),
     total('flushes', 'Batches of changes written to the store.'),
-    total('flushed_bytes', 'Size of those batches.'),
+    total('flushed_bytes', 'Bytes of changes written to the store.'),
     total('checkpoints', 'Checkpoints of the store.'),
     total(
       'write_stalls',

@@ -42,7 +42,7 @@ function latencySummary(name: string, help: string, kinds: readonly RequestKind[
 export const servingGauges: MetricGroup = {
   title: 'ZooKeeper gauges',
   intro:
-    'As in Apache ZooKeeper, these are absent while the server does not serve clients. A reset is the command `srst`.',
+    'As in Apache ZooKeeper, these are absent while the server does not serve clients. "The last reset" means the last use of the four-letter word `srst`.',
   metrics: [
     gauge(
       'znode_count',

@@ -43,7 +43,7 @@ const holdOptions = {
     value: 'NAME',
     choices: ['curator', 'kazoo'] as const,
     default: 'curator',
-    help: 'the library whose clients share PATH: curator or kazoo',
+    help: 'name the lock nodes as this library does, so that its clients can share PATH: curator or kazoo',
   },
   acl: aclOption(),
   ...scriptOptions,
@@ -104,8 +104,8 @@ export const elect: Command = defineScript(
       'PATH [NAME] [options] [-- COMMAND [ARGUMENT...]]',
       'PATH --leader | --observe [options]',
     ],
-    description: `Campaigns under NAME (default: HOST:PID). Once elected, it runs COMMAND as
-"quorate lock" does, and resigns when COMMAND exits. Without COMMAND, it prints
+    description: `Enters the leader election at PATH as NAME (default: HOST:PID). Once elected, it runs
+COMMAND as "quorate lock" does, and resigns when COMMAND exits. Without COMMAND, it prints
 NAME and leads until it is interrupted.`,
     operandsMax: Infinity,
     options: {

@@ -14,14 +14,15 @@ export const run: Command = defineScript(
     name: 'watch',
     usage: ['PATH [options]'],
     description: `Prints the type, path and value of each change, separated by tabs, until it is
-interrupted. The node need not exist. The types are "created", "changed",
-"deleted", "acl" and, without --recursive, "children". No change is missed or
-repeated, also across outages. With --json, each line has exact binary values,
-the Stat and a cursor, and a "ready" line follows the initial nodes.
+interrupted. The node need not exist. The types are "created", "changed", "deleted", "acl"
+and, without --recursive, "children". No change is missed or repeated, even across
+outages. With --json, each line has exact binary values, the Stat and a cursor, and a
+"ready" line follows the initial nodes.
 
-Against Apache ZooKeeper there are no cursors, and the type "gap" means that
-changes may have been missed. A value is then read after its change, so it may
-be newer, and it is left out if the node is gone or unreadable by then.`,
+Against Apache ZooKeeper there are no cursors, and the type "gap" means that changes may
+have been missed. The command then reads each value after the watch event, so the value
+may be newer than the event. The value is left out if the node is already gone or
+unreadable.`,
     operandsMax: 1,
     options: {
       recursive: { short: 'r', help: 'also watch all descendants' },
