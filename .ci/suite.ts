@@ -22,6 +22,7 @@ export type Need =
   | 'kubernetes'
   | 'minio'
   | 'packaging'
+  | 'actionlint'
   | 'acceptance'
   | 'shared'
 

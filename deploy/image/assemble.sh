@@ -1,16 +1,20 @@
 #!/bin/bash
-# Assembles the image's file system in an empty directory. Run it as root on Debian, in a built checkout, with the packages that the
-# Containerfile installs. /opt/quorate is the tree of the archive and the Debian package.
+# Assembles the image's file system in an empty directory. Run it on Debian, in a built checkout, with the packages that the
+# Containerfile installs. /opt/quorate is the tree of the server packages, which is built unless TREE names one.
 set -euo pipefail
 umask 022
 
-root=$(realpath -m "${1:?usage: assemble.sh DIRECTORY}")
+root=$(realpath -m "${1:?usage: assemble.sh DIRECTORY [TREE]}")
+tree=${2:+$(realpath "$2")}
 cd "$(dirname "$0")/../.."
 if [[ -e $root && -n $(ls -A "$root") ]]; then
   echo "assemble.sh: $root is not empty." >&2
   exit 2
 fi
 app=$root/opt/quorate
+# This needs root. image-archive.ts, which passes TREE, instead gives this owner to the directories with mode 775 when it packs them.
+owner=(-o 1000 -g 0)
+[[ -z $tree ]] || owner=()
 
 # Copies a file of this system to the same path, with the copyright notice of its Debian package.
 copy_system_file() {
@@ -31,12 +35,12 @@ add_directories() {
   for name in bin lib lib64; do ln -s "usr/$name" "$root/$name"; done
   install -d -m 1777 "$root/tmp"
   # The ID is that of ZooKeeper's image, so that its volumes can be used. Group 0 is for platforms that assign a random user.
-  install -d -o 1000 -g 0 -m 775 "$root"/{backup,conf,data,datalog}
+  install -d "${owner[@]}" -m 775 "$root"/{backup,conf,data,datalog}
   printf '%s\n' 'root:x:0:0::/:/bin/sh' 'zookeeper:x:1000:1000::/:/bin/sh' >"$root/etc/passwd"
   printf '%s\n' 'root:x:0:' 'zookeeper:x:1000:' >"$root/etc/group"
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
   # The paths of Bitnami's and Confluent's images. A new volume gets the owner of its directory.
-  install -d -o 1000 -g 0 -m 775 "$root"/{bitnami/zookeeper{,/data},opt/bitnami/zookeeper/{conf,logs},var/lib/zookeeper{,/data,/log},etc/zookeeper/secrets}
+  install -d "${owner[@]}" -m 775 "$root"/{bitnami/zookeeper{,/data},opt/bitnami/zookeeper/{conf,logs},var/lib/zookeeper{,/data,/log},etc/zookeeper/secrets}
   echo "This volume was created from Quorate's image, so its empty folders are not old mount points." >"$root/var/lib/zookeeper/.quorate"
   install -D -t "$root/usr/local/libexec" deploy/image/libexec/*
   for name in {,opt/bitnami/scripts/zookeeper/}{entrypoint,run}.sh opt/bitnami/scripts/zookeeper/healthcheck.sh \
@@ -47,7 +51,7 @@ add_directories() {
 }
 
 add_quorate() {
-  node --experimental-strip-types scripts/packaging/main.ts --tree "$app"
+  if [[ -n $tree ]]; then cp -alT "$tree" "$app"; else node --experimental-strip-types scripts/packaging/main.ts --tree "$app"; fi
   ln -s /opt/quorate/runtime/node "$root/usr/local/bin"
   ln -s ../libexec/quorate.sh "$root/usr/local/bin/quorate"
   install deploy/image/bin/* "$root/usr/local/bin"
@@ -77,8 +81,10 @@ add_package_records() {
   install -D -m 644 /usr/lib/os-release "$root/etc/os-release"
   mkdir -p "$root/var/lib/dpkg/status.d"
   # Each file is registered under only one of its two paths, so dpkg-query always reports failures.
-  for package in $(dpkg-query --search "${system_files[@]}" 2>/dev/null | grep -v '^diversion' | cut -d: -f1 | sort -u); do
-    dpkg-query --status "$package" >"$root/var/lib/dpkg/status.d/$package"
+  for package in $(dpkg-query --search "${system_files[@]}" 2>/dev/null | grep -v '^diversion' | sed 's|: .*||' | sort -u); do
+    # A library is named with its architecture, because the system may have it for several.
+    dpkg-query --status "$package" >"$root/var/lib/dpkg/status.d/${package%:*}"
+    package=${package%:*}
     if [[ -e /usr/share/doc/$package/copyright ]]; then
       install -D -m 644 "/usr/share/doc/$package/copyright" "$root/usr/share/doc/$package/copyright"
     fi

@@ -5,17 +5,20 @@ import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node
 import { basename, dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { manifestOf, rootDirectory } from '../repository.ts'
-import { fail, requireTool, run, workDirectory } from './build-tools.ts'
-import { buildDebianPackage } from './debian-package.ts'
+import { fail, hasTool, requireTool, tar, workDirectory } from './build-tools.ts'
+import { buildImageArchives, imageObstacle } from './image-archive.ts'
 import { buildServerTree } from './server-tree.ts'
+import { buildDebianPackage, buildRpm } from './system-packages.ts'
 
 const packageBytesMax = 70_000_000
+const imageBytesMax = 80_000_000
+const allFormats = ['tar', 'deb', 'rpm', 'oci']
 
 const choice = (flags: string, values: string[]) =>
-  new Option(flags).choices(values).default(values, 'both')
+  new Option(flags).choices(values).default(values, 'all')
 const options = new Command('npm run dist --')
   .addOption(choice('--arch <names...>', ['x64', 'arm64']))
-  .addOption(choice('--format <names...>', ['tar', 'deb']))
+  .addOption(choice('--format <names...>', allFormats))
   .option('--node <directory>', 'ship this unpacked Node.js instead of the locked one')
   .option('--revision <number>', 'append this to the version, to tell a rebuild from the original')
   .option('--out <directory>', 'where to write the packages', 'release')
@@ -39,41 +42,54 @@ function buildPackages(): void {
   requireTool('gzip', 'gzip')
   if (format.includes('deb'))
     requireTool('dpkg-deb', 'dpkg-deb', 'Install dpkg, or pass --format tar')
-  // dpkg-deb reads this variable too.
-  const seconds = (process.env['SOURCE_DATE_EPOCH'] ||= commitSeconds())
+  // A format that was asked for by name must be built for at least one architecture.
+  for (const name of format === allFormats ? [] : format)
+    if (options.arch.every((arch) => obstacleTo(name, arch)))
+      fail('DIST_TOOL_MISSING', obstacleTo(name, options.arch[0]!)!)
+  // Every format takes its times from this variable.
+  process.env['SOURCE_DATE_EPOCH'] ||= commitSeconds()
   const version = manifestOf('cli').version + (revision === undefined ? '' : `-${revision}`)
   for (const arch of options.arch) {
+    const built = format.filter((it) => {
+      const obstacle = obstacleTo(it, arch)
+      if (obstacle !== undefined) console.error(`Left out ${it} for ${arch}. ${obstacle}`)
+      return obstacle === undefined
+    })
+    if (built.length === 0) continue
     const name = `quorate-${version}-linux-${arch}`
     const tree = join(workDirectory(), name)
     buildServerTree(tree, { arch, node })
-    if (format.includes('tar')) {
-      const flags = [
-        '--format=gnu',
-        '--sort=name',
-        `--mtime=@${seconds}`,
-        '--owner=root:0',
-        '--group=root:0',
-      ]
-      run('tar', [...flags, '-czf', `${tree}.tar.gz`, '-C', dirname(tree), name])
+    if (built.includes('tar')) {
+      tar(['-czf', `${tree}.tar.gz`, '-C', dirname(tree), name])
       publish(`${tree}.tar.gz`)
     }
-    if (format.includes('deb')) publish(buildDebianPackage({ tree, version, arch }))
+    if (built.includes('deb')) publish(buildDebianPackage({ tree, version, arch }))
+    if (built.includes('rpm')) publish(buildRpm({ tree, version, arch }))
+    if (built.includes('oci')) buildImageArchives({ tree, version, arch }).forEach(publish)
     cpSync(join(tree, 'sbom.cdx.json'), join(out, `${name}.cdx.json`))
   }
-  const names = readdirSync(out).filter((name) => /^quorate.*\.(?:gz|deb|json)$/.test(name))
+  const names = readdirSync(out).filter((name) => /^quorate.*\.(?:gz|deb|rpm|tar|json)$/.test(name))
   const sums = names
     .toSorted()
     .map((name) => `${hash('sha256', readFileSync(join(out, name)))}  ${name}\n`)
   writeFileSync(join(out, 'SHA256SUMS'), sums.join(''))
 }
 
+/** Why this machine cannot build a format, and what to do about it. */
+function obstacleTo(format: string, arch: string): string | undefined {
+  if (format === 'rpm' && !hasTool('rpmbuild', 'RPM'))
+    return 'rpmbuild is not on the PATH. Install rpm (Debian) or rpm-build (Red Hat).'
+  return format === 'oci' ? imageObstacle(arch) : undefined
+}
+
 function publish(file: string): void {
   const { size } = statSync(file)
   const target = join(options.out, basename(file))
-  if (size > packageBytesMax)
+  const bytesMax = file.endsWith('.oci.tar') ? imageBytesMax : packageBytesMax
+  if (size > bytesMax)
     fail(
       'DIST_TOO_LARGE',
-      `${target} would have ${size} bytes, but the limit is ${packageBytesMax}. Ship fewer files, or strip Node.js.`,
+      `${target} would have ${size} bytes, but the limit is ${bytesMax}. Ship fewer files, or strip Node.js.`,
     )
   cpSync(file, target)
   console.log(`${target}  ${(size / 1e6).toFixed(1)} MB`)

@@ -1,5 +1,5 @@
 /**
- * Builds the tree that the archive, the Debian package and the image share, from a built checkout. The tree can be moved, and uses
+ * Builds the tree that the archive, the system packages and the image share, from a built checkout. The tree can be moved, and uses
  * nothing outside itself but bash, readlink and the C and C++ libraries.
  */
 import { cpSync, existsSync, readFileSync } from 'node:fs'
@@ -9,6 +9,14 @@ import { rootDirectory } from '../repository.ts'
 import { type Component, writeBillOfMaterials } from './bill-of-materials.ts'
 import { fail, run, workDirectory } from './build-tools.ts'
 import { lockedPackages, unpack } from './locked-packages.ts'
+import { bindToOlderLibrary } from './rocksdb-addon.ts'
+
+export interface Release {
+  readonly tree: string
+  /** Ends with `-REVISION` in a rebuild. */
+  readonly version: string
+  readonly arch: string
+}
 
 export interface TreeOptions {
   /** As in `process.arch`. */
@@ -24,6 +32,8 @@ const sourceByPath = {
   'bin/quorate': 'deploy/runtime/quorate',
   'share/quorate.service': 'deploy/systemd/quorate.service',
   'share/zoo_sample.cfg': 'deploy/runtime/zoo_sample.cfg',
+  'share/alerts.yml': 'deploy/prometheus/alerts.yml',
+  'share/dashboard.json': 'deploy/grafana/quorate.json',
   'packages/cli/bin': 'packages/cli/bin',
   'packages/cli/dist/bundle': 'packages/cli/dist/bundle',
   'packages/cli/package.json': 'packages/cli/package.json',
@@ -55,6 +65,9 @@ export function buildServerTree(tree: string, { arch, node }: TreeOptions): void
     cpSync(from, join(tree, path), { recursive: true, dereference: true, filter })
   for (const [path, source] of Object.entries(sourceByPath)) copy(join(rootDirectory, source), path)
   for (const { path } of shipped) copy(join(work, path), path)
+  bindToOlderLibrary(
+    join(tree, `node_modules/@harperfast/rocksdb-js-linux-${arch}-glibc/rocksdb-js.node`),
+  )
   // It is not in bin/, which users add to their PATH.
   copy(join(runtime.directory, 'bin/node'), 'runtime/node')
 

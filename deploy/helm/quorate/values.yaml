@@ -11,7 +11,7 @@ storage:
   cacheMb: 256
 
 image:
-  # Build the image from deploy/image/Containerfile, and push it to your registry.
+  # Copy the image to your registry: see docs/reference/container-image.md.
   repository: quorate
   # Default: the chart's appVersion.
   tag: ''

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before } from 'node:test'
 import { runChecked } from '../../../harness/run-program.ts'
-import { buildImage } from '../image/containerfile.ts'
+import { unpackImage } from '../image/containerfile.ts'
 import { ApiServer, nodeAddress } from './api-server.ts'
 import type { Claim, EndpointSlice, Service } from './objects.ts'
 
@@ -47,7 +47,7 @@ export function useCluster(): LocalCluster {
       echo 1 >/proc/sys/net/ipv4/ip_forward
       mount --mkdir -t tmpfs tmpfs /run/netns
       mount --bind '${directory}/resolv.conf' /etc/resolv.conf`)
-    const [image] = await Promise.all([buildImage(join(directory, 'image')), api.start()])
+    const [image] = await Promise.all([unpackImage(join(directory, 'image')), api.start()])
     imageByName.set('quorate', image)
     await Promise.all([addNodes(api), provisionVolumes(api, directory), routeServices(api)])
   })

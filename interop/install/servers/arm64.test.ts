@@ -1,45 +1,48 @@
-/** Runs the arm64 packages under qemu-user, with Debian's arm64 libraries. */
+/** Runs the arm64 packages under qemu-user. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { scratchDirectory } from '../../../harness/scratch.ts'
-import { assertLibraries, debianRoot, dist, shell, version } from './releases.ts'
+import { assertServes, oldestLoader, useLoader } from './other-libraries.ts'
+import { assertLibraries, assertSameFiles, debianRoot, dist, shell, version } from './releases.ts'
 
 const directory = scratchDirectory('arm64')
 const tree = join(directory, `quorate-${version}-linux-arm64`)
-await shell(`${dist} --arch arm64; tar -xf release/*.tar.gz`, directory)
+const emulator = 'qemu-aarch64 -cpu cortex-a72'
+const built = await shell(`${dist} --arch arm64; tar -xf release/*.tar.gz`, directory)
 
-it('has the same tree in both packages, which needs only the declared libraries', async () => {
-  await shell(
-    `dpkg-deb --extract release/*_arm64.deb deb; diff -r deb/usr/lib/quorate/package ${tree}`,
-    directory,
-  )
+it('has the same tree in every package, which needs only the declared libraries', async () => {
+  await assertSameFiles(directory, tree)
   await assertLibraries(tree)
+  assert.equal(
+    await shell(
+      "dpkg-deb --field release/*_arm64.deb Architecture; rpm -qp --qf '%{ARCH}' release/*.aarch64.rpm",
+      directory,
+    ),
+    'arm64\naarch64',
+  )
 })
 
-it('serves TLS and the console, keeps a write in RocksDB through kill -9, and loads Kerberos', async () => {
+it("leaves out the image, which would have this machine's libraries", () => {
+  assert.match(built, /^Left out oci for arm64\. .*Debian 12 on arm64/m)
+})
+
+it("serves from RocksDB and loads Kerberos with Debian's libraries", async () => {
   const libraries = await debianRoot(
     '--variant=extract --arch=arm64 --include=libstdc++6,libgssapi-krb5-2',
   )
-  // Without a binfmt handler, each start of Node.js must name the emulator.
-  await shell('mv runtime/node runtime/emulated', tree)
-  writeFileSync(join(tree, 'path.cjs'), `process.execPath = '${tree}/runtime/node'`)
-  const emulator = `#!/bin/sh\nexec qemu-aarch64 -cpu cortex-a72 -L ${libraries} ${tree}/runtime/emulated -r ${tree}/path.cjs "$@"`
-  writeFileSync(join(tree, 'runtime/node'), emulator, { mode: 0o755 })
-  const script = `ip link set lo up
-    runtime/node -p 'require("fs-native-extensions"); require("koffi").load("libgssapi_krb5.so.2"); process.arch'
-    bin/quorate certificates localhost --out $PWD/tls
-    printf '%s\n' dataDir=$PWD/data quorate.storage=rocksdb admin.forceHttps=true | cat - tls/server-localhost.cfg > zoo.cfg
-    export QUORATE_SERVERS=localhost:2281 QUORATE_TLS_CA=tls/ca.pem QUORATE_TLS_CERT=tls/client-admin.pem
-    get() { curl -fs --noproxy '*' --cacert tls/ca.pem https://localhost:8080/$1; }
-    start() { bin/quorate server zoo.cfg >&2 & until get readyz; do kill -0 $!; sleep 1; done; }
-    start; bin/quorate create /app kept; kill -9 $!; wait
-    start; echo; bin/quorate get /app; get; grep rocksdb /proc/$!/maps; kill $!; wait $!`
-  writeFileSync(join(tree, 'try.sh'), script)
-  const output = await shell(
-    'exec unshare --net --pid --mount-proc --kill-child bash -e try.sh',
-    tree,
+  await useLoader(tree, `${emulator} -L ${libraries}`)
+  assert.equal(
+    await shell(
+      `runtime/node -p 'require("koffi").load("libgssapi_krb5.so.2"); process.arch'`,
+      tree,
+    ),
+    'arm64\n',
   )
-  assert.match(output, /^arm64$.*^kept.*<title>.*arm64-glibc\/rocksdb-js\.node/ms)
+  assert.match(await assertServes(tree), /arm64-glibc\/rocksdb-js\.node/)
+})
+
+it('serves from RocksDB with glibc 2.34 and the libstdc++ of GCC 11', async () => {
+  await useLoader(tree, `${emulator} ${await oldestLoader('linux-aarch64')}`)
+  assert.match(await assertServes(tree), /oldest-\w+\/lib\/libstdc/)
 })

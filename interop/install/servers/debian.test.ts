@@ -2,13 +2,12 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { codeBlocksOf } from '../../../scripts/code-blocks.ts'
 import { block } from '../../runbooks/pages.ts'
 import { machineRoot, Machines, servers } from './machines.ts'
-import { dist, shell, version } from './releases.ts'
+import { dist, reference, shell, version } from './releases.ts'
 
 const root = await machineRoot()
-await shell(`${dist} --arch x64`, join(root, 'root'))
+await shell(`${dist} --arch x64 --format tar deb`, join(root, 'root'))
 
 const name = `quorate-${version}-linux-x64`
 const deb = `release/quorate_${version}_amd64.deb`
@@ -19,11 +18,6 @@ const deploy = block('deploy', 'quorate certificates').replace(
   'END\n',
   '$&quorate.storage=rocksdb\n',
 )
-
-function reference(part: string): string {
-  return codeBlocksOf('docs/reference/server-packages.md').find(({ text }) => text.includes(part))!
-    .text
-}
 
 function useMachines(): Machines {
   const machines = new Machines()

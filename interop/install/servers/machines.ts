@@ -26,7 +26,7 @@ WantedBy=multi-user.target`
 /** Debian's ZooKeeper, with the configuration that it ships, and `broker.service` start at boot. */
 export async function machineRoot(): Promise<string> {
   const root = await debianRoot(
-    '--variant=apt --include=systemd,systemd-sysv,dbus,curl,openssh-server,zookeeperd',
+    '--variant=apt --include=systemd,systemd-sysv,dbus,curl,openssh-server,rpm,zookeeperd',
   )
   await shell(
     `printf '%s %s\n' 127.0.0.1 localhost ${hosts.map((it) => `${addressOf(it)} ${it}`).join(' ')} > etc/hosts

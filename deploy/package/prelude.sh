@@ -1,6 +1,6 @@
-#!/bin/sh
-# The start of each maintainer script. A server loads code on demand, so its files must outlive an upgrade. dpkg owns `package`, but
-# processes run from `run-*`, a tree of hard links that dpkg does not replace. `current` points to the newest. See docs/adr/0073.
+# The start of each script of the Debian package and the RPM. A server loads code on demand, so its files must outlive an upgrade. The
+# package manager owns `package`, but processes run from `run-*`, a tree of hard links that it does not replace. `current` points to the
+# newest. See docs/adr/0073.
 set -e
 home=/usr/lib/quorate
 
