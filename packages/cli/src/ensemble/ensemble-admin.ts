@@ -43,7 +43,7 @@ export class EnsembleAdmin {
       for (const member of plan.members) {
         const { directory } = folder.filesOf(member)
         if (portKeys.some((key) => isSetByUser(key, directory))) continue
-        portById.set(member.id, await ports.takeAny(preferredPort(member)))
+        portById.set(member.id, await adminPortOf(member, ports))
       }
     } finally {
       await ports.release()
@@ -123,10 +123,12 @@ export class EnsembleAdmin {
 }
 
 /** Prefers 8080 and up only with the default client ports. Other ensembles usually belong to tests, which would compete for 8080. */
-function preferredPort({ id, clientPort }: MemberPlan): number {
+function adminPortOf({ id, clientPort }: MemberPlan, ports: PortChoice): Promise<number> {
   const offset = id - 1
   const isConventional = clientPort === conventionalClientPort + offset
-  return isConventional ? conventionalAdminPort + offset : anyServicePort()
+  return isConventional
+    ? ports.takeAny(conventionalAdminPort + offset)
+    : ports.reserve(anyServicePort)
 }
 
 /** Reads the password, or generates it if the file is missing or empty. */

@@ -124,8 +124,8 @@ async function newPlan(options: EnsembleOptions, ports: PortChoice): Promise<Ens
       id: i + 1,
       role: i < size ? 'participant' : 'observer',
       clientPort: await clientPortOf(i, clientPort, ports),
-      quorumPort: await ports.takeAny(anyServicePort()),
-      electionPort: await ports.takeAny(anyServicePort()),
+      quorumPort: await ports.reserve(anyServicePort),
+      electionPort: await ports.reserve(anyServicePort),
     })
   }
   return planOf(members, consensus)
@@ -140,7 +140,7 @@ async function clientPortOf(
   wanted: number | undefined,
   ports: PortChoice,
 ): Promise<number> {
-  if (wanted === 0) return ports.takeAny(0)
+  if (wanted === 0) return ports.reserve(() => 0)
   const port = (wanted ?? conventionalClientPort) + i
   // Only the first port was requested explicitly. The others may differ, and are printed at startup.
   if (i === 0 && wanted !== undefined && !(await ports.take(wanted))) throw portTaken(wanted)

@@ -1,4 +1,5 @@
 /** Finds free ports on the loopback interface. Each port stays bound until `release`, so that it is not chosen twice. */
+import { createSocket } from 'node:dgram'
 import { createServer, type Server } from 'node:net'
 import { EnsembleError } from './ensemble-error.ts'
 
@@ -17,6 +18,17 @@ export class PortChoice {
     const port = (await this.#hold(preferred)) ?? (await this.#hold(0))
     if (port === undefined) throw new Error(`No port is free on ${loopback}.`)
     return port
+  }
+
+  /**
+   * Takes a port that no other ensemble has chosen in this way, even one whose server is not listening yet or is restarting.
+   * @param propose returns a random port, or 0 for one that the system chooses
+   */
+  async reserve(propose: () => number): Promise<number> {
+    for (;;) {
+      const port = await this.takeAny(propose())
+      if (await claim(port)) return port
+    }
   }
 
   async release(): Promise<void> {
@@ -44,6 +56,18 @@ export class PortChoice {
       })
     })
   }
+}
+
+/** Binds the UDP port of the same number until this process exits. @returns false if it is bound already */
+function claim(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const marker = createSocket('udp4').unref()
+    marker.once('error', ({ code }: NodeJS.ErrnoException) => {
+      marker.close()
+      resolve(code !== 'EADDRINUSE')
+    })
+    marker.bind({ port, address: loopback, exclusive: true }, () => resolve(true))
+  })
 }
 
 function notAllowed(port: number, cause: Error): EnsembleError {

@@ -26,6 +26,15 @@ describe('port choice', () => {
     assert.notEqual(await ports.takeAny(port), port)
   })
 
+  it('does not reserve the port of another ensemble whose server is not listening', async () => {
+    const port = await others.reserve(() => 0)
+    await others.release()
+    const proposals = [port]
+    assert.notEqual(await ports.reserve(() => proposals.pop() ?? 0), port)
+    await ports.release()
+    assert.equal(await others.take(port), true)
+  })
+
   it('says whether a port is free', async () => {
     const port = await others.takeAny(await freePort())
     assert.equal(await ports.take(port), false)
