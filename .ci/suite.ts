@@ -18,6 +18,7 @@ export type Load = 'light' | 'heavy' | 'alone'
 /** `.ci/install` provides all but `shared`, the folder of reference suites beside the clone. Without it, those are left out. */
 export type Need =
   | 'debian'
+  | 'fixtures'
   | 'spin'
   | 'kubernetes'
   | 'minio'

@@ -1,0 +1,103 @@
+/** The JUnit extension and the pytest fixtures of `examples/`, copied into a project. Set QUORATE to test another installation. */
+import assert from 'node:assert/strict'
+import { cpSync, globSync, mkdtempSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { before, describe, it } from 'node:test'
+import { ChildProgram, type Command } from '../../harness/child-program.ts'
+import { classPath, javaCommand, python } from '../../harness/foreign-programs.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { runChecked, runProgram } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { until } from '../../harness/wait.ts'
+
+const project = scratchDirectory('fixtures')
+const quorate = process.env['QUORATE'] ?? join(repositoryRoot, 'packages/cli/bin/quorate')
+const jars = classPath([
+  ...['api', 'engine'].map((it) => `junit-jupiter-${it}`),
+  ...['commons', 'console', 'engine', 'launcher', 'reporting'].map((it) => `junit-platform-${it}`),
+  'apiguardian-api',
+  'opentest4j',
+  'picocli',
+  'slf4j-nop',
+  'zookeeper',
+])
+
+function junit(name: string): Command {
+  const properties = {
+    'junit.jupiter.execution.parallel.enabled': 'true',
+    'junit.jupiter.execution.parallel.mode.default': 'concurrent',
+  }
+  const main = 'org.junit.platform.console.ConsoleLauncher'
+  return javaCommand(['-cp', `${project}:${jars}`, main, '-c', name], { properties })
+}
+
+function pytest(...args: readonly string[]): Command {
+  return { command: python, args: ['-m', 'pytest', '--basetemp=pytest', '--tb=short', ...args] }
+}
+
+const commandsByRunner = {
+  JUnit: { examples: junit('ExampleTest'), waits: junit('WaitsTest') },
+  pytest: { examples: pytest('-n2', 'test_example.py'), waits: pytest('-s', 'test_waits.py') },
+}
+
+/** Runs the tests with a temporary directory of their own, which the command line of every server names. */
+async function start(
+  command: Command,
+  QUORATE: string = quorate,
+): Promise<ChildProgram & { leftovers(): Promise<readonly string[]> }> {
+  const TMPDIR = mkdtempSync(join(project, 'with space-'))
+  const environment = { QUORATE, TMPDIR }
+  const program = await ChildProgram.start({
+    ...command,
+    directory: project,
+    environment,
+    isGroup: true,
+  })
+  return Object.assign(program, {
+    async leftovers() {
+      const { output } = await runProgram({
+        command: 'pgrep',
+        args: ['-af', TMPDIR],
+        timeoutMs: 30_000,
+      })
+      return [...readdirSync(TMPDIR), ...(output.match(/.+/g) ?? [])]
+    },
+  })
+}
+
+describe('the test servers for Java and Python', { timeout: 600_000 }, () => {
+  before(async () => {
+    for (const folder of ['examples/junit', 'examples/pytest', 'interop/testkit/samples'])
+      cpSync(join(repositoryRoot, folder), project, { recursive: true })
+    await runChecked(['javac', '--release', '11', '-cp', jars, ...globSync(`${project}/*.java`)])
+  })
+
+  for (const [runner, { examples, waits }] of Object.entries(commandsByRunner)) {
+    it(`${runner} passes the examples in parallel, and leaves nothing behind`, async () => {
+      await using run = await start(examples)
+      assert.equal((await run.exited).code, 0, run.logTail(80))
+      assert.match(run.output, / 2 (passed|tests successful)/)
+      assert.deepEqual(await run.leftovers(), [])
+    })
+
+    for (const signal of ['SIGINT', 'SIGKILL'] as const)
+      it(`${runner} leaves nothing behind when its process group gets ${signal}`, async () => {
+        await using run = await start(waits)
+        await run.awaitOutput(/Cannot expire the session: .*NO_SESSION/)
+        assert.ok((await run.leftovers()).length >= 3)
+        run.signal(signal)
+        await until(async () => (await run.leftovers()).length === 0)
+      })
+
+    for (const [what, command, message] of [
+      ['is missing', 'no-quorate', /Cannot find the command "no-quorate"\. .*set QUORATE/],
+      ['fails', '/bin/false', /Quorate did not start/],
+    ] as const)
+      it(`${runner} reports a command that ${what}`, async () => {
+        await using run = await start(waits, command)
+        assert.equal((await run.exited).code, 1)
+        assert.match(run.output, message)
+        assert.deepEqual(await run.leftovers(), [])
+      })
+  }
+})
