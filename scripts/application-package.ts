@@ -1,15 +1,24 @@
 /**
- * Builds `@quorate/client` as applications install it: with the recipes, and without dependencies (ADR 25).
+ * Builds `@quorate/client` as applications install it: with the recipes, and without dependencies (ADR 25). Builds
+ * `@quorate/testkit` in the same way, with the server, to be installed beside it.
  *
  * 1. A loader that can `require` an ES module gets the ES modules either way, so each class exists once. Others, such as Jest, get CommonJS.
  * 2. The declarations exist once, as CommonJS, which both kinds of module can import.
  * 3. Each entry point is a file at the package's root, where resolvers that ignore `exports` look for it.
  */
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { build, transform } from 'esbuild'
-import { compiledModule, relocatedFiles, targetOf } from './assemble-libraries.ts'
-import { manifestOf, rootDirectory } from './repository.ts'
+import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, relative, sep } from 'node:path'
+import { build, type Plugin, transform } from 'esbuild'
+import {
+  compiledModule,
+  relocatedFiles,
+  targetOf,
+  withRealTime,
+  workerModules,
+} from './assemble-libraries.ts'
+import { type Manifest, manifestOf, readText, rootDirectory } from './repository.ts'
+
+const root = JSON.parse(readText('package.json')) as Manifest
 
 const specifierByEntry: Readonly<Record<string, string>> = {
   index: '@quorate/client',
@@ -20,6 +29,7 @@ const specifierByEntry: Readonly<Record<string, string>> = {
   // The other tarballs import these, and so share the application's classes.
   internal: '@quorate/client/internal',
   'internal-core': '@quorate/client/internal-core',
+  'internal-time': '@quorate/client/internal-time',
   'internal-tls': '@quorate/client/internal-tls',
   'internal-recipes': '@quorate/recipes/internal',
 }
@@ -29,9 +39,70 @@ export async function writeClientPackage(directory: string): Promise<void> {
     out,
     in: compiledModule(name),
   }))
+  await writeBundle(directory, entries)
+  const modules = entries.map((entry) => entry.in)
+  for (const [file, text] of relocatedFiles(modules, ['.d.ts'])) write(join(directory, file), text)
+  for (const entry of entries) writeTypes(join(directory, entry.out), `./${targetOf(entry.in)}`)
+
+  writeManifest({
+    directory,
+    name: 'client',
+    entries: Object.keys(specifierByEntry),
+    dependencies: {},
+  })
+}
+
+/** The client's package provides the client and the recipes, so that the test kit shares the application's classes and types. */
+function inClientPackage(specifier: string): string | undefined {
+  const entry = Object.keys(specifierByEntry).find((it) => specifierByEntry[it] === specifier)
+  return entry === 'index' ? specifier : entry && `@quorate/client/${entry}`
+}
+
+export async function writeTestkitPackage(directory: string): Promise<void> {
+  const index = compiledModule('@quorate/testkit')
+  // The admin server finds these chunks by their names, to load their imports in slices.
+  const sliced = ['create-app', 'json-api'].map((name) => `packages/admin/dist/app/${name}.js`)
+  const entries = [index, ...sliced, ...workerModules].map((it) => ({
+    in: it,
+    out: basename(it, '.js'),
+  }))
+  await writeBundle(directory, entries, inClientPackage)
+  for (const [file, text] of relocatedFiles([index], ['.d.ts'], inClientPackage))
+    write(join(directory, file), text)
+  writeTypes(join(directory, 'index'), `./${targetOf(index)}`)
+  cpSync(join(rootDirectory, 'packages/admin/dist/console'), join(directory, 'console'), {
+    recursive: true,
+  })
+
+  // Test servers take no backups and rarely export traces, and those libraries are large.
+  const needed = Object.entries(root.dependencies!).filter(
+    ([name]) => !/^(?:@aws-sdk|@opentelemetry|commander)/.test(name),
+  )
+  const dependencies = { '@quorate/client': root.version, ...Object.fromEntries(needed) }
+  writeManifest({ directory, name: 'testkit', entries: ['index'], dependencies })
+}
+
+async function writeBundle(
+  directory: string,
+  entryPoints: { readonly in: string; readonly out: string }[],
+  externalOf?: typeof inClientPackage,
+): Promise<void> {
+  const workspaces: Plugin = {
+    name: 'workspaces',
+    setup(bundle) {
+      bundle.onResolve({ filter: /^@quorate\// }, ({ path }) => {
+        const external = externalOf?.(path)
+        return external === undefined ? undefined : { path: external, external: true }
+      })
+      bundle.onLoad({ filter: /\.js$/ }, ({ path }) => {
+        const file = relative(rootDirectory, path).replaceAll(sep, '/')
+        return { contents: withRealTime(file, readText(file)) }
+      })
+    },
+  }
   const { outputFiles } = await build({
     absWorkingDir: rootDirectory,
-    entryPoints: entries,
+    entryPoints,
     outdir: directory,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -39,16 +110,12 @@ export async function writeClientPackage(directory: string): Promise<void> {
     format: 'esm',
     platform: 'node',
     target: 'node22',
+    external: Object.keys(root.dependencies!),
+    plugins: [workspaces],
     write: false,
   })
   for (const { path, text } of outputFiles)
     await writeModule(join(directory, basename(path, '.mjs')), withClassNames(text))
-
-  const modules = entries.map((entry) => entry.in)
-  for (const [file, text] of relocatedFiles(modules, ['.d.ts'])) write(join(directory, file), text)
-  for (const entry of entries) writeTypes(join(directory, entry.out), `./${targetOf(entry.in)}`)
-
-  writeManifest({ directory, name: 'client', entries: Object.keys(specifierByEntry) })
 }
 
 /** `@quorate/recipes` only forwards to the recipes in the client's package. */
@@ -58,7 +125,12 @@ export async function writeRecipesPackage(directory: string): Promise<void> {
     await writeModule(join(directory, entry), `export * from '@quorate/client/${target}'\n`)
     writeTypes(join(directory, entry), `@quorate/client/${target}`)
   }
-  writeManifest({ directory, name: 'recipes', entries: Object.keys(targetByEntry) })
+  writeManifest({
+    directory,
+    name: 'recipes',
+    entries: Object.keys(targetByEntry),
+    dependencies: manifestOf('recipes').dependencies,
+  })
 }
 
 /** Restores the names of classes that esbuild renamed. Its `keepNames` would also name every closure, at a cost to each call. */
@@ -70,13 +142,15 @@ function withClassNames(text: string): string {
 /** Writes an ES module and its CommonJS equivalent. */
 async function writeModule(stem: string, text: string): Promise<void> {
   write(`${stem}.mjs`, text)
+  // Node itself loads a worker, under any test runner.
+  if (stem.endsWith('-worker')) return write(`${stem}.js`, `import('./${basename(stem)}.mjs')\n`)
+  const meta = `const importMeta = { url: require('node:url').pathToFileURL(__filename).href, filename: __filename, dirname: __dirname };`
   const { code } = await transform(text.replaceAll(/("\.\/[\w-]+)\.mjs"/g, '$1.js"'), {
     format: 'cjs',
     platform: 'node',
-    banner: '"use strict";',
+    banner: `"use strict";${text.includes('import.meta') ? meta : ''}`,
     supported: { 'dynamic-import': false },
-    // Only `createRequire` reads it, and that also accepts a path.
-    define: { 'import.meta.url': '__filename' },
+    define: { 'import.meta': 'importMeta' },
   })
   write(`${stem}.js`, code)
 }
@@ -91,16 +165,17 @@ interface PackageLayout {
   /** The folder in `packages/` that provides the manifest, the licence and the README. */
   readonly name: string
   readonly entries: readonly string[]
+  readonly dependencies: Manifest['dependencies']
 }
 
-function writeManifest({ directory, name, entries }: PackageLayout): void {
+function writeManifest({ directory, name, entries, dependencies }: PackageLayout): void {
   const subpaths = entries.map((entry) => [
     entry === 'index' ? '.' : `./${entry}`,
     conditionsOf(`./${entry}`),
   ])
   const manifest = {
     ...manifestOf(name),
-    dependencies: name === 'client' ? {} : manifestOf(name).dependencies,
+    dependencies,
     files: undefined,
     type: 'commonjs',
     main: './index.js',

@@ -5,6 +5,7 @@
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
+import { transformSync } from 'esbuild'
 import { exists, manifestOf, readText, rootDirectory } from './repository.ts'
 
 /** A line that is not part of a comment. */
@@ -12,35 +13,44 @@ const codeLine = /^(?!\s*(?:\/?\*|\/\/)).*$/gm
 const specifier = /\b(from |import |import\()(['"])((?:@quorate\/|\.{1,2}\/)[^'"]+)\2/g
 const sourceMapComment = /^\/\/# sourceMappingURL=.*$/m
 
+/** No module imports the entry point of a thread or a process. */
+export const workerModules: readonly string[] = [
+  'packages/admin/dist/v1/undo/undo-worker.js',
+  'packages/server/dist/backup/backup-worker.js',
+  'packages/config/dist/reload/config-worker.js',
+  'packages/server/dist/partitions/group-worker.js',
+  'packages/server/dist/storage/file-check/scan-worker.js',
+  'packages/server/dist/storage/undo/search-worker.js',
+  'packages/server/dist/tracing/trace-worker.js',
+]
+
 export function assembleLibraries(): void {
   rmSync(join(rootDirectory, 'dist'), { recursive: true, force: true })
   const entries = Object.values(manifestOf('cli').exports)
-  const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
-  // No module imports the entry point of a thread or a process.
-  modules.add('packages/admin/dist/v1/undo/undo-worker.js')
-  modules.add('packages/server/dist/backup/backup-worker.js')
-  modules.add('packages/config/dist/reload/config-worker.js')
-  modules.add('packages/server/dist/partitions/group-worker.js')
-  modules.add('packages/server/dist/storage/file-check/scan-worker.js')
-  modules.add('packages/server/dist/storage/undo/search-worker.js')
-  modules.add('packages/server/dist/tracing/trace-worker.js')
-  for (const [file, text] of relocatedFiles(modules, ['.js', '.d.ts'])) {
+  const modules = entries.map((entry) => posix.join('packages/cli', entry['default']!))
+  for (const [file, text] of relocatedFiles([...modules, ...workerModules], ['.js', '.d.ts'])) {
     const target = join(rootDirectory, file)
     mkdirSync(dirname(target), { recursive: true })
     writeFileSync(target, text)
   }
 }
 
-/** Yields the new path and text of these modules' files, and of all that those files import. */
+/**
+ * Yields the new path and text of these modules' files, and of all that those files import.
+ * @param externalOf returns the specifier to write for an import that another package provides
+ */
 export function* relocatedFiles(
   entries: Iterable<string>,
   suffixes: readonly string[],
+  externalOf?: (name: string) => string | undefined,
 ): Generator<readonly [path: string, text: string]> {
   // A Set also iterates over the entries that are added meanwhile.
   const modules = new Set(entries)
   for (const module of modules) {
     for (const file of suffixes.map((suffix) => module.replace(/\.js$/, suffix))) {
-      const text = rewriteImports(readText(file), (name) => {
+      const text = rewriteImports(withRealTime(file, readText(file)), (name) => {
+        const external = externalOf?.(name)
+        if (external !== undefined) return external
         const imported = compiledModule(name, module)
         if (!exists(imported))
           throw new Error(`${file} imports ${name}, but ${imported} is missing.`)
@@ -51,6 +61,40 @@ export function* relocatedFiles(
       yield [targetOf(file), text.replace(sourceMapComment, '')]
     }
   }
+}
+
+const timers = ['Timeout', 'Interval', 'Immediate'].flatMap((it) => [`set${it}`, `clear${it}`])
+const realByGlobal = Object.fromEntries(
+  [...timers, 'queueMicrotask', 'performance', 'process.nextTick'].flatMap((name) =>
+    [name, `globalThis.${name}`].map((it) => [it, `$realTime.${name.split('.').at(-1)}`]),
+  ),
+)
+const mentionsTime = new RegExp(
+  `${Object.keys(realByGlobal).join('|')}|Date.now|timers|hrtime|\\.timeout\\(`,
+)
+const promisesImport =
+  /^import (\{(?: set(?:Timeout|Immediate)(?: as \w+)?,?)+ \}) from "node:timers\/promises"/gm
+
+/**
+ * Makes a compiled module ignore a test runner's fake timers (ADR 89). `Date` stays the test's, except where credentials are checked,
+ * because OpenSSL and Kerberos use the real date.
+ * @throws Error if the module uses a timer that cannot be redirected
+ */
+export function withRealTime(file: string, text: string): string {
+  if (/\.d\.ts$|\/(?:real-time|node-world)\.js$/.test(file) || !mentionsTime.test(text)) return text
+  const checksCredentials = /^packages\/(?:client|gssapi|security)\//.test(file)
+  const define = { ...realByGlobal, ...(checksCredentials && { 'Date.now': '$realTime.wallMs' }) }
+  const code = transformSync(text, { define }).code.replaceAll(
+    promisesImport,
+    (_, names: string) => `const ${names.replaceAll(' as ', ': ')} = $realTime.promises`,
+  )
+  const [other] = /node:timers[\w/]*|AbortSignal\.timeout|process\.hrtime/.exec(code) ?? []
+  if (other !== undefined)
+    throw new Error(
+      `${file} uses ${other}, which fake timers can stop. Use the global timers or performance.now().`,
+    )
+  if (!code.includes('$realTime.')) return text
+  return `import { realTime as $realTime } from '@quorate/client/internal-time'\n${code}`
 }
 
 /** Replaces the specifiers of Quorate's own modules. Examples in comments stay as they are. */

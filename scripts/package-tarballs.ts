@@ -3,7 +3,11 @@ import { execFile } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { writeClientPackage, writeRecipesPackage } from './application-package.ts'
+import {
+  writeClientPackage,
+  writeRecipesPackage,
+  writeTestkitPackage,
+} from './application-package.ts'
 import { type Manifest, rootDirectory } from './repository.ts'
 
 export interface Tarball {
@@ -104,6 +108,7 @@ async function stage(
     const folder = join(staging, workspace)
     if (workspace === 'client') await writeClientPackage(folder)
     else if (workspace === 'recipes') await writeRecipesPackage(folder)
+    else if (workspace === 'testkit') await writeTestkitPackage(folder)
     else cpSync(join(rootDirectory, 'packages', workspace), folder, { recursive: true })
     const file = join(folder, 'package.json')
     const manifest = JSON.parse(readFileSync(file, 'utf8')) as Manifest

@@ -3,7 +3,15 @@
  * runners from npm's registry, tests as `samples` has them pass, fail where they have to, and let the runner end.
  */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -11,13 +19,27 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
 import { impatient } from '../../harness/cached-install.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { runProgram } from '../../harness/run-program.ts'
 import { installTool } from '../install/tools.ts'
 import { jest, nodeTest, sampleFor, type Tally, type TestRunner, vitest } from './test-runner.ts'
 
-const rooms = ['client', 'recipes', 'testkit']
 /** Less than a client that a test forgot looks for its server. */
 const runTimeoutMs = 30_000
 const timeout = 60_000
+
+const typedProgram = `import type { ZooKeeper } from '@quorate/client'
+import { Mutex } from '@quorate/client/recipes'
+import { startServer } from '@quorate/testkit'
+
+export async function use(): Promise<void> {
+  const server = await startServer()
+  const zk: ZooKeeper = await server.client()
+  await new Mutex(zk, '/lock').run(() => server.expire(zk))
+  // @ts-expect-error A path is a string.
+  await (await server.client()).get(1)
+}
+`
 
 let project = ''
 
@@ -33,6 +55,61 @@ describe('the test kit in a project of its own', () => {
     )
   })
 
+  test('Jest loads it without a flag or configuration', { timeout }, () =>
+    passes({ ...jest, args: (it) => jest.args(it).slice(1) }, 1, ['requires.cjs']),
+  )
+
+  test("its types are the client's, in CommonJS and in ES modules", { timeout }, async () => {
+    const files = ['typed.cts', 'typed.mts'].map((file) => join(project, file))
+    for (const file of files) writeFileSync(file, typedProgram)
+    const options = '--ignoreConfig --noEmit --strict --module node16 --target esnext --types node'
+    const { status, output } = await runProgram({
+      command: join(repositoryRoot, 'node_modules/.bin/tsc'),
+      args: [
+        ...options.split(' '),
+        '--typeRoots',
+        join(repositoryRoot, 'node_modules/@types'),
+        ...files,
+      ],
+      timeoutMs: timeout,
+    })
+    assert.equal(status, 0, output)
+  })
+
+  describe('fake timers do not stop it', () => {
+    const sample = ['fake-timers.js']
+    for (const runner of [nodeTest, vitest])
+      test(`under ${runner.name}`, { timeout }, () => passes(runner, 9, sample))
+
+    test('under Jest, enabled by its configuration', { timeout }, () => {
+      const config = { transform: {}, fakeTimers: { enableGlobally: true } }
+      return passes(withArgs(jest, `--config=${JSON.stringify(config)}`), 9, sample)
+    })
+
+    test('from the quorate package, under Vitest with a setup file', { timeout }, () => {
+      // Vitest would transform the modules behind a link.
+      for (const file of ['dist', 'package.json'])
+        cpSync(join(repositoryRoot, file), join(project, 'node_modules/quorate', file), {
+          recursive: true,
+        })
+      const alias = {
+        '@quorate/client/recipes': 'quorate/recipes',
+        '@quorate/client': 'quorate/client',
+        '@quorate/testkit': 'quorate/testkit',
+      }
+      const config = {
+        test: { alias, setupFiles: 'setup.js', fakeTimers: { fakeNodeBuiltins: true } },
+      }
+      writeFileSync(join(project, 'setup.js'), "import { vi } from 'vitest'\nvi.useFakeTimers()")
+      writeFileSync(join(project, 'early.config.js'), `export default ${JSON.stringify(config)}`)
+      return passes(withArgs(vitest, '--config=early.config.js'), 9, sample)
+    })
+
+    test('or it explains that node:test mocked them before the import', { timeout }, () =>
+      passes(nodeTest, 1, ['mocked-early.js']),
+    )
+  })
+
   describe('a test that fails amid its servers and clients fails the run, and the runner ends', () => {
     test('under node:test', { timeout }, () => fails(nodeTest))
     test('under Vitest', { timeout }, () => fails(vitest))
@@ -42,7 +119,11 @@ describe('the test kit in a project of its own', () => {
 
 async function makeProject(): Promise<void> {
   project = mkdtempSync(join(tmpdir(), 'quorate-runners-'))
-  const tarballs = await packTarballs(rooms, project)
+  const tarballs = await packTarballs(['testkit'], project)
+  assert.deepEqual(
+    tarballs.map(({ workspace }) => workspace),
+    ['testkit', 'client'],
+  )
   await installProject({
     directory: project,
     tarballs,
@@ -54,6 +135,10 @@ async function makeProject(): Promise<void> {
     symlinkSync(installTool(name), join(project, 'node_modules', name))
   // As the guide on testing tells users of Jest; the project is one of ES modules already.
   writeFileSync(join(project, 'jest.config.json'), '{ "transform": {} }\n')
+}
+
+function withArgs(runner: TestRunner, ...args: readonly string[]): TestRunner {
+  return { ...runner, args: (it) => [...runner.args(it), ...args] }
 }
 
 async function passes(
@@ -79,6 +164,7 @@ async function run(
 ): Promise<{ readonly exitCode: number | null; readonly tally: Tally; readonly log: string }> {
   const { name } = runner
   mkdirSync(join(project, name), { recursive: true })
+  writeFileSync(join(project, name, 'timers.js'), runner.timers)
   const files = samples.map((sample) => {
     const file = join(name, runner.testName(sample))
     const source = readFileSync(join(import.meta.dirname, 'samples', sample), 'utf8')

@@ -13,6 +13,8 @@ export interface TestRunner {
   /** Has the functions of Node's runner that samples use, by these names. */
   readonly module: string
   readonly names: Readonly<Record<'after' | 'before' | 'test', string>>
+  /** A module that exports the runner's fake timers as `timers`, with the methods of Vitest's. */
+  readonly timers: string
   /** What a sample has to be called for it. */
   testName(sample: string): string
   /** What Node is called with, in a project that has the runner installed. */
@@ -31,6 +33,15 @@ const namesOfJest = { after: 'afterAll', before: 'beforeAll', test: 'test' }
 export const nodeTest: TestRunner = {
   name: 'node-test',
   module: 'node:test',
+  timers: `import { mock } from 'node:test'
+    export const timers = {
+      useFakeTimers: () => mock.timers.enable(),
+      useRealTimers: () => mock.timers.reset(),
+      advanceTimersByTime: (ms) => mock.timers.tick(ms),
+      runAllTimers: () => mock.timers.runAll(),
+      setSystemTime: (ms) => mock.timers.setTime(ms),
+      getTimerCount: () => 0, // node:test does not count them.
+    }`,
   names: { after: 'after', before: 'before', test: 'test' },
   testName: asTypeScript,
   args: ({ files, report }) => [
@@ -56,6 +67,7 @@ export const nodeTest: TestRunner = {
 export const vitest: TestRunner = {
   name: 'vitest',
   module: 'vitest',
+  timers: "export { vi as timers } from 'vitest'",
   names: namesOfJest,
   testName: asTypeScript,
   args: ({ files, report }) => [
@@ -74,6 +86,7 @@ export const vitest: TestRunner = {
 export const jest: TestRunner = {
   name: 'jest',
   module: '@jest/globals',
+  timers: "import { jest } from '@jest/globals'\nexport const timers = jest",
   names: namesOfJest,
   testName: (sample) => sample.replace(/\.(c?js)$/, '.test.$1'),
   args: ({ files, report }) => [

@@ -106,7 +106,7 @@ test('the libraries of the root package import no other Quorate package', () => 
 })
 
 test('the client and the recipes need no package but ours', () => {
-  const others = ['admin', 'cli', 'security', 'server']
+  const others = ['admin', 'cli', 'security', 'server', 'testkit']
   for (const { workspace, manifest } of tarballs.filter((each) => !others.includes(each.workspace)))
     assert.deepEqual(foreignOf(manifest), [], workspace)
 })
@@ -136,6 +136,27 @@ await server.close()
 `,
     )
     assert.equal(await run(process.execPath, ['use.js']), 'hello\nhello\nhello\nnull object\n')
+  },
+)
+
+test(
+  "the test kit's errors are instances of the server package's classes",
+  { timeout },
+  async () => {
+    writeFileSync(
+      join(project, 'errors.cjs'),
+      `const { ConfigError, ServerError } = require('@quorate/server')
+const { startServer } = require('quorate/testkit')
+
+const classify = (error) => console.log(error instanceof ConfigError, error instanceof ServerError)
+startServer().then(async (server) => {
+  await startServer({ settings: { tickTime: 'soon' } }).catch(classify)
+  await startServer({ port: server.port }).catch(classify)
+  await server.close()
+})
+`,
+    )
+    assert.equal(await run(process.execPath, ['errors.cjs']), 'true false\nfalse true\n')
   },
 )
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { ZooKeeper } from '@quorate/client'
-import { Mutex } from '@quorate/recipes'
+import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper as Core } from '@quorate/client/core'
+import { Mutex } from '@quorate/client/recipes'
 import { startEnsemble, startInMemoryServer, startServer } from '@quorate/testkit'
 
 let shared
@@ -58,4 +59,7 @@ test('bytes, errors and locks are those of any program', async () => {
   await assert.rejects(zk.get('/nothing'), { code: 'NoNode' })
   const isHeld = await new Mutex(zk, '/lock').run((lock) => lock.isHeld)
   assert.equal(isHeld, true)
+  const provided = await shared.client()
+  assert.ok(provided instanceof Core)
+  await assert.rejects(provided.get('/nothing'), ZooKeeperError)
 })

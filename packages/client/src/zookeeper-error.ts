@@ -1,5 +1,6 @@
 /** The client's error class and its messages. */
 import { errorName, type ErrorName } from '@quorate/protocol'
+import { recogniseCopies } from '@quorate/protocol/internal'
 
 /** The error codes that the client produces itself. No server sends them. */
 export type ClientErrorName =
@@ -42,8 +43,6 @@ export interface ZooKeeperErrorOptions {
   readonly cause?: unknown
 }
 
-const brand = Symbol.for('quorate.ZooKeeperError')
-
 /** The error of every failed call. Match on `code`, not on the message. Before you retry a write, check `retryable` and `applied`. */
 export class ZooKeeperError extends Error {
   override readonly name = 'ZooKeeperError'
@@ -76,15 +75,8 @@ export class ZooKeeperError extends Error {
     this.index = options.index
   }
 
-  // A program can have two copies of this class, its own and the test kit's. The recipes must recognise the errors of both.
   static {
-    Object.defineProperty(this.prototype, brand, { value: true })
-    Object.defineProperty(this, Symbol.hasInstance, {
-      value(this: unknown, error: unknown): boolean {
-        if (this !== ZooKeeperError) return Function.prototype[Symbol.hasInstance].call(this, error)
-        return typeof error === 'object' && error !== null && brand in error
-      },
-    })
+    recogniseCopies(this, 'ZooKeeperError')
   }
 }
 

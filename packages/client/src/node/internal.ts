@@ -3,3 +3,4 @@ export { askToForget, readSubtreePage, commitMulti } from '../changes/undo-calls
 export { chrootWarning } from '../connection/connect-string.ts'
 export { HostResolver, hostResolver, type NameService, plainAddress } from './host-resolver.ts'
 export { changeFields, dataFields, hex, historyFields, isText, statFields } from './json-fields.ts'
+export { realTimeWorld } from './node-world.ts'

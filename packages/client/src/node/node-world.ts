@@ -4,6 +4,7 @@ import { hostname, uptime } from 'node:os'
 import { purePlatform, type Platform } from '@quorate/protocol'
 import { byAnyAddress } from './any-address.ts'
 import { bootClock } from './boot-clock.ts'
+import { type RealTime, realTime } from './real-time.ts'
 import { socketLink } from './socket-link.ts'
 import { lookupSrv } from './srv-lookup.ts'
 import { diagnosticsTracer } from './diagnostics-tracer.ts'
@@ -25,20 +26,41 @@ export const tcpTransport: Transport = {
 /** The longest delay that `setTimeout` supports. A timer with a longer delay would fire at once. */
 const timerMsMax = 0x7fff_ffff
 
+function clockOf(
+  time: Pick<RealTime, 'setTimeout' | 'clearTimeout' | 'performance'>,
+  wallMs: () => number,
+): Required<Clock> {
+  return {
+    nowMs: bootClock({
+      monotonicMs: () => time.performance.now(),
+      wallMs,
+      uptimeMs: () => uptime() * 1000,
+    }),
+    wakeAfter(delayMs, wake) {
+      const timer = time.setTimeout(wake, Math.min(Math.ceil(delayMs), timerMsMax))
+      return { cancel: () => time.clearTimeout(timer) }
+    },
+    // Immediates run after the sockets have been read in this event-loop iteration.
+    afterTurn: (run) => void realTime.setImmediate(run),
+    afterContinuations: (run) => realTime.queueMicrotask(() => realTime.nextTick(run)),
+  }
+}
+
+/** An application's test can drive this clock with fake timers. Requests are sent even if the test never advances them. */
 export const nodeClock: Clock = {
-  nowMs: bootClock({
-    monotonicMs: () => performance.now(),
-    wallMs: () => Date.now(),
-    uptimeMs: () => uptime() * 1000,
-  }),
-  wakeAfter(delayMs, wake) {
-    const timer = setTimeout(wake, Math.min(Math.ceil(delayMs), timerMsMax))
-    return { cancel: () => clearTimeout(timer) }
+  ...clockOf(globalThis, () => Date.now()),
+  afterTurn(run) {
+    if (setImmediate === realTime.setImmediate) return void setImmediate(run)
+    let hasRun = false
+    const runOnce = (): void => {
+      if (hasRun) return
+      hasRun = true
+      run()
+    }
+    setImmediate(runOnce)
+    realTime.setImmediate(runOnce)
   },
-  // Immediates run after the sockets have been read in this event-loop iteration.
-  afterTurn: (run) => void setImmediate(run),
-  afterContinuations: (run) => queueMicrotask(() => process.nextTick(run)),
-} satisfies Required<Clock>
+}
 
 /** Buffer's decoder works on any Uint8Array, which saves making a Buffer for each string. */
 const utf8Slice = Buffer.prototype.utf8Slice as (
@@ -64,3 +86,6 @@ export const nodeWorld: World = {
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),
   processName: `${hostname()}:${process.pid}`,
 } satisfies Required<World>
+
+/** For the clients of the test kit and those inside a server, which fake timers must not affect. */
+export const realTimeWorld: World = { ...nodeWorld, clock: clockOf(realTime, realTime.wallMs) }

@@ -1,5 +1,5 @@
 /** Errors and warnings about a configuration. */
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError, recogniseCopies } from '@quorate/protocol/internal'
 import { withoutSecrets } from './secrets.ts'
 
 /** Where a value came from. */
@@ -35,6 +35,10 @@ export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError'
   /** The notices collected before the error. A misspelt key, for example, explains a missing one. */
   notices: readonly ConfigNotice[] = []
+
+  static {
+    recogniseCopies(this, 'ConfigError')
+  }
 
   constructor(code: ConfigErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
     super(code, message.split('\n').map(printable).join('\n'), options)

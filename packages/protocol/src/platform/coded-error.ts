@@ -7,3 +7,15 @@ export abstract class CodedError<Code extends string> extends Error {
     this.code = code
   }
 }
+
+/** Makes `instanceof` accept the errors of every copy of a class. A program can have two copies, its own and the test kit's. */
+export function recogniseCopies(type: { readonly prototype: Error }, name: string): void {
+  const brand = Symbol.for(`quorate.${name}`)
+  Object.defineProperty(type.prototype, brand, { value: true })
+  Object.defineProperty(type, Symbol.hasInstance, {
+    value(this: unknown, error: unknown): boolean {
+      if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, error)
+      return typeof error === 'object' && error !== null && brand in error
+    },
+  })
+}

@@ -10,7 +10,8 @@ import {
 import type { AutopilotConfig } from '@quorate/config/internal'
 import type { LogCode } from '@quorate/consensus'
 import { absent, type Tree } from '@quorate/tree'
-import { nodeWorld, type Transport } from '@quorate/client'
+import type { Transport } from '@quorate/client'
+import { realTimeWorld } from '@quorate/client/internal'
 import { ZooKeeper } from '@quorate/client/core'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs, Timers } from '../event-loop/timers.ts'
@@ -90,7 +91,7 @@ export function agentClient(operations: Pick<ServerOperations, 'openConnection'>
     dial: (_server, listener) =>
       operations.openConnection({ address: '127.0.0.1', isAgent: true }, listener),
   }
-  const { clock, random, platform } = nodeWorld
+  const { clock, random, platform } = realTimeWorld
   return new ZooKeeper('in-process', { deadlineMs }, { transport, clock, random, platform })
 }
 

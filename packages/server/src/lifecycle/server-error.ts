@@ -1,4 +1,4 @@
-import { CodedError } from '@quorate/protocol/internal'
+import { CodedError, recogniseCopies } from '@quorate/protocol/internal'
 import { describeDiskError } from '../disk/disk-full.ts'
 
 /** Process exit codes. They match Apache ZooKeeper's, so existing service definitions and scripts keep working. */
@@ -77,6 +77,10 @@ export type ServerErrorCode =
 export class ServerError extends CodedError<ServerErrorCode> {
   override readonly name = 'ServerError'
   readonly exitCode: ExitCode
+
+  static {
+    recogniseCopies(this, 'ServerError')
+  }
 
   constructor(code: ServerErrorCode, exitCode: ExitCode, message: string, options?: ErrorOptions) {
     super(code, message, options)

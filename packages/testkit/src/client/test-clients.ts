@@ -8,6 +8,7 @@ import {
   ZooKeeper,
   type ZooKeeperOptions,
 } from '@quorate/client/core'
+import { checkRealTurns } from '../real-turn.ts'
 import { type TestCertificate, TestSecurity } from '../server/test-security.ts'
 import type { ServerAccess } from './end-session.ts'
 import { TestWorld } from './test-world.ts'
@@ -133,6 +134,7 @@ export class TestClients {
    * @throws Error
    */
   checkOpen(): void {
+    checkRealTurns()
     if (this.#areClosed)
       throw new Error(
         'The server or ensemble was closed, so it cannot start or create clients. Use stop() instead of close() if you need to start it again.',

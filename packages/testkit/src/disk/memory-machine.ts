@@ -3,7 +3,8 @@
  * disk would have kept.
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
-import { type Clock, nodeWorld } from '@quorate/client'
+import type { Clock } from '@quorate/client'
+import { realTimeWorld } from '@quorate/client/internal'
 import { type Disk, MemoryDisk } from '@quorate/log'
 import type {
   ConfigurationDisk,
@@ -48,7 +49,7 @@ export class MemoryMachine implements Machine {
       readonly connect?: Connect
     } = {},
   ) {
-    this.#clock = options.clock ?? nodeWorld.clock
+    this.#clock = options.clock ?? realTimeWorld.clock
     this.#mount = new DiskMount(this.#clock)
     this.connect =
       options.connect ?? ((_serverId: number, to: NetConnectOpts): Socket => connect(to))

@@ -3,7 +3,7 @@
  *
  * 1. Closing it closes its clients first, and leaves no socket or timer in the process.
  */
-import { nodeWorld } from '@quorate/client'
+import { realTimeWorld } from '@quorate/client/internal'
 import type { LogSink } from '@quorate/server'
 import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
@@ -53,7 +53,7 @@ export async function startServer(options: StartServerOptions = {}): Promise<Tes
   const admin = new AdminPort()
   const reserved = await ReservedPorts.reserve(port === 0 ? 1 : 0)
   const server = new TestServer({
-    clients: new TestClients(nodeWorld, security),
+    clients: new TestClients(realTimeWorld, security),
     machine,
     admin,
     start: (at) => admin.startServer({ ...serverConfig(at, settings, options.tls), log, machine }),

@@ -1,5 +1,6 @@
 /** A ZooKeeper client that reaches this server from inside the process, as one HTTP user. */
-import { nodeWorld, type Transport } from '@quorate/client'
+import type { Transport } from '@quorate/client'
+import { realTimeWorld } from '@quorate/client/internal'
 import { ZooKeeper } from '@quorate/client/core'
 import type { PresentedCredentials } from '../../access/credentials.ts'
 import type { AdminContext } from '../../admin-context.ts'
@@ -23,7 +24,7 @@ export function userClient(
       return { send() {}, close: () => clearImmediate(refusal) }
     },
   }
-  const { clock, random, platform } = nodeWorld
+  const { clock, random, platform } = realTimeWorld
   return new ZooKeeper(
     'in-process',
     {
