@@ -13,8 +13,10 @@ import { until } from '../../harness/wait.ts'
 const project = scratchDirectory('fixtures')
 const quorate = process.env['QUORATE'] ?? join(repositoryRoot, 'packages/cli/bin/quorate')
 const jars = classPath([
-  ...['api', 'engine'].map((it) => `junit-jupiter-${it}`),
-  ...['commons', 'console', 'engine', 'launcher', 'reporting'].map((it) => `junit-platform-${it}`),
+  ...['api', 'engine'].map((part) => `junit-jupiter-${part}`),
+  ...['commons', 'console', 'engine', 'launcher', 'reporting'].map(
+    (part) => `junit-platform-${part}`,
+  ),
   'apiguardian-api',
   'opentest4j',
   'picocli',

@@ -86,7 +86,7 @@ test("nodes have the test's date, and certificates the real one", async () => {
   await using server = await startServer({ tls: true, saslUsers: { alice: 'secret' } })
   const zk = await server.client({ sasl: { username: 'alice', password: 'secret' } })
   await zk.create('/node')
-  assert.equal(Number((await zk.exists('/node')).ctime), hourMs)
+  assert.equal((await zk.exists('/node')).ctime, hourMs)
   jump()
 })
 
@@ -115,10 +115,13 @@ test('the virtual clock works', async () => {
   assert.equal(await (await server.client()).exists('/member'), null)
 })
 
-test("an application's own client works without advancing the timers", async () => {
+test("an application's own client works before and after the timers advance", async () => {
   using _ = fakeTimers()
   await using server = await startServer()
   await using zk = new ZooKeeper(`localhost:${server.port}`)
   await Promise.all(['/a', '/b', '/c'].map((path) => zk.create(path, path)))
   assert.equal(await new Mutex(zk, '/lock').run(() => zk.get('/c')), '/c')
+  // Long enough for a ping.
+  timers.advanceTimersByTime(12_000)
+  assert.equal(await zk.get('/a'), '/a')
 })

@@ -50,7 +50,11 @@ function clockOf(
 export const nodeClock: Clock = {
   ...clockOf(globalThis, () => Date.now()),
   afterTurn(run) {
-    if (setImmediate === realTime.setImmediate) return void setImmediate(run)
+    // The fakes of Vitest and Jest have a clock. The mock of node:test loops forever if a timer's callback calls it.
+    if (!('clock' in setImmediate)) {
+      realTime.setImmediate(run)
+      return
+    }
     let hasRun = false
     const runOnce = (): void => {
       if (hasRun) return
