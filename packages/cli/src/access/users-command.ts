@@ -34,7 +34,9 @@ const passwordOption = {
   },
 } as const
 const endOption = {
-  'end-sessions': { help: 'also end the sessions of the disconnected clients, which deletes their ephemeral nodes' },
+  'end-sessions': {
+    help: 'also end the sessions of the disconnected clients, which deletes their ephemeral nodes',
+  },
 } as const
 
 const list = subcommand({

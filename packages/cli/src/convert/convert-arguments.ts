@@ -43,7 +43,7 @@ Both conversions include all groups of a partitioned server.`,
     'dry-run': { help: 'check the servers and print the plan; change nothing' },
     exchange: {
       value: 'DIR',
-      help: "a new directory through which the machines compare and copy their data",
+      help: 'a new directory through which the machines compare and copy their data',
     },
     without: {
       value: 'IDS',

@@ -62,7 +62,7 @@ probes (marked branches of safety-critical code) that no seed reached.`,
       help: 'number of data groups, or auto (default: set by the seed)',
     },
     'crash-steps': {
-      help: "with --partitions: each seed crashes one process at one step of moving a unit or closing a session; 126 seeds cover all combinations",
+      help: 'with --partitions: each seed crashes one process at one step of moving a unit or closing a session; 126 seeds cover all combinations',
     },
     faults: {
       value: 'NAMES',
@@ -89,7 +89,11 @@ probes (marked branches of safety-critical code) that no seed reached.`,
       read: count,
       help: 'extra clients that use locks and elections (default: set by the seed)',
     },
-    'data-clients': { value: 'N', read: count, help: 'extra clients that use queues, counters and caches' },
+    'data-clients': {
+      value: 'N',
+      read: count,
+      help: 'extra clients that use queues, counters and caches',
+    },
     'member-clients': {
       value: 'N',
       read: count,

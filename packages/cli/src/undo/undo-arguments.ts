@@ -44,7 +44,11 @@ changes are left alone. Without --yes, it only shows what it would do.`,
   operandsMax: 1,
   options: {
     deleted: { help: 'find a delete at or below PATH, and undo only that' },
-    'to-time': { value: 'TIME', read: readTime, help: 'the time to go back to, such as 2026-03-01T14:30:00Z' },
+    'to-time': {
+      value: 'TIME',
+      read: readTime,
+      help: 'the time to go back to, such as 2026-03-01T14:30:00Z',
+    },
     'to-zxid': { value: 'ZXID', read: readZxid, help: 'the last change to keep' },
     from: {
       value: 'PATH',

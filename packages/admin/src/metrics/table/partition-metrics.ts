@@ -25,7 +25,10 @@ export const partitionMetrics: MetricGroup = {
       'group_switches',
       'Requests that went to a different group than the previous request on the same connection.',
     ),
-    total('barriers', 'Times that the server waited for a group to catch up, to keep requests and watch events in order.'),
+    total(
+      'barriers',
+      'Times that the server waited for a group to catch up, to keep requests and watch events in order.',
+    ),
     total(
       'retries',
       'Requests that a group refused, usually during a move, and that were sent again.',
