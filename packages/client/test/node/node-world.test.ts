@@ -21,7 +21,7 @@ test("deferred work runs once, at Vitest's fake immediate if that comes first", 
   t.mock.property(globalThis, 'setImmediate', Object.assign(fake, { clock: {} }) as never)
   const run = t.mock.fn()
   clock.afterTurn(run)
-  fake.mock.calls[0]!.arguments[0]()
+  fake.mock.calls[0].arguments[0]()
   assert.equal(run.mock.callCount(), 1)
   await new Promise<void>((resolve) => realTimeWorld.clock.afterTurn(resolve))
   assert.equal(run.mock.callCount(), 1)
