@@ -25,8 +25,9 @@ interface Option {
 }
 
 /** The introduction of the page explains these. */
-const plainExit = /^(?:success|it failed|a(?:nother)? failure|invalid arguments)$/
+const plainExit = /^(?:success|(?:it|the \w+) failed|a(?:nother)? failure|invalid arguments)$/
 const plainJson = /^- `--json`: Print (?:one JSON object|JSON, one object per line)$/
+const plainTimeout = '; a bare number means milliseconds'
 const scriptExits = exitCodesWith(101, 103, 110, 111, 121, 122, 124, 125, 126, 127)
 
 function subcommandsOf({ syntax }: Command) {
@@ -93,7 +94,8 @@ function ownOptions({ options }: Syntax<unknown>): readonly Option[] {
 
 function optionOf([name, option]: readonly [string, OptionSpec]): Option {
   const term = termOf(name, option)
-  const { choices = [], help } = option
+  const { choices = [] } = option
+  const help = name === 'timeout' ? option.help.replace(plainTimeout, '') : option.help
   const values = choices.every((choice) => help.includes(choice)) ? '' : `: ${choices.join(', ')}`
   const fallback = option.default === undefined ? '' : ` (default \`${option.default}\`)`
   return { term, item: `- \`${term}\`: ${sentence(help)}${values}${fallback}` }

@@ -53,18 +53,30 @@ function section(title: string, keys: readonly ConfigKey[]): readonly string[] {
   ]
 }
 
+/** Keys with the same description share a row. */
 function table(keys: readonly ConfigKey[]): readonly string[] {
-  return ['| key | default | allowed | meaning |', '|---|---|---|---|', ...keys.map(row), '']
+  const rows = Array.from(
+    Map.groupBy(keys, descriptionOf),
+    ([cells, alike]) => `| ${alike.flatMap(withPeerTwin).map(nameOf).join(', ')} | ${cells} |`,
+  )
+  return ['| key | default | allowed | meaning |', '|---|---|---|---|', ...rows, '']
 }
 
-function row(key: ConfigKey): string {
-  const keys = [key, peerTwinOf(key)].filter((each) => each !== undefined)
-  const names = keys.map(({ name, property }) => `\`${name}\`${property === undefined ? '†' : ''}`)
+function nameOf({ name, property }: ConfigKey): string {
+  return `\`${name}\`${property === undefined ? '†' : ''}`
+}
+
+function withPeerTwin(key: ConfigKey): readonly ConfigKey[] {
+  return [key, peerTwinOf(key)].filter((each) => each !== undefined)
+}
+
+function descriptionOf(key: ConfigKey): string {
+  const keys = withPeerTwin(key)
   const defaults = [...new Set(keys.map(defaultOf))].join('; for peers, ')
   const doc = keys.length === 1 ? key.doc : key.doc.replace('clients', 'clients or peers')
   const notes =
     keys.map(propertyNote).join('') + (key.isReloadable === true ? ' **Reloadable.**' : '')
-  return `| ${names.join(', ')} | ${defaults} | ${cell(allowedOf(key))} | ${cell(doc + notes)} |`
+  return `${defaults} | ${cell(allowedOf(key))} | ${cell(doc + notes)}`
 }
 
 /** The `ssl.quorum.*` key that means for peers what this key means for clients. */

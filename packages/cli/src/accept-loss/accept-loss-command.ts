@@ -14,9 +14,8 @@ history that has no gap. Acknowledged writes after that part are lost, unless a
 running peer has them. Replaced files are kept as damaged.N.NAME.
 
 Use it only if no quorum of other servers can repair this one, and its files cannot be put
-back. If the data is intact, the command only makes the server forget how much it and its
-peers had stored. A server that has logged VOTER_EMPTIED then stops waiting for the absent
-voters.`,
+back. On a server with intact data that waits for absent voters (VOTER_EMPTIED), the
+command ends the wait and discards no data.`,
   operandsMax: 1,
   options: {
     'dry-run': { help: 'show what is lost and what would change' },
@@ -24,7 +23,7 @@ voters.`,
       value: '[GROUP=]ID',
       multiple: true,
       read: readConsensusId,
-      help: "the other members' consensus ID, if the file consensusState is lost; can be repeated",
+      help: "with Raft or Paxos, the clusterId in another member's consensusState file, if this server has lost its own file; can be repeated",
     },
   },
   examples: ['zoo.cfg --dry-run', 'zoo.cfg'],

@@ -87,11 +87,10 @@ const report = subcommand({
   name: 'grants report',
   isReadOnly: true,
   summary: 'show what lacks a grant, and propose grants',
-  description: `Lists what lacks a grant: recorded requests, and sessions' watches and ephemeral nodes.
-Proposes commands that would allow them. Review the commands, because any client's
-requests can cause a proposal. A command that has a warning or special characters is
-commented out. In the report, "probe" means that a client checked whether a node exists,
-and "parent" that it created an empty node.`,
+  description: `Lists the recorded requests, watches and ephemeral nodes that lack a grant, and
+proposes commands that would allow them. Review the commands, because any client's
+requests can cause a proposal. In the NEED column, "probe" means that a client checked
+whether a node exists, and "parent" means that it created an empty node.`,
   example: '--server zk1:2181',
   async run(call) {
     const answer = await callApi<AccessReport>(requestFor(call, 'report'), 'refusals')

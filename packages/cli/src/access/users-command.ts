@@ -59,8 +59,9 @@ const list = subcommand({
 const add = subcommand({
   name: 'users add',
   summary: 'add a user',
-  description: `Adds a user, and lifts any revocation of its name. Clients log in with the digest scheme
-or SASL DIGEST-MD5. Those that use the name with another password are disconnected.`,
+  description: `Adds a user, and lifts any revocation of its name. Clients log in with the digest
+scheme or SASL DIGEST-MD5. Connected clients that use this name with another password are
+disconnected.`,
   operands: ['NAME'],
   options: {
     ...passwordOption,
@@ -76,8 +77,8 @@ const rotate = subcommand({
   name: 'users rotate',
   summary: "change a user's password",
   description: `Changes a password. When the old password expires, the clients that use it are
-disconnected. Digest ACLs that name earlier passwords keep matching. To end the old
-password early, run the command again with the new one in --password-file.`,
+disconnected. Digest ACLs with the hash of an earlier password still match the user. To
+expire the old password early, run the command again with the new one in --password-file.`,
   operands: ['NAME'],
   options: {
     ...passwordOption,
@@ -120,9 +121,9 @@ const remove = subcommand({
 const revoke = subcommand({
   name: 'users revoke',
   summary: 'disconnect an identity, and refuse its logins',
-  description: `Disconnects an identity and refuses its logins, even with grants off. Its grants are kept.
-SUBJECT is the name of a user, x509:SUBJECT or sasl:PRINCIPAL. Give the whole name, as
-"quorate top" shows it.`,
+  description: `Disconnects the clients of SUBJECT and refuses their logins, even if grants are not
+enforced. The grants of SUBJECT are kept. SUBJECT is the name of a user, x509:SUBJECT or
+sasl:PRINCIPAL. Give the whole name, as "quorate top" shows it.`,
   operands: ['SUBJECT'],
   options: endOption,
   example: 'x509:CN=orders,O=Example',

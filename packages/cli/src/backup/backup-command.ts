@@ -16,16 +16,16 @@ type BackupArguments =
 const syntax = defineSyntax({
   name: 'backup',
   usage: ['FILE|DIRECTORY|- [options]', '--list DIRECTORY [--json]'],
-  description: `Saves a consistent snapshot of a running server, through its admin server and with an
-administrator's credentials. The file gets its final name only after its checksums and
-digest are verified. Only you can read it, and it never replaces another file. In a
-DIRECTORY, it is named snapshot.ZXID.TIME.
+  description: `Saves a consistent snapshot of a running server, through its admin server and with
+an administrator's credentials. The backup's checksums and digest are verified. Only you
+can read the file, and it never replaces another file. In a DIRECTORY, it is named
+snapshot.ZXID.TIME.
 
 "-" writes the backup to standard output, after verifying it in a temporary file
 in TMPDIR. "quorate restore" accepts a gzipped backup.
 
-A FILE or DIRECTORY may be s3://BUCKET/PATH, which uses the AWS_* variables and TMPDIR.
-If DIRECTORY does not exist yet, end its name with a slash.`,
+A FILE or DIRECTORY may be s3://BUCKET/PATH. The command then reads the AWS_* variables,
+and needs space in TMPDIR. If DIRECTORY does not exist yet, end its name with a slash.`,
   operandsMax: 1,
   options: {
     list: { help: 'list the scheduled backups in DIRECTORY, and the times that they can restore' },
@@ -37,7 +37,7 @@ If DIRECTORY does not exist yet, end its name with a slash.`,
     '- --digest-user admin | gzip > backup.gz',
     '--list s3://bucket/prefix',
   ],
-  exitCodes: { 0: 'the backup is saved, or backups are listed', 1: 'it failed, or there are none' },
+  exitCodes: { 0: 'the backup is saved, or backups are listed', 1: 'the command failed, or --list found no backups' },
   parse(values, [destination = ''], { given }): BackupArguments {
     if (values.list && destination === '') throw new Error('Name the quorate.backup.dir to list')
     if (values.list) return { location: destination, isJson: values.json }

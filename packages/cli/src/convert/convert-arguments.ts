@@ -34,7 +34,7 @@ With --storage, it converts the data of each listed server to another storage
 mode. The other members may keep running. The memory mode uses the files of
 Apache ZooKeeper. The tree need not fit in memory.
 
-Both conversions include all groups of a partitioned server.`,
+Both --to and --storage convert all groups of a partitioned server.`,
   operandsMax: Infinity,
   options: {
     to: consensusOption('zab, raft or paxos'),

@@ -36,7 +36,7 @@ ${disclosure}`,
     timeout: {
       ...statusOptions['timeout']!,
       default: '10s',
-      help: 'how long to wait for each answer, tripled for the admin server; a bare number means milliseconds',
+      help: 'how long to wait for each answer, or three times as long for the admin server; a bare number means milliseconds',
     },
   },
   examples: ['--server zk1', '--server zk1,zk2,zk3 --digest-user admin --output report.tar.gz'],

@@ -39,9 +39,8 @@ process and is restarted if it exits. Ctrl-C or SIGTERM stops all servers. The
 read-only four-letter words are enabled. The superuser is "admin", with the
 password in DIR/admin-password.
 
-Starting again with the same directory restores the same servers, engine, ports,
-TLS setting, storage mode, partitioning and data. To change the engine, run
-"quorate convert --to ENGINE DIR".`,
+Starting again with the same directory restores the same servers, settings and data. To
+change the engine, run "quorate convert --to ENGINE DIR".`,
   options: {
     size: {
       value: 'N',

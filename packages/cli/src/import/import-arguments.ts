@@ -29,7 +29,7 @@ validated before anything is written. The import is not atomic, and never
 deletes a node or lowers a sequence counter.`,
   operandsMax: 1,
   options: {
-    to: { value: 'PATH', help: 'the new path of the root (default: as exported)' },
+    to: { value: 'PATH', help: 'the new path of the exported subtree (default: as exported)' },
     existing: {
       value: 'CHOICE',
       choices: existingChoices,

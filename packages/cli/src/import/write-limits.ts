@@ -22,7 +22,7 @@ export const writeLimitOptions: ByOption<
     value: 'N',
     read: whole({ min: 0 }),
     default: '1000000',
-    help: 'how far to raise a sequence counter on Apache ZooKeeper, which needs one write per number; with 0, counters may stay too low',
+    help: 'the most by which to raise a sequence counter on Apache ZooKeeper, where each increment costs a write; with 0, sequence numbers may be reused',
   },
 }
 

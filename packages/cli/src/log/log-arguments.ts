@@ -26,9 +26,7 @@ server may be running.
 
 The format is that of ZooKeeper's TxnLogToolkit, but times are in UTC. You can pass a
 printed time to "quorate restore --to-time". The restore includes the transactions at that
-time, so to undo a transaction, pass an earlier time. Line breaks and control characters
-are printed as escapes (\\n, \\u001b). Problems are reported on standard error, with the
-file and the offset.
+time, so to undo a transaction, pass an earlier time. Control characters are escaped.
 
 A server treats a log that has become shorter as damaged. After you replace a file with a
 copy from --recover or --chop, run "quorate accept-loss".`,

@@ -34,7 +34,7 @@ It remains a member and keeps voting. The drain lasts until --undo or a restart.
 command needs an administrator's credentials.`,
   options: {
     force: {
-      help: 'drain even if stopping the server would lose a quorum, or no other server can take over a leadership',
+      help: 'drain even if stopping the server would lose a quorum, or it is a leader that no other server can replace',
     },
     undo: { help: 'end the drain, so that the server accepts clients' },
     id: {

@@ -37,7 +37,7 @@ any member.`,
   },
   examples: ['--to zk2 --server zk1,zk2,zk3 --digest-user admin'],
   exitCodes: {
-    0: 'the server leads',
+    0: 'the new leader is serving',
     1: 'a failure',
     3: 'the transfer was refused, and the leader is unchanged',
   },

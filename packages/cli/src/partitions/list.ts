@@ -34,7 +34,7 @@ const syntax = defineSyntax({
   usage: ['[options]'],
   description: `Shows each partition group's servers, leader and load, the units (subtrees that move
 between groups), and the last decisions of the balancer. Group 0 is the root group. Needs
-the READ permission on / and on the other nodes above the units.`,
+the READ permission on every ancestor of the units, including /.`,
   options: {
     group: { value: 'GROUP', read: groupNumber, help: 'list only the units of this group' },
     'no-units': { help: 'leave out the units' },

@@ -21,10 +21,10 @@ interface MergeArguments {
 const syntax = defineSyntax({
   name: 'partitions merge',
   usage: ['FILE|DIRECTORY [options]', '--cancel [options]'],
-  description: `The first step back to an unpartitioned ensemble. It stops the writes of all
-clients, even across restarts, and saves the whole tree as a verified backup.
-Reads continue. Then stop all servers, remove the quorate.partitions settings,
-and run "quorate restore FILE ZOO.CFG --replace", which ends all sessions.`,
+  description: `Prepares to turn partitioning off. The command stops the writes of all clients, even
+across restarts, and saves the whole tree as a verified backup. Reads continue. Then stop
+all servers, remove the quorate.partitions settings, and run "quorate restore FILE ZOO.CFG
+--replace", which ends all sessions.`,
   operandsMax: 1,
   options: { cancel: { help: 'accept writes again' }, ...adminOptions },
   examples: ['merged.snap --server zk1,zk2,zk3 --digest-user admin'],

@@ -32,10 +32,10 @@ interface MoveArguments extends SessionArguments {
 const syntax = defineSyntax({
   name: 'partitions move',
   usage: ['UNIT GROUP [options]'],
-  description: `Moves a unit to another group, and waits until the move has finished. Clients stay
-connected; their writes to the unit pause briefly. UNIT is the path of the unit's top
-node, without a chroot. Group 0 is the root group. Needs the ADMIN permission on /
-and on the other nodes above the unit.
+  description: `Moves a unit (a subtree) to another partition group, and waits until the move has
+finished. Clients stay connected; their writes to the unit pause briefly. UNIT is the path
+of the subtree, without a chroot. Group 0 is the root group. Needs the ADMIN permission on
+every ancestor of the unit, including /.
 
 The move waits while the new group has fewer working replicas than the old one. The
 balancer does not move the unit again for an hour.`,

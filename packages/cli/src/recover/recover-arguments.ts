@@ -23,15 +23,15 @@ files) as a SURVIVOR in one of these forms:
   ZOO.CFG:DATADIR[:LOGDIR]     its configuration file, with the data elsewhere
   --data-dir DATADIR[:LOGDIR]  its data only; you then edit its zoo.cfg yourself
 
-A partitioned ensemble is recovered if any of its groups has lost its majority. Stop and
+A partitioned ensemble needs recovery if any of its groups has lost its majority. Stop and
 list all remaining servers of the ensemble, even if the other groups are intact.`,
   operandsMax: Infinity,
   options: {
     plan: {
-      help: "change nothing; show each survivor's history, which history is best, which writes may be lost, and what --commit would do",
+      help: "change nothing; show each survivor's history, which history is the most recent, which writes may be lost, and what --commit would do",
     },
     commit: {
-      help: 'make the survivors a new ensemble with the best (most recent) history, in a later epoch; changed files are backed up in DATADIR/recover-EPOCH/before',
+      help: 'make the survivors a new ensemble with the most recent history, in a later epoch; changed files are backed up in DATADIR/recover-EPOCH/before',
     },
     yes: { help: 'confirm --commit (required)' },
     'dry-run': { help: 'with --commit, show only the plan' },
@@ -47,7 +47,7 @@ list all remaining servers of the ensemble, even if the other groups are intact.
       default: '20',
       help: 'list at most N transactions per survivor, and N units per group',
     },
-    'accept-lost-units': { help: 'commit even if a unit has no complete copy on the survivors' },
+    'accept-lost-units': { help: 'commit even if no survivor has a complete copy of a unit (a subtree of a partitioned tree)' },
     json: { help: 'print one JSON object' },
   },
   examples: ['--plan zoo.cfg', '--commit --yes zoo.cfg'],

@@ -18,22 +18,21 @@ export const restoreSyntax: Syntax<RestoreRequest> = defineSyntax({
   description: `Builds the data directories of stopped servers from a backup. A backup file may
 be gzipped, and "-" reads it from standard input.
 
-For an ensemble that uses --bootstrap and --join, name one empty or missing
-DATADIR. Then start every server with its usual command: the restored one
-creates a new ensemble, and the others join it with empty directories. A
-standalone server starts from such a directory too.
+For an ensemble that uses --bootstrap and --join, name one empty or missing DATADIR. Then
+start every server with its usual command: the restored one creates a new ensemble, and
+the others join it with empty directories. Restore a standalone server in the same way.
 
-To keep the members of an ensemble, restore every one, including observers. For a member
-that used --bootstrap or --join, name its data directory. For any other member, name its
-zoo.cfg, with ID= if the myid file is missing. The --data-dir of "quorate ensemble" names
-all members.
+To keep the ensemble's membership instead, restore every member, including observers. For
+a member that used --bootstrap or --join, name its data directory. For any other member,
+name its zoo.cfg, with ID= if the myid file is missing. The --data-dir of "quorate
+ensemble" names all members.
 
 All sessions end, their ephemeral nodes are deleted, and zxids continue in a
 later epoch. If the command is interrupted, run it again.
 
 BACKUP may also be a quorate.backup.dir, or a server's dataDir. Both contain transaction
 logs, so the command restores the latest state unless you name an earlier point. A backup
-file or directory may be s3://BUCKET/PATH, with the AWS_* variables.`,
+file or directory may be s3://BUCKET/PATH, as for "quorate backup".`,
   operandsMax: Infinity,
   options: {
     output: { value: 'DIR', help: 'build DIR/server-ID for every member, to copy to its machine' },

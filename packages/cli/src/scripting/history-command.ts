@@ -48,12 +48,12 @@ export const run: Command = defineScript(
       'PATH --restore ZXID [--if-version N | --acl ACL] [options]',
       'PATH --forget [options]',
     ],
-    description: `Lists the retained changes of a node, newest first, and says where the retained history
-begins. The node need not exist any more. The type "existing" marks the state before the
-first retained change. To see the writer's session, address and identity, you need the
-ADMIN permission on the node. Long values are shortened, except with --json. The last
-line of JSON has "beginsAt", and "hasMore" if --limit has ended the list. Apache ZooKeeper
-keeps no history.`,
+    description: `Lists the retained changes of a node, newest first, and says where the retained
+history begins. The node need not exist any more. The type "existing" marks the state
+before the first retained change. To see the writer's session, address and identity, you
+need the ADMIN permission on the node. With --json, the last line has "beginsAt" (the
+start of the retained history), and "hasMore" if --limit left out changes. Apache
+ZooKeeper keeps no history.`,
     operandsMax: 1,
     options: {
       limit: { value: 'N', short: 'n', read: whole(), help: 'list only the newest N changes' },
@@ -72,7 +72,7 @@ keeps no history.`,
         'restore a deleted node, as a persistent node with this ACL of the form scheme:id:cdrwa',
       ),
       forget: {
-        help: 'make the earlier values of the node and its descendants unreadable, for good',
+        help: 'make the earlier values of the node and its descendants permanently unreadable',
       },
       ...scriptOptions,
     },

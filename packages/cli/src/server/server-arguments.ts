@@ -24,11 +24,11 @@ export const serverSyntax: Syntax<ServerArguments> = defineSyntax({
 http://127.0.0.1:8080.
 
 Options override ZOO.CFG, which overrides Java system properties (-Dname=value).
-Properties are read from JVMFLAGS, SERVER_JVMFLAGS, KAFKA_OPTS, JAVA_TOOL_OPTIONS
-and similar variables, and from java.env and zookeeper-env.sh beside ZOO.CFG.
+Properties are read from JVMFLAGS and similar variables, and from java.env and
+zookeeper-env.sh beside ZOO.CFG.
 
-The log goes to standard output: text on a terminal or in the journal, otherwise
-one JSON object per line. The event SERVER_SERVING reports the address and port.`,
+The log goes to standard output: text on a terminal or in systemd's journal, otherwise one
+JSON object per line. The log event SERVER_SERVING reports the client address and port.`,
   operandsMax: 1,
   options: {
     check: {

@@ -21,10 +21,8 @@ const positive = whole({ ...anyNumber, min: 1 })
 export const simulateSyntax: Syntax<SeedRuns> = defineSyntax({
   name: 'simulate',
   usage: ['--seed N [--seeds K] [options]', '--seeds A..B [options]'],
-  description: `Simulates an ensemble with its disks, network and clients in virtual time, injects faults,
-and checks the results. The seed determines the whole run, so it produces the same event
-log, and the same printed hash, on every machine. A run of several seeds lists the code
-probes (marked branches of safety-critical code) that no seed reached.`,
+  description: `Simulates an ensemble with its disks, network and clients in virtual time, injects
+faults, and checks the results. A seed produces the same run on every machine.`,
   options: {
     seed: { value: 'N', read: count, help: 'the seed, or the first of several' },
     seeds: { value: 'K|A..B', help: 'run K seeds, starting at --seed, or all seeds from A to B' },
@@ -41,7 +39,7 @@ probes (marked branches of safety-critical code) that no seed reached.`,
     storage: {
       value: 'MODE',
       choices: storageChoices,
-      help: 'where servers keep the tree: memory (the default), stored (a key-value store with a tiny cache), or mixed (switched at restarts)',
+      help: 'where servers keep the tree: memory (the default), stored (a key-value store with a tiny cache), or mixed (servers switch modes when they restart)',
     },
     voters: {
       value: 'N',
@@ -51,10 +49,10 @@ probes (marked branches of safety-critical code) that no seed reached.`,
     observers: { value: 'N', read: count, help: 'number of observers (default: set by the seed)' },
     standalone: { help: 'simulate a standalone server' },
     autopilot: {
-      help: 'let servers join, leave and die while autopilot keeps --voters voters; the defaults are then 2 clients and --load 6',
+      help: 'let servers join, leave and die while autopilot maintains the number of voters; lowers the default --clients and --load',
     },
     partitions: {
-      help: 'partition the tree, and move its units between groups all the time; the defaults are then 7 scripted clients, 2 that use the client library, and --duration-ms 3000',
+      help: 'partition the tree, and keep moving subtrees between groups; changes the default clients and --duration-ms',
     },
     groups: {
       value: 'N',
@@ -102,7 +100,7 @@ probes (marked branches of safety-critical code) that no seed reached.`,
     'flood-clients': {
       value: 'N',
       read: count,
-      help: 'extra clients that flood the servers while the limits change (default: set by the seed)',
+      help: 'extra clients that flood the servers while their rate limits change (default: set by the seed)',
     },
     'tenant-clients': {
       value: 'N',
@@ -124,7 +122,7 @@ probes (marked branches of safety-critical code) that no seed reached.`,
       read: durationOr(count, { minMs: 0 }),
       help: 'virtual time during which faults occur; a bare number means milliseconds (default: up to 20s)',
     },
-    steps: { value: 'N', read: count, help: 'maximum number of events during --duration-ms' },
+    steps: { value: 'N', read: count, help: 'maximum number of simulated events during --duration-ms' },
     jobs: { value: 'N', read: positive, default: '1', help: 'number of processes that run seeds' },
     shrink: {
       value: 'N',

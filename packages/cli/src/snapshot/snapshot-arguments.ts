@@ -23,16 +23,14 @@ export const snapshotSyntax: Syntax<SnapshotArguments> = defineSyntax({
   name: 'snapshot',
   usage: ['DATADIR|FILE... [options]'],
   description: `Prints the nodes and sessions of snapshot files (plain, gz or snappy), like
-ZooKeeper's SnapshotFormatter, and checks their checksums. Problems are reported
-on standard error. cversion is printed as stored on disk: the number of children
-ever created.
+ZooKeeper's SnapshotFormatter, and checks their checksums. cversion is printed as stored
+on disk: the number of children ever created.
 
 A data directory stands for the newest snapshot of each partition group, or with
 --verify for all its snapshots.
 
 With quorate.storage=rocksdb, a snapshot.ZXID file is only a marker for a RocksDB
-checkpoint, and the command reads that checkpoint. --verify skips the markers of
-checkpoints that have been replaced.`,
+checkpoint, and the command reads that checkpoint.`,
   operandsMax: Infinity,
   options: {
     json: { help: 'print one JSON object per line: nodes, sessions, then the file' },

@@ -19,8 +19,8 @@ const syntax = defineSyntax({
   name: 'du',
   usage: ['[PATH] [options]'],
   description: `Lists the largest subtrees of PATH, by default /, while the ensemble runs. Each row
-covers a node and all its descendants, except in the CHILDREN column. Subtrees that
-you may not read are skipped. WATCHES covers all members.
+covers a node and all its descendants, except in the CHILDREN column. Subtrees that you
+may not read are skipped. WATCHES counts the watches on all servers.
 
 To find leaked nodes, sort by STALE: the persistent nodes without children whose value
 has not changed for the time in --stale. CHANGED is the age of the newest value.`,

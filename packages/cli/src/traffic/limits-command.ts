@@ -99,8 +99,9 @@ const set = defineCommand(
 takes effect within about a second, and survives restarts. Needs an administrator.
 
 Each server enforces the limit on its own clients, as with maxClientCnxns. All matching
-requests share a rate, and wait when they exceed it. A request that exceeds a count or
-a size fails with QuotaExceeded. Superusers and the servers' own sessions are exempt.`,
+requests count together towards --requests and --bytes, and are delayed above those rates.
+A request that exceeds --sessions, --watches or --value-size fails with QuotaExceeded.
+Superusers and the servers' own sessions are exempt.`,
     options: {
       ...subjectOptions,
       requests: { value: 'N', read: whole(), help: 'requests per second' },

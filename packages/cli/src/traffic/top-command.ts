@@ -17,10 +17,10 @@ import { callApi, silentMembers } from './api-call.ts'
 const syntax = defineSyntax({
   name: 'top',
   usage: ['[options]'],
-  description: `Shows the busiest clients and paths of the whole ensemble in the last few seconds, until
-Ctrl-C. If the output is not a terminal, each report is appended. TIME is the estimated
-share of one server's time. LIMIT is the limit (see "quorate limits") that the client
-last exceeded. A path's row leaves out the traffic of busy paths below it.
+  description: `Shows the busiest clients and paths of the whole ensemble in the last few seconds,
+until Ctrl-C. The TIME column estimates the share of one server's time that a client or
+path uses. LIMIT is the limit (see "quorate limits") that the client last exceeded. A
+path's row leaves out the traffic of busy paths below it.
 
 Only an administrator sees identities. For other users, each path is shortened to the
 deepest node that they could find by listing children.`,

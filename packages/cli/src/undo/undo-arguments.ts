@@ -36,11 +36,11 @@ export const undoSyntax: Syntax<UndoArguments> = defineSyntax({
     'PATH --deleted [--yes] [options]',
     'PATH --to-time TIME | --to-zxid ZXID | --from FILE [--yes] [options]',
   ],
-  description: `Puts back values, ACLs, node types and sequence counters while the ensemble runs.
---deleted brings back what the latest series of deletes by one session removed, and keeps
-newer writes; --to-time or --to-zxid selects another series. Without --deleted, the whole
-subtree goes back to the given time, zxid or backup. Ephemeral nodes and concurrent
-changes are left alone. Without --yes, it only shows what it would do.`,
+  description: `Restores a subtree's values, ACLs, node types and sequence counters while the
+ensemble runs. --deleted undoes one series of deletes by one session, normally the latest,
+and keeps newer writes; add --to-time or --to-zxid to select another series. Without
+--deleted, the whole subtree goes back to the given time, zxid or backup. Ephemeral nodes
+and concurrent changes are left alone. Without --yes, it only shows what it would do.`,
   operandsMax: 1,
   options: {
     deleted: { help: 'find a delete at or below PATH, and undo only that' },
@@ -54,7 +54,7 @@ changes are left alone. Without --yes, it only shows what it would do.`,
       value: 'PATH',
       help: 'a backup file, a backup or data directory, or s3://BUCKET/PATH (default: the servers)',
     },
-    partial: { help: 'if some values are gone, list them and put back the rest' },
+    partial: { help: 'if some old values are no longer retained, list those nodes and restore the rest' },
     yes: { help: 'make the changes' },
     json: { help: 'print one object that lists every path' },
     storage: {

@@ -26,7 +26,7 @@ export const autopilotKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.autopilot.deadAfterMs',
       kind: milliseconds(1),
       default: '300000',
-      doc: 'How long a voter must be silent or behind before autopilot replaces it with an observer.',
+      doc: 'How long a voter must be unresponsive or lagging before autopilot replaces it with an observer.',
     },
     {
       name: 'quorate.autopilot.removeAfterMs',

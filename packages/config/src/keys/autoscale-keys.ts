@@ -25,7 +25,7 @@ export const autoscaleKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.autoscale.sustainMs',
       kind: milliseconds(600),
       default: '30000',
-      doc: 'How long the load must stay high before observers are added. The load is sampled six times in this period.',
+      doc: 'How long the load must stay high before observers are added.',
     },
     {
       name: 'quorate.autoscale.cooldownMs',

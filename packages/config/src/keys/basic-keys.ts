@@ -108,7 +108,7 @@ export const basicKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'dynamicConfigFile',
       kind: text('a file'),
-      doc: 'File that holds the `server`, `group` and `weight` lines. A hexadecimal suffix after the last dot of its name is the configuration version. Each reconfiguration rewrites this key.',
+      doc: 'File that holds the `server`, `group` and `weight` lines. A hexadecimal suffix after the last dot of its name is the configuration version.',
     },
     {
       name: 'standaloneEnabled',

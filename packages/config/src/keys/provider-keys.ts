@@ -43,7 +43,7 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
   {
     name: 'quorate.sessionProtection',
     kind: choice('off', 'accept', 'issue', 'require'),
-    doc: "With `accept`, the server accepts session passwords that are derived from the session secret. With `issue`, it also gives such passwords to clients. With `require`, it also refuses Apache ZooKeeper's predictable passwords. [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the stored value on a server that bootstrapped or joined, and otherwise `off`.",
+    doc: "The stage of the switch from Apache ZooKeeper's predictable session passwords (`off`) to secret ones (`require`). [Change it one step per rolling restart](../security/sessions.md#protect-an-existing-ensemble). Default: `require` with `quorate.sessionSecretFile`, the value stored in `dataDir` on a server that bootstrapped or joined, and otherwise `off`.",
   },
   {
     name: 'requireClientAuthScheme',

@@ -35,7 +35,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
     {
       name: 'quorate.clusterId',
       kind: text('16 hexadecimal digits'),
-      doc: 'With `raft` or `paxos`, refuse to start on the data of any other ensemble. The first leader generates this consensus ID, and `mntr` shows it as `zk_quorate_cluster_id`.',
+      doc: 'The expected ID of a Raft or Paxos ensemble, which `mntr` shows as `zk_quorate_cluster_id`. The server refuses to start on data with another ID.',
     },
     {
       name: 'syncEnabled',
@@ -118,7 +118,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.silentLeaderLimit',
       kind: decimal(-1, 1_000),
       default: '-1',
-      doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`. With -1, servers exchange heartbeats instead: a learner leaves a silent leader, and a leader without a quorum steps down, after 900 ms. The 900 ms become 1.5 ticks if `tickTime` is below 600, and 0.3 ticks if `tickTime` is above 3000.',
+      doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`. With -1, [heartbeats](../internals/consensus.md#heartbeats) detect a silent leader or a lost quorum, after 900 ms at the default `tickTime`.',
     },
     {
       name: 'quorate.holdConnections',
@@ -130,7 +130,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.leaderDiskLag',
       kind: milliseconds(0),
       default: '2000',
-      doc: "How long the leader's log may lag behind a quorum of followers before the leader hands over to one of them. It also hands over if shorter lags persist. 0 disables the handover.",
+      doc: "How long the leader's log may lag behind a quorum of followers before one of them takes over as leader. Persistent shorter lags have the same effect. 0 disables this check.",
     },
     {
       name: 'leader.maxTimeToWaitForEpoch',
@@ -205,13 +205,13 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'observer.reconnectDelayMs',
       kind: milliseconds(0),
       default: '0',
-      doc: "Period over which observers spread their connections to the leader. Each observer's delay depends on its id.",
+      doc: "Period over which observers spread their connections to the leader.",
     },
     {
       name: 'observer.election.DelayMs',
       kind: milliseconds(0),
       default: '200',
-      doc: "Period over which observers spread their search for a leader after a disconnect. Each observer's delay depends on its id.",
+      doc: "Period over which observers spread their search for a leader after a disconnect.",
     },
     {
       name: 'observerMaster.sizeLimit',

@@ -256,13 +256,13 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     name: 'connection_throttle_drop_decrease',
     kind: decimal(0, 1),
     default: '0.002',
-    doc: 'Decrease of the drop probability when the bucket has recovered.',
+    doc: 'Decrease of the drop probability when the token bucket has refilled.',
   },
   {
     name: 'connection_throttle_decrease_ratio',
     kind: decimal(0, 1),
     default: '0',
-    doc: 'Fraction of the tokens that may be missing for the bucket to count as recovered.',
+    doc: 'The drop probability decreases when at most this fraction of the token bucket is empty.',
   },
   {
     name: 'connection_throttle_weight_enabled',

@@ -29,7 +29,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'quorate.storage.cacheMb',
     kind: integer(1, 1_048_576, 'MiB'),
     default: '256',
-    doc: "Memory budget of `rocksdb` storage. It covers cached znodes, changes that are not yet written, and RocksDB's own memory.",
+    doc: "Memory budget of `rocksdb` storage. It covers cached znodes, unwritten changes and RocksDB's own memory.",
   },
   {
     name: 'quorate.history.maxAge',
@@ -63,7 +63,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     isReloadable: true,
     kind: { type: 'interval', bareUnitMs: hourMs },
     default: '6h',
-    doc: 'Interval between scheduled backups, at least `1s`. Logs are archived every 10 seconds, or 30 times per interval if that is more often.',
+    doc: 'Interval between scheduled backups, at least `1s`. Transaction logs are archived at least every 10 seconds.',
   },
   {
     name: 'quorate.backup.retainCount',
@@ -88,7 +88,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'preAllocSize',
     kind: integer(0, 4_194_304, 'KiB'),
     default: '65536',
-    doc: 'Maximum step by which a log file is extended in advance. Quorate never uses steps above 384 KiB.',
+    doc: 'Disk space that a log file preallocates at a time. Quorate caps it at 384 KiB.',
   },
   {
     name: 'txnLogSizeLimitInKb',
@@ -138,7 +138,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     isReloadable: true,
     kind: integer(0, int32Max, 'MiB'),
     default: '1024',
-    doc: 'A purge runs early when the files that it would remove reach this size. It keeps what `autopurge.snapRetainCount` requires, and never runs if `autopurge.purgeInterval` is 0. 0 disables early purges, including those for lack of disk space.',
+    doc: 'If purging is on, a purge runs early when the files that it would remove reach this size. 0 disables early purges, including those for lack of disk space.',
   },
   {
     name: 'snapshot.compression.method',
@@ -202,7 +202,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'snapshotSizeFactor',
     kind: decimal(-1, 1_000),
     default: '0.33',
-    doc: 'Maximum amount of log, as a fraction of the snapshot size, that the leader sends to a learner instead of a snapshot. A learner that lacks at most 400 times `commitLogCount` transactions gets the log regardless. A negative value always sends a snapshot instead of the log on disk.',
+    doc: 'Maximum amount of log, as a fraction of the snapshot size, that the leader sends to a learner instead of a snapshot. A learner that lacks at most 400 times `commitLogCount` transactions normally gets the log regardless. With a negative value, the log on disk is never sent.',
     isOfEnsembles: true,
   },
   {

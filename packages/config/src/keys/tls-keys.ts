@@ -20,7 +20,7 @@ function storeRows(store: string, contents: string): KeyRow[] {
     {
       name: `${store}.password`,
       kind: list('a password'),
-      doc: 'Password of the store.',
+      doc: 'Password of the key store or trust store.',
     },
     {
       name: `${store}.passwordPath`,
@@ -41,7 +41,7 @@ function revocationRows(prefix: string, who: string): KeyRow[] {
       name: `${prefix}crl`,
       kind: onOff,
       default: 'false',
-      doc: `Whether revocation must be checked. Requires \`quorate.${prefix}crlFile\`.`,
+      doc: `Whether certificates must be checked for revocation. Requires \`quorate.${prefix}crlFile\`.`,
     },
     {
       name: `quorate.${prefix}crlFile`,

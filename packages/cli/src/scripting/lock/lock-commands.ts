@@ -43,7 +43,7 @@ const holdOptions = {
     value: 'NAME',
     choices: ['curator', 'kazoo'] as const,
     default: 'curator',
-    help: 'name the lock nodes as this library does, so that its clients can share PATH: curator or kazoo',
+    help: 'the library whose clients can share the lock: curator or kazoo',
   },
   acl: aclOption(),
   ...scriptOptions,

@@ -17,7 +17,7 @@ export const run: Command = defineScript(
 interrupted. The node need not exist. The types are "created", "changed", "deleted", "acl"
 and, without --recursive, "children". No change is missed or repeated, even across
 outages. With --json, each line has exact binary values, the Stat and a cursor, and a
-"ready" line follows the initial nodes.
+"ready" line follows any output of --initial.
 
 Against Apache ZooKeeper there are no cursors, and the type "gap" means that changes may
 have been missed. The command then reads each value after the watch event, so the value
@@ -31,7 +31,7 @@ unreadable.`,
       },
       from: {
         value: 'CURSOR',
-        help: 'continue after the line of --json or --progress that had this cursor',
+        help: 'resume after this cursor (a position that --json or --progress printed)',
       },
       progress: { help: 'print the latest cursor as a "progress" line every few idle seconds' },
       count: { value: 'N', read: whole(), help: 'exit after this many changes or gaps' },
