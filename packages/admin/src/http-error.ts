@@ -23,9 +23,9 @@ export type HttpErrorCode =
   | 'BODY_TOO_LARGE'
   /** 415: the endpoint does not accept this `Content-Type`. */
   | 'UNSUPPORTED_MEDIA_TYPE'
-  /** 429: the address has exceeded `quorate.admin.requestsPerSecond`. */
+  /** 429: the client's address has exceeded `quorate.admin.requestsPerSecond`. */
   | 'TOO_MANY_REQUESTS'
-  /** 429: an earlier login on the same connection is still waiting. */
+  /** 429: an earlier login on the same connection is still delayed because of wrong passwords. */
   | 'TOO_MANY_LOGINS'
   /** 500: an unexpected failure. The server's log has the cause. */
   | 'INTERNAL_ERROR'

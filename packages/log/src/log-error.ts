@@ -4,8 +4,8 @@ export type LogErrorCode =
   /** A log file lacks the magic "ZKLG". Move it away if it is not a log, or proceed as for `LOG_HOLE`. */
   | 'LOG_BAD_HEADER'
   /**
-   * A record that was durable is corrupt. A member repairs itself from a quorum of its peers. Without one, put the file back, restore a
-   * backup, or run `quorate accept-loss`.
+   * A record that was durable is corrupt. A member repairs itself from a quorum of its peers. Without a quorum, put back an intact copy
+   * of the file, restore a backup, or run `quorate accept-loss`.
    */
   | 'LOG_DAMAGED'
   /** The transaction log's directory or a stored epoch has been lost, or a repair is unfinished. Proceed as for `LOG_HOLE`. */
@@ -18,7 +18,7 @@ export type LogErrorCode =
   | 'LOG_ORDER'
   /** Transactions are missing from the log. Check `dataLogDir` and its volume, then proceed as for `LOG_DAMAGED`. */
   | 'LOG_HOLE'
-  /** A log file is empty or torn, and the next does not continue it. Proceed as for `LOG_HOLE`. */
+  /** A log file is empty or ends within a record, and the next file does not continue it. Proceed as for `LOG_HOLE`. */
   | 'LOG_CUT'
   /** There are log files but no snapshot. Restore the snapshot or, if there never was one, start once with `snapshot.trust.empty=true`. */
   | 'LOG_WITHOUT_SNAPSHOT'
@@ -53,8 +53,7 @@ export type LogErrorCode =
   /** The leader's snapshot is malformed, and was not installed. Check the leader's log. */
   | 'STATE_STREAM_BAD'
   /**
-   * The directory keeps its tree in a store. Set `quorate.storage=rocksdb`, or run `quorate convert --storage memory`. If the server
-   * stopped while it installed a store from its leader, first start it once with `quorate.storage=rocksdb`.
+   * The data directory is in RocksDB format. Set `quorate.storage=rocksdb`, or run `quorate convert --storage memory`.
    */
   | 'STORE_REQUIRED'
   /** The store cannot be opened, read or written. No acknowledged write is lost. Free disk space or fix the disk error, and restart. */

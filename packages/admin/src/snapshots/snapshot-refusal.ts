@@ -5,7 +5,7 @@ import { HttpError, type HttpErrorOptions } from '../http-error.ts'
 export type SnapshotCommandErrorCode =
   /** 400: the uploaded file is not a complete, consistent snapshot, or needs a setting that this server lacks. Nothing was changed. */
   | 'UPLOAD_UNUSABLE'
-  /** 405: `snapshot` takes GET, and the other commands take POST. */
+  /** 405: `snapshot` takes GET, and `restore`, `merge` and `cancel_merge` take POST. */
   | 'WRONG_METHOD'
   /** 409: the server is partitioned or in an ensemble. Stop all members, and use `quorate restore`. */
   | 'RESTORE_OFFLINE_ONLY'

@@ -10,11 +10,11 @@ export type DataToolErrorCode =
   | 'OUTPUT_UNWRITABLE'
   /** The location is not of the form `s3://BUCKET/PREFIX`. */
   | 'BUCKET_URL_INVALID'
-  /** The object store is unreachable, or refused a request. The message has the cause and the remedy. */
+  /** The object store is unreachable, or refused a request. */
   | 'BUCKET_REQUEST_FAILED'
   /** The bucket has nothing at that location. Check the prefix. */
   | 'BUCKET_PATH_MISSING'
-  /** Retention removed the backup during its download. Repeat the command. */
+  /** A server deleted this old backup during its download. Repeat the command. */
   | 'BUCKET_BACKUP_REMOVED'
   /** The server cannot be reached, stopped answering, or ended the connection early. */
   | 'SERVER_UNREACHABLE'
@@ -22,7 +22,7 @@ export type DataToolErrorCode =
   | 'OUTCOME_UNKNOWN'
   /** The server rejected the login, or requires one. */
   | 'LOGIN_FAILED'
-  /** This machine cannot use the server's admin port. The message has the remedy. */
+  /** The server answers, but its admin port is disabled, unknown, unreachable from here, or lacks HTTPS. */
   | 'ADMIN_PORT_UNKNOWN'
   /** The admin server refused the snapshot. */
   | 'SNAPSHOT_DENIED'
@@ -44,11 +44,11 @@ export type DataToolErrorCode =
   | 'PARTITION_MOVE_TIMEOUT'
   /** The servers abandoned the move, for example because the unit was deleted or got a quota. */
   | 'PARTITION_MOVE_ABANDONED'
-  /** The admin server did not accept a transfer, a drain or a reload, for example without an administrator's credentials. The message has its status and reason. */
+  /** The admin server did not accept a transfer, a drain or a reload, for example without an administrator's credentials. */
   | 'MAINTENANCE_DENIED'
   /** The server still has clients or leads a group, and keeps draining. */
   | 'DRAIN_INCOMPLETE'
-  /** `--undo` or a restart ended the drain early. */
+  /** While `quorate drain` was waiting, someone ran `quorate drain --undo` or restarted the server. */
   | 'DRAIN_CANCELLED'
   /** The admin server refused a request, and gave no error code. Check `--server`, or upgrade an older server. */
   | 'ADMIN_REQUEST_UNSUPPORTED'

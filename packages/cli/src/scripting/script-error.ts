@@ -8,7 +8,7 @@ export type ScriptErrorCode =
   | 'VALUE_UNREADABLE'
   /** No value is retained for that zxid. Choose one from `quorate history`. */
   | 'VALUE_NOT_RETAINED'
-  /** `quorate history --forget` changed nothing, for example because a member runs an earlier release. The message has the remedy. */
+  /** `quorate history --forget` changed nothing, for example because a member runs an earlier release. */
   | 'FORGET_REFUSED'
   /** After `quorate history --forget`, some server may still show the earlier values. Repeat the command when all members are up. */
   | 'FORGET_UNCONFIRMED'

@@ -6,7 +6,7 @@ export type AcceptLossErrorCode =
   | 'ACCEPT_LOSS_SERVER_RUNS'
   /** The files cannot be read for a reason other than damage, such as their permissions or an unfinished restore. Nothing was changed. */
   | 'ACCEPT_LOSS_SERVER_UNUSABLE'
-  /** The file `consensusState` is lost. Pass another member's consensus ID with `--consensus-id`. */
+  /** The file `consensusState` is lost. Pass `--consensus-id` with the `clusterId` from that file on another member. */
   | 'ACCEPT_LOSS_ID_UNKNOWN'
   /** A write failed. Fix the disk and repeat the command. */
   | 'ACCEPT_LOSS_WRITE_FAILED'

@@ -15,7 +15,7 @@ export type ConvertErrorCode =
   | 'CONVERT_CONTRADICTION'
   /** The command does not name every member. List them all, or use `--exchange` or `--without`. */
   | 'CONVERT_MEMBERS_MISSING'
-  /** The exchange directory is incomplete, damaged, or left over from another conversion. */
+  /** The `--exchange` directory is incomplete, damaged, or left over from another conversion. */
   | 'CONVERT_EXCHANGE_UNUSABLE'
   /** A write failed. Fix the disk and repeat the command. */
   | 'CONVERT_WRITE_FAILED'

@@ -2,7 +2,7 @@ import { CodedError } from '../reporting.ts'
 
 /** Why a recovery cannot be planned or carried out. The message says what to do. */
 export type RecoverErrorCode =
-  /** A survivor's files cannot be read, or its configuration is invalid. */
+  /** A surviving server's files cannot be read, or its configuration is invalid. */
   | 'RECOVER_SURVIVOR_UNREADABLE'
   /** A survivor is running. Stop it first. */
   | 'RECOVER_SERVER_RUNS'

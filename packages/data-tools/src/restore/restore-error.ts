@@ -2,7 +2,7 @@ import { CodedError } from '../reporting.ts'
 
 /** Why `quorate restore` failed. */
 export type RestoreErrorCode =
-  /** A zoo.cfg, a myid file or a data directory cannot be used, for the reason in the message. Nothing was changed. */
+  /** A zoo.cfg, a myid file or a data directory cannot be used. Nothing was changed. */
   | 'RESTORE_SERVER_UNUSABLE'
   /** A server is running. Stop the whole ensemble first. */
   | 'RESTORE_SERVER_RUNS'

@@ -2,15 +2,15 @@ import { CodedError } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */
 export type UndoErrorCode =
-  /** The history or backup lacks the requested time, or a value from that time. Pass a time that the message names, `--from` or `--partial`. */
+  /** The history or backup lacks the requested time, or a value from that time. Choose another time, name a backup with `--from`, or restore the other nodes with `--partial`. */
   | 'UNDO_NOT_COVERED'
-  /** `quorate undo --deleted` found several deletes that you may mean, and printed a command for each. Run those that you need. */
+  /** `quorate undo --deleted` cannot tell which delete to undo, and has printed a command for each candidate. */
   | 'UNDO_AMBIGUOUS'
   /** The backups belong to another ensemble. */
   | 'UNDO_FOREIGN_BACKUP'
   /** The user may not read a node or its ACL, either now or at the time to be restored. Log in as its owner or an administrator. */
   | 'UNDO_DENIED'
-  /** The subtree or a node is too large. The message has the limit. */
+  /** The subtree or a node is too large. */
   | 'UNDO_TOO_LARGE'
   /** Some nodes were not put back. Fix the reported causes, and repeat the command. */
   | 'UNDO_INCOMPLETE'

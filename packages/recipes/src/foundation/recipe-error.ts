@@ -22,7 +22,7 @@ export type RecipeErrorCode =
   | 'LockLost'
   /** A service has no available instance. */
   | 'NoInstance'
-  /** A configuration has neither a valid value nor a default. */
+  /** The configuration recipe has neither a valid value nor a default. */
   | 'NoValue'
   /** The requested version is not in the configuration's history. */
   | 'NoVersion'

@@ -25,7 +25,7 @@ export type ReloadErrorCode =
   | 'RELOAD_UNANSWERED'
   /** The server is Apache ZooKeeper, an earlier Quorate, or embedded in a program. Restart it instead. */
   | 'RELOAD_UNSUPPORTED'
-  /** The server could not begin the reload, or cannot use a password or secret file. The message has the cause. */
+  /** The server could not begin the reload, or cannot use a password or secret file. */
   | 'RELOAD_FAILED'
 
 export interface ReloadOutcome extends ConfigChanges {

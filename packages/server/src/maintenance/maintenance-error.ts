@@ -6,11 +6,11 @@ export type MaintenanceErrorCode =
   | 'NO_LEADER'
   /** The server is standalone, or the leader runs Apache ZooKeeper or an earlier release of Quorate. */
   | 'TRANSFER_UNSUPPORTED'
-  /** The target is not a voter that is caught up, or no voter can take over. Nothing has changed. */
+  /** The requested leader is not an up-to-date voter, or no voter can take over. Nothing has changed. */
   | 'TRANSFER_REFUSED'
-  /** The transfer began, but its target did not become the leader in time. */
+  /** The leadership transfer began, but its target did not become the leader in time. */
   | 'TRANSFER_FAILED'
-  /** Stopping this server would lose a quorum, or the server cannot determine whether it would. Nothing has changed. */
+  /** Stopping this server would or might leave too few voters for a quorum. Nothing has changed. */
   | 'DRAIN_UNSAFE'
   /** The server is draining because it is stopping, so the drain cannot be undone. */
   | 'SERVER_STOPPING'

@@ -47,7 +47,7 @@ export const autopilotMetrics: MetricGroup = {
       name: 'quorate_autopilot_last_decision_timestamp_seconds',
       type: 'gauge',
       labels: ['action'],
-      help: 'The time of the newest recorded decision of each kind, in seconds since 1970.',
+      help: 'When autopilot last decided on each kind of action, in seconds since 1970.',
       read: (reading) => {
         const oldestFirst = ofLeader(reading)?.decisions.toReversed() ?? []
         const timeByAction = new Map(oldestFirst.map(({ action, time }) => [action, time]))

@@ -4,7 +4,7 @@ import { gauge, type MetricGroup, secondsOf } from '../metric.ts'
 export const backupMetrics: MetricGroup = {
   title: 'Backups',
   intro:
-    "These exist only on servers with [`quorate.backup.dir`](../operations/backup.md). Every server reports the age of the ensemble's backups, whichever member takes the backups. Before the first backup, the ages count from the start of the schedule.",
+    "These exist only on servers with [`quorate.backup.dir`](../operations/backup.md). Every server reports the age of the ensemble's backups. Before the first backup, the ages count from the start of the schedule.",
   metrics: [
     gauge('quorate_backup_age_seconds', 'The age of the last verified backup.', ({ inspection }) =>
       secondsOf(inspection?.backups?.ageMs),

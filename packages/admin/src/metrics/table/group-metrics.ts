@@ -97,7 +97,7 @@ export const groupMetrics: MetricGroup = {
     },
     level(
       'max_proposal_bytes',
-      "The largest proposal of this replica as leader, or -1. `srst` resets only the root group's.",
+      "The largest proposal of this replica as leader, or -1. `srst` resets it only for group 0.",
       ({ proposalBytesMax }) => proposalBytesMax,
     ),
     level(
@@ -122,7 +122,7 @@ export const groupMetrics: MetricGroup = {
     ),
     level(
       'report_age_seconds',
-      'Time since the replica last reported its metrics. Above half a tick, the replica is stalled.',
+      'Time since the replica last reported its metrics. More than half of `tickTime` means that the replica is stalled.',
       ({ ageMs }) => secondsOf(ageMs),
     ),
   ],

@@ -43,7 +43,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_build_info',
       type: 'gauge',
       labels: ['version', 'commit', 'engine', 'server_id'],
-      help: 'Always 1. The commit is empty if the build could not determine it. The ID of a standalone server is 0.',
+      help: 'Always 1. The ID of a standalone server is 0.',
       read: ({ config: { ensemble } }) => {
         const engine = ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab')
         const [version = '', commit = ''] = buildVersion.split('+')
@@ -90,7 +90,7 @@ export const quorateMetrics: MetricGroup = {
     },
     gauge(
       'quorate_disk_low',
-      '1 while the server cannot keep enough disk space free by itself.',
+      '1 while the server is low on disk space (see the log event `DISK_LOW`).',
       ({ inspection }) => inspection && Number(inspection.health.disk === 'low'),
     ),
     gauge(
@@ -100,7 +100,7 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_failure_tolerance',
-      'How many more servers can fail before the ensemble or one of its partition groups loses its quorum, or -1 if a group has none. Only on the leader, and not with weighted quorums.',
+      'How many more servers can fail before the ensemble or one of its partition groups loses its quorum, or -1 if a group has lost it. Only the leader reports this, and not with weighted quorums.',
       (reading) => reading.figure('quorate_failure_tolerance'),
     ),
     gauge(
@@ -122,7 +122,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_request_duration_seconds',
       type: 'histogram',
       labels: ['kind'],
-      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms, and a read that waits for nothing counts as 0. Delays caused by rate limits are left out.`,
+      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms. Delays caused by rate limits are left out.`,
       read: ({ metrics }) =>
         requestKinds.map((kind) => [{ kind }, metrics?.requestLatencies[kind]]),
     },
@@ -176,7 +176,7 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge(
       'quorate_nodes_near_limit',
-      'Values and child lists at 80% of `jute.maxbuffer` or more, up to 64 in each group. The log event `NODE_NEAR_LIMIT` names them. Only nodes that were written since the server started are counted.',
+      'Nodes written since startup whose value or child list has reached 80% of `jute.maxbuffer`. At most 64 are counted per group. The log event `NODE_NEAR_LIMIT` names them.',
       (reading) => reading.figure('quorate_nodes_near_limit'),
     ),
     counter(
@@ -197,10 +197,10 @@ export const quorateMetrics: MetricGroup = {
     },
     counter(
       'quorate_watches_refused_total',
-      'Watches refused because of the memory limit for long watch paths.',
+      'Watches refused because of `quorate.longWatchPathBytes`.',
       (reading) => reading.figure('watches_refused'),
     ),
-    gauge('quorate_long_watch_path_bytes', 'Memory used by long watch paths.', (reading) =>
+    gauge('quorate_long_watch_path_bytes', 'Memory used by watch paths over 1,024 bytes.', (reading) =>
       reading.figure('long_watch_path_bytes'),
     ),
     gauge(
@@ -210,7 +210,7 @@ export const quorateMetrics: MetricGroup = {
     ),
     counter(
       'quorate_changes_delivered_total',
-      'Events sent to change streams, including the nodes of initial listings.',
+      'Events sent to change streams.',
       (reading) => reading.figure('changes_delivered'),
     ),
   ],

@@ -20,8 +20,8 @@ export const storageMetrics: MetricGroup = {
       'The memory budget: quorate.storage.cacheMb for each group on the server.',
     ),
     level('cache_bytes', 'Memory used by cached znodes, including unwritten changes.'),
-    total('cache_hits', 'Lookups answered from the cache, including those of prefetched znodes.'),
-    total('cache_misses', 'Reads of a znode or child list that blocked the event loop.'),
+    total('cache_hits', 'Lookups answered from the cache.'),
+    total('cache_misses', 'Reads of an uncached znode or child list, which blocked the event loop.'),
     total('cache_prefetches', 'Keys read from the store in the background.'),
     total('cache_evictions', 'Znodes removed from the cache to stay within the budget.'),
     level(

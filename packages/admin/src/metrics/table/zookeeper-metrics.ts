@@ -232,7 +232,7 @@ export const zookeeperCounters: MetricGroup = {
     mntrCounter('ensemble_auth_fail', 'Auth packets that named another ensemble.'),
     mntrCounter(
       'ensemble_auth_skip',
-      'Auth packets of the scheme `ensemble` with no name to compare.',
+      'Auth packets of the scheme `ensemble` that were accepted because the packet or the server has no ensemble name.',
     ),
     mntrCounter(
       'sessionless_connections_expired',
@@ -241,16 +241,16 @@ export const zookeeperCounters: MetricGroup = {
     mntrCounter('stale_sessions_expired', 'Sessions that this server has expired.'),
     mntrCounter(
       'request_throttle_wait_count',
-      'Requests delayed by the request throttle. It restarts after each election.',
+      'Requests delayed by the request throttle. The count restarts after each election.',
     ),
     mntrCounter(
       'throttled_ops',
-      'Requests refused because they waited too long. It restarts after each election.',
+      'Requests refused because they waited too long. The count restarts after each election.',
     ),
-    mntrCounter('outstanding_changes_queued', 'Node changes prepared on a standalone server.'),
+    mntrCounter('outstanding_changes_queued', 'Node changes that a standalone server has queued for commit.'),
     mntrCounter(
       'outstanding_changes_removed',
-      'Prepared node changes applied on a standalone server.',
+      'Queued node changes that a standalone server has applied.',
     ),
     mntrCounter(
       'digest_mismatches_count',

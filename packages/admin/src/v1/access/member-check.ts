@@ -5,7 +5,7 @@ import { HttpError } from '../../http-error.ts'
 import { askMember } from '../ensemble/ask-member.ts'
 
 export type MemberCheckErrorCode =
-  /** 409: a member runs Apache ZooKeeper or an earlier release, or does not answer. Upgrade, start or remove it. */
+  /** 409: grants cannot be enforced, because a member runs Apache ZooKeeper or an earlier release, or does not answer. Upgrade, start or remove it. */
   'MEMBERS_CANNOT_ENFORCE'
 
 const problems: Readonly<Record<NoAnswer, string>> = {
