@@ -41,7 +41,7 @@ const election = [...waiting, 'LEADER_LOST', 'LEADER_LEFT', 'VOTER_LEFT']
 const handover = [...election, 'LEADER_HANDED_OVER']
 /** Autopilot reports the missing voter, and a dial to it can end during the handshake. */
 const absence = ['AUTOPILOT_WAITING', 'PEER_TLS_FAILED']
-/** The second voter reconnects when it is promoted, which leaves the first without a quorum. */
+/** The second voter reconnects when it is promoted. If that is slow, the first loses its quorum. */
 const growth = [
   'AUTOPILOT_WAITING',
   'MEMBERSHIP_CHANGED',

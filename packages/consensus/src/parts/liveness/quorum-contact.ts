@@ -78,6 +78,12 @@ export class QuorumContact {
     return `received nothing from a quorum for ${timing.limitMs} ms`
   }
 
+  /** Counts a learner that became a voter after the last heartbeat, and leaves before the next. */
+  include({ serverId, receivedBytes: bytes, lastContactMs: contactMs }: Contact): void {
+    if (!this.#heardByServerId.has(serverId))
+      this.#heardByServerId.set(serverId, { beat: this.#beat, bytes, contactMs })
+  }
+
   /** Whether a connected learner has sent nothing for the limit. */
   isSilent(serverId: number): boolean {
     const heard = this.#heardByServerId.get(serverId)

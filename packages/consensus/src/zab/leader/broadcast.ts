@@ -103,6 +103,7 @@ export class Broadcast implements Replicator {
     for (const handler of handlers) {
       if (!handler.isPromotableIn(epoch) || !quorums.isVoter(handler.serverId)) continue
       handler.isObserver = false
+      handler.isPromoted = true
       codeProbe('zab.observer-promoted')
       for (const { zxid, bytes } of window.outstanding()) handler.sendProposal(zxid, bytes)
     }

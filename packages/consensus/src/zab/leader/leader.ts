@@ -75,6 +75,8 @@ export class Leader implements HandlerOwner {
   readonly #departures: Departures
   readonly #contact: QuorumContact
   readonly #reports: ReportLimiter
+  /** Promoted observers that are reconnecting. They keep this leader in office, but count for no commit or read. */
+  readonly #returningIds = new Set<number>()
 
   constructor(parts: RoleParts) {
     this.#parts = parts
@@ -305,6 +307,7 @@ export class Leader implements HandlerOwner {
 
   handlerLeft(handler: LearnerHandler, reason: string): void {
     if (handler.feed.hadGap) this.#sync?.logHadGap(handler.serverId)
+    if (handler.isPromoted) this.#contact.include(handler)
     this.#contact.update()
     this.#learners.left(handler, reason)
     this.#departures.left(handler)
@@ -316,8 +319,14 @@ export class Leader implements HandlerOwner {
     if (this.#host === undefined) return
     this.#host.learnerLeft(handler)
     this.#confirmation.progressed()
-    if (!handler.isObserver && this.#quorums.isVoter(handler.serverId))
-      this.#life.after(reconnectGraceMs, () => this.#requireQuorum())
+    const { serverId, isObserver, isPromoted } = handler
+    if (isObserver || !this.#quorums.isVoter(serverId)) return
+    if (isPromoted) this.#returningIds.add(serverId)
+    const graceMs = isPromoted ? heartbeatTiming(this.#parts.options).limitMs : reconnectGraceMs
+    this.#life.after(graceMs, () => {
+      this.#returningIds.delete(serverId)
+      this.#requireQuorum()
+    })
   }
 
   outputAppeared(handler: LearnerHandler): void {
@@ -552,7 +561,8 @@ export class Leader implements HandlerOwner {
 
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
-    if (this.#broadcast.isQuorum((serverId) => this.#broadcast.isInSync(serverId))) return
+    const isIn = (id: number): boolean => this.#broadcast.isInSync(id) || this.#returningIds.has(id)
+    if (this.#broadcast.isQuorum(isIn)) return
     codeProbe('zab.leader-loses-quorum')
     const { givesWayMs } = this.#departures
     this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })

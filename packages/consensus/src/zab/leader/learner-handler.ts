@@ -99,6 +99,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   serverId = -1
   /** The learner connected with OBSERVERINFO, and no reconfiguration that makes it a voter has been proposed since. */
   isObserver = false
+  /** The learner connected as an observer, and will reconnect as a follower when its promotion commits. */
+  isPromoted = false
   /**
    * The learner is a Quorate server. It truncates its log only at a transaction that it has, and otherwise asks for a snapshot. It keeps
    * proposals received before NEWLEADER until they are committed.
