@@ -37,7 +37,10 @@ and needs space in TMPDIR. If DIRECTORY does not exist yet, end its name with a 
     '- --digest-user admin | gzip > backup.gz',
     '--list s3://bucket/prefix',
   ],
-  exitCodes: { 0: 'the backup is saved, or backups are listed', 1: 'the command failed, or --list found no backups' },
+  exitCodes: {
+    0: 'the backup is saved, or backups are listed',
+    1: 'the command failed, or --list found no backups',
+  },
   parse(values, [destination = ''], { given }): BackupArguments {
     if (values.list && destination === '') throw new Error('Name the quorate.backup.dir to list')
     if (values.list) return { location: destination, isJson: values.json }

@@ -47,7 +47,9 @@ list all remaining servers of the ensemble, even if the other groups are intact.
       default: '20',
       help: 'list at most N transactions per survivor, and N units per group',
     },
-    'accept-lost-units': { help: 'commit even if no survivor has a complete copy of a unit (a subtree of a partitioned tree)' },
+    'accept-lost-units': {
+      help: 'commit even if no survivor has a complete copy of a unit (a subtree of a partitioned tree)',
+    },
     json: { help: 'print one JSON object' },
   },
   examples: ['--plan zoo.cfg', '--commit --yes zoo.cfg'],

@@ -122,7 +122,11 @@ faults, and checks the results. A seed produces the same run on every machine.`,
       read: durationOr(count, { minMs: 0 }),
       help: 'virtual time during which faults occur; a bare number means milliseconds (default: up to 20s)',
     },
-    steps: { value: 'N', read: count, help: 'maximum number of simulated events during --duration-ms' },
+    steps: {
+      value: 'N',
+      read: count,
+      help: 'maximum number of simulated events during --duration-ms',
+    },
     jobs: { value: 'N', read: positive, default: '1', help: 'number of processes that run seeds' },
     shrink: {
       value: 'N',

@@ -54,7 +54,9 @@ and concurrent changes are left alone. Without --yes, it only shows what it woul
       value: 'PATH',
       help: 'a backup file, a backup or data directory, or s3://BUCKET/PATH (default: the servers)',
     },
-    partial: { help: 'if some old values are no longer retained, list those nodes and restore the rest' },
+    partial: {
+      help: 'if some old values are no longer retained, list those nodes and restore the rest',
+    },
     yes: { help: 'make the changes' },
     json: { help: 'print one object that lists every path' },
     storage: {

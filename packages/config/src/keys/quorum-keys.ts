@@ -205,13 +205,13 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'observer.reconnectDelayMs',
       kind: milliseconds(0),
       default: '0',
-      doc: "Period over which observers spread their connections to the leader.",
+      doc: 'Period over which observers spread their connections to the leader.',
     },
     {
       name: 'observer.election.DelayMs',
       kind: milliseconds(0),
       default: '200',
-      doc: "Period over which observers spread their search for a leader after a disconnect.",
+      doc: 'Period over which observers spread their search for a leader after a disconnect.',
     },
     {
       name: 'observerMaster.sizeLimit',

@@ -15,7 +15,10 @@ export const admissionMetrics: MetricGroup = {
   title: 'Fair scheduling and limits',
   intro: "These count the requests of this server's own clients. `quorate top` names the clients.",
   metrics: [
-    requests('queued', 'Requests that waited for their fair share of processing time or log writes.'),
+    requests(
+      'queued',
+      'Requests that waited for their fair share of processing time or log writes.',
+    ),
     requests('delayed', 'Requests that a rate limit delayed.'),
     requests('refused', 'Requests that a count or size limit refused.'),
     requests('reported', 'Requests that exceeded a limit set with `--report-only`.'),

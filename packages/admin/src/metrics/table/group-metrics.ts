@@ -97,7 +97,7 @@ export const groupMetrics: MetricGroup = {
     },
     level(
       'max_proposal_bytes',
-      "The largest proposal of this replica as leader, or -1. `srst` resets it only for group 0.",
+      'The largest proposal of this replica as leader, or -1. `srst` resets it only for group 0.',
       ({ proposalBytesMax }) => proposalBytesMax,
     ),
     level(

@@ -200,18 +200,18 @@ export const quorateMetrics: MetricGroup = {
       'Watches refused because of `quorate.longWatchPathBytes`.',
       (reading) => reading.figure('watches_refused'),
     ),
-    gauge('quorate_long_watch_path_bytes', 'Memory used by watch paths over 1,024 bytes.', (reading) =>
-      reading.figure('long_watch_path_bytes'),
+    gauge(
+      'quorate_long_watch_path_bytes',
+      'Memory used by watch paths over 1,024 bytes.',
+      (reading) => reading.figure('long_watch_path_bytes'),
     ),
     gauge(
       'quorate_change_streams_waiting',
       'Change streams that are waiting for their next batch of changes.',
       (reading) => reading.figure('change_streams_waiting'),
     ),
-    counter(
-      'quorate_changes_delivered_total',
-      'Events sent to change streams.',
-      (reading) => reading.figure('changes_delivered'),
+    counter('quorate_changes_delivered_total', 'Events sent to change streams.', (reading) =>
+      reading.figure('changes_delivered'),
     ),
   ],
 }

@@ -21,7 +21,10 @@ export const storageMetrics: MetricGroup = {
     ),
     level('cache_bytes', 'Memory used by cached znodes, including unwritten changes.'),
     total('cache_hits', 'Lookups answered from the cache.'),
-    total('cache_misses', 'Reads of an uncached znode or child list, which blocked the event loop.'),
+    total(
+      'cache_misses',
+      'Reads of an uncached znode or child list, which blocked the event loop.',
+    ),
     total('cache_prefetches', 'Keys read from the store in the background.'),
     total('cache_evictions', 'Znodes removed from the cache to stay within the budget.'),
     level(

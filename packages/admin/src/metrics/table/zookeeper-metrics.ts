@@ -247,7 +247,10 @@ export const zookeeperCounters: MetricGroup = {
       'throttled_ops',
       'Requests refused because they waited too long. The count restarts after each election.',
     ),
-    mntrCounter('outstanding_changes_queued', 'Node changes that a standalone server has queued for commit.'),
+    mntrCounter(
+      'outstanding_changes_queued',
+      'Node changes that a standalone server has queued for commit.',
+    ),
     mntrCounter(
       'outstanding_changes_removed',
       'Queued node changes that a standalone server has applied.',
