@@ -80,6 +80,22 @@ test('the timers can be switched on and off while a server runs', async () => {
   assert.equal(await zk.get('/member'), 'me')
 })
 
+test('the timers drive the deadlines of calls and recipes', async () => {
+  await using server = await startServer()
+  const zk = await server.client()
+  await new Mutex(zk, '/lock').acquire()
+  using _ = fakeTimers()
+  const limit = { deadlineMs: hourMs }
+  const waits = [new Mutex(zk, '/lock').acquire(limit)]
+  await zk.sync('/')
+  server.isolate(zk, { isSilent: true })
+  // A call also reads `performance`, which node:test does not mock.
+  if ('clock' in setTimeout) waits.push(zk.get('/', limit))
+  timers.advanceTimersByTime(hourMs)
+  server.heal()
+  await Promise.all(waits.map((it) => assert.rejects(it, { code: 'OperationTimeout' })))
+})
+
 test("nodes have the test's date, and certificates the real one", async () => {
   using _ = fakeTimers()
   timers.setSystemTime(hourMs)

@@ -19,13 +19,17 @@ export class CallBudget {
     this.#clock = clock
     this.#options = callOptionsOf(options)
     const { deadlineMs } = options
-    this.#endAtMs = deadlineMs === undefined ? undefined : clock.nowMs() + deadlineMs
+    this.#endAtMs = deadlineMs === undefined ? undefined : this.#nowMs + deadlineMs
+  }
+
+  get #nowMs(): number {
+    return (this.#clock.forDeadlines ?? this.#clock).nowMs()
   }
 
   /** The signal and the remaining deadline, as options for the call's next request. */
   get limits(): CallOptions {
     if (this.#endAtMs === undefined) return this.#options
-    return { ...this.#options, deadlineMs: Math.max(0, this.#endAtMs - this.#clock.nowMs()) }
+    return { ...this.#options, deadlineMs: Math.max(0, this.#endAtMs - this.#nowMs) }
   }
 
   /** @throws ZooKeeperError Aborted or OperationTimeout if the signal aborts or the deadline passes during the pause */

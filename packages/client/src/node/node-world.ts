@@ -29,7 +29,7 @@ const timerMsMax = 0x7fff_ffff
 function clockOf(
   time: Pick<RealTime, 'setTimeout' | 'clearTimeout' | 'performance'>,
   wallMs: () => number,
-): Required<Clock> {
+): Clock {
   return {
     nowMs: bootClock({
       monotonicMs: () => time.performance.now(),

@@ -33,7 +33,7 @@ export class Limit implements Disposable {
     this.clock = clock
     this.#subject = subject
     if (deadlineMs !== undefined)
-      this.#alarm = clock.wakeAfter(deadlineMs, () => {
+      this.#alarm = (clock.forDeadlines ?? clock).wakeAfter(deadlineMs, () => {
         this.#end(new ZooKeeperError('OperationTimeout', subject))
       })
     if (signal !== undefined)

@@ -4,8 +4,16 @@
  * 1. A paused client receives no data, timer or deferred callback. They are delivered in order when it resumes. As for a stopped
  *    process, its clock keeps running.
  */
+import { nodeWorld } from '@quorate/client'
+import { realTimeWorld } from '@quorate/client/internal'
 import type { Clock, Link, LinkListener, Transport, World } from '@quorate/client/core'
 import { CuttableTransport } from './cuttable-transport.ts'
+
+/** For servers with real sockets. Fake timers drive the deadlines of a client, but not its session. */
+export const socketWorld: World = {
+  ...realTimeWorld,
+  clock: { ...realTimeWorld.clock, forDeadlines: nodeWorld.clock },
+}
 
 export class TestWorld implements World {
   readonly transport: Transport
@@ -20,7 +28,12 @@ export class TestWorld implements World {
     this.transport = { dial: (address, listener) => this.#dial(address, listener) }
     this.random = random
     this.platform = platform
-    this.clock = {
+    this.clock = this.#pausable(clock)
+  }
+
+  #pausable(clock: Clock): Clock {
+    return {
+      ...(clock.forDeadlines && { forDeadlines: this.#pausable(clock.forDeadlines) }),
       nowMs: () => clock.nowMs(),
       wakeAfter: (delayMs, wake) => {
         let isCancelled = false

@@ -4,7 +4,6 @@
  * 1. A member is *settled* when it serves a leader that it can reach together with a majority, or when there is no such majority and it
  *    serves no clients. Methods that change the network resolve when all running members are settled.
  */
-import { realTimeWorld } from '@quorate/client/internal'
 import type { CodecChoice, ZooKeeper } from '@quorate/client/core'
 import type { ConsensusName, LogSink } from '@quorate/server'
 import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
@@ -14,6 +13,7 @@ import {
   type TestClientOptions,
   TestClients,
 } from '../client/test-clients.ts'
+import { socketWorld } from '../client/test-world.ts'
 import { PeerNetwork } from '../network/peer-network.ts'
 import { ReservedPorts } from '../network/reserved-ports.ts'
 import { type AdminOption, adminSettings } from '../server/admin-port.ts'
@@ -110,7 +110,7 @@ export class TestEnsemble implements AsyncDisposable {
     const { ports } = reserved
     this.#reserved = reserved
     this.#network = new PeerNetwork({ isRelayed: tls })
-    this.#clients = new TestClients(realTimeWorld, security)
+    this.#clients = new TestClients(socketWorld, security)
     const ids = Array.from({ length: ports.length / 3 }, (_, i) => i + 1)
     const serverLines = Object.fromEntries(
       ids.map((id) => {

@@ -3,10 +3,10 @@
  *
  * 1. Closing it closes its clients first, and leaves no socket or timer in the process.
  */
-import { realTimeWorld } from '@quorate/client/internal'
 import type { LogSink } from '@quorate/server'
 import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
+import { socketWorld } from '../client/test-world.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import { ReservedPorts } from '../network/reserved-ports.ts'
 import { type AdminOption, AdminPort, adminSettings } from './admin-port.ts'
@@ -53,7 +53,7 @@ export async function startServer(options: StartServerOptions = {}): Promise<Tes
   const admin = new AdminPort()
   const reserved = await ReservedPorts.reserve(port === 0 ? 1 : 0)
   const server = new TestServer({
-    clients: new TestClients(realTimeWorld, security),
+    clients: new TestClients(socketWorld, security),
     machine,
     admin,
     start: (at) => admin.startServer({ ...serverConfig(at, settings, options.tls), log, machine }),
