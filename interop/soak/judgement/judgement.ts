@@ -39,8 +39,8 @@ export function levels(samples: readonly Sample[]): readonly Level[] {
 const waiting = ['REQUEST_SLOW', 'SESSION_UNCONFIRMED', 'CLIENT_TLS_FAILED']
 const election = [...waiting, 'LEADER_LOST', 'LEADER_LEFT', 'VOTER_LEFT']
 const handover = [...election, 'LEADER_HANDED_OVER']
-/** Autopilot reports the missing voter, and a dial to it can end during the handshake. */
-const absence = ['AUTOPILOT_WAITING', 'PEER_TLS_FAILED']
+/** Autopilot reports the missing voter, and a dial to it can end during the handshake. A new client also gives up on it while it loads its data. */
+const absence = ['AUTOPILOT_WAITING', 'PEER_TLS_FAILED', 'CLIENT_TLS_FAILED']
 /** The second voter reconnects when it is promoted. If that is slow, the first loses its quorum. */
 const growth = [
   'AUTOPILOT_WAITING',
