@@ -1,4 +1,5 @@
 /** The outcome of a TLS handshake on an existing socket. */
+import { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 
 /** The socket was closed without an error. */
@@ -34,4 +35,13 @@ export function assertTrusted(socket: TLSSocket): void {
   const { ssl } = socket as unknown as { readonly ssl: { verifyError(): Error | null } }
   const error = ssl.verifyError()
   if (error !== null) throw error
+}
+
+/**
+ * The other side's certificate, without its chain. Node 24's `getPeerX509Certificate` never frees the chain, which leaks about 5 KB for
+ * each certificate in it.
+ */
+export function peerCertificateOf(socket: TLSSocket): X509Certificate | undefined {
+  const raw = socket.getPeerCertificate()?.raw
+  return raw === undefined ? undefined : new X509Certificate(raw)
 }

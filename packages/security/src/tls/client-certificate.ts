@@ -5,7 +5,7 @@ import type { TLSSocket } from 'node:tls'
 import { plainAddress } from '@quorate/client/internal'
 import type { TlsConfig } from '@quorate/config/internal'
 import { CertificateHosts } from '../peer-tls/certificate-hosts.ts'
-import { assertTrusted } from '../peer-tls/handshake.ts'
+import { assertTrusted, peerCertificateOf } from '../peer-tls/handshake.ts'
 import { HostAliases } from '../peer-tls/host-aliases.ts'
 import { javaDistinguishedName } from './java-name.ts'
 
@@ -20,7 +20,7 @@ const aliases = new HostAliases(
 )
 
 /**
- * @param trusted receives the certificate with its chain, which Node hands out only once
+ * @param trusted receives the certificate once it is known to be trusted
  * @returns the subject of the client's certificate, or undefined if it presented none and needs none
  * @throws Error with the reason for refusing the client
  */
@@ -30,7 +30,7 @@ export async function verifyClient(
   trusted?: (certificate: X509Certificate) => void,
 ): Promise<string | undefined> {
   if (clientAuth === 'none') return undefined
-  const certificate = socket.getPeerX509Certificate()
+  const certificate = peerCertificateOf(socket)
   if (certificate === undefined) {
     if (clientAuth === 'want') return undefined
     throw new Error('the other side presented no certificate')

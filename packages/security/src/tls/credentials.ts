@@ -14,7 +14,7 @@ import { chooseCiphers } from './cipher-suites.ts'
 import { verifyClient } from './client-certificate.ts'
 import { type CredentialFiles, readCredentialFiles } from './credential-files.ts'
 import { type LoadedCredentials, loadCredentials } from './load-credentials.ts'
-import { RevocableClients } from './revocable-clients.ts'
+import { RevocableClients, withChain } from './revocable-clients.ts'
 import type { TlsContexts } from './secure-sockets.ts'
 import { certificateValidity, dayMs, describeExpiry } from './validity.ts'
 
@@ -92,7 +92,7 @@ export class TlsCredentials {
   admitClient(socket: TLSSocket, contexts: TlsContexts): Promise<string | undefined> {
     return verifyClient(socket, this.config, (certificate) => {
       if (this.config.crlFile === undefined) return
-      this.#clients.add(socket, certificate, contexts.trust)
+      this.#clients.add(socket, withChain(certificate, socket, contexts.trust), contexts.trust)
       if (contexts !== this.#loaded && this.#clients.isRevoked(socket, this.#loaded.lists))
         throw new Error("the other side's certificate is revoked")
     })

@@ -7,6 +7,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
+import type { TLSSocket } from 'node:tls'
 import { Asn1, Tag, type Trust } from '@quorate/client/internal-tls'
 import type { RevocationList } from '../key-stores/revocation-lists.ts'
 import { javaName } from './java-name.ts'
@@ -54,6 +55,19 @@ export class RevocableClients {
     }
     return closedCount
   }
+}
+
+/** Reads the presented chain only if it may have an intermediate CA, because that leaks memory: see `peerCertificateOf`. */
+export function withChain(
+  certificate: X509Certificate,
+  socket: TLSSocket,
+  { anchors }: Trust,
+): X509Certificate {
+  const isIssuedByRoot = anchors.some(
+    ({ certificate: ca }) =>
+      ca.checkIssued(ca) && certificate.checkIssued(ca) && certificate.verify(ca.publicKey),
+  )
+  return isIssuedByRoot ? certificate : socket.getPeerX509Certificate()!
 }
 
 /** A later list can lift a hold. */

@@ -5,6 +5,7 @@ import type { Link, Transport } from '@quorate/client/core'
 import { JoinError } from '@quorate/cluster'
 import { type Membership, membershipOf } from '@quorate/consensus'
 import { describeTlsError } from '@quorate/security'
+import { peerCertificateOf } from '@quorate/security/internal'
 import {
   acceptTls,
   assertTrusted,
@@ -48,7 +49,7 @@ export class CertifiedJoins {
     return tlsOver(inner, this.#credentials, async (secure, host) => {
       assertTrusted(secure)
       if (!this.#credentials.config.verifiesServerHostname) return
-      const certificate = new CertificateHosts(secure.getPeerX509Certificate()!)
+      const certificate = new CertificateHosts(peerCertificateOf(secure)!)
       await this.#verifier.verifyDialled(certificate, host, host)
     })
   }
@@ -81,7 +82,7 @@ export class CertifiedJoins {
   }
 
   async #verify(secure: TLSSocket, address: string): Promise<undefined> {
-    const shown = secure.getPeerX509Certificate()
+    const shown = peerCertificateOf(secure)
     if (shown === undefined) throw new Error('it presented no certificate')
     assertTrusted(secure)
     const certificate = new CertificateHosts(shown)

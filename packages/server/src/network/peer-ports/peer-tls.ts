@@ -5,6 +5,7 @@ import { type NameService, plainAddress } from '@quorate/client/internal'
 import type { PeerTlsConfig } from '@quorate/config/internal'
 import type { LogCode, PeerLinkListener } from '@quorate/consensus'
 import { describeTlsError } from '@quorate/security'
+import { peerCertificateOf } from '@quorate/security/internal'
 import {
   acceptTls,
   assertTrusted,
@@ -70,7 +71,7 @@ export class PeerTls implements ConnectionUpgrade {
     try {
       await handshakeOf(secure, 'secureConnect')
       if (config.tls.verifiesServerHostname) {
-        const certificate = new CertificateHosts(secure.getPeerX509Certificate()!)
+        const certificate = new CertificateHosts(peerCertificateOf(secure)!)
         await this.#verifier.verifyDialled(certificate, host, remoteAddress)
       }
       if (secure.destroyed) throw new Error('it closed the connection')
@@ -163,7 +164,7 @@ export class PeerTls implements ConnectionUpgrade {
     )
     handshake.socket = secure
     await handshakeOf(secure, 'secure')
-    const shown = secure.getPeerX509Certificate()
+    const shown = peerCertificateOf(secure)
     if (shown !== undefined || clientAuth === 'need') assertTrusted(secure)
     const link = admission.adopt(secure)
     const held = new HeldLink(link)
