@@ -3,6 +3,7 @@
  *
  * 1. A session has one owner: the connection or learner that it last connected to.
  * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that is not connected to it.
+ *    A pause that soon follows another adds only its own length, or the locks of dead clients would never be released.
  * 3. The latest handshake may be one that its client has abandoned, so activity counts for the timeout of its own connection (ADR 66).
  * 4. A session ends in one transaction. One that 0.7.0 has marked as ending is closed at once, and never resumed (ADR 70).
  *
@@ -40,6 +41,8 @@ export class LeaderSessions implements SessionExpiryHost {
   readonly #sessions: SessionTracker
   readonly #answers = new RevalidationAnswers()
   #tickedAtMs: number
+  #pauseEndedAtMs = -Infinity
+  #pausedTotalMs = 0
 
   constructor(parts: LeaderSessionsParts) {
     const { host, tree } = parts
@@ -227,9 +230,17 @@ export class LeaderSessions implements SessionExpiryHost {
     const hasGateway = options.group !== undefined
     if (pausedMs <= options.tickTimeMs || (isStandalone && !hasGateway)) return
     codeProbe('session.extended-after-pause')
+    const tickMs = options.tickTimeMs
+    const runningMs = nowMs - pausedMs - this.#pauseEndedAtMs
+    this.#pauseEndedAtMs = nowMs
+    // Half a tick passes between two calls anyway. Rounding the total, and not each pause, lets the deadlines come nearer.
+    const earlierTicks = Math.ceil(this.#pausedTotalMs / tickMs)
+    this.#pausedTotalMs += pausedMs - tickMs / 2
+    const ticks = Math.ceil(this.#pausedTotalMs / tickMs) - earlierTicks
     for (const session of this.#sessions.all()) {
-      if (hasGateway || holderOf(session).kind !== 'here')
-        this.#sessions.touch(session, nowMs, session.latestTimeoutMs)
+      if (!hasGateway && holderOf(session).kind === 'here') continue
+      const isRepeated = runningMs < session.latestTimeoutMs + 2 * tickMs
+      this.#sessions.postpone(session, nowMs, isRepeated ? ticks : Infinity)
     }
   }
 }

@@ -127,6 +127,14 @@ export class SessionTracker {
     if (expiresAtMs > session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
   }
 
+  /** Moves the session's deadline by this many ticks, but no further than a full timeout from now. */
+  postpone(session: Session, nowMs: number, ticks: number): void {
+    if (session.expiresAtMs <= 0) return
+    const fullMs = this.#bucketOf(nowMs + session.latestTimeoutMs)
+    const expiresAtMs = Math.min(fullMs, session.expiresAtMs + ticks * this.#tickMs)
+    if (expiresAtMs > session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
+  }
+
   /** Like {@link touch}, but it replaces a longer timeout at once. No client may still rely on that one. */
   replaceTimeout(session: Session, nowMs: number, timeoutMs: number): void {
     session.timeoutMs = timeoutMs

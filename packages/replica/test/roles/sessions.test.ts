@@ -232,6 +232,24 @@ test('after a pause of the leader, sessions that may be active on learners get t
   assert.ok(client.isClosed)
 })
 
+for (const pauseMs of [2_001, 4_000, 30_000])
+  for (const stepsBetween of [0, 3, 7])
+    test(`pauses of ${pauseMs} ms that are ${stepsBetween} s apart expire only a silent session`, () => {
+      const world = new TestEnsemble()
+      const [live, dead] = [1, 2].map((at) => world.servers[at].connectedClient({ timeOut: 6_000 }))
+      create(live, '/live', ephemeral)
+      create(dead, '/dead', ephemeral)
+      const { sessionId } = live.connection
+      for (let step = 0; step < 24; step++) {
+        if (step % 4 === 3) comeBack(world.servers[1], sessionId, 6_000)
+        world.ping()
+        world.advance(step % (stepsBetween + 1) === 0 ? pauseMs : 1_000)
+      }
+      const reader = world.servers[0].connectedClient()
+      assert.equal(exists(reader, '/live').err, ErrorCode.Ok)
+      assert.equal(exists(reader, '/dead').err, ErrorCode.NoNode)
+    })
+
 test('at a failover clients are disconnected, reconnect with their sessions and find their ephemerals', () => {
   const world = new TestEnsemble()
   const [first, second, third] = world.servers
