@@ -2,7 +2,7 @@
 import { type Evidence, quantile } from './judgement/evidence.ts'
 
 const panels = [
-  { title: 'Memory (MiB)', series: ['resident', 'heap', 'buffers'] },
+  { title: 'Memory (MiB)', series: ['resident', 'buffers', 'heap'] },
   { title: 'Descriptors and threads', series: ['connections', 'other descriptors', 'threads'] },
   { title: 'Disk (MiB)', series: ['dataDir', 'version-2', 'changes', 'undo-1', 'backups'] },
   { title: 'Write latency in each 5 s (ms)', series: ['median', 'slowest'], isLogarithmic: true },
