@@ -131,8 +131,8 @@ export class SessionTracker {
   postpone(session: Session, nowMs: number, ticks: number): void {
     if (session.expiresAtMs <= 0) return
     const fullMs = this.#bucketOf(nowMs + session.latestTimeoutMs)
-    const expiresAtMs = Math.min(fullMs, session.expiresAtMs + ticks * this.#tickMs)
-    if (expiresAtMs > session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
+    const laterMs = Math.min(fullMs, session.expiresAtMs + ticks * this.#tickMs)
+    if (laterMs > session.expiresAtMs) this.#moveToBucket(session, laterMs)
   }
 
   /** Like {@link touch}, but it replaces a longer timeout at once. No client may still rely on that one. */
