@@ -20,11 +20,20 @@ const aliases = new HostAliases(
 )
 
 /**
- * @param trusted receives the certificate once it is known to be trusted
+ * @param trusted receives the certificate with its chain, which Node hands out only once
  * @returns the subject of the client's certificate, or undefined if it presented none and needs none
  * @throws Error with the reason for refusing the client
  */
-export async function verifyClient(
+export function verifyClient(
+  socket: TLSSocket,
+  config: TlsConfig,
+  trusted?: (certificate: X509Certificate) => void,
+): Promise<string | undefined> {
+  return verifyClientLeaf(socket, config, () => trusted?.(socket.getPeerX509Certificate()!))
+}
+
+/** Like {@link verifyClient}, but `trusted` gets no chain, because reading it leaks memory: see `peerCertificateOf`. */
+export async function verifyClientLeaf(
   socket: TLSSocket,
   { clientAuth, verifiesClientHostname, allowsReverseDns = false }: TlsConfig,
   trusted?: (certificate: X509Certificate) => void,

@@ -11,7 +11,7 @@ import type { LogCode } from '@quorate/consensus'
 import type { LogSink } from '@quorate/consensus/internal'
 import { StoreError } from '../key-stores/store-contents.ts'
 import { chooseCiphers } from './cipher-suites.ts'
-import { verifyClient } from './client-certificate.ts'
+import { verifyClientLeaf } from './client-certificate.ts'
 import { type CredentialFiles, readCredentialFiles } from './credential-files.ts'
 import { type LoadedCredentials, loadCredentials } from './load-credentials.ts'
 import { RevocableClients, withChain } from './revocable-clients.ts'
@@ -90,7 +90,7 @@ export class TlsCredentials {
    * @param contexts those with which the handshake began
    */
   admitClient(socket: TLSSocket, contexts: TlsContexts): Promise<string | undefined> {
-    return verifyClient(socket, this.config, (certificate) => {
+    return verifyClientLeaf(socket, this.config, (certificate) => {
       if (this.config.crlFile === undefined) return
       this.#clients.add(socket, withChain(certificate, socket, contexts.trust), contexts.trust)
       if (contexts !== this.#loaded && this.#clients.isRevoked(socket, this.#loaded.lists))
