@@ -68,7 +68,8 @@ async function soak(minutes: number): Promise<void> {
       'watch_count',
       'num_alive_connections',
     ]) {
-      const wait = { what: `${name} of server ${at + 1} to return to 0`, timeoutMs: 90_000 }
+      // In a short run, the admin server still has the session that added the grants. It closes that after 5 idle minutes.
+      const wait = { what: `${name} of server ${at + 1} to return to 0`, timeoutMs: 330_000 }
       await until(async () => (await servers.metrics(at))(name) === 0, wait)
     }
   console.log(await servers.administer('status'))
