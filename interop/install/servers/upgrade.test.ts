@@ -30,7 +30,7 @@ const rollback = upgrade
 
 it('an upgrade, a rollback and another upgrade lose no write or session', async (t) => {
   // The previous release forms no ensemble on machines whose own name resolves to loopback.
-  await machines.onServers(`cp /etc/hosts .; grep -v ^127.0.1.1 hosts > /etc/hosts`)
+  for (const host of servers) await machines.run(`scp /etc/hosts ${host}:/etc`)
   await machines.run(`dpkg -i ${previousFile}`)
   await machines.run(block('deploy', 'quorate certificates').replaceAll(version, previous))
   await machines.run(block('deploy', 'until scp'))
