@@ -62,6 +62,7 @@ const regressions = [
   '--seed 15 --consensus paxos --storage mixed --duration-ms 8000 --clients 6 --load 60',
   '--seed 440797722 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
   '--seed 700202009 --partitions --consensus paxos --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
+  '--seed 39411822 --partitions --consensus zab --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
   '--seed 20595930 --consensus raft',
   '--seed 20595946 --consensus raft',
   '--seed 711012 --consensus zab',

@@ -67,7 +67,7 @@ export class ConnectionTap {
 
   sent(bytes: Uint8Array): void {
     for (const frame of this.#sent.push(bytes)) {
-      if (this.#asked === undefined) this.#asked = decode(connectRequest, frame).sessionId
+      if (this.#asked === undefined) this.#ask(decode(connectRequest, frame).sessionId)
       else this.#request(decodeRequest(frame))
     }
   }
@@ -98,6 +98,13 @@ export class ConnectionTap {
     if (this.#session === undefined) return
     this.#parts.host.note('lost its connection n%', this.#parts.connection)
     this.#parts.observe({ type: 'disconnected', ...this.#moment(this.#session) })
+  }
+
+  #ask(session: SessionId): void {
+    const { server, observe } = this.#parts
+    this.#asked = session
+    if (session !== 0n)
+      observe({ type: 'resumeAsked', ...this.#moment(session), server, isRealClient: true })
   }
 
   #request(request: SentRequest): void {

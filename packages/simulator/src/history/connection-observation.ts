@@ -78,9 +78,11 @@ export interface Ticked {
   readonly server: string
 }
 
-/** A minimal client has sent a handshake that resumes its session. */
+/** A client has sent a handshake that resumes its session. */
 export interface ResumeAsked extends ServerMoment {
   readonly type: 'resumeAsked'
+  /** If so, no `disconnected` follows a handshake that the client abandons. */
+  readonly isRealClient?: boolean
   readonly client: string
   readonly session: SessionId
 }

@@ -92,7 +92,7 @@ export class NeedlessWaits implements Checker {
 
   #trackClients(observation: Observation): void {
     const { type } = observation
-    if (type === 'resumeAsked')
+    if (type === 'resumeAsked' && observation.isRealClient !== true)
       this.#connections.set(observation.connection, { ...observation, idleCount: 0 })
     else if (type === 'connected')
       this.#connections.set(observation.connection, { ...observation, requests: [], idleCount: 0 })

@@ -54,6 +54,7 @@ export class SessionLifetimes implements Checker {
   readonly name = 'session-lifetimes'
   readonly reads: Checker['reads'] = [
     ...committingTypes,
+    'resumeAsked',
     'connected',
     'disconnected',
     'arrived',
@@ -68,6 +69,8 @@ export class SessionLifetimes implements Checker {
   readonly #latenessMs: number
   readonly #sessions = new Map<SessionId, SessionLife>()
   readonly #connections = new Map<number, Connected>()
+  /** Handshakes in flight. One that arrives ends its session's silence, even if the client leaves before the answer. */
+  readonly #askedByConnection = new Map<number, SessionId>()
   /** The sessions of connected agents, which count as active. */
   readonly #serverByAgent = new Map<SessionId, string>()
   readonly #leadingSinceUs = new Map<string, number>()
@@ -85,6 +88,9 @@ export class SessionLifetimes implements Checker {
   observe(observation: Observation, atUs: number): string | undefined {
     this.#advance(atUs)
     switch (observation.type) {
+      case 'resumeAsked':
+        this.#askedByConnection.set(observation.connection, observation.session)
+        return undefined
       case 'connected':
         if (observation.isReadOnly === true) return undefined
         this.#connections.set(observation.connection, observation)
@@ -169,6 +175,10 @@ export class SessionLifetimes implements Checker {
   }
 
   #arrived(connection: number, atUs: number): void {
+    const asked = this.#askedByConnection.get(connection)
+    this.#askedByConnection.delete(connection)
+    const resumed = asked === undefined ? undefined : this.#sessions.get(asked)
+    if (resumed !== undefined) resumed.heardAtUs = atUs
     const known = this.#connections.get(connection)
     const life = known === undefined ? undefined : this.#sessions.get(known.session)
     if (known === undefined || life === undefined) return
