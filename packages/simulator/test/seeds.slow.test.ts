@@ -22,7 +22,7 @@ async function findsNothing(
   return result
 }
 
-// Seed 14 has the writes of ClickHouse Keeper, and seed 16 has the rare `disk.sync-error`.
+// Seed 14 has the writes of ClickHouse Keeper.
 for (const seed of [1, 2, 3, 4, 5, 14, 16]) {
   test(`seed ${seed} finds nothing wrong with a server that is alone`, async () => {
     const result = await findsNothing({
@@ -61,6 +61,17 @@ test('the faults that those seeds can miss find nothing wrong either', async () 
   })
   for (const name of names) assert.ok(faultHits.get(name)! > 0, name)
 })
+
+for (const name of ['disk.sync-error', 'process.crash-in-recovery'] as const)
+  test(`${name}, which is rare among the other faults, finds nothing wrong alone`, async () => {
+    const { faultHits } = await findsNothing({
+      seed: 1,
+      topology: { voterCount: 3 },
+      durationMs: 8_000,
+      faults: faultsByName([name]),
+    })
+    assert.ok(faultHits.get(name)! > 0)
+  })
 
 test('every kind of fault had an effect in those runs', () => {
   const missed = faultKinds.filter((kind) =>
