@@ -79,11 +79,11 @@ describe('the test kit in a project of its own', () => {
   describe('fake timers do not stop it', () => {
     const sample = ['fake-timers.js']
     for (const runner of [nodeTest, vitest])
-      test(`under ${runner.name}`, { timeout }, () => passes(runner, 10, sample))
+      test(`under ${runner.name}`, { timeout }, () => passes(runner, 11, sample))
 
     test('under Jest, enabled by its configuration', { timeout }, () => {
       const config = { transform: {}, fakeTimers: { enableGlobally: true } }
-      return passes(withArgs(jest, `--config=${JSON.stringify(config)}`), 10, sample)
+      return passes(withArgs(jest, `--config=${JSON.stringify(config)}`), 11, sample)
     })
 
     test('from the quorate package, under Vitest with a setup file', { timeout }, () => {
@@ -102,7 +102,7 @@ describe('the test kit in a project of its own', () => {
       }
       writeFileSync(join(project, 'setup.js'), "import { vi } from 'vitest'\nvi.useFakeTimers()")
       writeFileSync(join(project, 'early.config.js'), `export default ${JSON.stringify(config)}`)
-      return passes(withArgs(vitest, '--config=early.config.js'), 10, sample)
+      return passes(withArgs(vitest, '--config=early.config.js'), 11, sample)
     })
 
     test('or it explains that node:test mocked them before the import', { timeout }, () =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { get } from 'node:http'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { Mutex } from '@quorate/client/recipes'
+import { heartbeat, Mutex, setPartitioner } from '@quorate/client/recipes'
 import { startEnsemble, startInMemoryServer, startServer } from '@quorate/testkit'
 import { timers } from './timers.js'
 
@@ -94,6 +94,20 @@ test('the timers drive the deadlines of calls and recipes', async () => {
   timers.advanceTimersByTime(hourMs)
   server.heal()
   await Promise.all(waits.map((it) => assert.rejects(it, { code: 'OperationTimeout' })))
+})
+
+test('the timers drive the intervals of recipes', async () => {
+  await using server = await startServer()
+  const zk = await server.client()
+  using _ = fakeTimers()
+  await using beating = heartbeat(zk, '/beats', { id: 'me', intervalMs: hourMs })
+  await beating.ready()
+  await using partitioner = setPartitioner(zk, '/work', { items: ['a'], settleMs: hourMs })
+  while (partitioner.members.length === 0) await zk.sync('/')
+  timers.advanceTimersByTime(hourMs)
+  while ((await zk.get('/beats/me')) === '0');
+  assert.equal(await zk.get('/beats/me'), '1')
+  if ('clock' in setTimeout) assert.deepEqual((await partitioner.next()).items, ['a'])
 })
 
 test("nodes have the test's date, and certificates the real one", async () => {

@@ -49,8 +49,8 @@ export interface Clock {
   afterTurn(run: () => void): void
   /** Calls `run` after the pending promise continuations, and before any other callback. Default: `afterTurn`. */
   afterContinuations?(run: () => void): void
-  /** The clock that measures `deadlineMs`. Default: this one. */
-  readonly forDeadlines?: Clock
+  /** The clock that measures `deadlineMs`, and the recipes' `intervalMs`, `settleMs` and `forMs`. Default: this one. */
+  readonly forOptions?: Clock
 }
 
 /** The client's source of random numbers. */

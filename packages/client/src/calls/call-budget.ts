@@ -23,7 +23,7 @@ export class CallBudget {
   }
 
   get #nowMs(): number {
-    return (this.#clock.forDeadlines ?? this.#clock).nowMs()
+    return (this.#clock.forOptions ?? this.#clock).nowMs()
   }
 
   /** The signal and the remaining deadline, as options for the call's next request. */

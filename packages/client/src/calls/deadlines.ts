@@ -17,7 +17,7 @@ export class Deadlines {
   readonly #queuesByDelayMs = new Map<number, DeadlineQueue>()
 
   constructor(clock: Clock) {
-    this.#clock = clock.forDeadlines ?? clock
+    this.#clock = clock.forOptions ?? clock
   }
 
   /** @returns the queue to delete the entry from if it finishes before its deadline */

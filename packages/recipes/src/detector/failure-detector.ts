@@ -13,6 +13,7 @@ import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { nameOf } from '../foundation/container.ts'
 import { Feed } from '../foundation/feed.ts'
+import { optionsClock } from '../foundation/options-clock.ts'
 import { Arrivals } from './arrivals.ts'
 
 /** A member is `suspected` while its heartbeat is unusually late, and `alive` otherwise. */
@@ -79,7 +80,7 @@ export class FailureDetector implements AsyncDisposable {
   constructor(zk: BytesClient, members: Cache<string>, threshold: number) {
     this.path = members.path
     this.#zk = zk
-    this.#clock = zk.world.clock
+    this.#clock = optionsClock(zk.world.clock)
     this.#cache = members
     this.#threshold = threshold
     this.#stopListening = zk.on('state', () => this.#sessionChanged())

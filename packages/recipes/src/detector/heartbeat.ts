@@ -5,6 +5,7 @@
 import type { Alarm, CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { childNamed } from '../foundation/container.ts'
+import { optionsClock } from '../foundation/options-clock.ts'
 import { Setbacks } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
@@ -74,7 +75,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   #schedule(): void {
-    this.#alarm = this.#client.world.clock.wakeAfter(this.#intervalMs, () => {
+    this.#alarm = optionsClock(this.#client.world.clock).wakeAfter(this.#intervalMs, () => {
       // A failed write is not repeated: the heartbeat is then late, which is what the detectors should notice.
       this.#node
         .set(String(++this.#count), { deadlineMs: this.#intervalMs })

@@ -6,6 +6,7 @@
  */
 import type { CallOptions } from '@quorate/client/core'
 import type { Cache } from '../cache/cache.ts'
+import { optionsClock } from '../foundation/options-clock.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { DownInstances, type DownPolicy } from './down-instances.ts'
@@ -46,7 +47,7 @@ export class ServiceProvider<P>
     this.name = name
     this.#cache = instances
     this.#strategy = strategyOf(options.strategy ?? 'roundRobin', zk.world.random)
-    this.#down = new DownInstances(zk.world.clock, options.down ?? {})
+    this.#down = new DownInstances(optionsClock(zk.world.clock), options.down ?? {})
     this.#filter = options.filter ?? (() => true)
   }
 

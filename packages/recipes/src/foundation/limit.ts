@@ -13,6 +13,7 @@ import {
   ZooKeeperError,
 } from '@quorate/client/core'
 import { type AbortSource, abortSource, onAbort, type Signal } from './abort-source.ts'
+import { optionsClock } from './options-clock.ts'
 import { codeOf, mayHaveBeenApplied } from './outcome.ts'
 
 /** Names the job in errors. */
@@ -33,7 +34,7 @@ export class Limit implements Disposable {
     this.clock = clock
     this.#subject = subject
     if (deadlineMs !== undefined)
-      this.#alarm = (clock.forDeadlines ?? clock).wakeAfter(deadlineMs, () => {
+      this.#alarm = optionsClock(clock).wakeAfter(deadlineMs, () => {
         this.#end(new ZooKeeperError('OperationTimeout', subject))
       })
     if (signal !== undefined)

@@ -10,6 +10,7 @@ import { type AbortSource, abortSource, onAbort, type Signal } from '../foundati
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Limit } from '../foundation/limit.ts'
+import { optionsClock } from '../foundation/options-clock.ts'
 import { mayPass, mayResume, pause, refusalOf, Setbacks } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
@@ -100,7 +101,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     this.#settleMs = options.settleMs ?? settleMsDefault
     this.#divide = options.divide ?? dealt
     this.#condition = new Condition(zk.world.clock, path)
-    this.#changedAtMs = zk.world.clock.nowMs()
+    this.#changedAtMs = optionsClock(zk.world.clock).nowMs()
     this.#setbacks = new Setbacks(zk.world, `The partitioner on ${path}`)
     this.#party = party(zk, childPath(path, 'party'), { shallow: true })
     this.#party.join(this.identifier).catch((error: unknown) => this.#condition.fail(error))
@@ -168,7 +169,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
         const sorted = members.toSorted(byCodeUnits)
         if (sorted.join('/') === this.#members.join('/')) continue
         this.#members = sorted
-        this.#changedAtMs = this.#zk.world.clock.nowMs()
+        this.#changedAtMs = optionsClock(this.#zk.world.clock).nowMs()
         this.#share?.abort(new Error('The members have changed. Request the next share.'))
         this.#condition.check()
       }
@@ -182,7 +183,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
 
   /** Resolves when this member has joined and the membership has been stable for `settleMs`. */
   async #settled(limit: Limit): Promise<void> {
-    const { clock } = this.#zk.world
+    const clock = optionsClock(this.#zk.world.clock)
     for (;;) {
       await this.#condition.within(limit, () => this.#members.includes(this.identifier))
       const leftMs = this.#changedAtMs + this.#settleMs - clock.nowMs()

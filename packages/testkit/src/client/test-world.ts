@@ -9,10 +9,10 @@ import { realTimeWorld } from '@quorate/client/internal'
 import type { Clock, Link, LinkListener, Transport, World } from '@quorate/client/core'
 import { CuttableTransport } from './cuttable-transport.ts'
 
-/** For servers with real sockets. Fake timers drive the deadlines of a client, but not its session. */
+/** For servers with real sockets. Fake timers drive the durations that a test passes as options, but not the session. */
 export const socketWorld: World = {
   ...realTimeWorld,
-  clock: { ...realTimeWorld.clock, forDeadlines: nodeWorld.clock },
+  clock: { ...realTimeWorld.clock, forOptions: nodeWorld.clock },
 }
 
 export class TestWorld implements World {
@@ -33,7 +33,7 @@ export class TestWorld implements World {
 
   #pausable(clock: Clock): Clock {
     return {
-      ...(clock.forDeadlines && { forDeadlines: this.#pausable(clock.forDeadlines) }),
+      ...(clock.forOptions && { forOptions: this.#pausable(clock.forOptions) }),
       nowMs: () => clock.nowMs(),
       wakeAfter: (delayMs, wake) => {
         let isCancelled = false
