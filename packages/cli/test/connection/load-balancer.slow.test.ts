@@ -88,6 +88,7 @@ type Row = readonly [string, 'client' | 'admin', RegExp?]
 
 const rows: readonly Row[] = [
   ['status --timeout 30s', 'client', /Healthy: 3 of 3/],
+  [`debug --timeout 30s --output ${scratch}/debug.tar.gz`, 'client', /debug\.tar\.gz/],
   ['create /a one', 'client'],
   ['set /a two', 'client'],
   ['get /a', 'client', /two/],

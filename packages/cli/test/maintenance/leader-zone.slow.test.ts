@@ -66,6 +66,7 @@ it('spreads the leaders if no voter is in the zone', { timeout: 240_000 }, async
   await until(() => (first.log().match(/TERM_STARTED/g)?.length ?? 0) >= 3, wait)
 
   await adminRequest(first, '/v1/drain', { force: true })
+  await until(() => first.log().includes('DRAIN_COMPLETED'), wait)
   const from = first.log().length
   await adminRequest(first, '/v1/drain', {}, 'DELETE')
 
