@@ -150,18 +150,20 @@ test('session-lifetimes: a session that is silent is gone in the end', () => {
   assert.match(checker.observe(settled, 60_000_000)!, /still exists after 60000 ms/)
 })
 
+/** Judges a session that was silent for a minute before the observations. */
+function verdictAt(atUs: number, ...observations: Observation[]): string | undefined {
+  const history = new TxnHistory()
+  const checker = new SessionLifetimes(history)
+  const created = txnOf(1, { type: OpCode.createSession, timeOut: 400 }, 0)
+  history.commit(history.add(history.root, created, undefined))
+  checker.observe(leads('server1'), 0)
+  checker.observe(connected(1, 400), 0)
+  for (const it of observations) checker.observe(it, 59_900_000)
+  const { view } = recovered(1)
+  return checker.observe({ type: 'settled', server: 'server1', isServing: true, view }, atUs)
+}
+
 test('session-lifetimes: an unanswered handshake ends the silence, but only if it arrives', () => {
-  const verdictAt = (atUs: number, ...observations: Observation[]): string | undefined => {
-    const history = new TxnHistory()
-    const checker = new SessionLifetimes(history)
-    const created = txnOf(1, { type: OpCode.createSession, timeOut: 400 }, 0)
-    history.commit(history.add(history.root, created, undefined))
-    checker.observe(leads('server1'), 0)
-    checker.observe(connected(1, 400), 0)
-    for (const it of observations) checker.observe(it, 59_900_000)
-    const { view } = recovered(1)
-    return checker.observe({ type: 'settled', server: 'server1', isServing: true, view }, atUs)
-  }
   const asked = { ...connected(2), type: 'resumeAsked' } as Observation
   const arrived: Observation = { type: 'arrived', isFromDialler: true, connection: 2 }
   assert.equal(verdictAt(60_000_000, asked, arrived), undefined)
