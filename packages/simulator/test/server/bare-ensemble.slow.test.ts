@@ -16,7 +16,7 @@ for (const voterCount of [1, 3, 5]) {
         seed,
         topology: { voterCount, observerCount: 1, spareCount: 0 },
         clientCount: 1,
-        createMember: (driver, options) => new BareMember(driver, options.zab.serverId),
+        createMember: (driver, options) => new BareMember(driver, options.zab),
         createCheckers: () => {
           const history = new TxnHistory()
           return [

@@ -3,6 +3,7 @@ import {
   type ConsensusHost,
   createEngine,
   type Engine,
+  type EngineOptions,
   type EngineState,
   type LeaderHost,
   type LeaderTerm,
@@ -14,7 +15,7 @@ import {
   zabDefaults,
 } from '@quorate/consensus'
 import { encode, OpCode, purePlatform, type SessionId, txn, type Zxid } from '@quorate/protocol'
-import { DiskHistory, type MemberDriver } from '@quorate/replica'
+import { DiskHistory, DisklessHistory, type MemberDriver } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import type { Member } from '../../src/server/simulated-member-driver.ts'
 import { peerDriverOf } from '@quorate/replica/internal'
@@ -24,15 +25,15 @@ const submittedPerTick = 5
 export class BareMember implements Member, ConsensusHost {
   readonly #driver: MemberDriver
   readonly #serverId: number
-  readonly #history: DiskHistory
+  readonly #history: DiskHistory | DisklessHistory
   #engine: Engine | undefined
   #leading: LeaderTerm | undefined
   #submitted = 0
 
-  constructor(driver: MemberDriver, serverId: number) {
+  constructor(driver: MemberDriver, { serverId, isDiskless }: EngineOptions) {
     this.#driver = driver
     this.#serverId = serverId
-    this.#history = new DiskHistory({
+    this.#history = new (isDiskless ? DisklessHistory : DiskHistory)({
       membershipWrites: driver.membershipWrites,
       disk: driver.disk,
       dataDirectory: driver.dataDirectory,
@@ -121,7 +122,7 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   learningStarted(term: LearnerTerm): LearnerHost {
-    this.#history.endRepair()
+    if (this.#history instanceof DiskHistory) this.#history.endRepair()
     this.#driver.termObserver?.termStarted(term.role, term.epoch, term.leaderId)
     return {
       deliver: (proposal) => this.#history.apply(proposal),
@@ -149,6 +150,7 @@ export class BareMember implements Member, ConsensusHost {
     const options = {
       ...zabDefaults,
       serverId: this.#serverId,
+      isDiskless: history instanceof DisklessHistory,
       tickTimeMs: 200,
       commitLogCount: 50,
       standaloneEnabled: false,
