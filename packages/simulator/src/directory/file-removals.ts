@@ -136,7 +136,7 @@ function isShort(it: FileRemoved): boolean {
   const { freeBytes, usedBytes, copyBytes } = it
   if (it.isStopped) return it.isCopying || freeBytes < it.wantedBytes
   const spareBytes = Math.max(freeBytes + usedBytes - (it.isStored ? 0 : 2 * copyBytes), 0)
-  return freeBytes < (it.othersBytes > 0 ? 2 : 1) * copyBytes + spareBytes / 4
+  return freeBytes < (it.isPartitioned ? 2 : 1) * copyBytes + spareBytes / 4
 }
 
 /** A file for an undo that is ahead of the recovered tree shows that all belong to a history which has been replaced. */

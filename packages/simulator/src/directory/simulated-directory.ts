@@ -254,7 +254,8 @@ export class SimulatedDirectory {
         const { freeBytes, othersBytes } = disk
         const usedBytes = listedBytes + othersBytes
         const hasOpenFinding = this.trouble === 'finding'
-        this.#survey = { ...unknown, freeBytes, usedBytes, othersBytes, hasOpenFinding }
+        const isPartitioned = this.all.length > 1
+        this.#survey = { ...unknown, freeBytes, usedBytes, isPartitioned, hasOpenFinding }
         if (freeBytes < Infinity)
           this.#facts.spaceBytes = Math.max(this.#facts.spaceBytes, freeBytes + usedBytes)
       },

@@ -5,9 +5,9 @@ import type { FileView, RetentionSettings } from '../directory/file-view.ts'
 /** The facts when the server last took its inventory, and so decided. */
 export interface Survey {
   readonly freeBytes: number
-  /** The files of all replicas on the volume, and those of the others. */
+  /** The files of all replicas on the volume. */
   readonly usedBytes: number
-  readonly othersBytes: number
+  readonly isPartitioned: boolean
   /** One more snapshot of each replica. */
   readonly copyBytes: number
   readonly isPurgeDue: boolean

@@ -19,9 +19,10 @@ function problemOf(names: string, facts: Partial<FileRemoved>): string | undefin
   const state = { isStopped: false, isDamaged: false, isDisputed: false, isChanging: false }
   const flags = { isMoved: false, isStored: false, isCopying: false, hasOpenFinding: false }
   const zxids = { lentZxid: Infinity, journalZxid: undefined, recoveredZxid: 9, undoZxid: 0 }
-  const others = { server: 'server1', retention, isPurgeDue: true, othersBytes: 0, wantedBytes: 0 }
+  const others = { server: 'server1', retention, isPurgeDue: true, wantedBytes: 0 }
   const usual = {
     isCritical: true,
+    isPartitioned: false,
     verifiedZxid: 2,
     ...space,
     ...state,
@@ -46,6 +47,9 @@ const cases: readonly (readonly [string, string, Partial<FileRemoved>, RegExp?])
   ['the second snapshot on a full volume', 'snapshot.1 snapshot.2', full],
   ['the last intact snapshot', 'snapshot.1 snapshot.2!', full, /recovery/],
   ['a retained snapshot beside free space', three, {}, /without need/],
+  ['a retained snapshot beside room for one more', three, { freeBytes: 20_000 }, /without need/],
+  ['a retained snapshot of partitions without room for a backup', three, { freeBytes: 20_000, isPartitioned: true }],
+  ['a retained snapshot of partitions with room for a backup', three, { freeBytes: 30_000, isPartitioned: true }, /without need/],
   ['a retained snapshot that frees enough', three, { ...full, wantedBytes: 20_000 }],
   ['a retained snapshot that frees too little', three, { ...full, wantedBytes: 20_001 }, /in vain/],
   ['a snapshot of a member that is being repaired', three, { ...full, isDamaged: true, isCopying: true }],
