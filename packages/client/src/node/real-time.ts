@@ -35,6 +35,13 @@ function originalPromise<Name extends 'setTimeout' | 'setImmediate'>(
   return (found?.original ?? original(promises, name)) as (typeof promises)[Name]
 }
 
+/** A stub of `Date` may hide the original, so the monotonic clock stands in for it. */
+function wallClock(): () => number {
+  const { now } = original(globalThis, 'Date')
+  const isNative = /^function now\(\) \{\s*\[native code]/.test(String(now))
+  return isNative ? now : () => Math.floor(performance.timeOrigin + performance.now())
+}
+
 type TimerName = `${'set' | 'clear'}${'Timeout' | 'Interval' | 'Immediate'}` | 'queueMicrotask'
 
 export interface RealTime extends Pick<typeof globalThis, TimerName> {
@@ -54,7 +61,7 @@ export const realTime: RealTime = {
   queueMicrotask: original(globalThis, 'queueMicrotask').bind(globalThis),
   nextTick: original(process, 'nextTick'),
   performance,
-  wallMs: 'isMock' in Date ? () => Date.now() : original(globalThis, 'Date').now,
+  wallMs: wallClock(),
   promises: {
     setTimeout: originalPromise('setTimeout'),
     setImmediate: originalPromise('setImmediate'),
