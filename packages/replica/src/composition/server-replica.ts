@@ -27,7 +27,9 @@ import type { SaveState } from '../persistence/periodic-snapshots.ts'
 import type { StoreStatus } from '../persistence/stored/store-options.ts'
 import type { ChangeJournal } from '../change-journal/change-journal.ts'
 import { EnsembleDeployment, type EnsembleParts } from '../member/ensemble-deployment.ts'
-import { PreferredLeader } from '../member/preferred-leader.ts'
+import { DiskTimer } from '../member/leader-zone/disk-timer.ts'
+import { MemberReports } from '../member/leader-zone/member-reports.ts'
+import { PreferredLeader } from '../member/leader-zone/preferred-leader.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Deployment } from './deployment.ts'
 import type { DiskStorage } from './disk-storage.ts'
@@ -53,6 +55,7 @@ export class ServerReplica {
   readonly inspection: ReplicaInspection
   protected readonly terms: TermHost
   readonly #deployment: Deployment
+  readonly #reports: MemberReports | undefined
   readonly #preferred: PreferredLeader | undefined
   #engine: Engine | undefined
   #isStopped = false
@@ -74,10 +77,15 @@ export class ServerReplica {
     })
     this.#deployment = this.terms.deployment
     this.inspection = new ReplicaInspection(this.terms)
-    if (parts.ensemble?.leaderZone === undefined) return
+    if (parts.ensemble === undefined) return
+    const zone = parts.ensemble.leaderZone
+    const diskTimer = new DiskTimer(parts.storage, driver)
+    this.#reports = new MemberReports({ zone, terms: this.terms, diskTimer })
+    if (zone === undefined) return
     this.#preferred = new PreferredLeader({
-      zone: parts.ensemble.leaderZone,
+      zone,
       terms: this.terms,
+      reports: this.#reports,
       memberships: parts.ensemble.peers.memberships,
       transfer: (id, { epoch }) =>
         this.engineStatus()?.epoch === epoch && this.transferLeadership(id),
@@ -186,6 +194,16 @@ export class ServerReplica {
   }
 
   /**
+   * Checks whether a voter in `quorate.leaderZone` would serve this server or its learners badly as their leader. `done` may never be
+   * called if this replica stops. It is unsupported, and may change in any release.
+   */
+  isHarmfulSuccessor(serverId: number, done: (isHarmful: boolean) => void): void {
+    const status = this.engineStatus()
+    if (this.#preferred === undefined || status === undefined) done(false)
+    else this.#preferred.isHarmful(serverId, status, done)
+  }
+
+  /**
    * Makes a session expire at the next tick, whatever its client sends.
    * @returns false unless this server expires the session: the leader does for a global one, and its own server for a local one
    */
@@ -275,7 +293,7 @@ export class ServerReplica {
   /** A server has opened a link with `PeerDriver.dialChanges`. */
   acceptChanges(link: PeerLink): PeerLinkListener {
     if (this.#engine === undefined || this.#isStopped) return refuseLink(link)
-    return this.terms.changePeers.accept(link, this.#preferred?.answerer)
+    return this.terms.changePeers.accept(link, this.#reports?.answerers)
   }
 
   /** @returns undefined while no clients are served; the driver then closes the connection */

@@ -22,7 +22,7 @@ import { PeriodicSnapshots } from '../persistence/periodic-snapshots.ts'
 import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
 import { DamageSurvey } from './damage-survey.ts'
 import { HeldLink } from './held-link.ts'
-import type { LeaderZone } from './preferred-leader.ts'
+import type { LeaderZone } from './leader-zone/member-reports.ts'
 
 export interface EnsembleParts {
   readonly consensus: ConsensusName

@@ -36,6 +36,9 @@ export interface MemberWorldOptions {
   readonly isReadOnlyModeEnabled?: boolean
   readonly snapCount?: number
   readonly replica?: Partial<ReplicaOptions>
+  /** Overrides `replica` for one server. */
+  readonly replicaOf?: (serverId: number) => Partial<ReplicaOptions>
+  readonly observerIds?: readonly number[]
   readonly consensus?: ConsensusName
   readonly engine?: Partial<EnsembleMemberOptions['zab']>
   readonly journal?: EnsembleMemberOptions['history']['journal']
@@ -76,7 +79,8 @@ export class MemberWorld implements World {
   constructor(count: number, options: MemberWorldOptions = {}) {
     Object.assign(this.network.conditions, { latencyMostUs: 200, splitChance: 0 })
     const ids = Array.from({ length: count }, (_, i) => i + 1)
-    const lines = ids.map((id) => `server.${id}=${nameOf(id)}:2:3:participant`)
+    const roleOf = (id: number) => (options.observerIds?.includes(id) ? 'observer' : 'participant')
+    const lines = ids.map((id) => `server.${id}=${nameOf(id)}:2:3:${roleOf(id)}`)
     this.membershipText = [...lines, ...(options.extraLines ?? []), 'version=0'].join('\n')
     this.machines = ids.map((id) => new MemberMachine(this, id, options))
     for (const machine of this.machines) machine.start()
@@ -251,6 +255,7 @@ export class MemberMachine implements ClientWorld {
         snapCount: this.#options.snapCount ?? replicaDefaults.snapCount,
         skipAcl: reconfigEnabled,
         ...this.#options.replica,
+        ...this.#options.replicaOf?.(serverId),
       },
       consensus,
       zab: { ...zabDefaults, ...common, finalizeWaitMs: 20, isDiskless, ...this.#options.engine },

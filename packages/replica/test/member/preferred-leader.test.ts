@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
+import { dataDirectory } from '../../../simulator/src/disk/simulated-disk.ts'
 import { type MemberMachine, MemberWorld, type MemberWorldOptions } from './member-world.ts'
 
 const stableMs = 3_000
@@ -20,7 +21,10 @@ function restart(machine: MemberMachine): void {
 function start(options: MemberWorldOptions = {}) {
   const unfit = new Uint8Array(1)
   const leaderZoneOf = (id: number) => ({ name: 'a', isOwn: id === 1, unfit })
-  const world = new MemberWorld(3, { leaderZoneOf, ...options })
+  const world = new MemberWorld(3 + (options.observerIds?.length ?? 0), {
+    leaderZoneOf,
+    ...options,
+  })
   const [preferred, ...others] = world.machines
   world.establish()
   restart(preferred)
@@ -35,7 +39,19 @@ function start(options: MemberWorldOptions = {}) {
     return reports('TRANSFER').length
   }
   const other = others.find((each) => each !== leader)!
-  return { world, preferred, leader, other, unfit, reports, movesAfter }
+  const reason = () => reports('WAITING').at(-1)?.message ?? ''
+  /** The verdict that a drain of the leader would get. */
+  const isHarmful = (): boolean => {
+    let verdict: boolean | undefined
+    leader.member.isHarmfulSuccessor(preferred.serverId, (result) => (verdict = result))
+    world.runUntil(() => verdict !== undefined)
+    return verdict!
+  }
+  return { world, preferred, leader, other, unfit, reports, movesAfter, reason, isHarmful }
+}
+
+function setSyncMs({ disk }: MemberMachine, syncMs: number): void {
+  Object.assign(disk.conditions, { syncLeastUs: 1_000 * syncMs, syncMostUs: 1_000 * syncMs })
 }
 
 describe('a voter in the leader zone', () => {
@@ -102,7 +118,7 @@ describe('a voter in the leader zone', () => {
     world.network.filterQuorumPort(preferred.host, 'refuse')
     assert.equal(movesAfter(2 * moveMs), 0)
     world.network.filterQuorumPort(preferred.host, undefined)
-    assert.equal(movesAfter(stableMs), 1)
+    assert.deepEqual([stableMs - 200, 1_700].map(movesAfter), [0, 1])
   })
 
   it('waits for a voter that cannot reach it, but not for one that is down', () => {
@@ -127,6 +143,132 @@ describe('a voter in the leader zone', () => {
     preferred.isDiskless = true
     restart(preferred)
     assert.equal(movesAfter(2 * moveMs), 0)
+  })
+})
+
+describe('a successor’s disk', () => {
+  for (const syncMs of [150, 1_400, 60_000])
+    it(`prevents the handover of an idle ensemble while its fsyncs take ${syncMs} ms`, () => {
+      const { preferred, movesAfter, reason, isHarmful } = start()
+      setSyncMs(preferred, syncMs)
+      assert.equal(isHarmful(), true)
+      assert.equal(movesAfter(2 * moveMs), 0)
+      assert.match(reason(), /slow disk|disk is slower/)
+      setSyncMs(preferred, 1)
+      assert.equal(movesAfter(syncMs + 2 * moveMs), 1)
+    })
+
+  it('must be fast for the whole stable period', () => {
+    const { preferred, movesAfter } = start()
+    for (let round = 0; round < 5; round++) {
+      setSyncMs(preferred, 1)
+      movesAfter(stableMs / 2)
+      setSyncMs(preferred, 1_400)
+      assert.equal(movesAfter(stableMs / 2), 0)
+    }
+  })
+
+  it('may be a little slower than the leader’s', () => {
+    const { preferred, movesAfter, isHarmful } = start()
+    setSyncMs(preferred, 40)
+    assert.equal(isHarmful(), false)
+    assert.equal(movesAfter(moveMs), 1)
+  })
+
+  it('may be slow if all disks are', () => {
+    const { world, movesAfter } = start()
+    for (const machine of world.machines) setSyncMs(machine, 300)
+    assert.equal(movesAfter(2 * moveMs), 1)
+  })
+
+  it('is not to blame if another member would keep its clients waiting for seconds', () => {
+    const { other, movesAfter, reason, isHarmful } = start()
+    setSyncMs(other, 1_400)
+    assert.equal(movesAfter(3 * moveMs), 0)
+    assert.match(reason(), new RegExp(`server ${other.serverId} has a slow disk`))
+    assert.equal(isHarmful(), false)
+  })
+
+  it('is measured without leaving a file behind', () => {
+    const { world, preferred, movesAfter } = start()
+    assert.equal(movesAfter(2 * moveMs), 1)
+    const names = world.machines.flatMap(({ disk }) => disk.list(`${dataDirectory}/version-2`))
+    assert.ok(preferred.member.isServing && names.includes('durableMark'))
+    assert.ok(!names.includes('disk-timer.tmp'))
+  })
+})
+
+describe('a successor’s links', () => {
+  for (const consensus of consensusNames)
+    it(`must reach each connected observer, with ${consensus}`, () => {
+      const { world, preferred, movesAfter, reason, isHarmful } = start({
+        consensus,
+        observerIds: [4],
+      })
+      const heal = world.block(world.machines[3], preferred)
+      assert.equal(movesAfter(4 * moveMs), 0)
+      assert.match(reason(), /server 4 cannot reach its quorum port/)
+      assert.equal(isHarmful(), true)
+      heal()
+      assert.equal(movesAfter(3 * moveMs), 1)
+      assert.equal(world.establish().serverId, preferred.serverId)
+    })
+
+  it('need not reach an observer that is down', () => {
+    const { world, movesAfter } = start({ observerIds: [4] })
+    world.machines[3].crash()
+    assert.equal(movesAfter(2 * moveMs), 1)
+  })
+
+  it('may lead to an observer without quorate.leaderZone', () => {
+    const { movesAfter } = start({
+      observerIds: [4],
+      leaderZoneOf: (id) => (id === 4 ? undefined : { name: 'a', isOwn: id === 1 }),
+    })
+    assert.equal(movesAfter(moveMs), 1)
+  })
+
+  it('must not lose packets, even if most contacts are prompt', () => {
+    const { world, preferred, other, movesAfter, reason, isHarmful } = start()
+    for (let round = 0; round < 20; round++) {
+      const retransmit = world.block(other, preferred)
+      world.run(450)
+      retransmit()
+      assert.equal(movesAfter(1_550), 0)
+    }
+    assert.match(reason(), new RegExp(`link to server ${other.serverId} loses packets`))
+    assert.equal(isHarmful(), true)
+    assert.equal(movesAfter(moveMs), 1)
+  })
+
+  it('may be long', () => {
+    const { world, movesAfter } = start({ tickTimeMs: 2_000 })
+    Object.assign(world.network.conditions, { latencyLeastUs: 140_000, latencyMostUs: 150_000 })
+    assert.equal(movesAfter(15 * moveMs), 1)
+  })
+})
+
+describe('a successor’s settings', () => {
+  const differences = {
+    extendedTypesEnabled: { extendedTypesEnabled: false },
+    'jute.maxbuffer': { juteMaxBuffer: 1_024 },
+    enforceQuota: { enforceQuota: true },
+  }
+  for (const [key, options] of Object.entries(differences))
+    it(`must not differ from the leader’s in ${key}`, () => {
+      const { movesAfter, reason, isHarmful } = start({
+        replicaOf: (id) => (id === 1 ? options : {}),
+      })
+      assert.equal(movesAfter(2 * moveMs), 0)
+      assert.ok(reason().endsWith(`it differs from this server in ${key}.`))
+      assert.equal(isHarmful(), true)
+    })
+
+  it('may differ where they concern only that server', () => {
+    const { movesAfter } = start({
+      replicaOf: (id) => ({ snapCount: 1_000 * id, maxSessionTimeoutMs: 9_000 * id }),
+    })
+    assert.equal(movesAfter(moveMs), 1)
   })
 })
 

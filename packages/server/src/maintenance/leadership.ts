@@ -45,6 +45,11 @@ interface LedGroup {
 const rootGroup = 0
 const pollMs = 5
 const transferMsMin = 10_000
+/** A stop waits for the check. A member takes a second to report a slow disk, and the rest is for the link to it. */
+const successorCheckMsMax = 2_000
+
+/** The order of successors. `doubted`: it has not answered, or is in `quorate.leaderZone` but has failed its check. */
+const Tier = { preferred: 0, ordinary: 1, doubted: 2 } as const
 
 export class Leadership {
   readonly #parts: LeadershipParts
@@ -131,6 +136,15 @@ export class Leadership {
     )
   }
 
+  /** Whether there is evidence that a voter in `quorate.leaderZone` would be a bad leader. */
+  isHarmfulSuccessor(serverId: number): Promise<boolean> {
+    const { driver } = this.#parts
+    const { promise, resolve } = Promise.withResolvers<boolean>()
+    const timer = setTimeout(resolve, successorCheckMsMax, false).unref()
+    driver.enter(() => driver.replica.isHarmfulSuccessor(serverId, resolve))
+    return promise.finally(() => clearTimeout(timer))
+  }
+
   async #transferOwn(requested: number | undefined): Promise<Transfer> {
     const from = this.#serverId
     const term = this.#term
@@ -196,17 +210,25 @@ export class Leadership {
       : 'it is not connected to the leader as a voter'
   }
 
-  /** Returns a function that picks among successors: first by having answered, then by `quorate.leaderZone`, then by the fewest picks. */
+  /** Returns a function that picks among successors: first by {@link Tier}, then by the fewest picks. */
   async #chooser(
     ids: readonly number[],
   ): Promise<(successors: readonly number[]) => number | undefined> {
     const presenceById = await this.#parts.peers.survey(ids)
     for (const id of ids) if (presenceById.get(id) === 'unreachable') this.#portlessIds.add(id)
+    const hasChoice = presenceById.size > 1
+    const tierById = new Map<number, number>()
+    await Promise.all(
+      Array.from(presenceById, async ([id, presence]) =>
+        tierById.set(
+          id,
+          hasChoice && presence === 'active' ? await this.#tierOf(id) : Tier.doubted,
+        ),
+      ),
+    )
     const picked: number[] = []
-    const tier = (id: number): number =>
-      presenceById.get(id) === 'active' ? Number(this.#parts.peers.outsideIds.has(id)) : 2
     const rank = (id: number): number =>
-      tier(id) * ids.length + picked.filter((it) => it === id).length
+      tierById.get(id)! * ids.length + picked.filter((it) => it === id).length
     return (successors) => {
       const [best] = successors
         .filter((id) => presenceById.get(id) !== 'draining')
@@ -214,6 +236,13 @@ export class Leadership {
       if (best !== undefined) picked.push(best)
       return best
     }
+  }
+
+  async #tierOf(serverId: number): Promise<number> {
+    const { ensemble, peers } = this.#parts
+    if (ensemble.config.leaderZone === undefined || peers.outsideIds.has(serverId))
+      return Tier.ordinary
+    return (await this.isHarmfulSuccessor(serverId)) ? Tier.doubted : Tier.preferred
   }
 
   async #led(): Promise<LedGroup[]> {

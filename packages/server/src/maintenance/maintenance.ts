@@ -157,7 +157,10 @@ export class Maintenance {
     return presence === 'draining' || presence === 'silent'
   }
 
-  /** Whether a member would pass a leadership on, because it drains or is outside `quorate.leaderZone` unlike one of the `voters`. */
+  /**
+   * Whether a member should not be given a leadership: it drains, is outside `quorate.leaderZone` unlike one of the `voters`, or is inside
+   * it and would be a bad leader.
+   */
   async declinesLeadership(serverId: number, voters?: readonly number[]): Promise<boolean> {
     const config = this.#parts.ensemble?.config
     const isOutside = (id: number): boolean =>
@@ -165,7 +168,10 @@ export class Maintenance {
         ? config.leaderZone?.isOwn === false
         : this.#peers?.outsideIds.has(id) === true
     if (await this.isDraining(serverId)) return true
-    if (!isOutside(serverId)) return false
+    if (!isOutside(serverId))
+      return (
+        serverId !== config?.serverId && !!(await this.#leadership?.isHarmfulSuccessor(serverId))
+      )
     if (voters === undefined) return true
     await this.#peers?.survey(voters.filter((id) => id !== serverId && id !== config?.serverId))
     return !voters.every(isOutside)

@@ -83,11 +83,11 @@ export class ChangePeers {
     })
   }
 
-  accept(link: PeerLink, extra?: Answerer): PeerLinkListener {
+  accept(link: PeerLink, extra: readonly Answerer[] = []): PeerLinkListener {
     if (this.#served.size === servedLinksMax) this.#served.values().next().value!.close()
     const served = new ServedLink(link, {
       driver: this.#host.driver,
-      answerers: this.#answerers.concat(this.#host.digests?.answerer ?? [], extra ?? []),
+      answerers: this.#answerers.concat(this.#host.digests?.answerer ?? [], extra),
       isMember: (serverId) => this.#isMember(serverId),
       enforcesGrants: () => this.#host.enforcesGrants(),
       ended: (it) => this.#served.delete(it),
