@@ -38,6 +38,8 @@ export class EnvironmentFiles {
   readonly assignments: Assignment[] = []
   /** The assignments to any variable that are ignored because they depend on a condition. */
   readonly conditionalAssignments: Assignment[] = []
+  /** The last change of each variable. The value is {@link unknownText} after `unset` and under a condition. */
+  readonly changeByVariable: Map<string, Assignment> = new Map()
   readonly notices: ConfigNotice<LogCode>[] = []
   readonly #optionVariables: ReadonlySet<string>
   readonly #readFile: ReadFile
@@ -99,7 +101,8 @@ export class EnvironmentFiles {
   /** @returns whether the command was understood */
   #evaluate({ words, line, isConditional }: ShellCommand, path: string): boolean {
     const [name = 'set', ...rest] = words
-    if (name === 'set') return true
+    // In Windows' shell, `set` assigns a variable.
+    if (name === 'set') return !assignmentPattern.test(unquoteName(rest[0] ?? ''))
     const source = { origin: path, line }
     const isDeclaration = declarations.has(name)
     const operands = isDeclaration ? rest.filter((word) => !/^(-[a-z]+|\w+)$/.test(word)) : words
@@ -111,11 +114,25 @@ export class EnvironmentFiles {
       return true
     }
     if (isConditional) return false
-    if (name === 'unset') for (const variable of rest) this.variables.delete(variable)
-    else if (name === ':') for (const word of rest) expandWord(word, this.variables)
+    if (name === 'unset') for (const variable of rest) this.#unset(variable, source)
+    else if (name === ':') for (const word of rest) this.#assignDefaults(word, source)
     else if (name === '.' || name === 'source') return this.#include(rest[0] ?? '')
     else return false
     return true
+  }
+
+  #unset(variable: string, source: ValueSource): void {
+    if (this.variables.delete(variable))
+      this.changeByVariable.set(variable, { variable, value: unknownText, source })
+  }
+
+  /** Evaluates the `${NAME:=value}` expansions in a word. */
+  #assignDefaults(word: string, source: ValueSource): void {
+    expandWord(word, this.variables)
+    for (const variable of word.match(/(?<=\$\{)\w+(?=:?=)/g) ?? []) {
+      const value = this.variables.get(variable) ?? unknownText
+      this.changeByVariable.set(variable, { variable, value, source })
+    }
   }
 
   #include(word: string): boolean {
@@ -131,6 +148,7 @@ export class EnvironmentFiles {
       // An expansion can assign to variables, so it gets a copy.
       const value = expandWord(word, new Map(this.variables)).slice(0, valueLengthMax)
       this.conditionalAssignments.push({ variable, value, source })
+      this.changeByVariable.set(variable, { variable, value: unknownText, source })
       if (!isOption) this.variables.set(variable, unknownText)
       else this.#warnOfCondition(variable, word, source)
       return
@@ -139,6 +157,7 @@ export class EnvironmentFiles {
     const whole = before + (word.startsWith('(') ? unknownText : expandWord(word, this.variables))
     const value = whole.length > valueLengthMax ? unknownText : whole
     this.variables.set(variable, value)
+    this.changeByVariable.set(variable, { variable, value, source })
     if (!isOption) return
     this.assignments.push({ variable, value, source })
   }

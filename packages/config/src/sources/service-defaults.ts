@@ -1,5 +1,5 @@
 /**
- * Reads the Java options in /etc/default/quorate. Operators write that file as a shell script, but systemd skips its `export` lines and
+ * Reads /etc/default/quorate. Operators write that file as a shell script, but systemd skips its `export` lines and
  * expands no variable. It also accepts lines that a shell would not, and those keep their meaning here. See ADR 75.
  */
 import { resolve } from 'node:path'
@@ -8,6 +8,7 @@ import { type ConfigNotice, describeSource } from '../problems/config-problem.ts
 import { type ReadFile, readTextFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'
 import { type Environment, optionVariables } from './java-options.ts'
+import { applyServiceVariables } from './service-variables.ts'
 import { expandWord, parseShellScript } from './shell-syntax.ts'
 
 const path = '/etc/default/quorate'
@@ -17,8 +18,6 @@ const plainAssignment = new RegExp(
   String.raw`^[ \t]*(\w+)[ \t]*=[ \t]*((?:${quotedPart.source})*)((?:\\.|[^\\\n])*)`,
   'gms',
 )
-/** Node.js and libraries read these before the server could set them. */
-const exportForProcess = /(?<=^\s*export\s+)(?:(?:NODE_|UV_|KRB5|QUORATE_)\w+|TZ|TMPDIR)(?==)/gm
 
 /** The variables that configure a server. The file counts under Quorate's unit, and for that unit's usual zoo.cfg. */
 export function withServiceDefaults(
@@ -73,11 +72,10 @@ export function withServiceDefaults(
     const message = `${name} was read from ${path}.`
     files.notices.push({ level: 'info', code: 'CONFIG_SOURCE_READ', message })
   }
-  for (const name of text.match(exportForProcess) ?? []) {
-    const message = `${path}: systemd ignores the line that exports ${name}. Remove the word "export".`
-    files.notices.push({ level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message })
-  }
-  return { environment, notices: files.notices }
+  const changes = [...files.changeByVariable.values()]
+  const file = { path, lines: text.split('\n'), changes, passed }
+  const { added, notices } = applyServiceVariables(file, given, unitDirectory !== undefined)
+  return { environment: { ...environment, ...added }, notices: [...files.notices, ...notices] }
 }
 
 /** Quotes the plain assignments for a shell, on the same lines. @param passed receives the values that systemd gives them */

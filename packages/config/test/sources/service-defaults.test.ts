@@ -23,7 +23,7 @@ for (const [text, passed, expected = passed] of [
   ['JVMFLAGS = -Da=1 -Db=2  \r\n', '-Da=1 -Db=2'],
   ["; It's off.\n#JVMFLAGS=-Db\nJVMFLAGS=-Da=1 \\\n-Dc=(x;y)", '-Da=1 -Dc=(x;y)'],
   ['JVMFLAGS="-Dp=pa$word`$$ -Dq=\\"a b\\""', '-Dp=pa$word`$$ -Dq="a b"'],
-  ["A=1\nJVMFLAGS='-Dp=$A'", '-Dp=$A'],
+  ["D=1\nJVMFLAGS='-Dp=$D'", '-Dp=$D'],
   ['JVMFLAGS=-Da\nJVMFLAGS=-Db', '-Db'],
   ['export JVMFLAGS="-Da=1"', undefined, '-Da=1'],
   ['JVMFLAGS="-Da=1"\nJVMFLAGS="$JVMFLAGS -Db=2"', '$JVMFLAGS -Db=2', '-Da=1 -Db=2'],
@@ -40,8 +40,9 @@ for (const [text, passed, expected = passed] of [
   it(`the service and a check in a shell read ${JSON.stringify(text)} alike`, () => {
     for (const { environment, notices } of [inUnit(text!, passed), inShell(text!)]) {
       assert.equal(environment['JVMFLAGS'], expected)
+      const others = /\b(?:D|MORE)\b/
       assert.deepEqual(
-        notices.map(({ level }) => level),
+        notices.filter(({ message }) => !others.test(message)).map(({ level }) => level),
         ['info'],
       )
     }
@@ -75,7 +76,7 @@ it('what cannot take effect is reported with its line or name, and without its v
   const messages = inUnit(text)
     .notices.map(({ message }) => message)
     .join('\n')
-  assert.match(messages, /line 4: the assignment to JVMFLAGS.*exports NODE_OPTIONS/s)
+  assert.match(messages, /line 4: the assignment to JVMFLAGS.*line 3: .*NODE_OPTIONS is ignored/s)
   assert.doesNotMatch(messages, /secret/)
   const { notices } = withServiceDefaults({}, usual, () => {
     throw new ConfigError('CONFIG_UNREADABLE', 'Denied.')
