@@ -1,4 +1,4 @@
-/** One standalone server under systemd: an upgrade from 0.7.0, its variables, failed starts and the journal. */
+/** One standalone server under systemd: upgrades, its variables and directories, failed starts and the journal. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
@@ -7,7 +7,8 @@ import { debianPackageAt, dist, shell } from './releases.ts'
 
 const root = await machineRoot()
 await shell(
-  `${dist} --arch x64 --format deb; cp '${await debianPackageAt('6e8d362e')}' old.deb`,
+  `${dist} --arch x64 --format deb; cp '${await debianPackageAt('6e8d362e')}' old.deb
+  cp '${await debianPackageAt('4f1b63d4')}' 0.8.0.deb`,
   join(root, 'root'),
 )
 const machines = new Machines()
@@ -66,7 +67,7 @@ OPTIONS=--set maxClientCnxns=77 --set admin.enableServer=true`
 })
 
 it('the service and its check read shell lines alike, and a reload keeps them', async () => {
-  await dropIn('RuntimeDirectoryPreserve=yes\nRuntimeDirectoryMode=0755')
+  await dropIn('ExecStopPost=\nRuntimeDirectoryMode=0755')
   assert.equal(await run(`${restart}; stat -c %a:%U /run/quorate/defaults`), '600:quorate\n')
   const defaults = `export JVMFLAGS="-Djute.maxbuffer=3000000"
 JVMFLAGS="$JVMFLAGS \\
@@ -108,16 +109,83 @@ it('an invalid configuration fails the restart, and the journal has priorities',
   assert.equal(JSON.parse(await journal('warning', 'key other')).code, 'CONFIG_KEY_UNKNOWN')
 })
 
-it('data in a private temporary directory is refused, unless the real one is mounted', async () => {
+it('each line of the defaults file applies or is named, also for the backup process', async () => {
+  await dropIn('')
+  const defaults = `AWS_EC2_METADATA_DISABLED=true
+export AWS_SECRET_ACCESS_KEY="plum tree"
+Environment="AWS_SESSION_TOKEN=plum"
+AWS_REGION=us-east-1 # plum
+OTEL_SERVICE_NAME='a #b $c'`
+  await write('/etc/default/quorate', defaults.replaceAll('\n', '\r\n'), 600)
+  await configure(`${usual}\nquorate.backup.dir=/var/lib/quorate/backups`)
+  const report = await run(check)
+  for (const named of [/line 2: .*SECRET/, /line 3: .*TOKEN/, /line 4: AWS_REGION/, /3 warnings/])
+    assert.match(report, named)
+  assert.doesNotMatch(report, /plum/)
+  await run(`${restart}
+    until grep -sxz 'AWS_SECRET_ACCESS_KEY=plum tree' /proc/[0-9]*/environ; do sleep 0.2; done`)
+  await run(`sed -i '1s/^/\\xef\\xbb\\xbf/' /etc/default/quorate`)
+  assert.match(await run(check), /line 1: systemd has not passed .*METADATA/)
+  assert.equal(await run('systemctl stop quorate; rm /etc/default/quorate; ls /run/quorate'), '')
+})
+
+it('the check and the server name the place of a relative data directory', async () => {
+  await configure('dataDir=relative')
+  assert.match(await run(check), /dataDir is \/var\/lib\/quorate\/relative \(does not exist\)/)
+  await run(restart)
+  assert.match(await journal('warning', 'dataDir=relative'), /quorate\/relative, which has no data/)
+  await run('systemctl stop quorate; rm -r /var/lib/quorate/relative')
+})
+
+it('a restart keeps data and backups in any directory, whatever the name of the unit', async () => {
+  await run(`cd /etc/systemd/system; cp /usr/lib/systemd/system/quorate.service copy.service
+    ln -s quorate.service.d copy.service.d; install -d -o quorate /home/zk`)
+  await dropIn('ReadWritePaths=/home/zk')
+  for (const [unit, data, logs, backups] of [
+    ['quorate', '/dev/shm', '/home/zk', '/tmp'],
+    ['copy', '/tmp', '/var/tmp', '/dev/shm'],
+    ['quorate', '/run/quorate', '/dev/shm', '/var/tmp'],
+  ]) {
+    const directories = `${data}/data ${logs}/logs ${backups}/backups`
+    await configure(
+      `dataDir=${data}/data\ndataLogDir=${logs}/logs\nquorate.backup.dir=${backups}/backups`,
+    )
+    const output = await run(`systemctl start ${unit}; quorate create /new kept
+      until [ -d ${backups}/backups ]; do sleep 0.2; done; systemctl stop ${unit}; ls -d ${directories}
+      systemctl start ${unit}; quorate get /new; systemctl stop ${unit}; rm -r ${directories}`)
+    assert.match(output, /^kept/m)
+  }
+})
+
+it("0.8.0's unit under another name cannot take data that it would erase", async () => {
+  await run(`dpkg-deb --fsys-tarfile 0.8.0.deb |
+    tar -xO ./usr/lib/systemd/system/quorate.service > /etc/systemd/system/copy.service`)
+  const checkCopy = 'quorate server --check-unit copy'
   for (const setting of ['dataDir=/tmp/zookeeper', `${usual}\ndataLogDir=/var/tmp/log`]) {
     await configure(setting)
-    assert.match(await run(check, 2), /PrivateTmp/)
-    await run(restart, 1)
+    assert.match(await run(checkCopy, 2), /PrivateTmp/)
+    await run('systemctl restart copy', 1)
   }
-  await run('systemctl stop quorate; cp -a /var/lib/quorate /tmp/real')
-  await dropIn('BindPaths=/tmp/real')
+  await run('systemctl stop copy')
+  await configure('dataDir=/dev/shm/zookeeper')
+  assert.match(await run(checkCopy, 2), /RemoveIPC/)
+  assert.match(await run(check), /^warning: dataDir=\S+ is in \/dev\/shm, which a reboot/m)
+  await configure(usual)
+  assert.match(await run(checkCopy), /with no warnings/)
+})
+
+it('data in the private /tmp of a drop-in is refused, unless the real one is mounted', async () => {
+  await run('cp -a /var/lib/quorate /tmp/real')
   await configure('dataDir=/tmp/real\nquorate.backup.dir=/tmp/backups')
+  await dropIn('PrivateTmp=yes')
+  assert.match(await run(check, 2), /PrivateTmp/)
+  await dropIn('PrivateTmp=yes\nBindPaths=/tmp/real')
   assert.match(await run(`${check}; ${restart}; quorate get /app`), /backups .*PrivateTmp.*^kept/ms)
+})
+
+it('another service can run a test server in its private /tmp', async () => {
+  await run(`systemd-run -u agent -p PrivateTmp=yes sh -c 'quorate server --data-dir /tmp/test --client-port 2182 --set admin.enableServer=false & wait'
+    until quorate ls / --server localhost:2182; do sleep 0.2; done; systemctl stop agent`)
 })
 
 it('the server starts by itself once its password file and its volume have arrived', async () => {
@@ -130,4 +198,12 @@ it('the server starts by itself once its password file and its volume have arriv
   assert.match(await run('quorate get /app'), /^kept/)
   await dropIn('')
   assert.match(await run(check, 3), /read-only.*ReadWritePaths/)
+})
+
+it('an upgrade of a running 0.8.0 keeps its data, and no longer hides /tmp', async () => {
+  await configure(usual)
+  await run(`dpkg -i 0.8.0.deb; ${restart}; dpkg -i release/*.deb`)
+  assert.match(await run(check), /dataDir is \/var\/lib\/quorate \(newest snapshot.*no warnings/s)
+  assert.match(await run(`${restart}; quorate get /app`), /^kept/)
+  await run('ls /proc/$(systemctl show --value -p MainPID quorate)/root/tmp/real')
 })

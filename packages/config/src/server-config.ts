@@ -20,7 +20,6 @@ import { type AutopilotConfig, autopilotOf } from './scaling/autopilot-config.ts
 import { ConfigError, type ConfigNotice, printable } from './problems/config-problem.ts'
 import { consensusOf } from './ensemble/consensus-config.ts'
 import { directoriesOf } from './storage/directories.ts'
-import { checkPrivateTmp } from './storage/private-tmp.ts'
 import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble/ensemble-config.ts'
 import { findEnrolment, joinOf } from './scaling/join-config.ts'
 import type { JoinConfig } from './scaling/join-settings.ts'
@@ -264,7 +263,6 @@ function configOf(settings: Settings, reading: ConfigReading) {
   noticeInertKeys(settings, found.isEnsemble)
   const staticAddress = staticClientAddressOf(settings)
   const directories = directoriesOf(settings, reading.bytes)
-  checkPrivateTmp(settings, directories)
   const join = joinOf(settings, found)
   const common = {
     configFile,

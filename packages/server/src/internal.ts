@@ -43,6 +43,7 @@ export {
   resolveState,
   withServiceDefaults,
 } from '@quorate/config/internal'
+export type { ConfigNotice } from '@quorate/config'
 export { loadLibc } from './platform/libc.ts'
 export { ConfigReloader, failedReload, type ReloadOutcome } from './lifecycle/config-reloader.ts'
 export {

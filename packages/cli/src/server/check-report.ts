@@ -22,6 +22,7 @@ import {
   restoredZxidOf,
 } from '@quorate/server/internal'
 import { explainFileError } from '../terminal/file-error.ts'
+import { dataSection } from './found-data.ts'
 
 interface Finding {
   readonly level: string
@@ -86,6 +87,7 @@ export async function checkReport({
       .filter(({ level }) => level === 'info')
       .map((note) => findingLine('note', note))
       .join(''),
+    dataSection(config),
     warningLines(findings),
     verdict,
   ]

@@ -8,6 +8,7 @@ import {
   type LogCode,
   readConfigFile,
   type RunningServer,
+  type ServerConfig,
   ServerError,
   ServerLog,
   startServer,
@@ -15,6 +16,7 @@ import {
 } from '@quorate/server'
 import {
   buildVersion,
+  type ConfigNotice,
   ConfigReader,
   ConfigReloader,
   resolveState,
@@ -23,8 +25,10 @@ import {
 import { type Command, defineCommand } from '../arguments/command.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { type CheckReport, checkReport, warningLines } from './check-report.ts'
+import { relativePathWarnings } from './found-data.ts'
 import { serveLocalReloads } from './local-reload.ts'
 import { type ServerArguments, serverSyntax } from './server-arguments.ts'
+import { checkServiceDirectories, currentService } from './service-directories.ts'
 import { notifyFailure, notifyReady, writesToJournal } from './systemd.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
@@ -43,11 +47,15 @@ async function work(options: ServerArguments, messages: Messages): Promise<numbe
   if (checkedUnit !== undefined)
     return print((await import('./unit-check.ts')).checkUnit(checkedUnit))
   const { environment, notices } = withServiceDefaults(process.env, configFile)
+  // Libraries, threads and child processes read the variables here.
+  for (const [name, value] of Object.entries(environment))
+    if (value !== undefined) process.env[name] ??= value
   let resolved: ReturnType<typeof resolveState>
   try {
     const file = configFile === undefined ? undefined : readConfigFile(configFile)
     const { config, state } = resolveState({ file, environment, flags })
-    resolved = { config, state: { ...state, notices: [...notices, ...state.notices] } }
+    const found = [...notices, ...state.notices, ...serviceWarnings(config)]
+    resolved = { config, state: { ...state, notices: found } }
     if (options.isCheck) return print(await checkReport({ ...resolved.state, config }))
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
@@ -59,6 +67,14 @@ async function work(options: ServerArguments, messages: Messages): Promise<numbe
   }
   const reader = new ConfigReader({ configFile, environment, flags })
   return await serve(resolved, reader, stopRequest(options.stopsWithStdin), messages)
+}
+
+/** @throws ConfigError */
+function serviceWarnings(config: ServerConfig): readonly ConfigNotice<LogCode>[] {
+  const service = currentService(process.env)
+  if (service === undefined) return []
+  const relative = service.isOwnService ? relativePathWarnings(config) : []
+  return [...checkServiceDirectories(config, service), ...relative]
 }
 
 function print({ text, exitCode }: CheckReport): number {

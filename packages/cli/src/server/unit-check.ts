@@ -9,7 +9,7 @@ import type { CheckReport } from './check-report.ts'
 
 /** Settings that run other commands, supervise a server, or remove files that the running service uses. */
 const lifecycleKeys =
-  /^(?:Exec(?:Start|Stop|Reload|Condition)\w*|Type|Restart\w*|RemainAfterExit|SuccessExitStatus|PIDFile|WatchdogSec|RuntimeDirectory|RemoveIPC|\w+Action)=/
+  /^(?:Exec(?:Start|Stop|Reload|Condition)\w*|Type|Restart\w*|RemainAfterExit|SuccessExitStatus|PIDFile|WatchdogSec|RuntimeDirectory(?:Preserve)?|RemoveIPC|\w+Action)=/
 
 /** @throws UsageError */
 export function checkUnit(unit: string): CheckReport {
@@ -59,6 +59,10 @@ export function checkingUnit(
     (line) => !lifecycleKeys.test(line) || /^ExecStartPre=(?:$|.*quorate > defaults)/.test(line),
   )
   const own = ['Type=oneshot', 'RuntimeDirectory=%N', 'StandardError=inherit']
+  // The copy must not remove the service's files, but the check has to know that the service would.
+  const removal = lines.findLast((line) => line.startsWith('RemoveIPC='))
+  if (removal !== undefined)
+    own.push(removal.replace('RemoveIPC', 'Environment=QUORATE_UNIT_REMOVES_IPC'))
   const text = [...kept, ...own, `StandardOutput=append:${report}`, command, ''].join('\n')
   if (!isRunning) return text
   // If the unit now names another user, systemd would take these directories from the running server.

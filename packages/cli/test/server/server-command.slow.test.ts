@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
+import { createServer as createHttpServer } from 'node:http'
 import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
@@ -255,12 +256,37 @@ describe('quorate server', () => {
       /^ {2}jute\.maxbuffer=4194304 +JVMFLAGS in \S+java\.env line 1$/m,
       /^ {2}maxSessionTimeout=14000 +default$/m,
       /^Settings without effect\n {2}ssl\.keyStore\.password=<hidden> /m,
+      /^Data\n {2}dataDir is \/\S+\/data \(does not exist\)$/m,
       /^warning: .*preAllocSize=64M is not valid.*\(CONFIG_VALUE_IGNORED\)$/m,
       /valid for a standalone server, with 2 warnings\.$/,
     ]) {
       assert.match(report, row)
     }
     assert.deepEqual(readdirSync(directory).toSorted(), ['java.env', 'zoo.cfg'])
+  })
+
+  it("gives the backup process the variables that the service's file exports", async () => {
+    const directory = mkdtempSync(join(root, 'unit-'))
+    const requests: string[] = []
+    await using store = createHttpServer((request, response) => {
+      requests.push(request.headers.authorization ?? '')
+      response.writeHead(503).end()
+    }).listen(0, '127.0.0.1')
+    await once(store, 'listening')
+    const keys = 'export AWS_ACCESS_KEY_ID=shop\nexport AWS_SECRET_ACCESS_KEY=walnut\n'
+    writeFileSync(join(directory, 'defaults'), keys)
+    const args = ['--client-port', '0', '--data-dir', join(directory, 'data')]
+    await using server = await launch([...args, '--set=quorate.backup.dir=s3://bucket/a'], {
+      QUORATE_UNIT_DIRECTORY: directory,
+      AWS_ACCESS_KEY_ID: undefined,
+      AWS_SECRET_ACCESS_KEY: undefined,
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_ENDPOINT_URL: `http://127.0.0.1:${(store.address() as { port: number }).port}`,
+      AWS_REGION: 'us-east-1',
+    })
+    await until(() => requests.length > 0)
+    assert.match(requests[0], /Credential=shop\//)
+    assert.doesNotMatch(server.output, /walnut/)
   })
 
   it('says how it is used', async () => {
