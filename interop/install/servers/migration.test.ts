@@ -16,6 +16,8 @@ after(() => machines.stop())
 const blocks = codeBlocksOf('docs/guides/migrate-from-apache.md')
 const healthy = 'until quorate status --server localhost:2181; do sleep 1; done'
 const brokerPid = 'systemctl is-active broker; systemctl show -p MainPID broker'
+const password = 'the-password-of-this-test'
+const value = 'the-value-of-a-node'
 const written: string[] = []
 let brokers: readonly string[] | undefined
 
@@ -23,6 +25,12 @@ function guide(part: string): string {
   const found = blocks.filter(({ text }) => text.includes(part))
   assert.equal(found.length, 1, part)
   return found[0]!.text
+}
+
+/** A script that lists the files in which an account can read the administrator's password or the value of a node. */
+function secretsReadableBy(user: string, group = 'nogroup'): string {
+  return `setpriv --reuid ${user} --regid ${group} --clear-groups \
+    grep -rlsF -D skip -e ${password} -e ${value} /etc /run /tmp /var/{backups,lib,log,tmp} || [ $? -lt 3 ]`
 }
 
 async function onEach(...scripts: readonly string[]): Promise<void> {
@@ -34,7 +42,10 @@ function step(name: string, program: 'java' | 'node', work: () => Promise<void>)
   it(name, async () => {
     await work()
     written.push(`step${10 + written.length}`)
-    await machines.run(`${healthy}; quorate create --parents /app/${written.at(-1)} ''`, 'zk1')
+    await machines.run(
+      `${healthy}; quorate create --parents /app/${written.at(-1)} ${value}`,
+      'zk1',
+    )
     for (const output of await machines.onServers(`quorate shell <<< 'sync /\nls /app'`))
       assert.ok(output.includes(`[${written.join(', ')}]`), output)
     for (const programs of await machines.onServers('readlink /proc/[0-9]*/exe || true'))
@@ -53,20 +64,23 @@ step('ZooKeeper forms an ensemble, with a separate log on one server', 'java', a
     echo \${HOSTNAME#zk} > /tmp/zookeeper/myid; systemctl start broker; dpkg -i release/*.deb`)
 })
 
-step('a shadow finds no difference, and the check refuses data in /tmp', 'java', async () => {
+step('a shadow finds no difference, and the check warns of data in /tmp', 'java', async () => {
   await machines.run(guide('quorate shadow').replace('24h', '10s'), 'zk1')
   await machines.onServers(`mkdir /etc/systemd/system/quorate.service.d; cd $_
     echo '${guide('[Service]')}' > override.conf
     [ $HOSTNAME != zk3 ] || echo ReadWritePaths=/var/log/zookeeper >> override.conf
     systemctl daemon-reload`)
-  const refusal = await machines.run('quorate server --check-unit quorate', 'zk1', 2)
-  assert.match(refusal, /dataDir=\/tmp\/zookeeper .*PrivateTmp/)
+  const report = await machines.run('quorate server --check-unit quorate', 'zk1')
+  assert.match(report, /dataDir is \/tmp\/zookeeper \(newest snapshot.*^warning: .*a reboot/ms)
 })
 
 step('the data leaves /tmp, and the servers are prepared', 'java', async () => {
   await onEach(guide('/tmp/zookeeper'), 'rm -r /tmp/zookeeper', guide('/tmp/zookeeper'))
-  await onEach('echo the-password-of-this-test > admin-password', guide('adminPasswordFile'))
+  await machines.onServers('apt-mark showauto | grep -x zookeeper')
+  await onEach(`echo ${password} > admin-password`, guide('adminPasswordFile'))
   await machines.run(guide('/var/backups/zookeeper'), 'zk1')
+  await machines.run(`grep -r ${value} /var/backups/zookeeper`, 'zk1')
+  assert.equal(await machines.run(secretsReadableBy('nobody'), 'zk1'), '')
 })
 
 step('a start beside the running ZooKeeper changes none of its files', 'java', async () => {
@@ -91,6 +105,12 @@ step('each server is migrated again, and has an administrator', 'node', async ()
   await machines.run(guide('users list'), 'zk1')
 })
 
+step('apt autoremove --purge keeps the data, even without zookeeperd', 'node', async () => {
+  await machines.onServers('apt autoremove --purge -y')
+  await machines.run('apt purge -y zookeeperd; apt autoremove --purge -y', 'zk1')
+  await machines.onServers('ls /etc/zookeeper/conf/zoo.cfg /var/lib/zookeeper/version-2/snapshot.*')
+})
+
 step('the purge is withheld while the service needs the package', 'node', async () => {
   await machines.run(purge, 'zk1', 1)
   await machines.run('ls /etc/zookeeper/conf/zoo.cfg', 'zk1')
@@ -103,6 +123,9 @@ step('nothing moves while a volume is mounted in the data directory', 'node', as
 })
 
 step("the files move to Quorate's paths, and a repetition changes nothing", 'node', async () => {
+  await machines.onServers(
+    `echo ${password} | install -g zookeeper -m 640 /dev/stdin /etc/zookeeper/conf/jaas.conf`,
+  )
   await onEach(guide('--from=zookeeper'), guide('daemon-reload'))
   await machines.run(guide('--from=zookeeper'), 'zk1', 1)
 })
@@ -113,9 +136,15 @@ step('the purge is withheld while the data is also mounted at an old path', 'nod
   await machines.run('umount /var/log/zookeeper', 'zk1')
 })
 
-step('ZooKeeper is purged without stopping Quorate', 'node', async () => {
+step('the purge neither stops Quorate nor leaves a secret to another user', 'node', async () => {
   const pids = await machines.onServers('systemctl show -p MainPID quorate')
-  await machines.onServers(`${purge}; ! id zookeeper`)
+  const scripts = [
+    'uid=$(id -u zookeeper); gid=$(id -g zookeeper)',
+    `${purge} > /dev/null 2>&1; if id zookeeper 2> /dev/null; then exit 1; fi`,
+    secretsReadableBy('$uid', '$gid'),
+    secretsReadableBy('nobody'),
+  ]
+  assert.deepEqual(await machines.onServers(scripts.join('\n')), ['', '', ''])
   assert.deepEqual(await machines.onServers('systemctl show -p MainPID quorate'), pids)
 })
 
@@ -135,7 +164,7 @@ step('the dependent unit starts Quorate, with its settings and files', 'node', a
 it('the standalone server that Debian ships is migrated, and its package purged', async () => {
   await machines.run(`dpkg -i release/*.deb; quorate create /app kept; mkdir /etc/systemd/system/quorate.service.d
     echo '${guide('[Service]')}' > $_/override.conf; systemctl daemon-reload
-    echo the-password-of-this-test > admin-password`)
+    echo ${password} > admin-password`)
   const prepare = ['/tmp/zookeeper', 'adminPasswordFile', '/var/backups/zookeeper']
   for (const part of [...prepare, 'disable zookeeper', '--from=zookeeper', 'daemon-reload'])
     await machines.run(guide(part))

@@ -33,6 +33,7 @@ function placesOf(member: EnsembleMember): readonly (readonly [string, string])[
     ['quorate status', 'quorate status --timeout 20000 --max-lag 1000000'],
     ['server --check-unit quorate', `${serviceArguments.join(' ')} --check`],
     ['-o zookeeper', `-o ${userInfo().username}`],
+    ['-o root', `-o ${userInfo().username}`],
     ['-R zookeeper:', `-R ${userInfo().username}:`],
     ['~/', `${dirname(directory)}/`],
     ['/etc/zookeeper/admin-password', join(directory, 'admin-password')],
@@ -56,8 +57,9 @@ const quorateService: ServerKind = {
   command: (file) => quorate.commandLine(serviceArguments.with(1, file), { properties: cleanup }),
 }
 
-/** What a member's service manager does. */
+/** What a member's service manager and package manager do. */
 const serviceCommands: Readonly<Record<string, (member: EnsembleMember) => Promise<void>>> = {
+  'apt-mark manual zookeeper': () => Promise.resolve(),
   'systemctl disable zookeeper': () => Promise.resolve(),
   'systemctl disable quorate': () => Promise.resolve(),
   'systemctl stop --job-mode=ignore-dependencies zookeeper': (member) => stop(member, 'apache'),
