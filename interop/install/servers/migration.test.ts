@@ -76,6 +76,7 @@ step('a shadow finds no difference, and the check warns of data in /tmp', 'java'
 
 step('the data leaves /tmp, and the servers are prepared', 'java', async () => {
   await onEach(guide('/tmp/zookeeper'), 'rm -r /tmp/zookeeper', guide('/tmp/zookeeper'))
+  await machines.run('apt-mark auto zookeeperd', 'zk2')
   await machines.onServers('apt-mark showauto | grep -x zookeeper')
   await onEach(`echo ${password} > admin-password`, guide('adminPasswordFile'))
   await machines.run(guide('/var/backups/zookeeper'), 'zk1')
@@ -107,8 +108,10 @@ step('each server is migrated again, and has an administrator', 'node', async ()
 
 step('apt autoremove --purge keeps the data, even without zookeeperd', 'node', async () => {
   await machines.onServers('apt autoremove --purge -y')
-  await machines.run('apt purge -y zookeeperd; apt autoremove --purge -y', 'zk1')
-  await machines.onServers('ls /etc/zookeeper/conf/zoo.cfg /var/lib/zookeeper/version-2/snapshot.*')
+  await machines.run('apt remove -y zookeeperd; apt autoremove --purge -y', 'zk1')
+  await machines.onServers(
+    'ls /etc/{zookeeper/conf/zoo.cfg,default/zookeeper} /var/lib/zookeeper/version-2/snapshot.*',
+  )
 })
 
 step('the purge is withheld while the service needs the package', 'node', async () => {
@@ -125,6 +128,10 @@ step('nothing moves while a volume is mounted in the data directory', 'node', as
 step("the files move to Quorate's paths, and a repetition changes nothing", 'node', async () => {
   await machines.onServers(
     `echo ${password} | install -g zookeeper -m 640 /dev/stdin /etc/zookeeper/conf/jaas.conf`,
+  )
+  await machines.run(
+    `chown :zookeeper /etc/zookeeper; chmod 750 /etc/zookeeper; chmod 644 /etc/zookeeper/conf/jaas.conf`,
+    'zk2',
   )
   await onEach(guide('--from=zookeeper'), guide('daemon-reload'))
   await machines.run(guide('--from=zookeeper'), 'zk1', 1)

@@ -130,16 +130,22 @@ OTEL_SERVICE_NAME='a #b $c'`
 })
 
 it('the check and the server name the place of a relative data directory', async () => {
-  await configure('dataDir=relative')
-  assert.match(await run(check), /dataDir is \/var\/lib\/quorate\/relative \(does not exist\)/)
+  await configure('dataDir=relative/data')
+  assert.match(
+    await run(check),
+    /dataDir is \/var\/lib\/quorate\/relative\/data \(does not exist\)/,
+  )
   await run(restart)
-  assert.match(await journal('warning', 'dataDir=relative'), /quorate\/relative, which has no data/)
+  assert.match(
+    await journal('warning', 'dataDir=relative'),
+    /quorate\/relative\/data, which has no data/,
+  )
   await run('systemctl stop quorate; rm -r /var/lib/quorate/relative')
 })
 
 it('a restart keeps data and backups in any directory, whatever the name of the unit', async () => {
   await run(`cd /etc/systemd/system; cp /usr/lib/systemd/system/quorate.service copy.service
-    ln -s quorate.service.d copy.service.d; install -d -o quorate /home/zk`)
+    install -d -o quorate /home/zk; mkdir copy.service.d; cp quorate.service.d/override.conf $_`)
   await dropIn('ReadWritePaths=/home/zk')
   for (const [unit, data, logs, backups] of [
     ['quorate', '/dev/shm', '/home/zk', '/tmp'],

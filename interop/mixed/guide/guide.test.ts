@@ -59,7 +59,7 @@ const quorateService: ServerKind = {
 
 /** What a member's service manager and package manager do. */
 const serviceCommands: Readonly<Record<string, (member: EnsembleMember) => Promise<void>>> = {
-  'apt-mark manual zookeeper': () => Promise.resolve(),
+  'apt-mark manual zookeeper zookeeperd': () => Promise.resolve(),
   'systemctl disable zookeeper': () => Promise.resolve(),
   'systemctl disable quorate': () => Promise.resolve(),
   'systemctl stop --job-mode=ignore-dependencies zookeeper': (member) => stop(member, 'apache'),
