@@ -10,6 +10,7 @@ import { registerOpenApi } from './open-api.ts'
 import { registerBackups } from './maintenance/backup-routes.ts'
 import { registerReload } from './maintenance/reload-routes.ts'
 import { registerMaintenance } from './maintenance/routes.ts'
+import { registerSettings } from './maintenance/settings-routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
@@ -37,6 +38,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
     registerMaintenance,
     registerBackups,
     registerReload,
+    registerSettings,
     registerSessions,
     registerTraffic,
     registerAccess,

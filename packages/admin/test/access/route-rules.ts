@@ -60,7 +60,11 @@ export const rulesByRoute: Readonly<Record<string, Rule>> = {
   'GET /v1/partitions/units': partitions,
   'POST /v1/partitions/moves': { ...partitions, body: { unit: root, to: 1 }, isSilent: true },
   ...each('open', 'GET /', 'livez readyz metrics commands'),
-  ...each('open', 'GET /v1/', 'openapi.json ensemble series autopilot drain backups sessions'),
+  ...each(
+    'open',
+    'GET /v1/',
+    'openapi.json ensemble series autopilot drain backups sessions settings',
+  ),
   ...each('administrator', 'GET /v1/', 'access access/report'),
   ...each('administrator', 'POST /v1/', 'leader/transfer drain backups reload access/users'),
   ...each('administrator', 'PUT /v1/', 'limits access/mode access/grants access/revocations'),

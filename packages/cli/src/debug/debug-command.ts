@@ -1,20 +1,24 @@
 /** `quorate debug`: one archive for a bug report. */
 import { gzipSync } from 'node:zlib'
+import { reasonOf } from '@quorate/data-tools/reporting'
 import { printableText } from '@quorate/log'
 import { buildVersion } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
 import { PrivateFile } from '../backup/private-file.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { statusSyntax } from '../status/status-arguments.ts'
 import { statusJson, statusLines } from '../status/status-report.ts'
+import { unlessClosed, writeOutput } from '../terminal/text-output.ts'
 import { collect, type Collection } from './ensemble-files.ts'
 import { redactedJson, redactedText } from './redaction.ts'
 import { tar } from './tar.ts'
+import { defaultUnit, unitFiles } from './unit-files.ts'
 
-const disclosure = `The archive has no node values, passwords, keys or session IDs, and no server logs.
-It does have host names, addresses, account and certificate names, file paths and
-some node paths. Read it before you share it.`
+const disclosure = `The archive has no node values, passwords, keys or session IDs, and of the logs only
+a local unit's last warnings. It does have host names, addresses, account and
+certificate names, file paths and some node paths. Read it before you share it.`
 
 const { json: _, ...statusOptions } = statusSyntax.options
 
@@ -25,12 +29,19 @@ const syntax = defineSyntax({
 metrics, recent events and versions of every member. It finds the members and logs
 in as "quorate status" does, needs no quorum, and lists what it could not get.
 
+If this machine's systemd unit is not active, or no server answers, it adds the unit's
+state, its last warnings and the result of "quorate server --check-unit". Use sudo for that.
+
 ${disclosure}`,
   operandsMax: Infinity,
   options: {
     output: {
       value: 'FILE',
-      help: 'the archive, which must not exist (default: quorate-debug-TIME.tar.gz)',
+      help: 'the archive, which must not exist, or - for standard output (default: quorate-debug-TIME.tar.gz)',
+    },
+    unit: {
+      value: 'NAME',
+      help: `the server's systemd unit on this machine, to add even if it is active (default: ${defaultUnit})`,
     },
     ...statusOptions,
     timeout: {
@@ -43,28 +54,39 @@ ${disclosure}`,
   exitCodes: {
     0: 'the archive was written, even if parts are missing',
     1: 'it failed',
-    4: 'no server answered',
+    4: 'no server answered, but the archive was written',
   },
-  parse({ output, ...values }, operands, line) {
-    if (output === '' || output === '-' || operands.some((it) => /\.t?gz$/.test(it)))
+  parse({ output, unit, ...values }, operands, line) {
+    if (output === '' || operands.some((it) => /\.t?gz$/.test(it)))
       throw new Error('Name the archive with --output FILE.')
-    return { ...statusSyntax.parse(values as never, operands, line), output }
+    if (output === '-' && process.stdout.isTTY)
+      throw new Error(
+        'The archive is binary, and standard output is a terminal. Redirect it, and omit -t from "docker exec" or "kubectl exec".',
+      )
+    if (unit !== undefined && !/^[\w:.@\\-]+$/.test(unit))
+      throw new Error(`--unit ${JSON.stringify(unit)} is not the name of a systemd unit.`)
+    return { ...statusSyntax.parse(values as never, operands, line), output, unit }
   },
 })
 
-export const run: Command = defineCommand(syntax, async (options, { say, warn }) => {
+export const run: Command = defineCommand(syntax, async (options, { say, warn }, output) => {
   const security = await loadConnectionSecurity(options.connection, process.env, warn)
   const time = new Date()
   const root = `quorate-debug-${time.toISOString().replaceAll(/[-:.]/g, '')}`
   const path = options.output ?? `${root}.tar.gz`
-  const file = PrivateFile.beside(path)
+  const file = path === '-' ? undefined : PrivateFile.beside(path)
   try {
-    const collection = await collect(options, { ...security, timeoutMs: options.timeoutMs })
-    const { status, filesByMember } = collection
+    const { unit, timeoutMs } = options
+    const collection = await collect(options, { ...security, timeoutMs })
+    const { status } = collection
+    const hasAnyAnswered = status.health !== 'unreachable'
+    const filesByMember = new Map(collection.filesByMember)
+    const local = unitFiles({ unit, hasAnyAnswered, timeoutMs })
+    if (local !== undefined) filesByMember.set(`local unit ${unit ?? defaultUnit}`, local)
     const summary = [
       ...statusLines(status),
       '',
-      ...missingLines(collection),
+      ...missingLines(filesByMember),
       ...disclosure.split('\n'),
     ].map(redactedText)
     const origin = `Written at ${time.toISOString()} by quorate ${buildVersion}, Node ${process.version}, ${process.platform} ${process.arch}.`
@@ -77,16 +99,35 @@ export const run: Command = defineCommand(syntax, async (options, { say, warn })
       for (const [name, { text }] of files)
         if (text !== undefined) textByPath.set(`${root}/${folder}/${name}`, text)
     }
-    file.write(gzipSync(tar(textByPath, time)))
-    file.publish(path)
-    for (const line of [...summary, '', `Wrote ${path} with ${textByPath.size} files.`]) say(line)
-    return status.health === 'unreachable' ? 4 : 0
+    const archive = gzipSync(tar(textByPath, time))
+    if (file === undefined) {
+      pipeArchive(archive)
+      for (const line of summary) unlessClosed(() => output.notice(printableText(line)))
+      warn(`Wrote the archive to standard output, with ${textByPath.size} files.`)
+    } else {
+      file.write(archive)
+      file.publish(path)
+      for (const line of [...summary, '', `Wrote ${path} with ${textByPath.size} files.`]) say(line)
+    }
+    return hasAnyAnswered ? 0 : 4
   } finally {
-    file.close()
+    file?.close()
   }
 })
 
-function missingLines({ filesByMember }: Collection): readonly string[] {
+function pipeArchive(archive: Uint8Array): void {
+  try {
+    writeOutput(archive)
+  } catch (error) {
+    // With the cause attached, a closed pipe would count as a success.
+    throw new DataToolError(
+      'OUTPUT_UNWRITABLE',
+      `The archive on standard output is incomplete: ${reasonOf(error)}.`,
+    )
+  }
+}
+
+function missingLines(filesByMember: Collection['filesByMember']): readonly string[] {
   return [...filesByMember].flatMap(([member, files]) => {
     const missing = [...files.keys()].filter((name) => files.get(name)!.text === undefined)
     const namesByProblem = Map.groupBy(missing, (name) => files.get(name)!.problem)

@@ -21,6 +21,7 @@ const sources: readonly (readonly [file: string, path: string, fallback?: Word])
   ['configuration.json', 'configuration', 'conf'],
   ['zoo-cfg.json', 'initial_configuration'],
   ['settings.json', 'system_properties'],
+  ['effective-settings.json', '/v1/settings'],
   ['ensemble.json', '/v1/ensemble'],
   ['timeline.json', '/v1/timeline'],
   ['load.json', '/v1/series'],

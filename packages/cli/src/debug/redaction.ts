@@ -9,8 +9,26 @@ const patterns: readonly RegExp[] = [
   /(session )0x[\da-f]+/gi,
 ]
 
+/** A check and a log also quote what they could not understand, and may name a session in any form. */
+const outputPatterns: readonly RegExp[] = [
+  /(\b[A-Z][A-Z\d_]+=).+/g,
+  /(unknown key )\S+/g,
+  /(, ignoring: ).+/g,
+  /(session(?:Id)?["':= ]+)0x[\da-f]+/gi,
+  // A zxid is shorter, unless its epoch is above 65,535.
+  /(\b)0x[\da-f]{13,}/g,
+]
+
+export function redactedOutput(text: string): string {
+  return redactedText(hide(text, outputPatterns))
+}
+
 export function redactedText(text: string): string {
-  return patterns.reduce((rest, pattern) => rest.replace(pattern, '$1<hidden>'), text)
+  return hide(text, patterns)
+}
+
+function hide(text: string, secrets: readonly RegExp[]): string {
+  return secrets.reduce((rest, pattern) => rest.replace(pattern, '$1<hidden>'), text)
 }
 
 export function redactedJson(json: unknown): string {

@@ -4,6 +4,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
+import { serverSettingsSchema } from '@quorate/admin/contract'
 import { creatorAcl, digestId, ZooKeeper } from '@quorate/client'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { freePorts } from '../../../../harness/ports.ts'
@@ -53,9 +54,41 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const)
     assert.match(broken.summary, new RegExp(`No quorum[^]*${second}:\n.*connection refused`))
     assert.match(broken.read(observer, 'timeline.json'), /"durationMs": null/)
     assert.match(broken.read(observer, 'settings.json'), /4lw.commands.whitelist/)
+    for (const member of [first, observer]) {
+      assert.match(broken.read(member, 'effective-settings.json'), /"syncLimit": "\d+"/)
+      assert.ok(!broken.namesOf(member).includes('configuration.json'))
+    }
     assert.doesNotMatch((await debug(first, '--no-discover')).summary, new RegExp(observer))
     assert.equal((await debug(second)).code, 4)
   })
+
+it('has the settings of a server that is waiting to join', async (t) => {
+  const [port, adminPort, quorumPort, electionPort, absentPort] = await freePorts(5)
+  const server = await quorate.start(
+    [
+      ['server', '--join', `127.0.0.1:${absentPort}`, '--data-dir', join(scratch, 'joiner')],
+      ['--client-address', '127.0.0.1', '--client-port', `${port}`],
+      ['--advertise', `127.0.0.1:${quorumPort}:${electionPort}`],
+      ['--join-secret-file', file('secret', 'canary of the test cluster\n')],
+      ['--set', `admin.serverPort=${adminPort}`, '--set', 'tickTime=1700'],
+      ['--set', 'ssl.keyStore.password=canary-store'],
+    ].flat(),
+  )
+  t.after(() => server.kill())
+  const address = `127.0.0.1:${port}`
+  const { read, everything } = await eventually(
+    { what: 'the port', timeoutMs: 60_000 },
+    async () => {
+      const result = await debug(address)
+      return result.code === 0 ? result : undefined
+    },
+  )
+  const found = serverSettingsSchema.parse(JSON.parse(read(address, 'effective-settings.json')))
+  assert.equal(found.inEffect['tickTime'], '1700')
+  assert.match(found.origins['tickTime'], /--set/)
+  assert.equal(found.withoutEffect['ssl.keyStore.password'], '<hidden>')
+  assert.doesNotMatch(everything, /canary/)
+})
 
 it('falls back on four-letter words without an admin server, and never replaces a file', async () => {
   await using server = await startServer({ settings: { '4lw.commands.whitelist': 'mntr' } })

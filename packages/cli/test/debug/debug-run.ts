@@ -1,7 +1,7 @@
 /** Runs `quorate debug`, and unpacks its archive with the system's tar. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { run } from '../../src/debug/debug-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -9,18 +9,39 @@ import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 
+/** A search path on which these shell scripts replace the machine's programs. */
+export function pathWith(scriptsByProgram: Readonly<Record<string, string>>): string {
+  const directory = mkdtempSync(join(scratch, 'bin-'))
+  for (const [name, script] of Object.entries(scriptsByProgram))
+    writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  return directory + delimiter + process.env['PATH']
+}
+
+export const withoutUnit = { systemctl: 'echo "No files found for $3.service." >&2; exit 1' }
+
+export function archivePath(): string {
+  return join(mkdtempSync(join(scratch, 'run-')), 'debug.tar.gz')
+}
+
+/** Runs the command in this process, as on a machine without a unit. */
 export async function debug(...args: readonly string[]) {
-  const directory = mkdtempSync(join(scratch, 'run-'))
-  const path = join(directory, 'debug.tar.gz')
+  const path = archivePath()
+  const { PATH } = process.env
+  process.env['PATH'] = pathWith(withoutUnit)
+  using _ = { [Symbol.dispose]: () => void (process.env['PATH'] = PATH) }
   const result = await runTool(run, ['--timeout', '1m', '--output', path, ...args])
+  const archive = unpack(path)
+  return { ...result, ...archive, path, everything: archive.everything + result.output }
+}
+
+export function unpack(path: string) {
+  const directory = dirname(path)
   execFileSync('tar', ['-xzf', path, '-C', directory, '--strip-components=1'])
-  const folderOf = (address: string): string => join(directory, address.replace(':', '_'))
+  const folderOf = (member: string): string => join(directory, member.replaceAll(/[: ]/g, '_'))
   return {
-    ...result,
-    path,
-    everything: gunzipSync(readFileSync(path)).toString() + result.output,
+    everything: gunzipSync(readFileSync(path)).toString(),
     summary: readFileSync(join(directory, 'summary.txt'), 'utf8'),
-    namesOf: (address: string) => readdirSync(folderOf(address)).toSorted(),
-    read: (address: string, name: string) => readFileSync(join(folderOf(address), name), 'utf8'),
+    namesOf: (member: string) => readdirSync(folderOf(member)).toSorted(),
+    read: (member: string, name: string) => readFileSync(join(folderOf(member), name), 'utf8'),
   }
 }

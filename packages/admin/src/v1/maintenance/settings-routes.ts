@@ -1,0 +1,20 @@
+/** `/v1/settings`. Unlike ZooKeeper's commands, it also answers without a quorum, and while the server joins or loads its data. */
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { type ServerSettings, serverSettingsSchema } from '../contract/settings.ts'
+
+const schema = {
+  summary: "This server's settings, with secrets hidden",
+  response: { 200: serverSettingsSchema },
+}
+
+export function registerSettings(app: AdminApp, context: AdminContext): void {
+  app.get('/v1/settings', { schema }, () => {
+    const view: ServerSettings = { inEffect: {}, withoutEffect: {}, origins: {} }
+    const settings = context.reloader?.state.settings ?? context.settings
+    for (const { name, value, origin, isInEffect } of settings) {
+      view[isInEffect ? 'inEffect' : 'withoutEffect'][name] = value
+      if (origin !== undefined) view.origins[name] = origin
+    }
+    return view
+  })
+}
