@@ -1,6 +1,6 @@
 /** A real server with scheduled backups in this process, and the disasters that can befall it. Each write adds one numbered node. */
 import * as fs from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import type { StoredBackup } from '@quorate/log/internal'
@@ -43,10 +43,13 @@ export class BackedUpServer {
   isMounted = true
   /** The comparison triples the time of a restore. */
   comparesWithBucket = true
+  /** The backup directory waits for this before each step of its work. */
+  beforeCall: (name: string) => Promise<void> = () => Promise.resolve()
   readonly #lines: string
   readonly #calls: Promise<unknown>[] = []
   #server: RunningServer | undefined
-  #writeCount = 0
+  /** The node of each write. */
+  readonly #paths: string[] = []
 
   /** @param lines with `quorate.consensus`, the server is an ensemble of one member, and each start begins an epoch */
   static async start(t: TestContext, lines = ''): Promise<BackedUpServer> {
@@ -72,7 +75,9 @@ export class BackedUpServer {
       dataDirectories: [],
     })
     const call = (name: keyof BackupDirectory, ...args: unknown[]): Promise<unknown> => {
-      const work = Promise.resolve().then((): unknown => Reflect.apply(files[name], files, args))
+      const work = this.beforeCall(name).then((): unknown =>
+        Reflect.apply(files[name], files, args),
+      )
       this.#calls.push(work)
       return work.catch((error: unknown) => Promise.reject(new DirectoryError(String(error))))
     }
@@ -120,10 +125,28 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
     for (const path of this.state.length === 0 ? ['/t', '/t/u'] : [])
       await zk.createIfAbsent(path, '')
     if (this.#lines.includes(partitioned)) await placed(this.#server!, ['/t/u'])
-    for (let i = 0; i < count; i++) {
-      await zk.create(`/t/u/${++this.#writeCount}`, '')
-      this.state = [...this.state, this.#writeCount]
-    }
+    for (let i = 0; i < count; i++) await this.writeBelow(zk, '/t/u')
+  }
+
+  async writeBelow(zk: ZooKeeper, parent: string): Promise<void> {
+    const path = `${parent}/${this.#paths.length + 1}`
+    const number = this.#paths.push(path)
+    await zk.create(path, '')
+    this.state = [...this.state, number]
+  }
+
+  /** Waits until a checkpoint of the root group includes the last write. */
+  async checkpointed(zk: ZooKeeper): Promise<void> {
+    const path = this.#paths.at(-1)!
+    const { czxid } = (await zk.exists(path))!
+    const { placement } = this.#server!.operations!.partitions!.node
+    const group = placement.units.get(dirname(path))?.group ?? 0
+    await until(() => (placement.checkpoints.at(-1)?.positions[group] ?? 0) >= czxid, wait)
+  }
+
+  /** @returns the data group of each unit */
+  placed(units: readonly string[]): Promise<number[]> {
+    return placed(this.#server!, units)
   }
 
   /** A time by the server's clock that is after all writes so far, and before all later ones. */
@@ -213,14 +236,18 @@ quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.back
 
   async #restore(args: readonly string[], dataDir: string): Promise<Restored> {
     const result = await runTool(run, args)
-    const notices = result.notices.join('\n')
+    // A history that is named, and is the only one, always gets the advice about --epoch.
+    const notices = result.notices.filter((it) => !it.includes('may be a copy')).join('\n')
     if (result.code !== 0) return { state: undefined, notices }
     const folder = join(dataDir, 'version-2')
     const name = fs.readdirSync(folder).find((each) => each.startsWith('snapshot.'))!
     const { znodes } = (await loadBackup(join(folder, name), undefined)).tree
     const find = (path: string): number => znodes.find(utf8Encode(path), 0, path.length)
-    const all = Array.from({ length: this.#writeCount }, (_, i) => i + 1)
-    return { state: all.filter((each) => find(`/t/u/${each}`) !== find('/missing')), notices }
+    const all = Array.from({ length: this.#paths.length }, (_, i) => i + 1)
+    return {
+      state: all.filter((each) => find(this.#paths[each - 1]) !== find('/missing')),
+      notices,
+    }
   }
 
   #dataFiles(includesGroups: boolean): readonly string[] {

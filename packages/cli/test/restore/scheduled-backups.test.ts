@@ -1,16 +1,25 @@
 /** `quorate restore` on a directory of scheduled backups, as the first release with that format wrote it. */
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
-import { join } from 'node:path'
-import { test } from 'node:test'
+import { basename, dirname, join, relative } from 'node:path'
+import { mock, test } from 'node:test'
+import { toolDisk } from '@quorate/data-tools/files'
+import { snapshotName } from '@quorate/log'
 import type { BackupManifest } from '@quorate/log/internal'
 import { epochOf, makeZxid, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { Bucket } from '@quorate/server/internal'
 import { loadBackup } from '../../../data-tools/src/restore/load-source.ts'
 import { run } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { fixturePath, runTool } from '../tool-run.ts'
 import { backupsIn } from './archive.ts'
-import { assertSameFromBucket } from './disk-bucket.ts'
+import {
+  assertSameFromBucket,
+  bucketError,
+  disk,
+  diskBucket,
+  useDiskBucket,
+} from './disk-bucket.ts'
 
 const scratch = scratchFolder()
 /** `/v` is set to 1 and 2, the second backup is taken, and `/v` is set to 3, 4 and 5. */
@@ -113,4 +122,99 @@ test('a second restore continues above the epoch of the first', async () => {
   const later = { fromMs: Date.parse(at('58.000')), untilMs: Date.parse(at('59.000')) }
   const directory = withHistory({ ...later, starts: zxids, ends: zxids })
   assert.equal(await restore(directory, '--to-time', at('55.746')), '1 in 2001')
+})
+
+/** The original history, beside that of an ensemble that was restored from it and has reached epoch 1001. */
+function restoredOnce(zxids: BackupManifest['ends'] = { 0: makeZxid(1_001, 1) }) {
+  const directory = withHistory({ starts: zxids, ends: zxids, isPartitioned: 1 in zxids })
+  const { path, manifest } = backupsIn(directory)[1]
+  const snapshot = join(path, snapshotName(manifest.zxid))
+  return { directory, history: dirname(path), folder: path, snapshot }
+}
+
+async function plan(source: string, ...args: string[]): Promise<{ epoch: number; said: string }> {
+  const target = join(scratch, 'planned')
+  const { output, notices } = await runTool(run, [source, target, '--dry-run', ...args])
+  const zxid = /would have zxid (0x[\da-f]+)/.exec(output)?.[1]
+  return { epoch: zxid === undefined ? 0 : epochOf(Number(zxid)), said: notices.join('\n') }
+}
+
+function linkTo(target: string): string {
+  const link = join(fs.mkdtempSync(join(scratch, 'link-')), 'latest')
+  fs.symlinkSync(target, link)
+  return link
+}
+
+test('a second restore continues above the first, whatever part of a history it names', async () => {
+  const { history, folder, snapshot } = restoredOnce()
+  const expected = { epoch: 2_001, said: '' }
+  using _ = { [Symbol.dispose]: useDiskBucket() }
+  for (const path of [history, `${history}/`, folder, `${folder}/`, snapshot])
+    for (const name of [path, relative('.', path), linkTo(path), disk + path])
+      assert.deepEqual(await plan(name), expected, name)
+  const loose = join(scratch, basename(snapshot))
+  fs.copyFileSync(snapshot, loose)
+  assert.deepEqual(await plan(loose), { epoch: 1_000, said: '' })
+  for (const logs of [folder, join(folder, 'version-2'), disk + folder])
+    assert.deepEqual(await plan(loose, '--logs', logs), expected, logs)
+  assert.match((await plan(history, '--epoch', '1000')).said, /epoch 1001 has been used/)
+})
+
+test('a second restore finds the first from within the history', async (t) => {
+  const { history, folder } = restoredOnce()
+  const before = process.cwd()
+  t.after(() => process.chdir(before))
+  process.chdir(history)
+  for (const name of ['.', basename(folder)]) assert.equal((await plan(name)).epoch, 2_001)
+})
+
+test('a second restore finds the first beside a renamed or linked history', async () => {
+  const { directory, history } = restoredOnce()
+  const renamed = join(directory, 'before-the-outage')
+  fs.renameSync(history, renamed)
+  assert.deepEqual(await plan(renamed), { epoch: 2_001, said: '' })
+  const away = join(fs.mkdtempSync(join(scratch, 'away-')), basename(history))
+  fs.renameSync(renamed, away)
+  fs.symlinkSync(away, history)
+  assert.deepEqual(await plan(history), { epoch: 2_001, said: '' })
+})
+
+test("a second restore continues above the first one's data groups", async () => {
+  const { history } = restoredOnce({ 0: makeZxid(1_001, 1), 1: makeZxid(1_700, 1) })
+  assert.equal((await plan(history)).epoch, 2_700)
+})
+
+test('a history that was copied alone is restored, with advice about the epoch', async () => {
+  const { history } = restoredOnce()
+  const alone = join(fs.mkdtempSync(join(scratch, 'alone-')), basename(history))
+  fs.cpSync(history, alone, { recursive: true })
+  const { epoch, said } = await plan(alone)
+  assert.equal(epoch, 1_000)
+  assert.match(said, /could not be checked. No other history is beside .*--epoch/)
+  assert.deepEqual(await plan(alone, '--epoch', '5000'), { epoch: 5_000, said: '' })
+  for (const top of [dirname(alone), linkTo(dirname(alone))])
+    assert.deepEqual(await plan(top), { epoch: 1_000, said: '' })
+})
+
+test('a history is restored, with advice, if the others cannot be read', async (t) => {
+  const { directory, history } = restoredOnce()
+  const list = toolDisk.list.bind(toolDisk)
+  const denial = t.mock.method(toolDisk, 'list', (path: string) => {
+    if (path === directory) throw Object.assign(new Error('permission denied'), { code: 'EACCES' })
+    return list(path)
+  })
+  using _ = { [Symbol.dispose]: useDiskBucket() }
+  const bucketDenial = mock.method(Bucket.prototype, 'list', (url: string, options?: object) => {
+    if (url === disk + directory) throw bucketError('AccessDenied')
+    return diskBucket.list(url, options)
+  })
+  for (const top of ['', disk]) {
+    const { epoch, said } = await plan(top + history)
+    assert.equal(epoch, 1_000)
+    assert.ok(said.includes(`Cannot list ${top}${directory}:`) && said.includes('--epoch'), said)
+  }
+  for (const each of [denial, bucketDenial]) each.mock.restore()
+  fs.writeFileSync(join(backupsIn(directory).at(-1)!.path, 'backup.json'), '{')
+  for (const source of [history, directory])
+    assert.match((await plan(source)).said, /could not be checked.*is damaged.*--epoch/)
 })

@@ -1,13 +1,16 @@
 /** Lists the transactions that a scheduled backup has archived. */
 import { LogError } from '@quorate/log'
-import { archivedLogDirectory, type StoredBackup } from '@quorate/log/internal'
-import { JuteReader, txnHeader, type Zxid } from '@quorate/protocol'
+import { archivedLogDirectory, type GroupZxids, type StoredBackup } from '@quorate/log/internal'
+import { checkpointZxidsIn } from '@quorate/partition/internal'
+import { JuteReader, OpCode, txnHeader, type Zxid } from '@quorate/protocol'
 import { toolDisk } from '../files/tool-disk.ts'
 import { logAfter } from '../history/log-file.ts'
 
 export interface ArchivedTxn {
   readonly zxid: Zxid
   readonly timeMs: number
+  /** If it is a checkpoint of the root group: how far the data groups had committed just before it. */
+  readonly checkpoint: GroupZxids | undefined
 }
 
 export function groupsOf({ manifest }: StoredBackup): readonly number[] {
@@ -23,7 +26,10 @@ export function* archivedTxns(
   try {
     for (const { zxid, bytes } of logAfter(toolDisk, archivedLogDirectory(path, group), start)) {
       if (zxid > end) return
-      yield { zxid, timeMs: txnHeader.decode(new JuteReader(bytes, 0, bytes.length)).time }
+      const reader = new JuteReader(bytes, 0, bytes.length)
+      const { time, type } = txnHeader.decode(reader)
+      const isControl = group === 0 && type === OpCode.partition
+      yield { zxid, timeMs: time, checkpoint: isControl ? checkpointZxidsIn(reader) : undefined }
     }
   } catch (error) {
     if (!(error instanceof LogError)) throw error

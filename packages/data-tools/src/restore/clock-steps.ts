@@ -4,39 +4,15 @@
  */
 import { BackupError } from '@quorate/log'
 import { compareZxids, type StoredBackup } from '@quorate/log/internal'
-import { formatZxid } from '@quorate/protocol'
-import { formatTime, type Messages } from '../reporting.ts'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import { formatTime } from '../reporting.ts'
 import { type ArchivedTxn, archivedTxns, groupsOf } from './archived-log.ts'
 import type { SourcePorts } from './local-source.ts'
-import { endOf } from './scheduled-backups.ts'
 
-/** A manifest's `untilMs` is the start of a round of archiving, which also copies the transactions that are committed while it runs. */
-const roundMsMax = 5_000
+/** The members' clocks may differ by this much without a warning. It has no influence on what is restored. */
+const clockErrorMsMax = 5_000
 /** The logs begin with the transactions that were committed while the snapshot was written. */
 const snapshotMsMax = 1_800_000
-
-/**
- * The limit for the latest state of a partitioned ensemble. The groups' logs were archived one after the other, so they end at different
- * moments, and only a time can select the same moment in all of them.
- */
-export function latestTimeOf(backup: StoredBackup, { warn }: Messages): number {
-  const endMs = endOf(backup)
-  let [highestMs, hasGoneBack] = [0, false]
-  for (const group of groupsOf(backup)) {
-    let isPastEnd = false
-    for (const { timeMs } of archivedTxns(backup, group)) {
-      hasGoneBack ||= isPastEnd && timeMs <= endMs
-      isPastEnd ||= timeMs > endMs
-      highestMs = Math.max(highestMs, timeMs)
-    }
-  }
-  if (highestMs <= endMs) return endMs
-  if (!hasGoneBack && highestMs <= backup.manifest.untilMs + roundMsMax) return endMs
-  warn(
-    `The archive ends at ${formatTime(endMs)}, but has transactions dated up to ${formatTime(highestMs)}, so a clock may have been wrong. All of them are restored, and the groups may end a moment apart.`,
-  )
-  return highestMs
-}
 
 /**
  * @param all in the order of `findBackups`
@@ -56,11 +32,9 @@ export async function checkClocks(
         'BACKUP_POINT_UNREACHABLE',
         `A clock was set back, so ${formatTime(toTimeMs)} names no single point: ${chosen.path} covers that time, but the later backup ${rival.path} has a state from before it. Name one of these folders, or find the transaction with "quorate log" and pass --to-zxid.`,
       )
-  const archivedMs = Math.min(
-    ...[chosen, ...later].map(({ manifest }) => manifest.untilMs).filter((it) => it >= toTimeMs),
-  )
+  const witnesses = [chosen, ...later].filter(({ manifest }) => manifest.untilMs >= toTimeMs)
   for (const group of groupsOf(chosen)) {
-    const doubt = doubtIn(chosen, group, { toTimeMs, archivedMs })
+    const doubt = doubtIn(chosen, group, { toTimeMs, witnesses })
     if (doubt !== undefined) return warn(`A clock was wrong: ${doubt} than the requested time.`)
   }
   const { repeated } = chosen.manifest
@@ -74,20 +48,39 @@ export async function checkClocks(
 function doubtIn(
   backup: StoredBackup,
   group: number,
-  { toTimeMs, archivedMs }: { readonly toTimeMs: number; readonly archivedMs: number },
+  {
+    toTimeMs,
+    witnesses,
+  }: { readonly toTimeMs: number; readonly witnesses: readonly StoredBackup[] },
 ): string | undefined {
-  const { fromMs } = backup.manifest
+  const { fromMs, isPartitioned } = backup.manifest
   let highestMs = fromMs - snapshotMsMax
   for (const txn of archivedTxns(backup, group)) {
     const { timeMs } = txn
-    if (timeMs > archivedMs + roundMsMax)
-      return `${describe(txn)}, but had been archived by ${formatTime(archivedMs)}. The restore stops before it, although it may be older`
-    if (timeMs > toTimeMs) break
-    if (timeMs > 0 && timeMs < highestMs - roundMsMax)
+    if (timeMs > toTimeMs) {
+      const committedMs = committedBy(witnesses, group, txn.zxid)
+      if (timeMs <= committedMs + clockErrorMsMax) break
+      const outcome = isPartitioned
+        ? 'It is restored only if later transactions show that it is older'
+        : 'The restore stops before it, although it may be older'
+      return `${describe(txn)}, but had been committed by ${formatTime(committedMs)}. ${outcome}`
+    }
+    if (timeMs > 0 && timeMs < highestMs - clockErrorMsMax)
       return `${describe(txn)}, which is before the state that it follows. It is restored, although it may be newer`
     highestMs = Math.max(highestMs, timeMs)
   }
   return undefined
+}
+
+/** The earliest time by which these manifests show that the transaction was committed, or Infinity. */
+function committedBy(backups: readonly StoredBackup[], group: number, zxid: Zxid): number {
+  const times = backups.flatMap(({ manifest }) => {
+    // Releases up to 0.8.0 read only the root group's log at the start of a round.
+    const { starts, fromMs, untilMs, ends, committed = { 0: ends[0]! } } = manifest
+    if (zxid <= (committed[group] ?? 0)) return untilMs
+    return zxid <= (starts[group] ?? 0) ? Math.max(fromMs, untilMs) : []
+  })
+  return Math.min(...times)
 }
 
 function describe({ zxid, timeMs }: ArchivedTxn): string {

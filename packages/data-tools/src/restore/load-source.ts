@@ -28,7 +28,8 @@ import { PinnedDisk } from '../files/pinned-disk.ts'
 import { showLoad, withDiskProgress } from '../files/tool-disk.ts'
 import { counted, formatTime, type Messages, type Progress, type Reporter } from '../reporting.ts'
 import { checkWhole } from './source-damage.ts'
-import { checkClocks, latestTimeOf } from './clock-steps.ts'
+import { type ArchiveCut, archiveCutOf } from './archive-cut.ts'
+import { checkClocks } from './clock-steps.ts'
 import type { SourcePorts } from './local-source.ts'
 import type { RestoreRequest } from './restoration.ts'
 import {
@@ -49,6 +50,8 @@ export interface Source {
   readonly state: BackupState
   /** The highest zxid in the backup and the logs. */
   readonly sourceZxid: Zxid
+  /** The folder of the scheduled backup, if the state comes from one. */
+  readonly folder?: string
 }
 
 type SourceRequest = Pick<RestoreRequest, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'>
@@ -58,6 +61,7 @@ interface Input extends SourceRequest {
   readonly disk: Disk
   /** For archived logs: how far each group's log must reach. */
   readonly completeZxids?: GroupZxids
+  readonly boundsByGroup?: ArchiveCut['boundsByGroup']
   /** Whether a manifest says that the snapshot has a cut section. */
   readonly isPartitioned?: boolean
 }
@@ -130,7 +134,8 @@ async function loadScheduled(
     backup: join(path, snapshotName(zxid)),
     logs: isPartitioned || ends[0]! > zxid ? [path] : [],
     toZxid,
-    toTimeMs: toTimeMs ?? (isPartitioned ? latestTimeOf(chosen, loading) : undefined),
+    toTimeMs,
+    ...(isPartitioned && archiveCutOf(chosen, toTimeMs)),
     completeZxids: ends,
     isPartitioned,
   }
@@ -148,7 +153,7 @@ async function loadScheduled(
       loading.warn(
         `A clock was wrong: the snapshot is dated before the requested time, but has a change of ${formatTime(newestChangeMs)}. That change is restored too.`,
       )
-    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)) }
+    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)), folder: path }
   } catch (error) {
     throw explainGap(error, chosen, backups)
   }

@@ -16,6 +16,7 @@ import {
 import { latestAccess, newestBackup } from './latest-access.ts'
 import { loadSource } from './load-source.ts'
 import type { LocalSource } from './local-source.ts'
+import { highestZxidBeside } from './neighbouring-backups.ts'
 import {
   checkReplaceable,
   chooseEpoch,
@@ -115,10 +116,12 @@ async function prepare(
   ports: Reporter & LocalSource,
 ): Promise<BackupState> {
   const { say, startProgress } = ports
-  const { state, sourceZxid } = await loadSource(options, { ...ports, scratch: scratch?.tree })
+  const source = await loadSource(options, { ...ports, scratch: scratch?.tree })
+  const { state } = source
   const { tree } = state
   state.checkConsistent()
   checkTtlNodes(servers, state, ports)
+  const sourceZxid = Math.max(source.sourceZxid, await highestZxidBeside(source, options, ports))
   if (!options.isDryRun) lock()
   // A server may have run while the backup was loading.
   checkReplaceable(servers, options.replaces)

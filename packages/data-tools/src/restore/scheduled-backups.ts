@@ -70,11 +70,6 @@ function byProgress(a: StoredBackup, b: StoredBackup): number {
   return compareZxids(a.manifest.ends, b.manifest.ends)
 }
 
-/** The latest time that the backup can restore. */
-export function endOf({ manifest }: StoredBackup): number {
-  return Math.max(manifest.fromMs, manifest.untilMs)
-}
-
 /** Clients may have seen any of these zxids, so the restored ones must be higher. */
 export function highestZxidOf(backups: Backups): Zxid {
   const zxids = backups.flatMap(({ manifest }) => [manifest.zxid, ...Object.values(manifest.ends)])

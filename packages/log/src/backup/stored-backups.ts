@@ -34,8 +34,10 @@ export interface BackupManifest {
   readonly untilMs: number
   /** The logs begin after these zxids. That of a later group begins after 0. */
   readonly starts: GroupZxids
-  /** How far the logs reached at `untilMs`, for the groups that existed then. */
+  /** How far the logs reached just after `untilMs`, for the groups that existed then. The files may have later transactions. */
   readonly ends: GroupZxids
+  /** These transactions were committed by `untilMs`, whatever their dates. Releases up to 0.8.0 do not write or update the field. */
+  readonly committed?: GroupZxids
   /** Those of the transactions in `starts` that the logs had. Release 0.5.0 wrote neither this field nor the next. */
   readonly checksums?: Readonly<Record<number, number>>
   /** One more than that of the directory's previous backup. It orders the backups of an idle ensemble. */
@@ -121,7 +123,11 @@ export function parseManifest(text: string): BackupManifest | undefined {
   try {
     const found = JSON.parse(text) as BackupManifest
     const { serverId, zxid, bytes, fromMs, untilMs, starts, ends, repeated = found } = found
-    const optional = [found.sequence ?? 0, ...Object.values(found.checksums ?? {})]
+    const optional = [
+      found.sequence ?? 0,
+      ...Object.values(found.checksums ?? {}),
+      ...Object.values(found.committed ?? {}),
+    ]
     const zxids = [starts, ends].flatMap((each) => [each[0], ...Object.values(each)])
     const isValid =
       found.format === 1 &&

@@ -35,7 +35,7 @@ export interface MoveCommit {
   readonly to: GroupId
 }
 
-/** Consecutive transactions whose timestamps are after the requested time. A log has several runs if a clock has gone back. */
+/** Consecutive transactions that are after the requested time. A log has several runs if a clock has gone back. */
 export interface LateRun {
   readonly first: Zxid
   last: Zxid
@@ -54,7 +54,16 @@ export function isRecoveredBetween(before: Zxid, after: Zxid): boolean {
   return epochOf(after) - epochOf(before) >= restoreEpochMargin / 2
 }
 
+/** What is known, apart from dates, about the place of the requested time in a group's log. */
+export interface ZxidBounds {
+  /** This transaction and all earlier ones are before the requested time. */
+  readonly min: Zxid
+  /** All later transactions are after it. */
+  readonly max: Zxid
+}
+
 export interface SpanOptions {
+  readonly bounds?: ZxidBounds | undefined
   readonly platform: Platform
   /** Infinity if all transactions are wanted. */
   readonly toTimeMs: number
@@ -83,13 +92,15 @@ export class LogSpan {
   readonly milestonesByGroup: Map<GroupId, StatZxid[]> = new Map()
   readonly #lateRuns: LateRun[] = []
   readonly #toTimeMs: number
+  readonly #bounds: ZxidBounds
   readonly #reader: JuteReader
   #zxidOffset = 0
 
-  constructor(folder: string, { platform, toTimeMs, formatTime }: SpanOptions) {
+  constructor(folder: string, { platform, toTimeMs, bounds, formatTime }: SpanOptions) {
     this.formatTime = formatTime
     this.folder = folder
     this.#toTimeMs = toTimeMs
+    this.#bounds = bounds ?? { min: 0, max: Infinity }
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform })
   }
 
@@ -108,7 +119,7 @@ export class LogSpan {
     const reader = this.#reader.reset(bytes, start, end)
     const { zxid, time, type } = txnHeader.decode(reader)
     const txn = type === OpCode.partition ? partitionTxn.decode(reader) : undefined
-    if (time > this.#toTimeMs) {
+    if (zxid > this.#bounds.max || (zxid > this.#bounds.min && time > this.#toTimeMs)) {
       const run = this.#lateRuns.at(-1)
       if (run?.last === this.last) run.last = zxid
       else this.#lateRuns.push({ first: zxid, last: zxid })

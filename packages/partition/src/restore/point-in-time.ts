@@ -32,7 +32,7 @@ import { copyKey, layoutKey, unitPrefix } from '../rules/control-keys.ts'
 import { GroupReplay } from './group-replay.ts'
 import { importUnits, SnapshotControl } from './group-snapshot.ts'
 import { findGroupFolders } from './log-directories.ts'
-import { isRecoveredBetween, LogSpan, type SpanOptions } from './log-span.ts'
+import { isRecoveredBetween, LogSpan, type SpanOptions, type ZxidBounds } from './log-span.ts'
 import {
   type Arrival,
   type ArrivedCopy,
@@ -56,6 +56,7 @@ export interface PointInTimeOptions extends Omit<BackupSource, 'path' | 'zxid'> 
   readonly toTimeMs?: number | undefined
   /** For each group that has one: a log that reaches this zxid is known to have everything up to the requested time. */
   readonly completeZxids?: Readonly<Record<GroupId, Zxid>> | undefined
+  readonly boundsByGroup?: ReadonlyMap<GroupId, ZxidBounds> | undefined
   readonly formatTime: SpanOptions['formatTime']
 }
 
@@ -368,7 +369,8 @@ export class PointInTime {
   #spansOf(group: GroupId): readonly LogSpan[] {
     let spans = this.#spansByGroup.get(group)
     if (spans === undefined) {
-      const options = { ...this.#options, toTimeMs: this.#toTimeMs }
+      const bounds = this.#options.boundsByGroup?.get(group)
+      const options = { ...this.#options, toTimeMs: this.#toTimeMs, bounds }
       spans = this.#foldersOf(group).flatMap((folder) => surveyLog(options.disk, folder, options))
       const idleZxid = this.#pointInCut(group)?.zxid
       if (

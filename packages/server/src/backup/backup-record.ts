@@ -131,7 +131,8 @@ export class BackupRecord {
 
   stored({ path, manifest }: StoredBackup): void {
     const { history, fromMs: timeMs, untilMs, zxid, bytes, serverId } = manifest
-    const archivedUntilMs = Math.max(timeMs, untilMs)
+    // A backup covers no time until its logs have been archived.
+    const archivedUntilMs = untilMs < timeMs ? undefined : untilMs
     this.#add({ history, last: { timeMs, zxid, bytes, serverId, path }, archivedUntilMs })
   }
 

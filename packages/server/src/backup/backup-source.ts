@@ -81,7 +81,7 @@ export class BackupSource {
 
   /** The place of a transaction, by default the last committed one. It has a checksum if the log has the transaction. */
   async cursorAt(group: number, at?: Zxid): Promise<LogCursor> {
-    const zxid = at ?? (await this.#committedZxid(group))
+    const zxid = at ?? (await this.committedZxid(group))
     const { head } = await this.readLog(group, { zxid })
     return { zxid, checksum: head.type === 'records' ? head.checksum : undefined }
   }
@@ -89,7 +89,7 @@ export class BackupSource {
   /** The snapshot has every transaction that was committed before this call. */
   async takeSnapshot(): Promise<SourceSnapshot> {
     const { snapshots, partitions } = this.#parts
-    await this.#committedZxid(0)
+    await this.committedZxid(0)
     if (partitions !== undefined) return await this.#takeMerged(partitions)
     const outcome = await snapshots.take()
     if (outcome.type === 'written') return { ...outcome, starts: { 0: outcome.zxid }, release() {} }
@@ -119,7 +119,7 @@ export class BackupSource {
       if (!isSettled()) continue
       // The cut does not include the groups without units.
       const starts: Record<number, Zxid> = {}
-      for (const group of this.dataGroups) starts[group] = await this.#committedZxid(group)
+      for (const group of this.dataGroups) starts[group] = await this.committedZxid(group)
       const image = await openConsistentImage(node)
       const { record, isDuringMove } = image.cut
       if (record === undefined || isDuringMove) image.close()
@@ -131,7 +131,7 @@ export class BackupSource {
     throw new Error('A unit is being moved between groups, and the backup waits for that')
   }
 
-  async #committedZxid(group: number): Promise<Zxid> {
+  async committedZxid(group: number): Promise<Zxid> {
     const { head } = await this.readLog(group, beyondLog)
     assertInvariant(head.type === 'records', 'a page beyond the log is empty', group)
     return head.committedZxid

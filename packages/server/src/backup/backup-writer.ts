@@ -6,10 +6,16 @@
  * 3. The root group is archived first. The data groups' logs then have everything that its checkpoints and moves refer to.
  * 4. Old backups are removed only after a new one has been verified.
  * 5. Nothing is added or removed without evidence that the server's data continues the history.
+ * 6. A manifest describes a moment that was sampled before the round wrote anything, so a slow directory does not spread it out.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreEpochMargin } from '@quorate/log'
-import { type BackupManifest, compareZxids, type StoredBackup } from '@quorate/log/internal'
+import {
+  type BackupManifest,
+  compareZxids,
+  type GroupZxids,
+  type StoredBackup,
+} from '@quorate/log/internal'
 import { epochOf, type Zxid } from '@quorate/protocol'
 import type { MemoryMonitor } from '../memory/memory-monitor.ts'
 import type { NewestBackup, OpenBackup } from './backup-directory.ts'
@@ -24,7 +30,7 @@ export interface WriterParts {
   readonly retainCount: number
   readonly source: Pick<
     BackupSource,
-    'isPartitioned' | 'dataGroups' | 'readLog' | 'cursorAt' | 'takeSnapshot'
+    'isPartitioned' | 'dataGroups' | 'readLog' | 'committedZxid' | 'cursorAt' | 'takeSnapshot'
   >
   readonly directory: Pick<DirectoryProcess, 'call'>
   readonly memory: Pick<MemoryMonitor, 'structureBytes'>
@@ -36,9 +42,19 @@ export interface WriterParts {
   readonly diverged: () => void
 }
 
+/** A time, between two samples of the groups' last committed zxids. */
+interface Moment {
+  readonly timeMs: number
+  readonly before: GroupZxids
+  /** Undefined without partitions, because a single log may end anywhere. */
+  readonly after: GroupZxids | undefined
+}
+
 /** This bounds the memory of the transactions on their way to the directory. */
 const fileBytes = 4 * 1_048_576
 const syncPollMs = 20
+/** After this wait, the clock shows a later millisecond even if the timer fires early. */
+const nextTickMs = 2
 const syncPollsMax = 500
 /** The clocks of two members may differ by this much. */
 const clockErrorMsMax = 1_000
@@ -187,13 +203,12 @@ export class BackupWriter {
   }
 
   async #extend(backup: OpenBackup, idleMs: number): Promise<number> {
-    // A transaction of this very millisecond may still follow.
-    const untilMs = Date.now() - 1
+    let unavailable: unknown
+    const moment = await this.#sampleMoment().catch((error: unknown) => void (unavailable = error))
     const repeated = repeatedTimes(backup.manifest)
     const groups = [0]
-    const ends: Record<number, Zxid> = {}
+    const tails: Record<number, Zxid> = {}
     let bytes = 0
-    let unavailable: unknown
     for (const group of groups) {
       try {
         const copied = await this.#copy(backup, group)
@@ -204,19 +219,41 @@ export class BackupWriter {
         if (group === 0 || error instanceof DirectoryError) throw error
         unavailable ??= error
       }
-      ends[group] = backup.tailByGroup.get(group)?.zxid ?? 0
+      tails[group] = backup.tailByGroup.get(group)?.zxid ?? 0
       if (group === 0) groups.push(...this.#parts.source.dataGroups)
     }
-    if (unavailable !== undefined) throw unavailable
+    if (moment === undefined || unavailable !== undefined) throw unavailable
+    const { timeMs: untilMs, before: committed, after = tails } = moment
+    // A group that was created or removed during the round is in only one of the two lists.
+    const ends = Object.fromEntries(groups.map((it) => [it, Math.min(tails[it]!, after[it] ?? 0)]))
     if (compareZxids(ends, backup.manifest.ends) !== 0) this.#changedAtMs = untilMs
     const ageMs = untilMs - backup.manifest.untilMs
     const isIdle = untilMs - Math.max(this.#changedAtMs, backup.manifest.fromMs) > idleMs
     if (isIdle && ageMs >= 0 && ageMs < idleMs) return bytes
-    const manifest = { ...backup.manifest, untilMs, ends, ...(repeated && { repeated }) }
+    const manifest = { ...backup.manifest, untilMs, ends, committed, ...(repeated && { repeated }) }
     await this.#call('writeManifest', { path: backup.path, manifest })
-    this.#parts.lineage.extended(this.history, ends)
+    this.#parts.lineage.extended(this.history, tails)
     this.#open = this.#open!.map((each) => (each === backup ? { ...backup, manifest } : each))
     return bytes
+  }
+
+  /** The groups cannot be sampled at one instant. A restore needs the dates of only the transactions between the two samples. */
+  async #sampleMoment(): Promise<Moment> {
+    const { isPartitioned } = this.#parts.source
+    const before = await this.#sampleZxids()
+    if (isPartitioned) await delay(nextTickMs)
+    // A transaction of this very millisecond may still follow.
+    const timeMs = Date.now() - 1
+    return { timeMs, before, after: isPartitioned ? await this.#sampleZxids() : undefined }
+  }
+
+  async #sampleZxids(): Promise<GroupZxids> {
+    const { source } = this.#parts
+    const zxids: Record<number, Zxid> = { 0: await source.committedZxid(0) }
+    await Promise.all(
+      source.dataGroups.map(async (group) => (zxids[group] = await source.committedZxid(group))),
+    )
+    return zxids
   }
 
   /** @returns the number of bytes, or why the log cannot be continued */

@@ -8,7 +8,7 @@ import { DirectoryError } from '../../src/backup/directory-process.ts'
 /** A writer with one backup of groups 0, 1 and 2, whose logs have one transaction per zxid. */
 async function writerWith(committed: (number | 'gap' | 'down')[], failing = new Set<string>()) {
   const calls: string[] = []
-  const state = { committed: [5, 5, 5] as typeof committed }
+  const state: { committed: typeof committed; afterAppend?: number[] } = { committed: [5, 5, 5] }
   const readLog: WriterParts['source']['readLog'] = (group, after) => {
     const zxid = state.committed[group]
     if (zxid === 'down') return Promise.reject(new Error('no leader'))
@@ -24,6 +24,7 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
   const call = (name: string, ...args: unknown[]): Promise<unknown> => {
     const ends = name === 'writeManifest' ? (args[0] as StoredBackup).manifest.ends : {}
     calls.push([name, ...(name === 'append' ? [args[1]] : Object.values(ends))].join(' '))
+    if (name === 'append') state.committed = state.afterAppend ?? state.committed
     if (failing.has(name)) return Promise.reject(new DirectoryError('full'))
     return Promise.resolve(name === 'begin' ? '/b' : undefined)
   }
@@ -37,6 +38,10 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
       isPartitioned: true,
       dataGroups: [1, 2],
       readLog,
+      async committedZxid(group) {
+        const { head } = await readLog(group, { zxid: 0 })
+        return head.type === 'records' ? head.committedZxid : 5
+      },
       cursorAt: () => Promise.resolve({ zxid: 5 }),
       takeSnapshot: () => Promise.resolve({ path: '/s', zxid: 5, starts, release }),
     },
@@ -55,13 +60,21 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
   await writer.take()
   state.committed = committed
   calls.length = 0
-  return { writer, calls, failing }
+  return { writer, calls, failing, state }
 }
 
 it('archives the root group first, and then records how far the logs reach', async () => {
   const { writer, calls } = await writerWith([7, 5, 9])
   assert.equal(await writer.archive(), 6)
   assert.deepEqual(calls, ['append 0', 'append 2', 'writeManifest 7 5 9'])
+})
+
+it('records the moment before its first write, however far the groups get meanwhile', async () => {
+  const { writer, calls, state } = await writerWith([7, 5, 9])
+  state.afterAppend = [20, 20, 20]
+  await writer.archive()
+  assert.deepEqual(calls, ['append 0', 'append 1', 'append 2', 'writeManifest 7 5 9'])
+  assert.deepEqual(writer.newest?.manifest.committed, { 0: 7, 1: 5, 2: 9 })
 })
 
 it('archives the other groups while one is down, and claims no later time', async () => {
