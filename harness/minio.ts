@@ -35,9 +35,9 @@ export class Minio implements AsyncDisposable {
     mkdirSync(join(this.#directory, 'data/backups'), { recursive: true })
   }
 
-  static async start(): Promise<Minio> {
+  static async start(environment: Readonly<Record<string, string>> = {}): Promise<Minio> {
     const minio = new Minio(await freePort())
-    await minio.restart()
+    await minio.restart(environment)
     return minio
   }
 

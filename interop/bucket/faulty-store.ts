@@ -1,5 +1,5 @@
 /** MinIO behind a proxy that records requests and injects faults. This process and its children use it until the test ends. */
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
@@ -33,7 +33,11 @@ export interface FaultyStore {
   readonly names: (folder?: string) => Promise<string[]>
 }
 
-export const minio: Minio = await Minio.start()
+/** The store also accepts `BUCKET.store.test`, and encrypts with the KMS key `backups-key`. */
+export const minio: Minio = await Minio.start({
+  MINIO_DOMAIN: 'store.test',
+  MINIO_KMS_SECRET_KEY: `backups-key:${randomBytes(32).toString('base64')}`,
+})
 after(() => minio[Symbol.asyncDispose]())
 
 export function refuse(status: number, code: string, headers = {}): Fault {

@@ -30,7 +30,8 @@ async function start(t: TestContext, url: string, dataDir = temporaryDirectory()
 }
 
 test('retention deletes only its own names, and ignores a late manifest', options, async (t) => {
-  const { bucket, url, names } = await faultyStore(t)
+  const { bucket, url, names, inject } = await faultyStore(t)
+  inject(/^POST.*\?delete/, refuse(400, 'NotImplemented'))
   const { first, take, write } = await start(t, url)
   const foreign = ['notes.txt', 'snapshot.0.copy', 'version-2/log.1.copy']
   for (const name of foreign) await bucket.put(`${first}/${name}`, 'x')
@@ -51,8 +52,7 @@ test('retention deletes only its own names, and ignores a late manifest', option
 
 test('backups count without the right to delete, which is reported', options, async (t) => {
   const { url, inject, heal, names } = await faultyStore(t)
-  const denied = '<DeleteResult><Error><Code>AccessDenied</Code></Error></DeleteResult>'
-  inject(/\?delete/, ({ response }) => response.end(denied))
+  inject(/^DELETE/, refuse(403, 'AccessDenied'))
   const { first, take, backups, archived, count } = await start(t, url)
   await take()
   await take()
@@ -144,7 +144,9 @@ test('only an intact marker of a known format has its upload aborted', async (t)
   ] as const) {
     await bucket.put(`${path}/.upload.partial`, text)
     await directory.remove(path)
-    const aborts = lines.splice(0).flatMap((line) => /^DELETE.*\/([^&]+)/.exec(line)?.[1] ?? [])
+    const aborts = lines
+      .splice(0)
+      .flatMap((line) => /^DELETE.*\/(.*uploadId=[^&]*)/.exec(line)?.[1] ?? [])
     assert.deepEqual([aborts, await names(path)], [aborted, kept], text)
   }
 })

@@ -79,7 +79,8 @@ export class BucketMedium implements BackupMedium {
       const started = (uploadId: string) =>
         this.#bucket.put(marker, markerText({ name: posix.basename(to), uploadId }))
       await this.#bucket.upload(to, chunksOf(file), { bytes, started })
-      await this.#bucket.delete([marker]).catch(() => {})
+      // A marker that stays does no harm, so the backup does not wait for retries.
+      await this.#bucket.delete([marker], []).catch(() => {})
       return bytes
     } finally {
       await file.close()

@@ -9,6 +9,7 @@ import type {
 } from '@aws-sdk/client-s3'
 import { BucketError } from './bucket-error.ts'
 import { S3Connection } from './s3-connection.ts'
+import { encryptionSetting } from './store-settings.ts'
 
 export interface BucketEntry {
   /** Relative to the listed URL. That of a folder, or of a tool's folder marker, ends with a slash or is empty. */
@@ -26,7 +27,8 @@ export interface UploadOptions {
 
 const partBytesMin = 8 * 1_048_576
 const partCountMax = 10_000
-const deletesPerRequest = 1_000
+/** This leaves most of the SDK's 50 sockets to the archiving of the log. */
+const concurrentDeletesMax = 16
 /** A long transfer survives a brief outage, which the SDK's own retries do not. */
 const retryPausesMs: readonly number[] = [1_000, 4_000, 10_000]
 
@@ -88,12 +90,13 @@ export class Bucket {
   }
 
   async put(url: string, body: Uint8Array | string): Promise<void> {
-    await this.#s3.send('PutObject', (s3) => s3.putObject({ ...objectAt(url), Body: body }))
+    const input = { ...objectAt(url), ...encryptionSetting(), Body: body }
+    await this.#s3.send('PutObject', (s3) => s3.putObject(input))
   }
 
   /** Fails with status 412 if the object exists with other contents. */
   async putIfAbsent(url: string, body: Uint8Array): Promise<void> {
-    const input = { ...objectAt(url), Body: body }
+    const input = { ...objectAt(url), ...encryptionSetting(), Body: body }
     try {
       await this.#ifAbsent(url, (s3, IfNoneMatch) => s3.putObject({ ...input, IfNoneMatch }))
     } catch (error) {
@@ -109,7 +112,9 @@ export class Bucket {
     { bytes = 0, started }: UploadOptions = {},
   ): Promise<void> {
     const partBytes = Math.max(partBytesMin, Math.ceil(bytes / partCountMax))
-    const [object, Metadata] = [objectAt(url), { upload: randomUUID() }]
+    const object = objectAt(url)
+    const Metadata = { upload: randomUUID() }
+    const creation = { ...object, ...encryptionSetting(), Metadata }
     const write: <T>(request: (s3: S3) => Promise<T>) => Promise<T> = (request) =>
       withRetries(() => this.#s3.send('PutObject', request))
     const Parts: CompletedPart[] = []
@@ -118,8 +123,7 @@ export class Bucket {
       for await (const Body of partsOf(source, partBytes)) {
         if (UploadId === undefined) {
           if (Body.length < partBytes) return await this.putIfAbsent(url, Body)
-          UploadId = (await write((s3) => s3.createMultipartUpload({ ...object, Metadata })))
-            .UploadId!
+          UploadId = (await write((s3) => s3.createMultipartUpload(creation))).UploadId!
           await started?.(UploadId)
         }
         const part = { ...object, UploadId, PartNumber: Parts.length + 1, Body }
@@ -152,16 +156,26 @@ export class Bucket {
     }
   }
 
-  async delete(urls: readonly string[]): Promise<void> {
-    for (let at = 0; at < urls.length; at += deletesPerRequest) {
-      const objects = urls.slice(at, at + deletesPerRequest).map(objectAt)
-      const input = { Bucket: objects[0]!.Bucket, Delete: { Objects: objects, Quiet: true } }
-      await this.#s3.send('DeleteObject', async (s3) => {
-        const { Errors = [] } = await s3.deleteObjects(input)
-        const failed = Errors.find(({ Code }) => Code !== 'NoSuchKey')
-        if (failed) throw Object.assign(new Error(failed.Message), { code: failed.Code })
-      })
+  /** Deletes each object with a request of its own, because some stores lack `DeleteObjects`. A failure leaves the rest in place. */
+  async delete(
+    urls: readonly string[],
+    pausesMs: readonly number[] = retryPausesMs,
+  ): Promise<void> {
+    for (let at = 0; at < urls.length; at += concurrentDeletesMax) {
+      const batch = urls.slice(at, at + concurrentDeletesMax)
+      const deletes = batch.map((url) => withRetries(() => this.#deleteOne(url), pausesMs))
+      for (const result of await Promise.allSettled(deletes))
+        if (result.status === 'rejected') throw result.reason
     }
+  }
+
+  #deleteOne(url: string): Promise<void> {
+    return this.#s3.send('DeleteObject', async (s3) => {
+      // Unlike Amazon S3, some stores report that the object is already gone.
+      await s3.deleteObject(objectAt(url)).catch((error: Error) => {
+        if (error.name !== 'NoSuchKey') throw error
+      })
+    })
   }
 
   #page(input: ListObjectsV2Request): Promise<ListObjectsV2Output> {

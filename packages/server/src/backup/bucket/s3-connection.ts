@@ -2,10 +2,13 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { S3 } from '@aws-sdk/client-s3'
-import { BucketError, type SdkError } from './bucket-error.ts'
+import { BucketError, refusesPathStyle, type SdkError } from './bucket-error.ts'
+import { pathStyleSetting } from './store-settings.ts'
 
 /** The client passes its options on to the providers of credentials. */
 const credentialOptions: object = { ignoreCache: true }
+/** A store may correct both the style of the address and the region. */
+const correctionsMax = 2
 
 export class S3Connection {
   readonly #silenceMsMax: number
@@ -14,13 +17,14 @@ export class S3Connection {
   #handler: S3['config']['requestHandler'] | undefined
   /** The bucket's region, if the store has named it. */
   #region: string | undefined
+  #isPathStyleRefused = false
 
   constructor(silenceMsMax: number) {
     this.#silenceMsMax = silenceMsMax
   }
 
   /** The SDK repeats a throttled or broken request, with exponential backoff. @throws BucketError */
-  async send<T>(action: string, request: (s3: S3) => Promise<T>, mayRedirect = true): Promise<T> {
+  async send<T>(action: string, request: (s3: S3) => Promise<T>, correctionCount = 0): Promise<T> {
     try {
       const s3 = await (this.#client ??= this.#connect())
       await this.#awaitCredentials(s3)
@@ -29,12 +33,22 @@ export class S3Connection {
       const error = thrown as SdkError
       // A new client reads the credentials again, which may have been replaced.
       this.#client = undefined
-      const region = error.$response?.headers?.['x-amz-bucket-region'] ?? error.Region
-      if (!mayRedirect || !region || !/Redirect|Malformed|Location|Region/.test(error.name))
+      if (correctionCount === correctionsMax || !this.#learnFrom(error))
         throw new BucketError(action, error)
-      this.#region = region
-      return await this.send(action, request, false)
+      return await this.send(action, request, correctionCount + 1)
     }
+  }
+
+  /** @returns whether the error says how to address the bucket */
+  #learnFrom(error: SdkError): boolean {
+    if (refusesPathStyle(error)) {
+      this.#isPathStyleRefused = true
+      return true
+    }
+    const region = error.$response?.headers?.['x-amz-bucket-region'] ?? error.Region
+    if (!region || !/Redirect|Malformed|Location|Region/.test(error.name)) return false
+    this.#region = region
+    return true
   }
 
   async #connect(): Promise<S3> {
@@ -42,10 +56,11 @@ export class S3Connection {
     const { Agent } = await import('node:https')
     const { config } = new sdk.S3()
     const caFile = process.env['AWS_CA_BUNDLE']
+    const hasEndpoint = (await config.serviceConfiguredEndpoint?.()) !== undefined
     const s3 = new sdk.S3({
       region: this.#region ?? (await config.region().catch(() => 'us-east-1')),
       // A private store rarely has a host name for each bucket.
-      forcePathStyle: (await config.serviceConfiguredEndpoint?.()) !== undefined,
+      forcePathStyle: pathStyleSetting() ?? (hasEndpoint && !this.#isPathStyleRefused),
       ...credentialOptions,
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
@@ -86,7 +101,5 @@ interface OutgoingRequest {
 
 /** Every store verifies this checksum, while many refuse the SDK's newer ones. */
 function useContentMd5({ headers, body }: OutgoingRequest): void {
-  delete headers['x-amz-sdk-checksum-algorithm']
-  delete headers['x-amz-checksum-crc32']
   if (body) headers['content-md5'] = createHash('md5').update(body).digest('base64')
 }
