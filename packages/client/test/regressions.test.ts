@@ -32,6 +32,14 @@ it('xids wrap from the largest positive number to 1, past 0 and those that have 
   assert.deepEqual([xids.next(), xids.next(), xids.next()], [0x7fff_ffff, 1, 2])
 })
 
+it('traced xids continue at a random one, and again after they wrap', () => {
+  const random = { next: () => 0.5 }
+  const xids = new XidSequence()
+  const first = [xids.next(), xids.nextTraced(random), xids.next(), xids.nextTraced(random)]
+  assert.deepEqual(first, [1, 0x6000_0000, 0x6000_0001, 0x6000_0002])
+  assert.equal(new XidSequence(0x7fff_ffff).nextTraced(random), 0x6000_0000)
+})
+
 it('an out-of-order reply ends the connection, but not the process or the session', async () => {
   await world.connect(zk)
   const { sessionId } = zk

@@ -29,6 +29,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
+import { tracedXidMin, tracedXidStartCount } from '@quorate/protocol/internal'
 import type { Credential } from '../auth/credential.ts'
 import { Call } from '../calls/call.ts'
 import type { FrameSink } from './frame-decoder.ts'
@@ -37,7 +38,7 @@ import { sync as syncOperation } from '../calls/operations.ts'
 import type { SendWindow } from '../session/send-window.ts'
 import type { WantedWatches } from '../watches/watch-intent.ts'
 import { type WatchExchange, WatchMultiplexer } from '../watches/watch-multiplexer.ts'
-import type { Link, World } from '../world.ts'
+import type { Link, Random, World } from '../world.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
 
 export interface ConnectionListener {
@@ -82,10 +83,15 @@ export class XidSequence {
     this.#last = last
   }
 
-  /** @param isTraced whether the xid must be at least 2^30, from which servers derive a trace's ID without the zxid */
-  next(isTraced = false): number {
+  next(): number {
     this.#last = this.#last === 0x7fff_ffff ? 1 : this.#last + 1
-    if (isTraced) this.#last |= 2 ** 30
+    return this.#last
+  }
+
+  /** Servers derive a trace's ID from such an xid, so each client continues at a random one. */
+  nextTraced(random: Random): number {
+    if (this.next() < tracedXidMin)
+      this.#last = tracedXidMin + Math.floor(random.next() * tracedXidStartCount)
     return this.#last
   }
 }
@@ -264,7 +270,8 @@ export class Connection implements FrameSink {
     const isExtended = call.operation.isLinearizable === true && this.#readsLinearizably
     if (call.operation.isLinearizable && !isExtended) this.#sendSyncBefore(call)
     const start = this.#writer.position
-    const xid = this.#xids.next(call.tracedXid !== undefined)
+    const xid =
+      call.tracedXid === undefined ? this.#xids.next() : this.#xids.nextTraced(this.#world.random)
     try {
       const length = isExtended
         ? this.#frame(xid, OpCode.linearizableRead, (writer) => {

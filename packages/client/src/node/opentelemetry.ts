@@ -1,6 +1,7 @@
 /** A bridge from the client's diagnostics channels to OpenTelemetry. The application passes in the OpenTelemetry API. */
 import { createHash } from 'node:crypto'
 import { tracingChannel } from 'node:diagnostics_channel'
+import { tracedCallKey } from '@quorate/protocol/internal'
 import { callChannelName, type CallMessage } from './diagnostics-tracer.ts'
 
 /** The part of `@opentelemetry/api` that {@link traceCalls} uses. */
@@ -24,6 +25,11 @@ export interface OpenTelemetrySpan {
   end(): void
 }
 
+interface StartedSpan {
+  readonly span: OpenTelemetrySpan
+  readonly wallMs: number
+}
+
 const spanKindClient = 2
 const statusError = 2
 
@@ -38,25 +44,25 @@ const statusError = 2
  */
 export function traceCalls(api: OpenTelemetryApi): () => void {
   const tracer = api.trace.getTracer('@quorate/client')
-  const spans = new WeakMap<CallMessage, OpenTelemetrySpan>()
+  const startedByCall = new WeakMap<CallMessage, StartedSpan>()
   const subscriber = {
     start(call: CallMessage) {
       const attributes = attributesOf(call)
-      spans.set(
-        call,
-        tracer.startSpan(`zookeeper ${call.op}`, { kind: spanKindClient, attributes }),
-      )
+      const span = tracer.startSpan(`zookeeper ${call.op}`, { kind: spanKindClient, attributes })
+      startedByCall.set(call, { span, wallMs: Date.now() })
     },
     asyncEnd(call: CallMessage) {
-      const span = spans.get(call)
-      if (span === undefined) return
+      const started = startedByCall.get(call)
+      if (started === undefined) return
+      const { span, wallMs } = started
       if (call.error !== undefined) {
         span.setAttribute('error.type', call.error.code)
         span.recordException(call.error)
         span.setStatus({ code: statusError, message: call.error.message })
       }
       if (call.requestId !== undefined) {
-        const id = createHash('sha256').update(call.requestId).digest('hex')
+        const xid = Number(call.requestId.split('/')[1])
+        const id = createHash('sha256').update(tracedCallKey(xid, wallMs)).digest('hex')
         const context = { traceId: id.slice(0, 32), spanId: id.slice(32, 48), traceFlags: 0 }
         span.addLink?.({ context })
       }

@@ -1,9 +1,10 @@
 /** What a front end reports to a server that exports traces. */
-import type { SessionId, Zxid } from '@quorate/protocol'
+import type { Zxid } from '@quorate/protocol'
 
+/** It has no session ID, because a session's password can follow from that. */
 export interface TracedClient {
-  readonly sessionId: SessionId
   readonly remoteAddress: string
+  readonly remotePort: number
 }
 
 export interface TracedRequest {
@@ -13,6 +14,8 @@ export interface TracedRequest {
   readonly submittedAtMs?: number | undefined
   /** The zxid of a write, if that may not be the last one applied. */
   readonly zxid?: Zxid | undefined
+  /** The partition group that has executed a write. Default: the root group. */
+  readonly group?: number | undefined
 }
 
 export interface RequestTracer {

@@ -38,20 +38,29 @@ export class ServerTracer implements RequestTracer {
   }
 
   samplesRead(client: TracedClient, xid: number): boolean {
-    return this.#selection.wants(rankAt(client, xid), false, false)
+    return this.#selection.wants(rankOf(client.remotePort, xid), false, false)
   }
 
   answered(client: TracedClient, request: TracedRequest, lastZxid: Zxid, slowMs: number): void {
     const { type, xid, receivedAtMs, submittedAtMs } = request
-    const rank = rankAt(client, xid)
     const isSlow = slowMs > 0
     const isWrite = changesTree(type)
-    if (type === OpCode.ping || !(isSlow || this.#selection.wants(rank, isWrite, false))) return
-    const { sessionId, remoteAddress: address } = client
     const zxid = isWrite ? (request.zxid ?? lastZxid) : undefined
-    const answeredAtMs = performance.now()
-    // prettier-ignore
-    const timing = { sessionId, xid, zxid, type, rank, isSlow, address, receivedAtMs, submittedAtMs, answeredAtMs }
+    const rank = rankOf(zxid ?? client.remotePort, xid)
+    if (type === OpCode.ping || !(isSlow || this.#selection.wants(rank, isWrite, false))) return
+    const timing: RequestTiming = {
+      xid,
+      zxid,
+      group: request.group,
+      type,
+      rank,
+      isSlow,
+      address: client.remoteAddress,
+      port: client.remotePort,
+      receivedAtMs,
+      submittedAtMs,
+      answeredAtMs: performance.now(),
+    }
     if (this.#selection.offer(timing))
       this.#unflushedByClient.set(client, [...(this.#unflushedByClient.get(client) ?? []), timing])
     if (!isSlow) return
@@ -85,13 +94,4 @@ export class ServerTracer implements RequestTracer {
     this.#selection.flush()
     return this.#thread.stop()
   }
-}
-
-const sessionBits = new BigInt64Array(1)
-const sessionHalves = new Int32Array(sessionBits.buffer)
-
-/** The typed arrays split the ID without an allocation. */
-function rankAt({ sessionId }: TracedClient, xid: number): number {
-  sessionBits[0] = sessionId
-  return rankOf(sessionHalves[0]! ^ sessionHalves[1]!, xid)
 }

@@ -1,11 +1,13 @@
 /**
  * Chooses the requests to trace, so that servers agree without a message (ADR 86).
  *
- * 1. A request has the same rank on every server. The sample consists of the lowest ranks.
+ * 1. A request has the same rank on every server. The sample consists of the lowest ranks. A rank does not depend on the session
+ *    ID, which the choice of requests would otherwise reveal.
  * 2. Each second of the wall clock keeps the lowest ranks of four pools: slow and sampled, writes and other requests. Only one server sees
  *    a read, so reads must not displace the writes that other servers keep.
  * 3. A second is extended while slow requests keep ending, so that servers do not divide a batch of commits at different points.
  */
+import { tracedXidMin } from '@quorate/protocol/internal'
 import type { Timing } from './trace-spans.ts'
 
 export const rankCount: number = 2 ** 30
@@ -17,9 +19,10 @@ const extensionCountMax = 5
 /** A client may repeat an xid without end. */
 const timingsPerRankMax = 8
 
-/** @param session the exclusive or of the halves of its ID */
-export function rankOf(session: number, xid: number): number {
-  let hash = Math.imul(session, 0x9e37_79b1) ^ xid
+/** @param source separates requests with the same xid: the zxid of a write, and otherwise the client's port */
+export function rankOf(source: number, xid: number): number {
+  // All transactions of a traced call belong to one trace, and so have one rank.
+  let hash = xid >= tracedXidMin ? xid : Math.imul(source, 0x9e37_79b1) ^ xid
   hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae35)
   return (hash ^ (hash >>> 16)) >>> 2

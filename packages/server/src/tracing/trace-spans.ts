@@ -1,12 +1,18 @@
-/** Turns what one server has measured into spans. Times are those of `performance.now()`, which all threads of a process share. */
+/**
+ * Turns what one server has measured into spans. Times are those of `performance.now()`, which all threads of a process share.
+ *
+ * 1. No part of a span, not even an ID, depends on a session ID, because a session's password can follow from that.
+ */
 import { hash } from 'node:crypto'
-import { formatSessionId, opName, type SessionId, type Zxid } from '@quorate/protocol'
+import { opName, type Zxid } from '@quorate/protocol'
+import { tracedCallKey, tracedXidMin } from '@quorate/protocol/internal'
 
 interface Identity {
-  readonly sessionId: SessionId
   readonly xid: number
   /** Undefined unless the request is a write. */
   readonly zxid: Zxid | undefined
+  /** The partition group whose zxid that is. Default: the root group. */
+  readonly group?: number | undefined
   /** OpCode */
   readonly type: number
   readonly rank: number
@@ -17,6 +23,7 @@ interface Identity {
 /** A request on the server that its client is connected to. */
 export interface RequestTiming extends Identity {
   readonly address: string
+  readonly port: number
   readonly submittedAtMs: number | undefined
   readonly answeredAtMs: number
   flushedAtMs?: number
@@ -24,7 +31,6 @@ export interface RequestTiming extends Identity {
 
 /** A transaction on one replica. */
 export interface TxnTiming extends Identity {
-  readonly group?: number
   readonly role: string
   /** How much longer than usual it took to arrive from the leader. */
   readonly lateMs: number
@@ -52,15 +58,18 @@ export interface TracePart {
   readonly spans: readonly SpanTree[]
 }
 
-/**
- * Some clients restart their xids on each connection, so the zxid or the time tells their requests apart. An xid from 2^30 counts as
- * unique, which lets `traceCalls` of Quorate's client derive the same IDs without a reply.
- */
 export function idsOf(timing: Timing): Pick<TracePart, 'traceId' | 'rootId'> {
-  const { sessionId, xid, zxid, receivedAtMs } = timing
-  const suffix = xid >= 2 ** 30 ? '' : `/${zxid ?? `@${receivedAtMs}`}`
-  const digest = hash('sha256', `${formatSessionId(sessionId)}/${xid}${suffix}`)
+  const digest = hash('sha256', keyOf(timing))
   return { traceId: digest.slice(0, 32), rootId: digest.slice(32, 48) }
+}
+
+/** What tells a request from all others, and is known to everyone who has a span of it. */
+function keyOf(timing: Timing): string {
+  const { xid, zxid, group = 0, receivedAtMs } = timing
+  // `traceCalls` of Quorate's client derives the same key without a reply.
+  if (xid >= tracedXidMin) return tracedCallKey(xid, Date.now() - performance.now() + receivedAtMs)
+  if ('role' in timing || zxid !== undefined) return `write/${group}/${zxid}/${xid}`
+  return `read/${timing.address}/${timing.port}/${xid}/${performance.timeOrigin + receivedAtMs}`
 }
 
 export function partsOf(timings: readonly Timing[], serverId: number): TracePart[] {
@@ -87,6 +96,7 @@ function requestSpan(request: RequestTiming, txn: TxnTiming | undefined): SpanTr
     'db.system.name': 'zookeeper',
     'db.operation.name': name,
     'client.address': request.address,
+    'client.port': request.port,
   }
   return { ...span(name, receivedAtMs, flushedAtMs ?? answeredAtMs), attributes, children }
 }
@@ -110,9 +120,8 @@ function txnSpans(txn: TxnTiming, serverId: number): SpanTree[] {
   ]
 }
 
-function attributesOf({ sessionId, xid, zxid, isSlow }: Timing): SpanTree['attributes'] {
+function attributesOf({ xid, zxid, isSlow }: Timing): SpanTree['attributes'] {
   return {
-    'zookeeper.session': formatSessionId(sessionId),
     'zookeeper.xid': xid,
     'zookeeper.zxid': zxid && `0x${zxid.toString(16)}`,
     'quorate.slow': isSlow,

@@ -1,7 +1,7 @@
 /** Times the transactions of one replica. Each that may turn out to be exported has a row of numbers until it is durable and applied. */
 import { performance } from 'node:perf_hooks'
 import type { Role } from '@quorate/consensus'
-import { OpCode, readInt32, readLong, sessionIdOf, txnType, type Zxid } from '@quorate/protocol'
+import { OpCode, readInt32, readLong, txnType, type Zxid } from '@quorate/protocol'
 import type { TermObserver } from '@quorate/replica'
 import { rankCount, rankOf, TraceSelection } from './trace-selection.ts'
 import type { TxnTiming } from './trace-spans.ts'
@@ -35,7 +35,7 @@ export class TxnTimer implements TermObserver {
   readonly #selection: TraceSelection
   // prettier-ignore
   readonly #rows = {
-    position: column(), zxid: column(), sessionHigh: column(), sessionLow: column(), xid: column(), type: column(), rank: column(), late: column(),
+    position: column(), zxid: column(), xid: column(), type: column(), rank: column(), late: column(),
     received: column(), syncStarted: column(), synced: column(), committed: column(), applied: column(),
   }
   /** Also counts the transactions without a row. */
@@ -76,8 +76,7 @@ export class TxnTimer implements TermObserver {
   appended(zxid: Zxid, bytes: Uint8Array, start: number): void {
     // Outside a term, the replica is catching up.
     if (!this.#isInTerm) return
-    const session = readInt32(bytes, start) ^ readInt32(bytes, start + 4)
-    const rank = rankOf(session, readInt32(bytes, start + 8))
+    const rank = rankOf(zxid, readInt32(bytes, start + 8))
     const oldest = Math.min(this.#syncedCount, this.#appliedCount)
     const position = ++this.#position
     if (oldest < this.#appendedCount) {
@@ -100,8 +99,6 @@ export class TxnTimer implements TermObserver {
     const at = this.#appendedCount++ & mask
     rows.zxid[at] = zxid
     rows.position[at] = this.#position
-    rows.sessionHigh[at] = readInt32(bytes, start)
-    rows.sessionLow[at] = readInt32(bytes, start + 4)
     rows.rank[at] = rank
     rows.xid[at] = xid
     rows.type[at] = type
@@ -175,7 +172,6 @@ export class TxnTimer implements TermObserver {
     const rank = rows.rank[at]!
     if (!this.#selection.wants(rank, true, isSlow)) return
     const timing: TxnTiming = {
-      sessionId: sessionIdOf(rows.sessionHigh[at]!, rows.sessionLow[at]!),
       xid: rows.xid[at]!,
       zxid: rows.zxid[at]!,
       type: rows.type[at]!,

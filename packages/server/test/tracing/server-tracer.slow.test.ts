@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http2'
@@ -58,6 +59,43 @@ test('each request has its own trace, without paths, values or credentials', asy
     ],
   )
   assert.ok(receiver.requests.every(({ body }) => !body.includes('hunter2')))
+})
+
+for (const lines of ['', 'quorate.partitions=/t/*'])
+  test(`the address and port identify a client, and no span has its session ID ${lines}`, async (t) => {
+    await using receiver = await startOtlpReceiver()
+    const { port } = await start(t, receiver.url, {}, lines)
+    await using zk = new ZooKeeper(`127.0.0.1:${port}`)
+    await zk.create('/a', '', { ephemeral: true })
+    await zk.get('/a')
+    const roots = () =>
+      receiver.spans.filter(({ name }) => ['create', 'getData'].includes(name.replace(/2$/, '')))
+    await until(() => roots().length === 2)
+    const session = zk.sessionId!.toString(16)
+    const [, client] = new RegExp(`/(\\S+)\\[.*sid=0x${session}`).exec(
+      await fourLetterWord(port, 'cons'),
+    )!
+    for (const { attributes } of roots())
+      assert.equal(`${attributes['client.address']}:${attributes['client.port']}`, client)
+    for (const { body } of receiver.requests)
+      assert.ok(!body.includes(session) && !body.includes(String(zk.sessionId)))
+  })
+
+test("a traced call's IDs come from a random xid and the hour", async (t) => {
+  await using receiver = await startOtlpReceiver()
+  const { port } = await start(t, receiver.url)
+  t.after(traceCalls({ trace: new sdk.TracerProvider() }))
+  for (let i = 0; i < 2; i++) {
+    await using zk = new ZooKeeper(`127.0.0.1:${port}`)
+    await zk.get('/')
+  }
+  const roots = () => receiver.spans.filter(({ name }) => name === 'getData')
+  await until(() => roots().length === 2)
+  assert.notEqual(roots()[0].traceId, roots()[1].traceId)
+  for (const { traceId, id, attributes, startMs } of roots()) {
+    const key = `call/${attributes['zookeeper.xid']}/${Math.floor(startMs / 3_600_000)}`
+    assert.equal(traceId + id, hash('sha256', key).slice(0, 48))
+  }
 })
 
 for (const lines of ['', 'quorate.partitions=/t/*'])

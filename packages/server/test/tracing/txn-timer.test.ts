@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { encode, OpCode, sessionIdOf, txnHeader } from '@quorate/protocol'
+import { tracedXidMin } from '@quorate/protocol/internal'
 import { rankOf, TraceSelection } from '../../src/tracing/trace-selection.ts'
-import { idsOf } from '../../src/tracing/trace-spans.ts'
+import { idsOf, partsOf } from '../../src/tracing/trace-spans.ts'
 import { TxnTimer } from '../../src/tracing/txn-timer.ts'
 
 /** A follower whose clock is an hour ahead of its leader's. */
@@ -13,9 +14,9 @@ function follower(t: TestContext, { ratio = 0, slowRequestMs = 1_000 } = {}) {
   const selection = new TraceSelection(ratio)
   const timer = new TxnTimer({ config: { slowRequestMs }, ratio }, selection)
   timer.termStarted('following')
-  const append = (zxid: number, { cxid = zxid, ageMs = 0 } = {}): void => {
+  const append = (zxid: number, { cxid = zxid, ageMs = 0, session = 2 } = {}): void => {
     const time = clock.nowMs - 3_600_000 - ageMs
-    const header = { clientId: sessionIdOf(1, 2), cxid, zxid, time, type: OpCode.setData }
+    const header = { clientId: sessionIdOf(1, session), cxid, zxid, time, type: OpCode.setData }
     timer.appended(zxid, encode(txnHeader, header), 0)
   }
   /** The quorum does not need this follower's fsync. */
@@ -59,14 +60,43 @@ test("a catch-up, truncated transactions and the servers' own are not traced", (
 })
 
 test('the choice among many slow writes does not depend on their order', (t) => {
-  const [first, second] = [false, true].map((isReversed) => {
-    const { append, finish, xids } = follower(t)
-    for (let at = 1; at <= 1_000; at++) append(at, { cxid: isReversed ? 1_001 - at : at })
-    finish(1_000, 2_000)
-    return xids()
+  const { selection, append, finish } = follower(t)
+  append(1)
+  finish(1, 2_000)
+  const timings = Array.from({ length: 1_000 }, (_, xid) => ({
+    ...selection.timings[0],
+    xid,
+    rank: rankOf(1, xid),
+  }))
+  const [first, second] = [timings, timings.toReversed()].map((offered) => {
+    const other = new TraceSelection(0)
+    for (const timing of offered) other.offer(timing)
+    return new Set(other.timings)
   })
-  assert.equal(first.length, 20)
+  assert.equal(first.size, 20)
   assert.deepEqual(first, second)
+})
+
+for (const firstXid of [1, 2 ** 30, tracedXidMin])
+  test(`neither the spans nor their choice depend on the session, from xid ${firstXid}`, (t) => {
+    t.mock.timers.enable({ apis: ['Date'], now: 1_800_000 })
+    const [first, second] = [2, 3].map((session) => {
+      const { selection, append, finish } = follower(t, { ratio: 0.1 })
+      for (let at = 1; at <= 100; at++) append(at, { cxid: firstXid + at, session })
+      finish(100)
+      return partsOf(selection.timings, 1)
+    })
+    assert.notEqual(first.length, 0)
+    assert.deepEqual(first, second)
+  })
+
+test('writes with the same xid and zxid in different groups have separate traces', (t) => {
+  const { selection, append, finish } = follower(t, { ratio: 1 })
+  append(1)
+  finish(1)
+  const ids = [undefined, 0, 1].map((group) => idsOf({ ...selection.timings[0], group }).traceId)
+  assert.equal(ids[0], ids[1])
+  assert.notEqual(ids[0], ids[2])
 })
 
 for (const count of [30, 300, 30_000])
@@ -75,7 +105,7 @@ for (const count of [30, 300, 30_000])
     const all = Array.from({ length: count }, (_, at) => at + 1)
     for (const xid of all) append(xid)
     finish(count, 2_000)
-    const lowest = all.toSorted((a, b) => rankOf(1 ^ 2, a) - rankOf(1 ^ 2, b)).slice(0, 20)
+    const lowest = all.toSorted((a, b) => rankOf(a, a) - rankOf(b, b)).slice(0, 20)
     assert.deepEqual(new Set(xids()), new Set(lowest))
   })
 
@@ -94,7 +124,14 @@ test('a repeated xid gives separate traces, and a bounded number of them', (t) =
   const { selection, append, finish } = follower(t, { ratio: 1 })
   for (let at = 1; at <= 100; at++) append(at, { cxid: 1 })
   finish(100)
-  assert.equal(new Set(selection.timings.map((it) => idsOf(it).traceId)).size, 8)
+  assert.equal(new Set(selection.timings.map((it) => idsOf(it).traceId)).size, 20)
+})
+
+test('a repeated xid of a traced call gives a bounded number of spans', (t) => {
+  const { selection, append, finish } = follower(t, { ratio: 1 })
+  for (let at = 1; at <= 100; at++) append(at, { cxid: tracedXidMin })
+  finish(100)
+  assert.equal(selection.timings.length, 8)
 })
 
 test('a batch of slow writes that ends in two seconds is chosen as a whole', (t) => {

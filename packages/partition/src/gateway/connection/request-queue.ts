@@ -206,7 +206,9 @@ export class RequestQueue {
       'only the lane with requests in flight answers',
       lane.group,
     )
-    return this.#shift()
+    const request = this.#shift()
+    if (this.#shared.front.tracer !== undefined) request.group = lane.group
+    return request
   }
 
   /** The client has been sent the reply, with this zxid. */

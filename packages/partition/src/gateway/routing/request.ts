@@ -36,6 +36,8 @@ export class Request {
   submittedAtMs: number | undefined = undefined
   /** The zxid in its group's reply. Set only while tracing. */
   zxid: number | undefined = undefined
+  /** The group that has replied. Set only while tracing. */
+  group: number | undefined = undefined
   /** The last event from another group that the client may have seen before it sent this request. */
   foreignEventAt: Moment = 0
   sentAt: Moment = 0
