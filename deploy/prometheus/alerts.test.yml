@@ -804,6 +804,142 @@ tests:
       - eval_time: 20m
         alertname: QuorateServerNotReady
         exp_alerts: []
+  - name: QuorateBackupFailing fires while only the removal of old backups fails
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failing{job="quorate",instance="a"}'
+        values: 1x30
+      - series: 'quorate_has_quorum{job="quorate",instance="a"}'
+        values: 1x30
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="a"}'
+        values: 0+60x30
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="a"}'
+        values: 5x30
+      - series: 'quorate_backup_interval_seconds{job="quorate",instance="a"}'
+        values: 3600x30
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
+      - eval_time: 11m
+        alertname: QuorateBackupFailing
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'warning' }
+            exp_annotations:
+              summary: 'quorate cannot take, extend or remove backups. Look for BACKUP_FAILED in the logs of its servers.'
+      - eval_time: 20m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []
+  - name: QuorateBackupFailing fires once while the members take turns
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failing{job="quorate",instance="a"}'
+        values: 1x5 0x5 1x5
+      - series: 'quorate_backup_failing{job="quorate",instance="b"}'
+        values: 0x5 1x11
+      - series: 'quorate_has_quorum{job="quorate",instance="a"}'
+        values: 1x17
+      - series: 'quorate_has_quorum{job="quorate",instance="b"}'
+        values: 1x17
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: QuorateBackupFailing
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'warning' }
+            exp_annotations:
+              summary: 'quorate cannot take, extend or remove backups. Look for BACKUP_FAILED in the logs of its servers.'
+  - name: QuorateBackupLogsStale fires if the first upload is stuck without an error
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failing{job="quorate",instance="a"}'
+        values: 0x30
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="a"}'
+        values: 0+60x30
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="a"}'
+        values: 0+60x30
+      - series: 'quorate_backup_interval_seconds{job="quorate",instance="a"}'
+        values: 21600x30
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []
+      - eval_time: 17m
+        alertname: QuorateBackupLogsStale
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'warning' }
+            exp_annotations:
+              summary: 'A restore of quorate would lose over 10 minutes of writes. Look for BACKUP_FAILED in the logs of its servers.'
+  - name: The backup rules ignore a brief failure, and the ages just after a long downtime
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failing{job="quorate",instance="a"}'
+        values: 0 1x3 0x20
+      - series: 'quorate_has_quorum{job="quorate",instance="a"}'
+        values: 1x25
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="a"}'
+        values: 90000x3 0+60x20
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="a"}'
+        values: 90000x3 65x20
+      - series: 'quorate_backup_interval_seconds{job="quorate",instance="a"}'
+        values: 3600x25
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []
+  - name: The backup rules ignore an ensemble without backups
+    interval: 1m
+    input_series:
+      - series: 'quorate_has_quorum{job="quorate",instance="a"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []
+  - name: QuorateBackupFailing ignores a member outside the quorum
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failing{job="quorate",instance="a"}'
+        values: 1x30
+      - series: 'quorate_has_quorum{job="quorate",instance="a"}'
+        values: 0x30
+      - series: 'quorate_backup_failing{job="quorate",instance="b"}'
+        values: 0x30
+      - series: 'quorate_has_quorum{job="quorate",instance="b"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateBackupFailing
+        exp_alerts: []
   - name: QuorateBackupOverdue fires
     interval: 1m
     input_series:

@@ -175,6 +175,14 @@ groups:
           severity: warning
         annotations:
           summary: 'The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days. Renew it.'
+      # A server outside the quorum has no news of the backups, and may still report a failure that has ended.
+      - alert: QuorateBackupFailing
+        expr: max by (namespace, job) (quorate_backup_failing unless on (namespace, job, instance) quorate_has_quorum == 0) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} cannot take, extend or remove backups. Look for BACKUP_FAILED in the logs of its servers.'
       - alert: QuorateBackupOverdue
         expr: min by (namespace, job) (quorate_backup_age_seconds) > 2 * max by (namespace, job) (quorate_backup_interval_seconds) + 600
         for: 5m

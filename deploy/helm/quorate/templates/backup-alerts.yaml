@@ -13,6 +13,13 @@ spec:
   groups:
     - name: quorate-backup
       rules:
+        - alert: QuorateBackupFailing
+          expr: max by (namespace, job) (quorate_backup_failing{{ $own }} unless on (namespace, job, instance) quorate_has_quorum{{ $own }} == 0) == 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ $ensemble }} cannot take, extend or remove backups. Look for BACKUP_FAILED in the logs of its servers.'
         - alert: QuorateBackupOverdue
           expr: min by (namespace, job) (quorate_backup_age_seconds{{ $own }}) > 2 * max by (namespace, job) (quorate_backup_interval_seconds{{ $own }}) + 600
           for: 5m

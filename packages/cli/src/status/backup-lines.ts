@@ -17,15 +17,21 @@ export function backupsOf(members: readonly AssessedMember[]): Backups | undefin
 
 export function backupLines(backups: Backups | undefined): readonly string[] {
   if (backups === undefined) return []
-  const { state, intervalMs, last, cause } = backups
+  const { intervalMs, last } = backups
   const server = last?.serverId ? ` on server ${last.serverId}` : ''
   const news =
     last === undefined
       ? 'None has been taken yet.'
       : `The last one was taken ${durationText(last.ageMs)} ago${server}, and the log was archived ${durationText(last.logAgeMs)} ago.`
-  const line = `Backups: every ${durationText(intervalMs)}. ${news}`
+  return [`Backups: every ${durationText(intervalMs)}. ${news}`]
+}
+
+/** Says that backups fail or fall behind. That does not affect clients, so it does not change the ensemble's health. */
+export function backupNotes(backups: Backups | undefined): readonly string[] {
+  if (backups === undefined || backups.state === 'ok') return []
+  const { state, cause } = backups
   const reason = cause === undefined ? '' : `: s3:${cause.replace(':', ' failed with ')}`
-  return state === 'ok'
-    ? [line]
-    : [line, `Backups are ${state}${reason}. Look for BACKUP_FAILED in the servers' logs.`]
+  const advice = "Look for BACKUP_FAILED in the servers' logs"
+  const rest = state === 'overdue' ? '. Without that event, check for a slow store or disk' : ''
+  return [`Backups are ${state}${reason}. ${advice}${rest}.`]
 }

@@ -5,7 +5,7 @@ import { formatHostPort, formatZxid } from '@quorate/protocol'
 import { listRisks, type OpenRisk, type UndoReach } from '@quorate/server/internal'
 import type { AssessedMember, Assessment } from './assessment.ts'
 import { autopilotLines, durationText } from './autopilot-lines.ts'
-import { backupLines, backupsOf } from './backup-lines.ts'
+import { backupLines, backupNotes, backupsOf } from './backup-lines.ts'
 import { alignedLines, type Cell } from './columns.ts'
 
 const headings = ['ID', 'ADDRESS', 'ROLE', 'ENGINE', 'VERSION', 'ZXID', 'LAG', 'HEALTH']
@@ -27,7 +27,7 @@ export function statusJson({
     health,
     failureTolerance: autopilot?.failureTolerance ?? failureTolerance ?? null,
     members: members.map(fieldsOf),
-    notes,
+    notes: [...notes, ...backupNotes(backupsOf(members))],
     autopilot: autopilot ?? null,
     backups: backupsOf(members) ?? null,
     openRisks: risksOf(members),
@@ -46,6 +46,7 @@ export function statusLines(status: Status): readonly string[] {
     ...toleranceLines(status),
     verdictOf(status),
     ...status.notes.map((note) => printableText(note)),
+    ...backupNotes(backupsOf(status.members)),
   ]
 }
 

@@ -3,7 +3,7 @@ import { it } from 'node:test'
 import type { ServerMode } from '@quorate/server'
 import { parseSrvr } from '../../../server/src/four-letter-words/probe-member.ts'
 import { assess } from '../../src/status/assessment.ts'
-import { statusLines } from '../../src/status/status-report.ts'
+import { statusJson, statusLines } from '../../src/status/status-report.ts'
 import type { SurveyedMember } from '../../src/status/survey.ts'
 
 function member(role: ServerMode, zxid = 0x1_0000_0010, version = '3.9.4'): SurveyedMember {
@@ -73,6 +73,25 @@ it('degrades an ensemble for what the lines after the mode report', () => {
   assert.match(report('Degraded groups: 2\n'), /Degraded: .*\n2 data groups are short of replicas/)
   const stopped = 'Not ready: WRITES_STOPPED\n'
   assert.match(report(stopped, stopped), /Degraded: 0 of 2.*\nAll writes fail/)
+})
+
+for (const state of ['failing', 'overdue'])
+  it(`ends with backups that are ${state}, after all notes, and stays healthy`, () => {
+    const backups = `Backups: ${state} interval=60 age=1 logAge=1 server=1\n`
+    const note = `Backups are ${state}\\. Look for BACKUP_FAILED`
+    assert.match(report(backups, backups), new RegExp(`Healthy: .*\n${note}.*$`))
+    assert.match(report('Disk: low\n', backups), new RegExp(`DISK_LOW.*\n${note}.*$`))
+    const members = [{ probe: parseSrvr(lines('standalone', backups)) }]
+    const json = JSON.parse(statusJson(assess({ members, isListOnly: false }, 10)))
+    assert.deepEqual([json.health, json.backups.state], ['healthy', state])
+    assert.match(json.notes.join(), new RegExp(note))
+  })
+
+it('ends with the verdict if backups are off, pending or good according to the latest news', () => {
+  const good = 'Backups: ok interval=60 age=1 logAge=1 server=1\n'
+  const outdated = 'Backups: failing interval=60 age=90 logAge=90 server=1\n'
+  for (const text of [report(''), report('Backups: ok interval=60\n'), report(outdated, good)])
+    assert.match(text, /\nHealthy: .*$/)
 })
 
 it('names a server that refuses load for lack of memory', () => {

@@ -17,6 +17,8 @@ export interface MemberReport {
   readonly isRunning: boolean
   /** Its last failure, unless it has succeeded since. */
   readonly failure?: { readonly atMs: number; readonly message: string } | undefined
+  /** Whether another member has since done what failed here. The failure then only ranks this member. */
+  readonly isFailureOutdated?: boolean
   /** Why old backups could not be removed. Unlike a failure, it does not make another member take over. */
   readonly pruneProblem?: string | undefined
   readonly record?: HistoryRecord | undefined

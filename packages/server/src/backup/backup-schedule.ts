@@ -20,7 +20,7 @@ import { BackupLineage } from './backup-lineage.ts'
 import { BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
 import { BackupRecord } from './backup-record.ts'
 import { BackupSource, type SourceParts } from './backup-source.ts'
-import type { BackupStatus, ScheduledBackups } from './backup-status.ts'
+import { type BackupStatus, isOverdue, type ScheduledBackups } from './backup-status.ts'
 import { BackupVolume, VolumeError } from './backup-volume.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { DirectoryError, DirectoryProcess } from './directory-process.ts'
@@ -41,8 +41,6 @@ const periodMsMax = 10_000
 const busyBytes = 8 * 1_048_576
 const busyPeriodMs = 250
 const retryMsMax = 1_800_000
-/** As in the alert `QuorateBackupOverdue`. */
-const overdueGraceMs = 600_000
 const flushMsMax = 1_000
 const refreshWaitMsMax = 1_000
 /** A backup that begins further in the future cannot restore the present, so a new one is due. */
@@ -76,6 +74,9 @@ export class BackupSchedule implements ScheduledBackups {
   #saving: Promise<void> = Promise.resolve()
   #archiveFailure: Failure
   #backupFailure: Failure
+  /** The end of the archive at the last failure to extend it, and the time of the last backup at the last failure to take one. */
+  #failedArchiveAfterMs: number | undefined
+  #failedBackupAfterMs: number | undefined
   #pruneProblem: string | undefined
   #failedRoundCount = 0
   /** The length of the active member's pause between two rounds. */
@@ -113,8 +114,11 @@ export class BackupSchedule implements ScheduledBackups {
     // A time far in the future must not look recent.
     const ageSince = (timeMs = startedAtMs): number => Math.abs(Date.now() - timeMs)
     const ageMs = ageSince(last?.timeMs)
+    const logAgeMs = ageSince(archivedUntilMs)
+    const runningMs = ageSince(this.#startedAtMs)
     // Members take turns during an outage. A failure stands until the next member has succeeded.
-    const failed = reports.find(({ failure }) => failure && (!active || active.isStarting))
+    const others = !active || active.isStarting ? reports : []
+    const failed = [active, ...others].find((it) => it?.failure && !it.isFailureOutdated)
     return {
       settings,
       serverId: active?.serverId,
@@ -123,9 +127,9 @@ export class BackupSchedule implements ScheduledBackups {
       last,
       archivedUntilMs,
       ageMs,
-      logAgeMs: ageSince(archivedUntilMs),
-      isOverdue: ageMs > 2 * settings.intervalMs + overdueGraceMs,
-      problem: (active?.failure ?? failed?.failure)?.message ?? active?.pruneProblem,
+      logAgeMs,
+      isOverdue: isOverdue({ ageMs, logAgeMs, intervalMs: settings.intervalMs, runningMs }),
+      problem: failed?.failure?.message ?? active?.pruneProblem,
     }
   }
 
@@ -205,6 +209,14 @@ export class BackupSchedule implements ScheduledBackups {
     return this.#record.current === undefined && count > 0 && count < historySurveysMax
   }
 
+  get #isFailureOutdated(): boolean {
+    const { last, archivedUntilMs } = this.#record.current ?? {}
+    if (this.#archiveFailure === undefined) return last?.timeMs !== this.#failedBackupAfterMs
+    // This member's own backup also moves the end of the archive, but does not show that archiving works.
+    const isAtWork = this.#isActive && !this.#isStarting
+    return !isAtWork && archivedUntilMs !== this.#failedArchiveAfterMs
+  }
+
   get #report(): MemberReport {
     const isReady = this.#isReady
     return {
@@ -214,6 +226,7 @@ export class BackupSchedule implements ScheduledBackups {
       isStarting: this.#isActive && this.#isStarting,
       isRunning: this.#taking !== undefined,
       failure: this.#archiveFailure ?? this.#backupFailure,
+      isFailureOutdated: this.#isFailureOutdated,
       pruneProblem: this.#pruneProblem,
       record: this.#record.current,
       proven: isReady ? this.#lineage.proven : undefined,
@@ -354,6 +367,7 @@ export class BackupSchedule implements ScheduledBackups {
       if (this.#failedRoundCount < failedRoundsMin) return 0
       if (isOfBucket) this.#pausePeriods = Math.min(this.#failedRoundCount - 1, sparingPeriods)
       const isLogged = this.#failedRoundCount % failedRoundsPerLog === failedRoundsMin
+      this.#failedArchiveAfterMs = this.#record.current?.archivedUntilMs
       this.#archiveFailure = this.#failed('The log could not be archived', error, isLogged)
       return 0
     }
@@ -414,7 +428,9 @@ export class BackupSchedule implements ScheduledBackups {
       })
     } catch (error) {
       this.#failedBackupCount++
-      if (this.#isReady) this.#backupFailure = this.#failed('The backup failed', error, true)
+      if (!this.#isReady) throw error
+      this.#failedBackupAfterMs = this.#record.current?.last?.timeMs
+      this.#backupFailure = this.#failed('The backup failed', error, true)
       throw error
     } finally {
       // An attempt may cost a snapshot, and a series of early backups would displace all older ones.

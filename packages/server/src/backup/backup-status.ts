@@ -22,8 +22,27 @@ export interface BackupStatus {
   /** Before the first backup, both ages count from the start of the schedule. */
   readonly ageMs: number
   readonly logAgeMs: number
+  /** See {@link isOverdue}. */
   readonly isOverdue: boolean
   readonly problem: string | undefined
+}
+
+export interface BackupAges extends Pick<BackupStatus, 'ageMs' | 'logAgeMs'> {
+  readonly intervalMs: number
+  /** How long this member's schedule has run. */
+  readonly runningMs: number
+}
+
+/** As in the alerts `QuorateBackupOverdue` and `QuorateBackupLogsStale`. */
+const overdueGraceMs = 600_000
+
+/**
+ * Whether two backups have been missed, or the log has not been archived for ten minutes. This also covers work that is stuck without an
+ * error. After a start, the ages include the downtime, so the member first has time to catch up.
+ */
+export function isOverdue({ ageMs, logAgeMs, intervalMs, runningMs }: BackupAges): boolean {
+  const lateMs = Math.max(ageMs - 2 * intervalMs, logAgeMs)
+  return Math.min(lateMs, runningMs) > overdueGraceMs
 }
 
 export interface ScheduledBackups {

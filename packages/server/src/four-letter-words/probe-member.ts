@@ -49,7 +49,7 @@ export interface ServingMember {
 }
 
 interface ProbedBackups {
-  /** `failing`: the last attempt has failed. `overdue`: none has succeeded for two intervals and ten minutes. */
+  /** `failing`: the last attempt has failed. `overdue`: none has succeeded for two intervals and ten minutes, or the log was last archived over ten minutes ago. */
   readonly state: 'ok' | 'failing' | 'overdue'
   readonly intervalMs: number
   /** The request to an object store that has failed, and its error, such as `PutObject:AccessDenied`. */

@@ -293,8 +293,7 @@ export class ServerInspection implements InspectedServer {
     if (failureTolerance !== undefined)
       yield ['quorate_failure_tolerance', String(failureTolerance)]
     const { backups } = this
-    if (backups !== undefined)
-      yield ['quorate_backup_age_seconds', String(Math.floor(backups.ageMs / 1_000))]
+    if (backups !== undefined) yield* backupLines(backups)
     yield ['uptime', String(this.uptimeMs)]
     yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]
     const descriptors = descriptorCounts()
@@ -405,4 +404,11 @@ function* partitionLines(node: PartitionNode): Iterable<readonly [string, string
   }
   for (const [name, value] of Object.entries(figures))
     if (value !== undefined) yield [`quorate_partition_${name}`, String(value)]
+}
+
+function* backupLines(backups: BackupStatus): Iterable<readonly [string, string]> {
+  yield ['quorate_backup_age_seconds', String(Math.floor(backups.ageMs / 1_000))]
+  yield ['quorate_backup_log_age_seconds', String(Math.floor(backups.logAgeMs / 1_000))]
+  yield ['quorate_backup_failing', backups.problem === undefined ? '0' : '1']
+  yield ['quorate_backup_overdue', backups.isOverdue ? '1' : '0']
 }

@@ -1,15 +1,17 @@
 /** Scheduled backups, with the real child process and real files. */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { ChildProcess, execFileSync } from 'node:child_process'
+import { EventEmitter } from 'node:events'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { findBackups, type StoredBackup } from '@quorate/log/internal'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { until } from '../../../../harness/wait.ts'
 import { BackupSchedule } from '../../src/backup/backup-schedule.ts'
 import type { MemberReport } from '../../src/backup/backup-peers.ts'
-import { DirectoryProcess } from '../../src/backup/directory-process.ts'
+import { DirectoryError, DirectoryProcess } from '../../src/backup/directory-process.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { createEnsemble } from '../ensemble/test-ensemble.ts'
 import { startStandalone, temporaryDirectory } from '../server-fixture.ts'
@@ -85,6 +87,89 @@ test('an unusable directory is reported, and used once it works', options, async
   fs.rmSync(directory)
   await server.log.until('BACKUP_SAVED')
   await until(() => server.backups.status.problem === undefined, { timeoutMs: 60_000 })
+})
+
+/** The state in `srvr`, and the two flags in `mntr`. */
+async function stateOf(port: number): Promise<string> {
+  const [, state] = /^Backups: (\w+)/m.exec(await fourLetterWord(port, 'srvr'))!
+  const text = await fourLetterWord(port, 'mntr')
+  const flags = text.matchAll(/^zk_quorate_backup_(failing|overdue)\t(\d)$/gm)
+  return [state, ...Array.from(flags, ([, name, value]) => `${name}=${value}`)].join(' ')
+}
+
+test('a backup process that keeps ending is reported', options, async (t) => {
+  const server = await start(
+    t,
+    temporaryDirectory(),
+    temporaryDirectory(),
+    'quorate.backup.interval=3s',
+  )
+  await server.log.until('BACKUP_SAVED')
+  assert.equal(await stateOf(server.port), 'ok failing=0 overdue=0')
+  const emit = t.mock.method(
+    ChildProcess.prototype,
+    'emit',
+    function (this: ChildProcess, name: string, ...args: unknown[]) {
+      if (name === 'message') return this.kill('SIGKILL')
+      return EventEmitter.prototype.emit.call(this, name, ...args)
+    },
+  )
+  await until(() => /process ended \(SIGKILL/.test(server.backups.status.problem!))
+  assert.equal(await stateOf(server.port), 'failing failing=1 overdue=0')
+  emit.mock.restore()
+  await until(async () => (await stateOf(server.port)) === 'ok failing=0 overdue=0')
+})
+
+test(
+  'work that is stuck is overdue after ten minutes, but not just after a start',
+  options,
+  async (t) => {
+    const [directory, dataDir] = [temporaryDirectory(), temporaryDirectory()]
+    const first = await start(t, directory, dataDir)
+    await first.log.until('BACKUP_SAVED')
+    await first.stop()
+    t.mock.method(DirectoryProcess.prototype, 'call', () => new Promise(() => {}))
+    const now = Date.now.bind(Date)
+    let aheadMs = 7 * 86_400_000
+    t.mock.method(Date, 'now', () => now() + aheadMs)
+    const { port } = await start(t, directory, dataDir)
+    assert.equal(await stateOf(port), 'ok failing=0 overdue=0')
+    aheadMs += 660_000
+    assert.equal(await stateOf(port), 'overdue failing=0 overdue=1')
+  },
+)
+
+test('a failure that another member has overcome is not reported again', options, async (t) => {
+  const directory = temporaryDirectory()
+  const ensemble = await createEnsemble(
+    t,
+    `quorate.backup.dir=${directory}\nquorate.backup.interval=6s`,
+  )
+  const statusOf = (id: number) => ensemble.server(id).operations!.backups!.status
+  const statuses = () => ensemble.running.map(statusOf)
+  await ensemble.startAll()
+  await until(() => statuses().every(({ last }) => last !== undefined))
+  const failedIds = new Set<number | undefined>()
+  const calls = t.mock.method(DirectoryProcess.prototype, 'call', () =>
+    Promise.reject(new DirectoryError('outage')),
+  )
+  await until(() => {
+    for (const { problem } of statuses())
+      failedIds.add(Number(/on server (\d)/.exec(problem!)?.[1]))
+    return ensemble.ids.every((id) => failedIds.has(id))
+  })
+  calls.mock.restore()
+  const healedAtMs = Date.now()
+  await until(() =>
+    statuses().every((it) => it.last!.timeMs > healedAtMs && it.problem === undefined),
+  )
+
+  // The next member has failed in the outage, and its first round is slow.
+  const { serverId } = statusOf(1)
+  await ensemble.stop(serverId!)
+  t.mock.method(DirectoryProcess.prototype, 'call', () => new Promise(() => {}))
+  await until(() => statuses().every((it) => (it.serverId ?? serverId) !== serverId))
+  for (const { problem } of statuses()) assert.equal(problem, undefined)
 })
 
 test('a directory that hangs delays neither writes nor the stop', options, async (t) => {

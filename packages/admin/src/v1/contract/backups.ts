@@ -12,7 +12,11 @@ export const backupsSchema = z.object({
     .nullable()
     .describe('The member that takes the backups; 0 for a standalone server.'),
   isRunning: z.boolean().describe('Whether a backup is being taken.'),
-  isOverdue: z.boolean().describe('No backup has succeeded for two intervals and ten minutes.'),
+  isOverdue: z
+    .boolean()
+    .describe(
+      'No backup has succeeded for two intervals and ten minutes, or the log has not been archived for ten minutes. False for ten minutes after a start.',
+    ),
   last: z
     .object({
       timeMs: z.number(),
