@@ -70,7 +70,7 @@ async function assertRestorable(t: TestContext, url: string): Promise<void> {
   assert.equal((await runTool(restoreCommand, [url, dataDir])).code, 0)
   const { port } = await startStandalone(t, '', { dataDir })
   await using zk = new ZooKeeper(`127.0.0.1:${port}`)
-  assert.equal(String(await zk.get('/a')), 'archived')
+  assert.equal(await zk.get('/a'), 'archived')
 }
 
 test('deletes single objects, 16 at a time, through throttling and absent objects', async (t) => {
