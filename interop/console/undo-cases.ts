@@ -4,6 +4,8 @@ import { globSync, rmSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import { digestId, ZooKeeper } from '@quorate/client'
 import type { Locator, Page } from 'playwright-core'
+import { quorate } from '../../harness/quorate-server.ts'
+import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
 import {
   assertAccessible,
   assertFitsNarrowWindow,
@@ -17,6 +19,7 @@ import { withClient } from './tree-steps.ts'
 export function undoCases(shared: () => Shared): void {
   test('only its owner sees a private delete, and can undo it', withClient(shared, privateDelete))
   test('an undo restores the rest if values are gone', (t) => lostValues(shared(), t))
+  test('a forget is on the timeline, and an undo names the remedy', (t) => forgotten(shared(), t))
   test('an undo beyond the memory budget names the command', (t) => tooLarge(shared(), t))
 }
 
@@ -55,10 +58,14 @@ async function lostValues({ ui }: Shared, t: TestContext): Promise<void> {
   ])
   t.after(stop)
   await using zk = new ZooKeeper(connectString)
+  // This forget precedes the values, so it is not why they are missing.
+  const forgot = await quorate.run(['history', '/', '--forget', '--server', connectString])
+  assert.equal(forgot.status, 0, forgot.errors)
   await fillAndDelete(zk)
   for (const file of globSync(`${server.dataDirectory}/**/{log,snapshot}.*`)) rmSync(file)
   const dialog = await preview(await ui.open(`${url}#/timeline`), '/app')
   const lost = await dialog.getByText('Values that this server no longer has').innerText()
+  assert.doesNotMatch(await dialog.innerText(), /forgotten|DATADIR/)
   await dialog.getByRole('button', { name: 'Restore the rest' }).click()
   await dialog.getByText(/^Restored/).waitFor()
   assert.equal(await zk.allChildrenNumber('/app'), 120 - Number(lost.split(': ')[1]))
@@ -69,6 +76,37 @@ async function lostValues({ ui }: Shared, t: TestContext): Promise<void> {
     /Restored/,
     'the outcome stays after the delete has expired',
   )
+}
+
+async function forgotten({ ui }: Shared, t: TestContext): Promise<void> {
+  const { url, connectString, server, stop } = await startStandalone()
+  t.after(stop)
+  await using zk = new ZooKeeper(connectString)
+  const top = await zk.create('/<b>app')
+  const paths = await Promise.all(
+    Array.from({ length: 120 }, (_, at) => zk.create(`${top}/${at}`, 'hunter2')),
+  )
+  await mark()
+  await zk.delete(top, { recursive: true })
+  await zk.create(top)
+  const connection = ['--server', connectString]
+  assert.equal((await quorate.run(['history', top, '--forget', ...connection])).status, 0)
+
+  const page = await ui.open(`${url}#/timeline`)
+  await page
+    .getByText(`The earlier values of ${top} and all nodes below it were forgotten`)
+    .waitFor()
+  await assertAccessible(page)
+  await screenshot(page, 'timeline-forget')
+  const dialog = await preview(page, 'were deleted')
+  await dialog.getByText(/Values that were forgotten: 12\d/).waitFor()
+  assert.doesNotMatch(await dialog.innerText(), /no longer has|other servers|hunter2/)
+  await screenshot(page, 'undo-forgotten')
+  const command = await dialog.getByText(/--from DATADIR$/).innerText()
+  const words = command.replaceAll("'", '').replace('DATADIR', server.dataDirectory).split(' ')
+  const { status, errors } = await quorate.run([...words.slice(1), '--yes', ...connection])
+  assert.equal(status, 0, errors)
+  assert.equal(await zk.get(paths[7]!), 'hunter2')
 }
 
 async function tooLarge({ ui }: Shared, t: TestContext): Promise<void> {

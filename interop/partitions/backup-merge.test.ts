@@ -166,7 +166,7 @@ for (const [size, consensus, storage] of [
       for (const [i, value] of (await read(zk)).entries())
         assert.ok(value >= acknowledged[i]! && value <= acknowledged[i]! + 1, counters[i])
       assert.deepEqual(await zk.children('/t/a'), [])
-      assert.ok(!(await zk.children('/zookeeper')).includes('partitions'))
+      assert.equal(await zk.exists('/zookeeper/partitions'), null)
       assert.ok((await zk.createWithStat('/t/b/next', '')).stat.czxid > token)
       await passCursors(zk, cursors)
     })

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict'
 import { globSync, rmSync } from 'node:fs'
 import { test } from 'node:test'
 import { creatorAcl, ZooKeeper } from '@quorate/client'
+import { hex } from '@quorate/client/internal'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { quorateAt } from '../../harness/earlier-release.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
-import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
+import { advisedUndo, mark } from '../../packages/cli/test/undo/undo-scene.ts'
 import { ModeServers } from '../mode-servers.ts'
 
 const modes = process.env['INTEROP_FORGET'] ?? 'zab,joined raft,rocksdb,tls paxos,partitions'
@@ -34,6 +35,36 @@ async function leak({ address }: ServerProcess, path = secret): Promise<void> {
   await zk.set(await zk.create(path, 'hunter2', { createParents: true }), 'new')
 }
 
+/** Gets forgotten values back from the running member's files, by both kinds of advice. */
+async function restoreAsAdvised(member: ServerProcess): Promise<void> {
+  const server = ['--server', member.address]
+  const [top, changed, deleted] = ['/tenants/c', '/tenants/c/changed', '/tenants/c/deleted']
+  await using zk = new ZooKeeper(member.address)
+  await zk.create(deleted, 'hunter2', { createParents: true })
+  await mark()
+  await zk.delete(deleted)
+  const { stat } = await zk.createWithStat(changed, 'hunter2')
+  await mark()
+  await zk.set(changed, 'new')
+  assert.equal((await forget(member, top)).status, 0)
+  const { errors } = await quorate.run([
+    'history',
+    changed,
+    '--restore',
+    hex(stat.czxid),
+    ...server,
+  ])
+  for (const words of [
+    advisedUndo(errors, member.dataDirectory),
+    [top, '--deleted', '--from', member.dataDirectory, '--yes', ...server],
+  ]) {
+    const undone = await quorate.run(['undo', ...words])
+    assert.equal(undone.status, 0, undone.errors)
+  }
+  await zk.sync(top)
+  assert.deepEqual([await zk.get(changed), await zk.get(deleted)], ['hunter2', 'hunter2'])
+}
+
 for (const mode of modes.split(' '))
   test(
     `values stay forgotten through a replay, an absence and a lost disk: ${mode}`,
@@ -51,6 +82,8 @@ for (const mode of modes.split(' '))
         for (const member of members) {
           assert.deepEqual(await valuesAt(member, secret), ['new'])
           assert.deepEqual(await valuesAt(member, gone), [])
+          const listing = await quorate.run(['ls', '/', '--recursive', '--server', member.address])
+          assert.equal(listing.status, 0, listing.errors)
         }
       }
       await zk.create(unit, '', { createParents: true })
@@ -79,8 +112,9 @@ for (const mode of modes.split(' '))
         '--server',
         connectString,
       ])
-      assert.match(undone.errors, /has the value of 2 nodes/)
+      assert.match(undone.errors, /2 nodes, .* was forgotten.*--from DATADIR/)
       await assertForgotten()
+      await restoreAsAdvised(first)
 
       await Promise.all(members.map((member) => member.kill()))
       for (const folder of globSync(`${first.dataDirectory}/**/changes`))
@@ -112,7 +146,7 @@ test(
       await absent[fault]()
       const { status, errors } = await forget(present, secret)
       assert.equal(status, 121, errors)
-      assert.match(errors, /except on server 1,/)
+      assert.match(errors, /except on server 1,.*covers every value at or below/)
       assert.deepEqual(await valuesAt(present, secret), ['new'])
     }
     await absent.restart()

@@ -41,10 +41,15 @@ export function needsGrants(context: AdminContext, user: Credentials): boolean {
   return !user.isAdministrator && (policyOf(context)?.mode === 'enforce' || awaitsRules(context))
 }
 
-/** Whether grants let the user read the node. Its ACL may still forbid that. */
-export function isGranted(context: AdminContext, user: Credentials, path: string): boolean {
+/** Whether grants give the user the right on the node. Its ACL may still forbid that. */
+export function isGranted(
+  context: AdminContext,
+  user: Credentials,
+  path: string,
+  right: Right = Right.read,
+): boolean {
   if (!needsGrants(context, user)) return true
-  return policyOf(context)?.allows(user.identities, Right.read, path) === true
+  return policyOf(context)?.allows(user.identities, right, path) === true
 }
 
 /** The user's strongest grant on each path, sorted by path. */

@@ -1,5 +1,4 @@
 /** What the subcommands of `quorate users` and `quorate grants` share. */
-import { createInterface } from 'node:readline'
 import type { AccessChange } from '@quorate/admin/contract'
 import { counted } from '@quorate/data-tools/reporting'
 import { printableJson, printableText } from '@quorate/log'
@@ -9,6 +8,7 @@ import { DataToolError } from '../backup/data-tool-error.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
 import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
+import { confirm, isAttended } from '../terminal/confirmation.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { printLines, type TextOutput, unlessClosed } from '../terminal/text-output.ts'
 import { callApi } from '../traffic/api-call.ts'
@@ -71,7 +71,7 @@ export function subcommand<const O extends OptionSpecs>(spec: Subcommand<O>): Co
     async ({ target, operands, values }, messages, output) => {
       const request = await requestTo(target, messages)
       const { json: isJson, 'dry-run': isDryRun, yes } = values
-      const mayAsk = !yes && !isJson && process.stderr.isTTY && process.stdin.isTTY
+      const mayAsk = !yes && !isJson && isAttended()
       return spec.run({ request, isJson, isDryRun, mayAsk, messages, output }, operands, values)
     },
   )
@@ -142,11 +142,7 @@ export async function review(call: Call, wanted: Change): Promise<number | undef
   }
   if (gaps.length === 0 && clients.every(({ effect }) => effect === 'expiring')) return undefined
   printEffect(call, answer)
-  process.stderr.write('Make this change? [y/N] ')
-  const lines = createInterface({ input: process.stdin })
-  const { value = '' } = await lines[Symbol.asyncIterator]().next()
-  lines.close()
-  if (/^\s*y(?:es)?\s*$/i.test(value)) return undefined
+  if (await confirm('Make this change?')) return undefined
   call.messages.warn('Nothing has changed.')
   return 1
 }

@@ -14,7 +14,7 @@ import { alignedLines, type Cell } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
 import { givenWords, undoCommandOf } from '../undo/undo-words.ts'
-import { forget } from './forget-values.ts'
+import { forget, type ForgetArguments } from './forget-values.ts'
 import {
   aclAdvice,
   beginning,
@@ -28,8 +28,7 @@ import {
 import { defineScript, inSession, scriptArgumentsOf, scriptOptions } from './script-command.ts'
 import { exitCodesWith } from './script-error.ts'
 
-interface HistoryArguments extends RestoreArguments {
-  readonly sessionWords: readonly string[]
+interface HistoryArguments extends RestoreArguments, ForgetArguments {
   readonly limit: number
   readonly forgets: boolean
 }
@@ -46,7 +45,7 @@ export const run: Command = defineScript(
     usage: [
       'PATH [options]',
       'PATH --restore ZXID [--if-version N | --acl ACL] [options]',
-      'PATH --forget [options]',
+      'PATH --forget [--yes] [options]',
     ],
     description: `Lists the retained changes of a node, newest first, and says where the retained
 history begins. The node need not exist any more. The type "existing" marks the state
@@ -72,8 +71,9 @@ ZooKeeper keeps no history.`,
         'restore a deleted node, as a persistent node with this ACL of the form scheme:id:cdrwa',
       ),
       forget: {
-        help: 'make the earlier values of the node and its descendants permanently unreadable',
+        help: 'hide the earlier values of the node and all its descendants from the history and from undo',
       },
+      yes: { help: 'on a terminal, do not ask before --forget affects other nodes' },
       ...scriptOptions,
     },
     examples: [
@@ -94,11 +94,13 @@ ZooKeeper keeps no history.`,
         throw new Error('--limit cannot be combined with --restore')
       if (values.forget && (restored !== undefined || given.has('limit')))
         throw new Error('--forget cannot be combined with --restore or --limit')
+      if (values.yes && !values.forget) throw new Error('--yes needs --forget')
       const sessionWords = givenWords(values, given, Object.keys(sessionOptions))
       return {
         ...scriptArgumentsOf(values, operands, given),
         limit,
         forgets: values.forget,
+        isConfirmed: values.yes,
         restored,
         version,
         acl,
@@ -108,7 +110,7 @@ ZooKeeper keeps no history.`,
   }),
   (options, messages, output) =>
     inSession(options, messages, async (zk, credentials) => {
-      if (options.forgets) return forget(zk, options, output)
+      if (options.forgets) return forget(zk, options, messages, output)
       const pages = pagesOf(zk, options, async () =>
         (await import('../undo/other-servers.ts')).otherServers(zk, options, credentials, messages),
       )

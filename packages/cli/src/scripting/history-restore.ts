@@ -6,6 +6,7 @@ import { juteMaxBufferDefault } from '@quorate/protocol'
 import type { Client } from '../connection/tool-session.ts'
 import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
+import { undoCommandOf } from '../undo/undo-words.ts'
 import type { ScriptArguments } from './script-command.ts'
 import { ScriptError } from './script-error.ts'
 import { written } from './write-outcome.ts'
@@ -14,6 +15,8 @@ export interface RestoreArguments extends ScriptArguments {
   readonly restored: Zxid | undefined
   readonly version: number | undefined
   readonly acl: readonly Acl[] | undefined
+  /** The connection options on the command line, for the commands that are offered. */
+  readonly sessionWords: readonly string[]
 }
 
 export type Entry = HistoryEntry<Uint8Array | null>
@@ -33,7 +36,7 @@ export async function restore(
 ): Promise<void> {
   const { path, acl } = options
   const present = await zk.exists(path)
-  const { entry, stats } = await entryAt(pages, path, options.restored!)
+  const { entry, stats } = await entryAt(pages, options)
   const version = options.version ?? present?.version
   const stat =
     present === null || acl !== undefined
@@ -109,20 +112,22 @@ export function isEphemeral({ stat }: Entry): boolean {
 }
 
 /** Returns the transaction's last change that has a value. The same transaction may have deleted the node afterwards. */
-async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Found> {
+async function entryAt(pages: Pages, options: RestoreArguments): Promise<Found> {
+  const { path } = options
+  const zxid = options.restored!
   const stats: Stat[] = []
   const change = `change ${hex(zxid)} of ${path}`
   let isDeletion = false
+  let later: Entry | undefined
   let last: Page | undefined
   for await (last of pages)
     for (const entry of last.entries) {
       if (entry.stat && entry.stat.czxid !== stats.at(-1)?.czxid) stats.push(entry.stat)
-      if (entry.zxid !== zxid) continue
-      if (entry.isForgotten)
-        throw new ScriptError(
-          'VALUE_NOT_RETAINED',
-          `The value of the ${change} was forgotten. Only a backup can have it.`,
-        )
+      if (entry.zxid !== zxid) {
+        later = entry
+        continue
+      }
+      if (entry.isForgotten) throw forgottenError(options, entry, later)
       if (entry.error !== undefined) throw entry.error
       if (entry.value !== undefined) return { entry, stats }
       isDeletion = entry.type === 'deleted'
@@ -133,6 +138,21 @@ async function entryAt(pages: Pages, path: string, zxid: Zxid): Promise<Found> {
     ? `The ${change} is a deletion. To undo it, pass the zxid of the change before it.`
     : `There is no ${change} that you may read. ${beginning(last!)}`
   throw new ScriptError('VALUE_NOT_RETAINED', message)
+}
+
+/** @param later the node's next change */
+function forgottenError(
+  { path, sessionWords }: RestoreArguments,
+  { zxid, timeMs }: Entry,
+  later: Entry | undefined,
+): ScriptError {
+  // The files of a partitioned ensemble are read only up to a time, but a time cannot separate two changes in one millisecond.
+  const target = later && later.timeMs > timeMs ? { toTimeMs: later.timeMs - 1 } : { toZxid: zxid }
+  const command = undoCommandOf(path, target, ['--from', 'DATADIR', ...sessionWords])
+  return new ScriptError(
+    'VALUE_NOT_RETAINED',
+    `The value of the change ${hex(zxid)} of ${path} was forgotten with "quorate history --forget". A server's data directory still has it, until its logs are purged. To preview putting back the node and its descendants from there: ${command}`,
+  )
 }
 
 export function beginning({ beginsAt: { zxid, timeMs } }: Page): string {

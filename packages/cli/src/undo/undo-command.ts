@@ -1,6 +1,7 @@
 /** `quorate undo`: puts one subtree back as it was, while the ensemble runs (ADR 63). */
 import { counted, formatTime } from '@quorate/data-tools/reporting'
 import {
+  forgottenAdvice,
   nodeExists,
   type PreparedUndo,
   prepareUndo,
@@ -35,6 +36,7 @@ export const run: Command = defineCommand(undoSyntax, async (given, messages, ou
       const applied = writes && undo.hasWork
       const undoCommand = applied ? reverseOf(undo, options) : null
       for (const warning of plan.warnings) messages.warn(warning)
+      if (plan.forgotten.length > 0) messages.warn(forgottenAdvice(plan.forgotten))
       for (const line of deletionLines(plan, options))
         (deleted && !undo.ambiguity ? say : tell)(line)
       if (undo.ambiguity && writes) throw undo.ambiguity
@@ -103,17 +105,20 @@ function reverseOf(
 }
 
 function checkComplete(
-  { conflicts, lost, deletion }: UndoReport,
+  { conflicts, lost, forgotten, deletion }: UndoReport,
   { deleted }: UndoArguments,
 ): void {
   const repeat = deleted
     ? 'that selects exactly this delete brings back those whose names are free by then'
     : 'also overwrites the changes that other clients have made so far'
+  const expiredCount = lost.length - forgotten.length
   const problems = [
     conflicts.length > 0 &&
       `Could not fully put back ${counted(conflicts.length, 'node')}. Review the conflicts. Repeating the command ${repeat}.`,
-    lost.length > 0 &&
-      `The value of ${counted(lost.length, 'node')} is lost. If you have a backup, pass --from.`,
+    forgotten.length > 0 &&
+      `The value of ${counted(forgotten.length, 'node')} was forgotten. Pass --from DATADIR.`,
+    expiredCount > 0 &&
+      `The value of ${counted(expiredCount, 'node')} is lost. If you have a backup, pass --from.`,
     !deleted &&
       deletion !== undefined &&
       `That point lies inside a delete, so only a part of ${deletion.top} is back. For the rest, run the command with --deleted above.`,

@@ -455,6 +455,27 @@ test('--partial lists lost values, and leaves a lost parent empty for a later un
   await assertState(zk, '/l', state)
 })
 
+test('a forgotten value is told from one that is missing for another reason', async (t) => {
+  await plant('/hid', '/hid/expired', '/hid/secret')
+  await remove('/hid')
+  loseValues(t, (path) => path === '/hid/expired')
+  await refused(/^(?!.*(forgotten|DATADIR)).*such as \/hid\/expired/, '/hid', '--deleted')
+  const forgot = await runTool(history, [
+    '/hid/secret',
+    '--forget',
+    '--server',
+    server.connectString,
+  ])
+  assert.equal(forgot.code, 0, forgot.notices.join())
+  await refused(
+    /1 node, such as \/hid\/secret, was forgotten.*DATADIR.*No server.*1 node, such as \/hid\/expired/,
+    '/hid',
+    '--deleted',
+  )
+  const { lost, forgotten } = await undone(1, '/hid', '--deleted', '--partial')
+  assert.deepEqual([lost, forgotten], [['/hid/expired', '/hid/secret'], ['/hid/secret']])
+})
+
 test('the wait for the files outlasts --timeout, also below a chroot', async (t) => {
   const state = await plant('/w', '/w/a')
   await remove('/w/a')

@@ -4,15 +4,17 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, describe, it } from 'node:test'
 import { creatorAcl, readAcl, ZooKeeper } from '@quorate/client'
 import { askToForget, changeFields, hex } from '@quorate/client/internal'
+import { shellWord } from '@quorate/log/internal'
 import { forgottenPath } from '@quorate/replica/internal'
 import { adminLogin, adminRequest, adminSettings } from '../../../../harness/admin-api.ts'
-import { startQuorate } from '../../../../harness/quorate-server.ts'
+import { ChildProgram } from '../../../../harness/child-program.ts'
+import { quorateFromSource, startQuorate } from '../../../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
 import type { ServerProcess } from '../../../../harness/server-process.ts'
 import { run as history } from '../../src/scripting/history-command.ts'
 import { run as undo } from '../../src/undo/undo-command.ts'
 import { jsonLines, runTool } from '../tool-run.ts'
-import { mark } from './undo-scene.ts'
+import { advisedUndo, mark, stateOf } from './undo-scene.ts'
 
 const directory = scratchDirectory('forget')
 const alice = 'alice:the-password-of-alice'
@@ -106,14 +108,96 @@ describe('forgetting', () => {
     const time = await mark()
     await zk.set('/undone', 'new')
     assert.equal(await forget('/undone'), 0)
-    assert.match(
-      (await call(server, ['/undone', '--restore', hex(stat.czxid)])).text,
-      /was forgotten/,
-    )
-    const args = ['/undone', '--to-time', time, '--yes']
-    assert.match((await call(server, args, adminLogin, undo)).text, /has the value of 1 node/)
-    await call(server, [...args, '--partial'], adminLogin, undo)
+    const restored = await call(server, ['/undone', '--restore', hex(stat.czxid)])
+    assert.match(restored.text, /was forgotten/)
+    for (const flags of [[], ['--yes'], ['--partial'], ['--partial', '--yes']]) {
+      const args = ['/undone', '--to-time', time, ...flags]
+      const { code, text } = await call(server, args, adminLogin, undo)
+      assert.equal(code, flags.join() === '--partial' ? 0 : 1)
+      assert.match(text, /1 node, such as \/undone, was forgotten.*--from DATADIR/)
+      assert.doesNotMatch(text, /No server|is lost/)
+    }
     assert.equal(await zk.get('/undone'), 'new')
+
+    const advised = await runTool(undo, advisedUndo(restored.text, server.dataDirectory))
+    assert.equal(advised.code, 0, advised.notices.join())
+    assert.equal(await zk.get('/undone'), 'hunter2')
+  })
+
+  for (const kind of ['time', 'delete'])
+    it(`leaves the values in the data directory for the undo of a ${kind}`, async () => {
+      const top = await zk.create(`/from-${kind}`)
+      await zk.create(`${top}/old`, 'hunter2')
+      const point = kind === 'time' ? ['--to-time', await mark()] : ['--deleted']
+      await mark()
+      await zk.delete(`${top}/old`)
+      assert.equal(await forget(top), 0)
+      const preview = await call(server, [top, ...point, '--partial', '--json'], adminLogin, undo)
+      assert.ok(preview.text.includes(`"lost":["${top}/old"],"forgotten":["${top}/old"]`))
+      const args = [top, ...point, '--yes', '--from', server.dataDirectory]
+      const { code, text } = await call(server, args, adminLogin, undo)
+      assert.equal(code, 0, text)
+      assert.doesNotMatch(text, /forgotten/)
+      assert.equal(await zk.get(`${top}/old`), 'hunter2')
+    })
+
+  it('says what it has covered, in text and in JSON', async () => {
+    await leak(zk, '/covered')
+    const { mzxid, mtime } = (await zk.exists('/covered'))!
+    const { text } = await call(server, ['/covered', '--forget'])
+    assert.match(text, /below \/covered .* up to 20\S+Z \(zxid 0x\w+\).*can no longer use/)
+    const fields = jsonLines((await call(server, ['/covered', '--forget', '--json'])).text)[0]
+    for (const name of ['path', 'forgotten', 'expiresAtMs', 'snapshotCount', 'notes'])
+      assert.ok(name in fields, name)
+    const later = await zk.set('/covered', 'later')
+    const zxid = Number(fields['untilZxid'])
+    const timeMs = Number(fields['untilTimeMs'])
+    assert.ok(mzxid <= zxid && zxid < later.mzxid)
+    assert.ok(mtime <= timeMs && timeMs <= later.mtime)
+  })
+
+  /** Runs the command on a pseudo-terminal. Without an answer, a question makes it fail. */
+  async function onTerminal(words: readonly string[], answer?: string) {
+    const all = ['history', ...words, '--forget', '--server', server.address]
+    const { command, args } = quorateFromSource.commandLine(all)
+    const line = [command, ...args].map(shellWord).join(' ')
+    const terminal = await ChildProgram.start({
+      command: 'script',
+      args: ['-qfec', line, '/dev/null'],
+    })
+    const [first] = await terminal.awaitOutput(/\[y\/N]|Forgot the/)
+    const hasAsked = first === '[y/N]'
+    if (hasAsked) terminal.write(answer ?? '\n')
+    return { hasAsked, code: (await terminal.exited).code }
+  }
+
+  it('asks on a terminal before it affects other nodes', async () => {
+    for (const path of ['/asked', '/asked/child']) await leak(zk, path)
+    for (const answer of ['\n', '\u0004'])
+      assert.deepEqual(await onTerminal(['/asked'], answer), { hasAsked: true, code: 1 })
+    assert.deepEqual(await valuesOf(zk, '/asked/child'), ['new', 'hunter2'])
+    assert.deepEqual(await onTerminal(['/asked'], 'y\n'), { hasAsked: true, code: 0 })
+    assert.deepEqual(await valuesOf(zk, '/asked/child'), ['new'])
+  })
+
+  it('asks about the children of a deleted or re-created node too', async () => {
+    for (const path of ['/emptied', '/emptied/child']) await leak(zk, path)
+    await zk.delete('/emptied', { recursive: true })
+    assert.deepEqual(await onTerminal(['/emptied']), { hasAsked: true, code: 1 })
+    await zk.create('/emptied')
+    assert.deepEqual(await onTerminal(['/emptied']), { hasAsked: true, code: 1 })
+  })
+
+  it('does not ask about a single node, or with --yes or --json', async () => {
+    for (const path of ['/quiet', '/quiet/leaf', '/quiet/gone']) await leak(zk, path)
+    await zk.delete('/quiet/gone')
+    for (const words of [
+      ['/quiet/leaf'],
+      ['/quiet/gone'],
+      ['/quiet', '--yes'],
+      ['/quiet', '--json'],
+    ])
+      assert.deepEqual(await onTerminal(words), { hasAsked: false, code: 0 })
   })
 
   for (const kind of ['present', 'ephemeral', 'tightened', 'deleted', 'replaced'])
@@ -164,6 +248,7 @@ describe('forgetting', () => {
     assert.equal(await forget('/mistyped', adminLogin), 101)
     assert.equal(await forget('/zookeeper/config', adminLogin), 1)
     assert.equal((await call(server, ['/a', '--forget', '--restore', '0x1'])).code, 2)
+    assert.equal((await call(server, ['/a', '--yes'])).code, 2)
     await assert.rejects(askToForget(zk, 'relative'))
   })
 
@@ -176,6 +261,14 @@ describe('forgetting', () => {
     ])
       await assert.rejects(attempt, { code: 'NoAuth' })
     assert.deepEqual(await valuesOf(zk, forgottenPath), [])
+  })
+
+  it('does not list that node, so a walk of the system nodes reads them all', async () => {
+    assert.equal(await forget(await zk.create('/walked')), 0)
+    assert.ok((await stateOf(zk, '/zookeeper')).has('/zookeeper/cluster'))
+    const [origin] = await server.program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
+    const page = await fetch(`${origin}/v1/children?path=/zookeeper/cluster`)
+    assert.partialDeepStrictEqual(await page.json(), { total: 0, next: null })
   })
 
   it('reserves a part of the list for administrators', async () => {

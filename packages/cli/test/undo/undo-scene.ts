@@ -17,6 +17,13 @@ export async function mark(): Promise<string> {
   return new Date(timeMs).toISOString()
 }
 
+/** The arguments that carry out the preview that a message offers. None of them may need quotes. */
+export function advisedUndo(message: string, dataDirectory: string): string[] {
+  const [, words] = /: quorate undo (.*--from DATADIR.*) \(VALUE_NOT_RETAINED\)/.exec(message) ?? []
+  assert.ok(words !== undefined, message)
+  return [...words.replace('DATADIR', dataDirectory).split(' '), '--yes']
+}
+
 /** The value, ACL and type of each node. */
 export async function stateOf(zk: ZooKeeper, root: string): Promise<Map<string, string>> {
   const state = new Map<string, string>()

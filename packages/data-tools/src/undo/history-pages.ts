@@ -18,6 +18,8 @@ export interface Change extends SubtreeRecord {
   readonly group: number
   flags: number
   value: Uint8Array | null
+  /** A server has answered that the missing value is forgotten. */
+  isForgotten?: boolean
 }
 
 /** A place in the history. The time applies to the groups without a zxid. */

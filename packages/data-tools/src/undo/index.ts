@@ -1,10 +1,11 @@
 /** Puts a subtree back through a client (ADR 63). `quorate import` shares the helpers. This entry does not load the server. */
+export { HistoryPages } from './history-pages.ts'
 export { HistorySource } from './history-source.ts'
 export * from './node-states.ts'
 export * from './node-versions.ts'
 export { type PreparedUndo, prepareUndo } from './prepare-undo.ts'
 export { type CounterLimits, raiseCounter } from './sequence-counters.ts'
-export { UndoError, type UndoErrorCode } from './undo-error.ts'
+export { forgottenAdvice, UndoError, type UndoErrorCode } from './undo-error.ts'
 export type { Deletion, UndoReport } from './undo-report.ts'
 export type { UndoRequest, UndoTarget } from './undo-request.ts'
 

@@ -28,6 +28,7 @@ export function stateBefore(
   // prettier-ignore
   return {
     value, acl, sequence, highest, czxid, ctime, kind: deletion && kindOf(deletion.nodeType), isLost: isMissing(change),
+    isForgotten: change.isForgotten,
     version: versionBefore(change), aversion: type === ChangeType.acl ? aversion - 1 : aversion,
   }
 }
@@ -59,6 +60,7 @@ export async function fillValues(pages: HistoryPages, changes: readonly Change[]
         if (extent === undefined || records.length === 0) break
         for (const { type, flags, stat, value } of records) {
           const change = all[at++]!
+          if ((flags & ChangeFlag.forgotten) !== 0) change.isForgotten = true
           if (
             flags === 0 &&
             type === change.type &&

@@ -34,6 +34,8 @@ export interface PastNode
   highest?: Stat | undefined
   /** No source has its value. */
   readonly isLost?: boolean
+  /** If it is lost, whether that is because of `quorate history --forget`. */
+  readonly isForgotten?: boolean | undefined
 }
 
 export interface LiveNode extends NodeState {

@@ -30,7 +30,7 @@ import {
 } from './node-states.ts'
 import { olderLeader, versionRisk, withOlderLeader } from './node-versions.ts'
 import type { CounterLimits } from './sequence-counters.ts'
-import { ambiguous, notCovered, UndoError } from './undo-error.ts'
+import { ambiguous, forgottenAdvice, UndoError } from './undo-error.ts'
 import {
   dropVersion,
   hasOtherKind,
@@ -57,6 +57,7 @@ export interface PreparedUndo {
 }
 
 type Options = UndoRequest & CounterLimits
+type Losses = Pick<Findings, 'lost' | 'forgotten'>
 
 /** A request without its path and value. */
 const setDataBytes = 20
@@ -94,7 +95,7 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
     : await (backup?.(scope, options) ?? compareWithHistory(history, survey!.point))
   // Missing ancestors come back only for the sake of the subtree.
   if (scope.top !== root && states.past.get(root) === undefined) states.past.clear()
-  const lost = setLostAside(states, scope, options)
+  const losses = setLostAside(states, scope, options)
   const period = await history.period()
   const endMs = period?.untilMs ?? Date.now()
   const isConcurrent = (atMs: number): boolean => startMs < atMs && atMs <= endMs
@@ -105,7 +106,12 @@ export async function prepareUndo(zk: Client, request: UndoRequest): Promise<Pre
   checkWrites(steps, options, warnings)
   warnings.push(...(await checkVersions(zk, steps, rights, options)))
   const conflicts = survey ? await outerConflicts(history, survey) : []
-  const findings = { ...(await describe(history, survey, warnings)), lost, warnings, conflicts }
+  const findings = {
+    ...(await describe(history, survey, warnings)),
+    ...losses,
+    warnings,
+    conflicts,
+  }
   const guess = (options.toTimeMs ?? options.toZxid) === undefined ? survey?.run : undefined
   const ambiguity = guess && isContested(guess, survey!.runs) ? ambiguous() : undefined
   return {
@@ -139,18 +145,11 @@ async function compareWithHistory(history: HistorySource, point: Point): Promise
 }
 
 /** A lost parent of other nodes comes back unwritten, with its ACL, so that a later undo from a backup can fill it. */
-function setLostAside(
-  { past, live }: States,
-  scope: Scope,
-  { partial }: Options,
-): readonly string[] {
+function setLostAside({ past, live }: States, scope: Scope, { partial }: Options): Losses {
   const lost = [...past.keys()].filter((path) => past.get(path)?.isLost).toSorted()
-  if (lost.length === 0) return lost
-  if (!partial)
-    throw notCovered(
-      `No server that was asked has the value of ${counted(lost.length, 'node')}, such as ${lost[0]}. It has expired, or was forgotten on purpose: see "quorate history"`,
-      'To use a backup, pass --from. To put back the rest, pass --partial',
-    )
+  const losses = { lost, forgotten: lost.filter((path) => past.get(path)!.isForgotten) }
+  if (lost.length === 0) return losses
+  if (!partial) throw lossError(losses)
   const parents = ancestorsOf(
     [...past.keys()].filter((path) => past.get(path)?.isLost === false),
     scope,
@@ -161,7 +160,19 @@ function setLostAside(
       past.set(path, { ...node, value: now?.value ?? null })
     else past.delete(path)
   }
-  return lost
+  return losses
+}
+
+function lossError({ lost, forgotten }: Losses): UndoError {
+  const forgottenPaths = new Set(forgotten)
+  const expired = lost.filter((path) => !forgottenPaths.has(path))
+  const sentences = [
+    forgotten.length > 0 && forgottenAdvice(forgotten),
+    expired.length > 0 &&
+      `No server that was asked has the value of ${counted(expired.length, 'node')}, such as ${expired[0]}. To use a backup, pass --from.`,
+    'Nothing was changed. To put back the rest, pass --partial.',
+  ]
+  return new UndoError('UNDO_NOT_COVERED', sentences.filter(Boolean).join(' '))
 }
 
 /** What stays damaged before the history or above the subtree. */
@@ -186,7 +197,7 @@ async function describe(
   { zk, options, ephemerals: taken }: HistorySource,
   survey: Survey | undefined,
   warnings: string[],
-): Promise<Omit<Findings, 'lost' | 'warnings' | 'conflicts'>> {
+): Promise<Omit<Findings, keyof Losses | 'warnings' | 'conflicts'>> {
   const ownerByPath = new Map(taken.map(({ path, stat }) => [path, hex(stat.ephemeralOwner)]))
   await inParallel([...ownerByPath.keys()], async (path) => {
     if (await nodeExists(zk, path)) ownerByPath.delete(path)

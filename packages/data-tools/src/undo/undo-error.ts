@@ -1,4 +1,4 @@
-import { CodedError } from '../reporting.ts'
+import { CodedError, counted } from '../reporting.ts'
 
 /** Why `quorate undo` failed. */
 export type UndoErrorCode =
@@ -27,6 +27,11 @@ export function ambiguous(): UndoError {
 export function denied(what: string): UndoError {
   const message = `You may not read ${what}. An undo needs access both now and at the time of each change. Nothing was changed. Log in as its owner or as an administrator.`
   return new UndoError('UNDO_DENIED', message)
+}
+
+/** @param paths the nodes whose values are forgotten; at least one */
+export function forgottenAdvice(paths: readonly string[]): string {
+  return `The earlier value of ${counted(paths.length, 'node')}, such as ${paths[0]}, was forgotten with "quorate history --forget". A server's data directory still has forgotten values, until its logs are purged. To use it, run "quorate undo" on that machine with --from DATADIR.`
 }
 
 export function notCovered(

@@ -29,6 +29,8 @@ export interface Findings {
   readonly ephemerals: readonly { readonly path: string; readonly owner: string }[]
   /** The nodes whose values are gone. */
   readonly lost: readonly string[]
+  /** Those of them whose values `quorate history --forget` has hidden. */
+  readonly forgotten: readonly string[]
   /** These include the names that newer nodes have taken. */
   readonly conflicts: readonly { readonly path: string; readonly reason: string }[]
   /** Sentences for the operator. */

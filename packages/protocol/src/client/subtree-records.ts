@@ -154,7 +154,10 @@ export function emptySubtreePage(status: number, beginsAtMs = 0): SubtreePage {
   return { status, beginsAtMs, nowMs: 0, ...flags, next: null, groups: [], records: [] }
 }
 
-/** The reply to {@link OpCode.forgetHistory}, whose request is a path: string code · string message · long expiresAtMs · int snapshotCount */
+/**
+ * The reply to {@link OpCode.forgetHistory}, whose request is a path:
+ * string code · string message · long expiresAtMs · int snapshotCount [· long timeMs · long zxid, or −1]
+ */
 export interface ForgetReply {
   /** `ok`, `pending` if the client must repeat the request, or the code of the error that `message` describes. */
   readonly code: string
@@ -163,11 +166,32 @@ export interface ForgetReply {
   readonly expiresAtMs: number
   /** The most snapshots that a member's purge keeps, or 0 if a member never purges. */
   readonly snapshotCount: number
+  /**
+   * The values that were replaced or deleted up to this point are forgotten. A partitioned ensemble has no single zxid. It is absent unless
+   * the request is known to be stored, and in the replies of release 0.8.0.
+   */
+  readonly until?: { readonly timeMs: number; readonly zxid: Zxid | undefined }
 }
 
-export const forgetReply: Codec<ForgetReply> = record({
+const plainForgetReply: Codec<ForgetReply> = record({
   code: string,
   message: string,
   expiresAtMs: long,
   snapshotCount: int,
 })
+
+const forgottenUntil = record({ timeMs: long, zxid })
+
+export const forgetReply: Codec<ForgetReply> = {
+  encode(writer, reply) {
+    plainForgetReply.encode(writer, reply)
+    const { until } = reply
+    if (until !== undefined) forgottenUntil.encode(writer, { ...until, zxid: until.zxid ?? -1 })
+  },
+  decode(reader) {
+    const plain = plainForgetReply.decode(reader)
+    if (reader.remaining === 0) return plain
+    const until = forgottenUntil.decode(reader)
+    return { ...plain, until: { ...until, zxid: until.zxid < 0 ? undefined : until.zxid } }
+  },
+}

@@ -72,6 +72,11 @@ export function forgottenBoundsOf(
     .map((it) => ({ path: it.path, zxid: it.zxids[group]! }))
 }
 
+/** The zxid up to which the entry hides values. Undefined with partitions, where each group has its own. */
+export function singleZxidOf({ zxids }: ForgottenPath): Zxid | undefined {
+  return Object.keys(zxids).length === 1 ? zxids[0] : undefined
+}
+
 /** Whether the entry hides the value that this change replaced or deleted. */
 export function forgets(
   { path, zxids }: ForgottenPath,

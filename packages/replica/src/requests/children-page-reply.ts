@@ -5,6 +5,7 @@ import {
   type JuteReader,
   type JuteWriter,
   statLength,
+  utf8Decode,
   writeInt32,
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
@@ -18,6 +19,7 @@ export const groupNames = 1024
 
 /**
  * @param reader positioned after the request's path
+ * @param shownNames if given, the other children are left out
  * @returns the reply's error code
  */
 export function writeChildrenPage(
@@ -26,6 +28,7 @@ export function writeChildrenPage(
   reader: JuteReader,
   out: JuteWriter,
   client: { visitCount: number },
+  shownNames?: readonly string[],
 ): number {
   let after = reader.readBuffer() ?? undefined
   const limit = Math.min(reader.readInt(), childrenPageNamesMax)
@@ -38,6 +41,7 @@ export function writeChildrenPage(
     const wanted = Math.min(limit + 1 - count, groupNames + count)
     const names = tree.znodes.childNames(node, after?.length === 0 ? undefined : after, wanted)
     for (const name of names) {
+      if (shownNames?.includes(utf8Decode(name)) === false) continue
       hasMore = count === limit || out.position - start > childrenPageBytesMax
       if (hasMore) break
       out.writeBuffer(name)

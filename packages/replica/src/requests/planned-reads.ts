@@ -15,6 +15,12 @@ import {
 } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { nextOperation } from '@quorate/tree/internal'
+import {
+  listedNames,
+  mayBeUnlisted,
+  mayHaveUnlisted,
+  writeNames,
+} from '../access/unlisted-nodes.ts'
 import { ReadRequest, unknownRead } from './read-request.ts'
 
 export interface ReadAccess {
@@ -148,8 +154,11 @@ export class PlannedReads {
     for (const child of this.#visitChildren(node)) {
       const isEphemeral = this.#tree.ownerKind(child) === 'session'
       if (filter === (isEphemeral ? ChildFilter.persistent : ChildFilter.ephemeral)) continue
-      if (this.#access.errorOf(child) !== ErrorCode.Ok) return ErrorCode.NoAuth
-      listed.push(child)
+      if (this.#mayRead(child)) listed.push(child)
+      else {
+        const path = this.#tree.znodes.pathCopy(child)
+        if (!mayBeUnlisted(path, 0, path.length)) return ErrorCode.NoAuth
+      }
     }
     return listed
   }
@@ -159,8 +168,12 @@ export class PlannedReads {
     const nodes = [top]
     for (let at = 0; at < nodes.length && nodes.length <= limit && this.#visitsLeft >= 0; at++)
       for (const child of this.#visitChildren(nodes[at]!))
-        if (this.#access.errorOf(child) === ErrorCode.Ok && nodes.push(child) > limit) break
+        if (this.#mayRead(child) && nodes.push(child) > limit) break
     return nodes.slice(1)
+  }
+
+  #mayRead(node: number): boolean {
+    return this.#access.errorOf(node) === ErrorCode.Ok
   }
 
   /** Yields none if the request has used up its visits. */
@@ -207,12 +220,20 @@ export class PlannedReads {
     if (listed !== undefined) {
       const offset = this.#nameOffset(type, node)
       writeEach(listed, out, (each) => out.writeBuffer(znodes.pathCopy(each).subarray(offset)))
-    } else if (request.isList) znodes.writeChildren(node, out)
+    } else if (request.isList) this.#writeChildren(request, node, out)
     else if (type === OpCode.getData) znodes.writeData(node, out)
     if (type !== OpCode.getChildren && type !== OpCode.listRecursive) this.#writeStat(node, out)
     if (type !== OpCode.listWithData) return
     writeEach(withStats ? listed! : [], out, (each) => this.#writeStat(each, out))
     writeEach(withData ? listed! : [], out, (each) => znodes.writeData(each, out))
+  }
+
+  #writeChildren({ bytes, pathStart, pathEnd }: ReadRequest, node: number, out: JuteWriter): void {
+    const names = mayHaveUnlisted(bytes, pathStart, pathEnd)
+      ? listedNames(this.#tree, node, (child) => this.#mayRead(child))
+      : undefined
+    if (names === undefined) this.#tree.znodes.writeChildren(node, out)
+    else writeNames(names, out)
   }
 
   /** The bytes of each listed path that the reply leaves out. */

@@ -21,6 +21,7 @@ import { absent, isAgent, isAllowed, maskDigests, type Tree } from '@quorate/tre
 import { isBelowSystemRoot, nodeTypeOf, shownIdentities } from '@quorate/tree/internal'
 import type { Logins } from '../access/logins.ts'
 import { isAccessNode, isAccessPath } from '../access/stored-access.ts'
+import { listedNames, mayHaveUnlisted, writeNames } from '../access/unlisted-nodes.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { FrontEnd } from '../front/front-end.ts'
 import { isAnnounced, operationOf } from '../front/operations.ts'
@@ -229,7 +230,13 @@ export class ReadHandler {
     const { znodes } = this.#tree
     const count = znodes.childCount(node)
     const { sharedChildCountMin, sharedBytesMin } = this.#front.thresholds
-    if (count >= sharedChildCountMin || znodes.childListBytes(node) >= sharedBytesMin)
+    const names = mayHaveUnlisted(reader.bytes, start, end)
+      ? this.#listedNames(connection, node)
+      : undefined
+    if (names !== undefined) {
+      writeNames(names, out)
+      if (hasStat) this.#writeStat(node, out)
+    } else if (count >= sharedChildCountMin || znodes.childListBytes(node) >= sharedBytesMin)
       connection.endWith(this.#sharedBody(connection, node, 'list'), hasStat ? 0 : statLength)
     else {
       connection.admitted.visitCount += count
@@ -261,9 +268,16 @@ export class ReadHandler {
     const start = requiredPath(reader)
     const node = this.#tree.znodes.find(reader.bytes, start, reader.position)
     const err = this.#readError(connection, node, Perms.read)
-    return err === ErrorCode.Ok
-      ? writeChildrenPage(this.#tree, node, reader, out, connection.admitted)
-      : err
+    if (err !== ErrorCode.Ok) return err
+    const shownNames = mayHaveUnlisted(reader.bytes, start, reader.position)
+      ? this.#listedNames(connection, node)
+      : undefined
+    return writeChildrenPage(this.#tree, node, reader, out, connection.admitted, shownNames)
+  }
+
+  #listedNames(connection: ClientConnection, node: number): readonly string[] | undefined {
+    const mayRead = (child: number): boolean => this.#valueError(connection, child) === ErrorCode.Ok
+    return listedNames(this.#tree, node, mayRead)
   }
 
   #getAcl(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
@@ -325,10 +339,7 @@ export class ReadHandler {
       juteMaxBuffer: this.#options.juteMaxBuffer,
       isCongested: this.#front.isCongested,
       visited: (count) => (connection.admitted.visitCount += count),
-      errorOf: (node) =>
-        node !== absent && isAccessNode(this.#tree, node)
-          ? ErrorCode.NoAuth
-          : this.#readError(connection, node, Perms.read),
+      errorOf: (node) => this.#valueError(connection, node),
       keeper: this.keeper.accessOf(connection),
     })
   }
@@ -370,6 +381,11 @@ export class ReadHandler {
       out.writeString(id)
     }
     return ErrorCode.Ok
+  }
+
+  #valueError(connection: ClientConnection, node: number): number {
+    if (node !== absent && isAccessNode(this.#tree, node)) return ErrorCode.NoAuth
+    return this.#readError(connection, node, Perms.read)
   }
 
   #readError(connection: ClientConnection, node: number, perms: number): number {

@@ -73,6 +73,7 @@ export async function forgetHistory(
       code: 'ok',
       expiresAtMs: entry.timeMs + retainedMs,
       snapshotCount: counts.includes(0) ? 0 : Math.max(...counts),
+      until: { timeMs: entry.timeMs, zxid: replica.singleZxidOf(entry) },
       ...(late.length > 0 && {
         code: 'FORGET_UNCONFIRMED',
         message: `The earlier values of ${path} are forgotten, except on ${late.map(([id]) => `server ${id}`).join(' and ')}, which did not confirm it. A server forgets them as it catches up, unless it runs an earlier release. Start or remove it, and repeat the command to be sure. Disks and backups still hold the bytes.`,

@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { unless } from '@quorate/client/internal-core'
 import * as p from '@quorate/protocol'
 import {
   accessAcl,
   accessPath,
   type AccessRules,
+  forgottenPath,
   formatAccess,
   formatLimits,
   limitsPath,
@@ -314,6 +316,56 @@ const cases: Record<string, (scene: Scene) => Promise<void>> = {
             !Buffer.from((await raw.call(type, rawRecord, record)).body).includes(saslKey),
             name,
           )
+  },
+
+  async 'no listing names a system node that the client cannot read'({
+    servers,
+    open,
+    root,
+    change,
+  }) {
+    const cluster = '/zookeeper/cluster'
+    await change({ grants: [grant('user:app', '/', 'read')] })
+    await using zk = await servers.client()
+    await zk.addAuth('digest', 'app:first')
+    using live = zk.changes(cluster, { recursive: true })
+    await live.opened()
+    for (const path of [forgottenPath, `${cluster}/private`])
+      await root.createIfAbsent(path, '', { acl: accessAcl })
+    await root.setAcl(accessPath, accessAcl)
+    const last = await root.create(`${cluster}/last`, '')
+    await zk.sync(cluster)
+    const names = await zk.children(cluster)
+    // With skipACL, the list of forgotten paths is readable.
+    const isReadable = (await unless(zk.get(forgottenPath), 'NoAuth')) !== undefined
+    assert.deepEqual([names.includes('forgotten'), names.includes('last')], [isReadable, true])
+    for (const client of [zk, root])
+      for (const path of await client.subtree('/zookeeper'))
+        await Promise.all([client.get(path), client.getAcl(path), client.children(path)])
+
+    const paged: string[] = []
+    let after: string | undefined
+    do {
+      const page = await zk.childrenPage(cluster, { after, limit: 1 })
+      paged.push(...page.children)
+      after = page.next
+    } while (after !== undefined)
+    assert.deepEqual(paged, names.toSorted())
+
+    using listing = zk.changes(cluster, { recursive: true, initial: true })
+    for (const stream of [live, listing])
+      for await (const { path, error } of stream) {
+        assert.ok(error === undefined || (stream === live && path === accessPath), path)
+        if (path === last) break
+      }
+
+    await using raw = await open('app:first')
+    for (const name of Object.keys(codecsByNeed.read) as p.OpName[])
+      for (const [type, record] of formsOf(name, cluster)) {
+        const { err, body } = await raw.call(type, rawRecord, record)
+        assert.notEqual(err, NoAuth, name)
+        assert.ok(isReadable || !Buffer.from(body).includes('forgotten'), name)
+      }
   },
 
   async 'a revocation closes the connection, and the password stops working'({

@@ -53,6 +53,15 @@ export const largeDeleteSchema = z.object({
 })
 export type LargeDelete = z.infer<typeof largeDeleteSchema>
 
+/** One `quorate history --forget`. It has hidden the values that were replaced or deleted in a subtree up to then. */
+export const forgottenSubtreeSchema = z.object({
+  at: z.number(),
+  zxid: z.string().nullable().describe('Null with partitions, where each group has its own.'),
+  path: z.string().describe('The top of the subtree, or an ancestor that the user may see.'),
+  isExact: z.boolean().describe('False if `path` is an ancestor.'),
+})
+export type ForgottenSubtree = z.infer<typeof forgottenSubtreeSchema>
+
 const addressSpanSchema = z.object({
   serverId: z.number(),
   address: z.string().describe('The host in its server line, with the client port if it has one.'),
@@ -69,5 +78,6 @@ export const timelineSchema = z.object({
   stalls: z.array(stallSchema),
   addresses: z.array(addressSpanSchema).optional(),
   deletes: z.array(largeDeleteSchema).optional(),
+  forgotten: z.array(forgottenSubtreeSchema).optional(),
 })
 export type Timeline = z.infer<typeof timelineSchema>

@@ -34,6 +34,7 @@ export const undoSchema = z.object({
   conflicts: nodesSchema.describe('The note is the reason.'),
   ephemerals: nodesSchema.describe('The note is the session that must register again.'),
   lost: nodesSchema.describe('The nodes whose values this server lacks.'),
+  forgotten: nodesSchema.describe('Those of `lost` whose values were forgotten.'),
   warnings: z.array(z.string()).readonly(),
   command: z.string().describe('The same preview on the command line.'),
 })

@@ -7,6 +7,7 @@ import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/aut
 import { ensembleSchema } from '../contract/ensemble.ts'
 import { seriesQuerySchema, seriesSchema } from '../contract/series.ts'
 import { timelineSchema } from '../contract/timeline.ts'
+import { forgottenSubtrees } from '../timeline/forgotten-subtrees.ts'
 import { LargeDeletes } from '../timeline/large-deletes.ts'
 import { MemberRoles } from '../timeline/member-roles.ts'
 import { timelineView } from '../timeline/timeline-view.ts'
@@ -44,7 +45,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
     '/v1/timeline',
     {
       schema: {
-        summary: 'Roles, elections, stalls and deletes',
+        summary: 'Roles, elections, stalls, deletes and forgotten values',
         response: { 200: timelineSchema },
       },
     },
@@ -54,6 +55,7 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
       return {
         ...timelineView(operations.diagnosis, roles),
         deletes: deletes.shownTo(requireUser(request)),
+        forgotten: forgottenSubtrees(context, requireUser(request)),
       }
     },
   )

@@ -20,7 +20,7 @@ export async function childrenPage(
   const isFromStart = !filter && order === 'asc' && after === undefined
   const head = isFromStart ? await readHead(zk, path, offset + limit) : undefined
   const { stat, names, isStale } = head ?? (await lists.read(zk, path, filter))
-  const total = head === undefined ? names.length : stat.numChildren
+  const total = head?.total ?? names.length
   const nameAt = (index: number): string => names[order === 'asc' ? index : total - 1 - index]!
   const isAfter = (index: number): boolean =>
     after === undefined || (order === 'asc' ? nameAt(index) > after : nameAt(index) < after)
@@ -49,8 +49,11 @@ async function readHead(
   zk: UserClient,
   path: string,
   count: number,
-): Promise<ChildList | undefined> {
+): Promise<(ChildList & { readonly total: number }) | undefined> {
   if (count > childNamesPerPageMax) return undefined
   const { children: names, next, stat } = await zk.childrenPage(path, { limit: count })
-  return names.length === count || next === undefined ? { stat, names, isStale: false } : undefined
+  // The Stat of a system node also counts the children that are not listed.
+  const total = next === undefined ? names.length : stat.numChildren
+  const isEnough = names.length === count || next === undefined
+  return isEnough ? { stat, names, total, isStale: false } : undefined
 }

@@ -41,7 +41,8 @@ async function run(): Promise<UndoAnswer> {
   const undo = await prepareUndo(zk, job)
   if (undo.ambiguity) throw undo.ambiguity
   if (job.writes && undo.hasWork) await undo.apply()
-  const { deletion, create, change, conflicts, ephemerals, lost, warnings } = undo.report()
+  const { deletion, create, change, conflicts, ephemerals, lost, forgotten, warnings } =
+    undo.report()
   if (deletion === undefined)
     throw new UndoError('UNDO_NOT_COVERED', `The history has no such delete in ${job.root}.`)
   return {
@@ -52,6 +53,7 @@ async function run(): Promise<UndoAnswer> {
     conflicts: listOf(conflicts.map(({ path, reason }) => ({ path, note: reason }))),
     ephemerals: listOf(ephemerals.map(({ path, owner }) => ({ path, note: owner }))),
     lost: listOf(lost.map((path) => ({ path }))),
+    forgotten: listOf(forgotten.map((path) => ({ path }))),
     warnings,
   }
 }

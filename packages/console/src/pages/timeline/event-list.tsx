@@ -20,7 +20,8 @@ export function EventList({ events, now, onZoom, onUndo }: EventListProps) {
   if (events.length === 0) {
     return (
       <Empty icon="check" title="Nothing to report">
-        Elections, outages, membership changes, stalls and large deletes appear here as they happen.
+        Elections, outages, membership changes, stalls, large deletes and forgotten values appear
+        here as they happen.
       </Empty>
     )
   }

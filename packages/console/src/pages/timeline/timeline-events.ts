@@ -1,6 +1,7 @@
 /** Turns a timeline into one list of events with a description each. */
 import type {
   Election,
+  ForgottenSubtree,
   LargeDelete,
   MembershipChange,
   RoleSpan,
@@ -51,6 +52,7 @@ export function eventsOf(timeline: Timeline): readonly TimelineEvent[] {
     ...timeline.roles.filter(isOutage).map((it) => outageEvent(it, labelAt(it.from))),
     ...timeline.stalls.map(stallEvent),
     ...(timeline.deletes ?? []).map(deleteEvent),
+    ...(timeline.forgotten ?? []).map(forgetEvent),
   ].toSorted((a, b) => b.at - a.at)
 }
 
@@ -127,6 +129,19 @@ function deleteEvent(deleted: LargeDelete): TimelineEvent {
   const title = `${formatPlural(count, 'node')} were deleted in ${path}`
   const event = { key: `delete ${at} ${session} ${path}`, at, durationMs, title, deleted }
   return { ...event, kind: 'Delete', tone: 'danger', detail: session ? `Session ${session}` : '' }
+}
+
+function forgetEvent({ at, zxid, path, isExact }: ForgottenSubtree, index: number): TimelineEvent {
+  const subtree = isExact ? `${path} and all nodes below it` : `a subtree below ${path}`
+  const point = zxid === null ? 'this time' : `zxid ${zxid}`
+  return {
+    key: `forget ${at} ${index}`,
+    at,
+    kind: 'Forget',
+    tone: 'warning',
+    title: `The earlier values of ${subtree} were forgotten`,
+    detail: `Undo and history can no longer use the values that were replaced or deleted there up to ${point}.`,
+  }
 }
 
 function stallEvent({ kind, startedAt, durationMs }: Stall): TimelineEvent {

@@ -68,14 +68,20 @@ function Report(undo: Undo & { readonly isDone: boolean }) {
       </Notice>
       <Nodes title="Collisions and other conflicts" {...undo.conflicts} />
       <Nodes title="Ephemeral nodes whose owners must register again" {...undo.ephemerals} />
-      <Nodes title="Values that this server no longer has" {...undo.lost} />
-      {undo.lost.count > 0 && (
-        <p>
-          To search the other servers too, run{' '}
-          <code>
-            <UserText text={undo.command} />
-          </code>
-        </p>
+      {undo.lost.count > undo.forgotten.count && (
+        <>
+          <Nodes title="Values that this server no longer has" {...undo.lost} />
+          <Advice lead="To search the other servers too, run" command={undo.command} />
+        </>
+      )}
+      {undo.forgotten.count > 0 && (
+        <>
+          <Nodes title="Values that were forgotten" {...undo.forgotten} />
+          <Advice
+            lead="A server's data directory still has forgotten values, until its logs are purged. On that machine, run"
+            command={`${undo.command} --from DATADIR`}
+          />
+        </>
       )}
       {undo.warnings.map((text) => (
         <Notice key={text} tone="warning">
@@ -83,6 +89,17 @@ function Report(undo: Undo & { readonly isDone: boolean }) {
         </Notice>
       ))}
     </>
+  )
+}
+
+function Advice({ lead, command }: { readonly lead: string; readonly command: string }) {
+  return (
+    <p>
+      {lead}{' '}
+      <code>
+        <UserText text={command} />
+      </code>
+    </p>
   )
 }
 

@@ -94,3 +94,15 @@ test('an event names the host that the server had at the time', () => {
     ],
   )
 })
+
+test('a forget names its subtree, or the ancestor that the user may see', () => {
+  const forgotten = [
+    { at: 2, zxid: '0x2a', path: '/app', isExact: true },
+    { at: 1, zxid: null, path: '/app', isExact: false },
+  ]
+  const [exact, partial] = eventsOf({ ...empty, forgotten })
+  assert.equal(exact.title, 'The earlier values of /app and all nodes below it were forgotten')
+  assert.match(exact.detail!, /up to zxid 0x2a\.$/)
+  assert.equal(partial.title, 'The earlier values of a subtree below /app were forgotten')
+  assert.match(partial.detail!, /up to this time\.$/)
+})

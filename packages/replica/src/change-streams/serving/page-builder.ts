@@ -11,6 +11,7 @@
 import { assertInvariant, ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
+import { mayBeUnlisted } from '../../access/unlisted-nodes.ts'
 import type { JournalPosition } from '../../change-journal/chunk.ts'
 import type { JournalReader } from '../../change-journal/journal-reader.ts'
 import { sliceNames } from '../../requests/child-indexer.ts'
@@ -175,7 +176,8 @@ export class PageBuilder implements JournalPosition {
       if (count++ > 0 && this.#hasBlockedEnough()) return false
       this.costBytes += listedNodeCostBytes
       const path = tree.znodes.pathCopy(node)
-      const place = view?.lists?.(path) ?? 'node'
+      const isUnlisted = mayBeUnlisted(path, 0, path.length) && !this.#access.mayRead(node)
+      const place = isUnlisted ? 'skip' : (view?.lists?.(path) ?? 'node')
       if (place === 'stop') return false
       this.hiddenUntil = place === 'skip' ? path : undefined
       if (place === 'skip') continue

@@ -20,6 +20,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { absent, type Identity, isAllowed, isSuper } from '@quorate/tree'
+import { mayBeUnlisted } from '../../access/unlisted-nodes.ts'
 import { forgottenBoundsOf } from '../../access/forgotten-paths.ts'
 import { isBeforeGrant, type PastBounds, pastBoundsOf } from '../../access/past-bounds.ts'
 import { isAccessNode, isAccessPath } from '../../access/stored-access.ts'
@@ -197,6 +198,7 @@ export class ReaderAccess {
   #isListed(change: JournalReader): boolean {
     if (!this.allows(change.otherAcl, Perms.read)) return false
     const { bytes, pathStart, pathEnd, zxid } = change
+    if (mayBeUnlisted(bytes, pathStart, pathEnd)) return false
     const parent = this.#latestAt(
       change,
       Math.max(lastSlash(bytes, pathStart, pathEnd), pathStart + 1),

@@ -95,7 +95,8 @@ function WholeValue({ value }: Version) {
 }
 
 function whyUnknown(entry: HistoryEntry, { entries, lastPage }: History): string {
-  if (entry.forgotten) return 'This value was forgotten, so nobody can read or restore it.'
+  if (entry.forgotten)
+    return 'This value was forgotten. Only "quorate undo --from DATADIR" or a backup can restore it.'
   if (entry.stat === null) return 'You may not read this version.'
   if (entry.type !== 'deleted') return 'This value was not retained.'
   return entry === entries.at(-1) && lastPage?.next !== null

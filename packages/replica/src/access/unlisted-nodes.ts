@@ -1,0 +1,45 @@
+/**
+ * Keeps Quorate's private system nodes, such as the users, the forgotten paths and the partition map, out of the listings of a client that
+ * may not read them.
+ *
+ * Compatibility: Apache ZooKeeper lists every child, but has no such nodes, so programs that walk the tree would stop at their NoAuth.
+ * Answering with an empty value instead would let a copy that is written back erase the node.
+ */
+import { type JuteWriter, lastSlash, spanEquals, utf8Encode } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
+import { controlPath } from '@quorate/tree/internal'
+
+const systemPath = utf8Encode('/zookeeper')
+const clusterPath = utf8Encode('/zookeeper/cluster')
+
+/** Whether the node is listed only for the clients that may read its value. */
+export function mayBeUnlisted(bytes: Uint8Array, start: number, end: number): boolean {
+  return (
+    spanEquals(controlPath, bytes, start, end) ||
+    spanEquals(clusterPath, bytes, start, lastSlash(bytes, start, end))
+  )
+}
+
+export function mayHaveUnlisted(bytes: Uint8Array, start: number, end: number): boolean {
+  return spanEquals(systemPath, bytes, start, end) || spanEquals(clusterPath, bytes, start, end)
+}
+
+/** @returns undefined if all children are listed */
+export function listedNames(
+  { znodes }: Tree,
+  node: number,
+  mayRead: (child: number) => boolean,
+): readonly string[] | undefined {
+  const names: string[] = []
+  for (const child of znodes.children(node)) {
+    const path = znodes.pathCopy(child)
+    if (!mayBeUnlisted(path, 0, path.length) || mayRead(child))
+      names.push(znodes.pathText(child).slice(znodes.pathLength(node) + 1))
+  }
+  return names.length < znodes.childCount(node) ? names : undefined
+}
+
+export function writeNames(names: readonly string[], out: JuteWriter): void {
+  out.writeInt(names.length)
+  for (const name of names) out.writeString(name)
+}
