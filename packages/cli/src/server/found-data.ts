@@ -53,10 +53,11 @@ export function relativePathWarnings({
   const isEmpty = ifReadable(
     () => !newestIn(dataDir, 'snapshot')?.zxid && newestIn(dataLogDir, 'log') === undefined,
   )
-  const isNew = (path: string): boolean => !existsSync(versionDirectory(path))
   const directories = { dataDir, ...(dataLogDir !== dataDir && { dataLogDir }) }
   return Object.entries(directories)
-    .filter(([, path]) => !isAbsolute(path) && (isEmpty === true || isNew(path)))
+    .filter(
+      ([, path]) => !isAbsolute(path) && (isEmpty === true || !existsSync(versionDirectory(path))),
+    )
     .map(([key, path]) => ({
       level: 'warn',
       code: 'CONFIG_PATH_AMBIGUOUS',

@@ -80,13 +80,15 @@ export function realPathOf(path: string): string {
 }
 
 function erasureAtStop(path: string, { mounts, removesIpc }: ServiceView): string | undefined {
-  const remedy = (setting: string): string =>
-    `If the service is running, back up its data before you stop it. Then move the files to a permanent directory, such as one below /var/lib, or set ${setting}=no in the unit.`
   if (isInPrivateTmp(path, mounts))
-    return `is in the service's private temporary directory (PrivateTmp), which starts empty and is erased at every stop. ${remedy('PrivateTmp')}`
+    return `is in the service's private temporary directory (PrivateTmp), which starts empty and is erased at every stop. ${remedyFor('PrivateTmp')}`
   if (removesIpc && `${path}/`.startsWith('/dev/shm/'))
-    return `is in /dev/shm, where systemd deletes the service's files at every stop (RemoveIPC). ${remedy('RemoveIPC')}`
+    return `is in /dev/shm, where systemd deletes the service's files at every stop (RemoveIPC). ${remedyFor('RemoveIPC')}`
   return undefined
+}
+
+function remedyFor(setting: string): string {
+  return `If the service is running, back up its data before you stop it. Then move the files to a permanent directory, such as one below /var/lib, or set ${setting}=no in the unit.`
 }
 
 function erasureAtBoot(path: string, { isOwnService }: ServiceView): string | undefined {

@@ -52,9 +52,11 @@ it('a server that another service has started in its private /tmp only gets a wa
   assert.equal(warningsFor('dataDir=/tmp/test', { isOwnService: false }), '')
 })
 
+function isOwn(variables: object): boolean {
+  return currentService({ INVOCATION_ID: '1', ...variables })!.isOwnService
+}
+
 it('a server is the service if it is the main process or runs under the shipped unit', () => {
-  const isOwn = (variables: object) =>
-    currentService({ INVOCATION_ID: '1', ...variables })!.isOwnService
   assert.ok(isOwn({ SYSTEMD_EXEC_PID: String(process.pid) }))
   assert.ok(isOwn({ QUORATE_UNIT_DIRECTORY: '/run/zk' }))
   assert.ok(!isOwn({ SYSTEMD_EXEC_PID: String(process.ppid) }))
