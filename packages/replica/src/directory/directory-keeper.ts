@@ -215,6 +215,7 @@ export class DirectoryKeeper {
         freeBytes: plan[volume].freeBytes || (volumes.reservedBytes?.[volume] ?? 0),
         ownBytes: total[`${volume}Bytes`],
         loggedBytes,
+        unitBytes: plan.unitBytes,
         isShort: plan[volume].deficitBytes > 0,
       }),
     )

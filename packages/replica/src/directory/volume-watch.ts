@@ -2,7 +2,8 @@
  * Follows a shortage on one volume, so that retained files are not given up in vain.
  *
  * 1. Space that the server has freed counts as free, although the file system reports it late or another program has taken it.
- * 2. That ends when the log grows, and the free space has risen or the report is overdue. An idle server thus gives way only once.
+ * 2. That ends when the server's own writes need the space: its log has grown by a unit, and by more than is still free. The free space
+ *    must also have risen, or its report be overdue. A server that writes little thus gives way to another program only once.
  */
 
 /** btrfs reports freed space at its next commit, after up to 30 s. */
@@ -15,6 +16,8 @@ interface Reading {
   readonly ownBytes: number
   /** The growth of their logs since the last reading. */
   readonly loggedBytes: number
+  /** See `Volumes.unitBytes`. */
+  readonly unitBytes: number
   readonly isShort: boolean
 }
 
@@ -22,6 +25,7 @@ export class VolumeWatch {
   /** The growth of the logs during this shortage. */
   loggedBytes = 0
   #start: Reading | undefined
+  #loggedSinceStartBytes = 0
   #lastFreeBytes = Infinity
   #hasRisen = false
 
@@ -30,8 +34,13 @@ export class VolumeWatch {
     const isOverdue = now.nowMs - (this.#start?.nowMs ?? 0) >= reportDelayMsMax
     this.#hasRisen ||= !now.isShort || now.freeBytes > this.#lastFreeBytes
     this.#lastFreeBytes = now.freeBytes
-    if (now.loggedBytes > 0 && (this.#hasRisen || isOverdue)) this.#start = undefined
-    if (this.#start === undefined) this.#hasRisen = false
+    this.#loggedSinceStartBytes += now.loggedBytes
+    const needsSpace = this.#loggedSinceStartBytes >= Math.max(now.unitBytes, now.freeBytes)
+    if (needsSpace && (this.#hasRisen || isOverdue)) this.#start = undefined
+    if (this.#start === undefined) {
+      this.#hasRisen = false
+      this.#loggedSinceStartBytes = 0
+    }
     this.loggedBytes = now.isShort ? this.loggedBytes + now.loggedBytes : 0
     if (!now.isShort) return now.freeBytes
     const start = (this.#start ??= now)

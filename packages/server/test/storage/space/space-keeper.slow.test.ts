@@ -20,6 +20,8 @@ class Volume {
   sizeMb: number
   /** What the file system reports, whatever the server removes. */
   reportedMb: number | undefined
+  /** How often the server has asked for the free space. */
+  readCount = 0
 
   constructor(sizeMb = Infinity) {
     this.sizeMb = sizeMb
@@ -50,6 +52,7 @@ class Volume {
 async function start(t: TestContext, lines: string, data: Volume) {
   const freeBytes = async () => {
     const { sizeMb, usedMb } = data
+    data.readCount++
     return (data.reportedMb ?? Math.max(sizeMb - usedMb, 0)) * mebibyte
   }
   const machine = { ...thisMachine, freeBytes }
@@ -134,6 +137,22 @@ test('no more goes if freed space is reported late, or taken at once', limits, a
   const { volume, log, paths } = await withSnapshots(t)
   volume.reportedMb = 1
   await log.until('DISK_LOW')
+  assert.deepEqual(volume.snapshots, paths.slice(1))
+})
+
+test('a few small writes do not feed a program that takes what is freed', limits, async (t) => {
+  const { volume, log, paths, port } = await withSnapshots(t)
+  const client = await RawSession.open(port)
+  t.after(() => client.abandon())
+  volume.leave(1)
+  await log.until('DISK_LOW')
+  for (let count = 0; count < 3; count++) {
+    volume.leave(0)
+    await client.setData('/', 'x')
+    // The server measures once a second.
+    const readCount = volume.readCount
+    await until(() => volume.readCount >= readCount + 4, { what: 'further measurements' })
+  }
   assert.deepEqual(volume.snapshots, paths.slice(1))
 })
 
