@@ -24,7 +24,11 @@ export { type Directories, readLogMarker } from './storage/log-marker.ts'
 export { restoredFileName, restoredFileText, restoredZxidOf } from './storage/restored-data.ts'
 export { defaultBudgetBytes } from './storage/rocksdb/memory-shares.ts'
 export { checkRecoveryFinished, recoveryGuardPath } from './storage/partition-check.ts'
-export { isGroupFailure, writeMergedSnapshot } from './partitions/merged-snapshot.ts'
+export {
+  isGroupFailure,
+  type MergedImage,
+  writeMergedSnapshot,
+} from './partitions/merged-snapshot.ts'
 export type { SurveyedSession } from './diagnosis/access-survey.ts'
 export { boundedRefusals, subjectHashOf } from './diagnosis/access-reports.ts'
 export { loadIntervalMs } from './diagnosis/load-history.ts'
@@ -55,3 +59,5 @@ export {
 export { historyCutOf } from './monitoring/history-cut.ts'
 export { blockBytesOf } from './disk/disk-full.ts'
 export { replyOf } from './disk/background-files.ts'
+export { snapshotStream } from './storage/snapshot-stream.ts'
+export { misplacedLogOf, withLogAdvice } from './storage/misplaced-log.ts'

@@ -1,7 +1,7 @@
 /** Writes the whole tree of a partitioned ensemble as one ordinary snapshot, and stops or resumes writes for a merge. */
 import type { BackupParts } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
-import { isGroupFailure, writeMergedSnapshot } from '@quorate/server/internal'
+import { isGroupFailure, type MergedImage, writeMergedSnapshot } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -16,24 +16,30 @@ export function isPartitioned(context: AdminContext): boolean {
  */
 export async function writePartitionedSnapshot(
   context: AdminContext,
-): Promise<{ readonly zxid: Zxid; readonly path: string; readonly isTemporary: true }> {
-  const parts = backupPartsOf(context)
+): Promise<{ readonly zxid: Zxid; readonly path: string }> {
   const { disk } = context.requireOperations().snapshots
-  const { openConsistentImage } = await import('@quorate/partition')
   const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
   try {
     const { image, path } = await writeMergedSnapshot(
-      async () => ({
-        image: await openConsistentImage(parts).catch((cause: unknown) => {
-          throw failure('Cannot take a consistent snapshot', cause)
-        }),
-      }),
+      async () => ({ image: await openPartitionedImage(context) }),
       place,
     )
-    return { zxid: image.zxid, path, isTemporary: true }
+    return { zxid: image.zxid, path }
   } catch (cause) {
     throw cause instanceof HttpError ? cause : failure('Cannot write the snapshot', cause)
   }
+}
+
+/**
+ * The caller closes the image.
+ * @throws HttpError
+ */
+export async function openPartitionedImage(context: AdminContext): Promise<MergedImage> {
+  const parts = backupPartsOf(context)
+  const { openConsistentImage } = await import('@quorate/partition')
+  return await openConsistentImage(parts).catch((cause: unknown) => {
+    throw failure('Cannot take a consistent snapshot', cause)
+  })
 }
 
 /** @throws HttpError */

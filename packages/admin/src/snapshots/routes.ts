@@ -4,15 +4,20 @@
  * Compatibility: both commands need an administrator. Apache ZooKeeper allows them to any client with all permissions on the root node,
  * and the default ACL grants those to all clients.
  */
-import { Readable } from 'node:stream'
-import { formatZxid, type Zxid } from '@quorate/protocol'
-import { callInBackground, openReadable, type ReadableFile } from '@quorate/server/internal'
+import { formatZxid } from '@quorate/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireAdministrator, requireWritable } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
-import { notServingError, sendCommand, sendRefusal } from '../commands/command-reply.ts'
+import { sendCommand, sendRefusal } from '../commands/command-reply.ts'
 import { HttpError } from '../http-error.ts'
-import { isPartitioned, stopWrites, writePartitionedSnapshot } from './partitioned-snapshot.ts'
+import { isPartitioned, stopWrites } from './partitioned-snapshot.ts'
+import {
+  describeSnapshot,
+  openDownload,
+  sendDownload,
+  stalledMsMax,
+  writeSnapshot,
+} from './snapshot-download.ts'
 import { refusal } from './snapshot-refusal.ts'
 import { restoreUpload } from './upload-restore.ts'
 
@@ -56,26 +61,15 @@ export function registerSnapshots(app: AdminApp, context: AdminContext): void {
   }
 }
 
-/** A transfer that makes no progress for this long is disconnected. */
-const stalledMsMax = 60_000
-
-interface WrittenSnapshot {
-  readonly zxid: Zxid
-  readonly path: string
-  /** It exists only for this download. */
-  readonly isTemporary?: boolean
-}
-
 function snapshotCommand(context: AdminContext): Command {
   const cooldown = new Cooldown(context.admin.rateLimiterIntervalMs)
   return async (request, reply) => {
     requireSnapshotsEnabled(context)
     const { streaming = 'true' } = request.query as { readonly streaming?: unknown }
     const isStreaming = String(streaming).toLowerCase() === 'true'
-    const write = isStreaming && isPartitioned(context) ? writePartitionedSnapshot : writeSnapshot
-    const snapshot = await cooldown.run<WrittenSnapshot>(() => write(context))
-    if (isStreaming) return sendSnapshot(context, request, reply, snapshot)
-    await describeSnapshot(context, reply, snapshot)
+    if (isStreaming)
+      return sendDownload(request, reply, await cooldown.run(() => openDownload(context)))
+    describeSnapshot(reply, await cooldown.run(() => writeSnapshot(context)))
     return sendCommand(reply, 'snapshot')
   }
 }
@@ -86,13 +80,13 @@ function mergeCommand(context: AdminContext): Command {
   return async (request, reply) => {
     const { address } = requireWritable(request)
     requireSnapshotsEnabled(context)
-    const snapshot = await oneAtATime.run(async () => {
+    const download = await oneAtATime.run(async () => {
       await stopWrites(context, true)
       const message = `An administrator at ${address} has stopped all writes for a merge. To resume them, run "quorate partitions merge --cancel".`
       context.log.write({ level: 'warn', code: 'PARTITION_WRITES_STOPPED', message })
-      return writePartitionedSnapshot(context)
+      return openDownload(context)
     })
-    return sendSnapshot(context, request, reply, snapshot)
+    return sendDownload(request, reply, download)
   }
 }
 
@@ -114,55 +108,6 @@ function requireSnapshotsEnabled({ admin, config }: AdminContext): void {
       'SNAPSHOT_NOT_WRITTEN',
       'A snapshot needs serializeLastProcessedZxid.enabled=true, so that it records its zxid.',
     )
-}
-
-async function writeSnapshot(context: AdminContext): Promise<WrittenSnapshot> {
-  const outcome = await context.requireOperations().snapshots.take()
-  if (outcome.type === 'written') return outcome
-  if (outcome.type === 'failed')
-    throw refusal('SNAPSHOT_NOT_WRITTEN', `Cannot write the snapshot: ${outcome.reason}.`)
-  throw refusal(
-    'SNAPSHOT_UNAVAILABLE',
-    `${notServingError}, or its disk is full. Use a member that is part of the quorum.`,
-  )
-}
-
-/** Sets the headers, and returns the size. */
-async function describeSnapshot(
-  context: AdminContext,
-  reply: FastifyReply,
-  { zxid, path }: WrittenSnapshot,
-): Promise<number> {
-  const size = await callInBackground(context.requireOperations().snapshots.disk, ['size', path])
-  void reply.headers({ last_zxid: `0x${formatZxid(zxid)}`, snapshot_size: size })
-  return size
-}
-
-async function sendSnapshot(
-  context: AdminContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
-  snapshot: WrittenSnapshot,
-): Promise<FastifyReply> {
-  const { disk } = context.requireOperations().snapshots
-  let size: number
-  let stream: Readable
-  try {
-    size = await describeSnapshot(context, reply, snapshot)
-    // An open file stays readable when it is removed, here or by a purge.
-    stream = fileStream(await openReadable(disk, snapshot.path))
-  } finally {
-    // If the removal fails, the next start repeats it.
-    if (snapshot.isTemporary === true)
-      await callInBackground(disk, ['remove', snapshot.path]).catch(() => {})
-  }
-  if (request.raw.socket.destroyed) {
-    stream.destroy()
-    return reply.send()
-  }
-  reply.raw.once('close', () => stream.destroy())
-  request.raw.socket.setTimeout(stalledMsMax)
-  return reply.type('application/octet-stream').header('content-length', size).send(stream)
 }
 
 /**
@@ -235,32 +180,4 @@ class Cooldown {
       this.#isRunning = false
     }
   }
-}
-
-const chunkBytes = 262_144
-
-/** Streams a file at the reader's pace. The stream closes the file when it ends or is destroyed. */
-function fileStream(file: ReadableFile): Readable {
-  let position = 0
-  const stream: Readable = new Readable({
-    read: () => void readChunk(),
-    destroy: (error, done) => {
-      try {
-        file.close()
-      } catch {
-        // The file was only read, so nothing is lost.
-      }
-      done(error)
-    },
-  })
-  async function readChunk(): Promise<void> {
-    try {
-      const chunk = await file.read({ position, length: chunkBytes })
-      position += chunk.length
-      stream.push(chunk.length === 0 ? null : chunk)
-    } catch (error) {
-      stream.destroy(error as Error)
-    }
-  }
-  return stream
 }

@@ -19,7 +19,7 @@ export function dataNotes(members: readonly SurveyedMember[]): string[] {
     (group === 0 ? serving.length === 0 : serving.some((it) => it.unavailableGroupCount))
   if (problems.some(isWaiting))
     notes.push(
-      'An election waits for a quorum of undamaged voters, because a damaged one may have lost acknowledged writes. Keep all files, check the volumes, and start any voter that is down.',
+      'An election waits for a quorum of undamaged voters, because a damaged one may have lost acknowledged writes. Keep all files, check dataLogDir and the volumes of each damaged server, and start any voter that is down.',
       'If all voters run and the files cannot be put back, stop one damaged server, run "quorate accept-loss ZOO.CFG" on it, and start it. While there is no leader, do the same on a server that logs VOTER_EMPTIED, or else on the next damaged one. All data of the undamaged servers is kept. With the Helm chart, create /data/accept-loss-once in that pod and delete the pod.',
     )
   if (problems.some(({ state }) => state === 'disputed'))

@@ -4,7 +4,7 @@ import { CodedError } from '../reporting.ts'
 export type AcceptLossErrorCode =
   /** The server is running. Stop it first. */
   | 'ACCEPT_LOSS_SERVER_RUNS'
-  /** The files cannot be read for a reason other than damage, such as their permissions or an unfinished restore. Nothing was changed. */
+  /** The files cannot be read for a reason other than damage, such as their permissions, a changed `dataLogDir` or an unfinished restore. Nothing was changed. */
   | 'ACCEPT_LOSS_SERVER_UNUSABLE'
   /** The file `consensusState` is lost. Pass `--consensus-id` with the `clusterId` from that file on another member. */
   | 'ACCEPT_LOSS_ID_UNKNOWN'

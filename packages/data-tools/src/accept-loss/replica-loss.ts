@@ -28,8 +28,8 @@ import {
   writeRepairNote,
 } from '@quorate/log/internal'
 import { formatZxid } from '@quorate/protocol'
-import { readDataEngine } from '@quorate/server'
-import type { Directories } from '@quorate/server/internal'
+import { logMarkerPath, readDataEngine } from '@quorate/server'
+import { type Directories, misplacedLogOf } from '@quorate/server/internal'
 import type { Change } from '../commit/commit.ts'
 import { ReplicaFiles } from '../commit/replica-files.ts'
 import {
@@ -92,6 +92,7 @@ export class ReplicaLoss implements Change {
     const survey = surveyTransactions(disk, replica)
     const isReceived = pendingReceivedState(disk, files.directory) !== undefined
     const [newest] = listSnapshots(disk, files.directory)
+    if (survey.problem !== undefined) refuseMisplacedLog(disk, replica)
     this.problem = survey.problem
     if (!isReceived && survey.snapshotZxid !== newest?.zxid) this.problem ??= survey.notices[0]
     if (survey.lastZxid !== prefix.lastZxid)
@@ -161,6 +162,15 @@ export class ReplicaLoss implements Change {
     for (const entries of historyEntries(this.#disk, this.replica, stays))
       moveAside(this.#disk, entries, entries.from, (name) => damagedName(this.number, name))
   }
+}
+
+/** @throws if the log that seems lost exists in another directory */
+function refuseMisplacedLog(disk: Disk, places: Directories): void {
+  const misplaced = misplacedLogOf(disk, places)
+  if (misplaced?.isFound !== true) return
+  throw new Error(
+    `${misplaced.advice}. That log still exists, so nothing was changed. To give it up anyway, remove ${logMarkerPath(places.dataDir)} and run this command again.`,
+  )
 }
 
 /** @throws if the files only look damaged, because of a setting or the unfinished work of another tool */

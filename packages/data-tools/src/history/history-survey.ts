@@ -19,7 +19,12 @@ import {
   nativePlatform,
   readDataEngine,
 } from '@quorate/server'
-import { type Directories, examineStopped, markedZxidsIn } from '@quorate/server/internal'
+import {
+  type Directories,
+  examineStopped,
+  markedZxidsIn,
+  withLogAdvice,
+} from '@quorate/server/internal'
 import type { TreeLoader } from '@quorate/tree'
 import { readSnapshotOrCheckpoint } from '../files/checkpoint-source.ts'
 import { toolDisk } from '../files/tool-disk.ts'
@@ -74,7 +79,7 @@ export function surveyHistory(places: Directories): HistorySurvey {
     const epochs = epochsOf(toolDisk, places, found, transactions.lastZxid)
     return { ...transactions, ...found, ...epochs }
   } catch (error) {
-    return { ...unusable, problem: (error as Error).message }
+    return { ...unusable, problem: withLogAdvice(toolDisk, places, (error as Error).message) }
   }
 }
 
@@ -134,7 +139,7 @@ export function surveyTransactions(
       )
     }
   } catch (error) {
-    problem = (error as Error).message
+    problem = withLogAdvice(disk, places, (error as Error).message)
   }
   return { snapshotZxid, lastZxid, lastTimeMs, held, membershipText: trace.text, notices, problem }
 }

@@ -392,7 +392,7 @@ export function refuseMixedDirectories(
   if (log !== undefined) {
     throw new LogError(
       'LOG_IN_SNAPSHOT_DIRECTORY',
-      `dataLogDir is ${logDirectory}, but this log file is in dataDir; move the log files to ${versionDirectory(logDirectory)}`,
+      `dataLogDir is ${logDirectory}, but this log file is in dataDir; move the log files to ${versionDirectory(logDirectory)}, or remove dataLogDir if it was added by mistake`,
       { file: log.path },
     )
   }

@@ -5,11 +5,14 @@
  * 2. Records are on disk in append order. A crash leaves a prefix of them.
  * 3. After a failed write or fsync, nothing more is appended. The state after a failed fsync is unknown, and a later successful one
  *    proves nothing about the earlier pages.
+ * 4. A file is closed only once the next exists. If the directory takes no new file, records go to the open one, and each sync tries
+ *    again: the server's memory may then be the only copy of its data, so it must keep running.
  */
 import { assertInvariant, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { codeProbe } from '@quorate/protocol/internal'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
+import { isDirectoryUnwritable } from '../disk/unwritable.ts'
 import { asError, LogError } from '../log-error.ts'
 import { LogFile } from './log-file.ts'
 import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from './log-format.ts'
@@ -26,6 +29,8 @@ export interface TxnLogOptions {
   readonly isSyncForced: boolean
   /** An index that receives the offsets of written records, so that readers can start from them. */
   readonly places?: LogPlaces
+  /** Called whenever the next file cannot be created, and the log continues in the open one. */
+  readonly rollFailed?: (error: Error) => void
 }
 
 export const txnLogDefaults: TxnLogOptions = {
@@ -38,7 +43,7 @@ export const txnLogDefaults: TxnLogOptions = {
 /** Records that go to one file with one write. */
 interface Batch {
   readonly firstZxid: Zxid
-  /** Whether the batch starts a new file, which is named after its first zxid. */
+  /** Whether the batch is to start a new file, which is named after its first zxid. Its bytes then begin with a header. */
   readonly startsFile: boolean
   bytes: Uint8Array
   length: number
@@ -172,9 +177,11 @@ export class TxnLog {
     if (batch === undefined) return this.#finishSync(done)
     this.#withFileFor(batch, (openError, file) => {
       if (file === undefined) return this.#fail(openError, done)
-      assertInvariant(batch.startsFile === (file.position === 0), 'a log file has one header')
+      const isNewFile = file.position === 0
+      assertInvariant(batch.startsFile || !isNewFile, 'a log file begins with a header')
+      const start = batch.startsFile && !isNewFile ? logHeaderLength : 0
       const offset = Math.max(file.position, logHeaderLength)
-      file.append(batch.bytes, 0, batch.length, (error) => {
+      file.append(batch.bytes, start, batch.length, (error) => {
         if (error !== undefined) return this.#fail(error, done)
         this.#options.places?.add(file.path, { zxid: batch.firstZxid, offset })
         for (const place of batch.places ?? [])
@@ -182,7 +189,7 @@ export class TxnLog {
             ...place,
             offset: file.position - batch.length + place.offset,
           })
-        this.#makeNameDurable(batch, (nameError) => {
+        this.#makeNameDurable(isNewFile, (nameError) => {
           if (nameError !== undefined) return this.#fail(nameError, done)
           this.#keepSpare(batch.bytes)
           this.#writeBatches(batches, index + 1, done)
@@ -212,36 +219,35 @@ export class TxnLog {
 
   /** Passes the batch's file to `ready`: the current file, or a new one that replaces it. */
   #withFileFor(batch: Batch, ready: (error: Error | undefined, file?: LogFile) => void): void {
-    const zxid = batch.firstZxid
-    if (!batch.startsFile) return ready(undefined, this.#file)
     const before = this.#file
-    if (before === undefined) return this.#createFile(zxid, ready)
-    this.#file = undefined
-    before.close((error) => (error === undefined ? this.#createFile(zxid, ready) : ready(error)))
+    if (!batch.startsFile) return ready(undefined, before)
+    let file: LogFile
+    try {
+      file = this.#createFile(batch.firstZxid)
+    } catch (error) {
+      if (before === undefined || !isDirectoryUnwritable(error)) return ready(asError(error))
+      this.#startsFile = true
+      this.#options.rollFailed?.(asError(error))
+      return ready(undefined, before)
+    }
+    this.#file = file
+    if (before === undefined) return ready(undefined, file)
+    before.close((error) => (error === undefined ? ready(undefined, file) : ready(error)))
   }
 
-  #createFile(zxid: Zxid, ready: (error: Error | undefined, file?: LogFile) => void): void {
-    assertInvariant(this.#file === undefined, 'a log file is closed before the next is created')
+  #createFile(zxid: Zxid): LogFile {
     const name = logName(zxid)
     const path = `${this.#directory}/${name}`
-    try {
-      if (this.#disk.list(this.#directory).includes(name)) {
-        throw new LogError('LOG_FILE_EXISTS', 'a file with this name already exists', {
-          file: path,
-        })
-      }
-      this.#file = new LogFile(this.#disk, path, {
-        isSyncForced: this.#options.isSyncForced,
-        preallocation: this.#preallocation,
-      })
-    } catch (error) {
-      return ready(asError(error))
-    }
-    ready(undefined, this.#file)
+    if (this.#disk.list(this.#directory).includes(name))
+      throw new LogError('LOG_FILE_EXISTS', 'a file with this name already exists', { file: path })
+    return new LogFile(this.#disk, path, {
+      isSyncForced: this.#options.isSyncForced,
+      preallocation: this.#preallocation,
+    })
   }
 
-  #makeNameDurable({ startsFile }: Batch, done: Done): void {
-    if (!startsFile || !this.#options.isSyncForced) done()
+  #makeNameDurable(isNewFile: boolean, done: Done): void {
+    if (!isNewFile || !this.#options.isSyncForced) done()
     else this.#disk.syncNames(this.#directory, done)
   }
 

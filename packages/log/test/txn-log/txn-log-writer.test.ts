@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Done, LogFileReader, MemoryDisk, rethrow, TxnLog, TxnLogReader } from '@quorate/log'
+import {
+  DiskError,
+  type Done,
+  LogFileReader,
+  MemoryDisk,
+  rethrow,
+  TxnLog,
+  TxnLogReader,
+} from '@quorate/log'
 import { preallocationStep } from '../../src/txn-log/preallocation.ts'
 import { encode, JuteReader, OpCode, type SessionId, txn } from '@quorate/protocol'
 import { createTxn, directory, fixture, range, readZxids, writeLog } from '../log-builder.ts'
@@ -196,6 +204,61 @@ test('a zxid that does not grow, and a file that is there already, are refused',
   log.sync(() => {})
   assert.equal((log.failure!.cause as { code?: string }).code, 'LOG_FILE_EXISTS')
   assert.equal(disk.contents(`${directory}/log.5`).length, 3)
+})
+
+/** A log with one record, whose disk refuses new files with `refusal.code` while that is set. */
+function refusingLog() {
+  const disk = new MemoryDisk()
+  const refusal: { code?: string } = {}
+  const open = disk.openForWrite.bind(disk)
+  disk.openForWrite = (path, options) => {
+    if (refusal.code !== undefined) throw new DiskError(refusal.code, 'injected')
+    return open(path, options)
+  }
+  const failures: Error[] = []
+  const log = new TxnLog(disk, directory, { rollFailed: (error) => failures.push(error) })
+  const write = (zxid: number): void => {
+    log.append(zxid, createTxn(zxid))
+    log.sync(() => {})
+  }
+  return { disk, log, refusal, failures, write }
+}
+
+for (const code of ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EROFS'])
+  test(`after ${code}, records are durable in the open file until the next can be created`, () => {
+    const { disk, log, refusal, failures, write } = refusingLog()
+    write(1)
+    refusal.code = code
+    log.roll()
+    write(2)
+    write(3)
+    assert.equal(failures.length, 2)
+    delete refusal.code
+    write(4)
+    write(5)
+    assert.equal(log.failure, undefined)
+    assert.equal(disk.openCount, 1)
+    disk.crash()
+    assert.deepEqual(disk.list(directory).toSorted(), ['log.1', 'log.4'])
+    assert.deepEqual(readZxids(disk), range(1, 5))
+  })
+
+test('a roll that meets a full or failing disk fails the log', () => {
+  for (const code of ['ENOSPC', 'EIO']) {
+    const { disk, log, refusal, write } = refusingLog()
+    write(1)
+    refusal.code = code
+    log.roll()
+    write(2)
+    assert.deepEqual([log.failure?.code, disk.openCount], ['LOG_FAILED', 0])
+  }
+})
+
+test('a log without an open file acknowledges nothing if it cannot create one', () => {
+  const { log, refusal, write } = refusingLog()
+  refusal.code = 'ENOENT'
+  write(1)
+  assert.equal(log.failure?.code, 'LOG_FAILED')
 })
 
 test('a failed log leaves no file open, which would hold disk space', () => {

@@ -17,6 +17,7 @@ export type HistorySettings = Pick<
   | 'loadSliceBytes'
   | 'store'
   | 'checkpointSaved'
+  | 'explainDamage'
 > & {
   /** Default: a change journal with the default limits. */
   readonly journal?: Partial<JournalSettings> | undefined

@@ -16,7 +16,7 @@ import {
 } from '@quorate/consensus'
 import { refuseLink } from '@quorate/consensus/internal'
 import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
-import type { Tree } from '@quorate/tree'
+import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { FileUpkeep } from '../persistence/damage/file-upkeep.ts'
@@ -226,11 +226,28 @@ export class ServerReplica {
    * transactions that will be truncated.
    */
   requestSnapshot(ended: (zxid: Zxid | undefined) => void): void {
-    const { snapshots, isStandalone } = this.#deployment
-    const isCommitted = (): boolean =>
-      this.isServing && (isStandalone || this.terms.service?.authority.isReadOnly !== true)
-    if (snapshots === undefined || !isCommitted()) ended(undefined)
-    else snapshots.request({ isCommitted, ended })
+    const { snapshots } = this.#deployment
+    if (snapshots === undefined || !this.#isCommitted) ended(undefined)
+    else snapshots.request({ isCommitted: () => this.#isCommitted, ended })
+  }
+
+  /**
+   * Like {@link requestSnapshot}, but nothing is written. The caller must close the image, because no other opens until then. It is
+   * unsupported, and may change in any release.
+   */
+  requestImage(ready: (image: SnapshotImage | undefined) => void): void {
+    const { snapshots, history } = this.#deployment
+    if (snapshots === undefined || !this.#isCommitted) return ready(undefined)
+    history.openImage((image) => {
+      if (this.#isCommitted) return ready(image)
+      image.close()
+      ready(undefined)
+    })
+  }
+
+  get #isCommitted(): boolean {
+    const { isStandalone } = this.#deployment
+    return this.isServing && (isStandalone || this.terms.service?.authority.isReadOnly !== true)
   }
 
   /** It is unsupported, and may change in any release. */

@@ -60,6 +60,8 @@ export interface DiskHistoryOptions extends LoadPacing {
   storeFlushed?(): void
   /** A checkpoint of the store is complete, so older files may have become needless. */
   checkpointSaved?(): void
+  /** Returns the description of damage that a start has found, with any likely cause that only the owner knows. */
+  explainDamage?(problem: string): string
   /** Whether damaged files leave the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
   readonly awaitsLostState?: boolean
   /** Whether the files are set aside if a leader has committed transactions removed from them. Default false. */

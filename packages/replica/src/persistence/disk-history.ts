@@ -119,6 +119,7 @@ export class DiskHistory
         if (flusher === undefined) acknowledge()
         else flusher.logSynced(this.#guarded(acknowledge))
       },
+      rollFailed: (error) => this.upkeep.creationFailed(error),
       failed: (error) => this.#fail(error),
     })
   }
@@ -287,7 +288,7 @@ export class DiskHistory
 
   /** Starts a new log file with the next append. Called when a snapshot is taken. */
   roll(): void {
-    if (!this.upkeep.isLogFolderLost) this.#log.roll()
+    this.#log.roll()
     // A store's flusher does this before each of its writes.
     if (this.#keeper.flusher === undefined) this.changeJournal?.flush()
   }
@@ -458,6 +459,7 @@ export class DiskHistory
         this.upkeep.unloadable.replaced(`${this.#directories.dataDirectory}/${snapshotName(zxid)}`)
       },
       isTransferring: () => this.#images.isOpen,
+      postponed: (error) => this.upkeep.creationFailed(error),
       failed: (error) => this.#fail(error),
     })
   }

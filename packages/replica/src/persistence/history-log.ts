@@ -20,6 +20,8 @@ import type { DiskHistoryOptions } from './disk-history-options.ts'
 export interface HistoryLogOwner {
   /** An fsync has completed. `acknowledge` notifies the callers of `sync`, and the owner may delay calling it. */
   synced(acknowledge: () => void): void
+  /** See `TxnLogOptions.rollFailed`. */
+  rollFailed(error: Error): void
   /** The owner must call {@link HistoryLog.abandon}. */
   failed(error: Error): void
 }
@@ -164,7 +166,8 @@ export class HistoryLog {
 
   #newLog(): TxnLog {
     const { disk, logDirectory, platform, logOptions } = this.#options
-    const options = { platform, ...logOptions, places: this.#places }
+    const rollFailed = (error: Error): void => this.#owner.rollFailed(error)
+    const options = { platform, ...logOptions, places: this.#places, rollFailed }
     return new TxnLog(disk, versionDirectory(logDirectory), options)
   }
 

@@ -170,7 +170,11 @@ export function copy({ history }: TestHistory, stream: Uint8Array, count: number
 }
 
 /** Fails the first `count` operations of one kind. */
-export function failing(kind: StoreOperation, count: number, code: 'EIO' | 'ENOSPC' = 'EIO') {
+export function failing(
+  kind: StoreOperation,
+  count: number,
+  code: 'EIO' | 'ENOSPC' | 'EROFS' = 'EIO',
+) {
   return (operation: StoreOperation): Error | undefined =>
     operation === kind && count-- > 0 ? new DiskError(code, 'injected') : undefined
 }

@@ -54,6 +54,41 @@ describe('a history with a store', () => {
     assert.deepEqual(history.recent, all)
   })
 
+  it('repeats a flush after a tick if the directory has taken no new file', () => {
+    const machine = new StoredMachine()
+    machine.cacheBytes = 1 << 24
+    const test = machine.start()
+    machine.fault = failing('write', 2, 'EROFS')
+    commit(test, all.slice(0, 10))
+    test.history.ticked()
+    assert.equal(test.history.storeStatus()?.storedZxid, 0)
+    assert.equal(stateOf(test.history.tree), stateAt(10))
+    test.history.ticked()
+    assert.equal(test.history.storeStatus()?.storedZxid, zxidAt(4))
+    assert.deepEqual([test.failures, machine.codes], [[], ['DIRECTORY_UNWRITABLE']])
+    machine.crash()
+    assert.equal(stateOf(machine.start().history.tree), stateAt(10))
+  })
+
+  it('skips a checkpoint if the directory takes no new file', () => {
+    const { machine, test } = filled()
+    machine.fault = failing('checkpoint', 1, 'EROFS')
+    for (const count of [2, 3]) {
+      checkpoint(test)
+      assert.equal(test.history.storeStatus()?.checkpointCount, count)
+    }
+    assert.deepEqual(test.failures, [])
+  })
+
+  it('fails once the changes that it cannot store have filled the cache', () => {
+    const machine = new StoredMachine()
+    const test = machine.start()
+    machine.fault = failing('write', Infinity, 'EROFS')
+    commit(test, all.slice(0, 2))
+    test.history.ticked()
+    assert.deepEqual(test.failures.map(codeOf), ['STORE_FAILED'])
+  })
+
   it('does not store a transaction before the log has it durably', () => {
     const machine = new StoredMachine()
     const { history, membershipWrites } = machine.start()

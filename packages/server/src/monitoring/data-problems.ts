@@ -54,7 +54,7 @@ const explanationByState: Readonly<Record<DataState, string>> = {
   disputed:
     'is in a digest dispute that no majority has settled, and may be the good copy. Keep the files of every server, and look for DIGEST_DISPUTED in its log.',
   unsaved:
-    'would not survive a restart, because files are missing or damaged and cannot be replaced. Keep the server running. Create any directory that FILE_CHECK_FAILED in its log reports as missing, and wait a minute. If this note stays, save the data with "quorate backup" or "quorate export".',
+    'would not survive a restart, because files are missing or damaged and cannot be replaced. Keep the server running, and first save the data with "quorate backup FILE". Then create or repair the directory that FILE_CHECK_FAILED in its log names, and wait a minute. If this note stays, restore that backup.',
 }
 
 /** Sentences for `quorate status` and the console. */

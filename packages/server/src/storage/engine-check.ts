@@ -15,6 +15,7 @@ import {
 } from './data-engine.ts'
 import type { DirectoryTree } from './group-directories.ts'
 import type { Directories } from './log-marker.ts'
+import { withLogAdvice } from './misplaced-log.ts'
 import { checkPartitioning, markPartitioned } from './partition-check.ts'
 
 /** The directories of one replica, and the engine that is to use them. */
@@ -63,7 +64,7 @@ function checkFiles(disk: Disk, config: EngineClaim): void {
   if (found.engine !== (config.ensemble?.consensus ?? 'zab')) throw otherEngine(config, found)
   const { hardState } = found
   if (hardState?.standing !== 'member') return
-  if (ifReadable(() => isLogFolderLost(disk, config)) === true) throw logDirectoryLost(config)
+  if (ifReadable(() => isLogFolderLost(disk, config)) === true) throw logDirectoryLost(disk, config)
   const expected = config.ensemble?.clusterId
   if (expected === undefined || hardState.clusterId === expected) return
   throw new ServerError(
@@ -114,11 +115,12 @@ export async function claimEngine(disk: Disk, config: EngineClaim): Promise<void
   })
 }
 
-function logDirectoryLost({ dataLogDir }: Directories): ServerError {
+function logDirectoryLost(disk: Disk, places: Directories): ServerError {
+  const problem = `${versionDirectory(places.dataLogDir)} does not exist, so this server could vote without the writes that it acknowledged. ${rejoinAdvice}`
   return new ServerError(
     'HARD_STATE_BAD',
     ExitCode.dataDirectory,
-    `${versionDirectory(dataLogDir)} does not exist, so this server could vote without the writes that it acknowledged. Check dataLogDir and that its volume is mounted. ${rejoinAdvice}`,
+    withLogAdvice(disk, places, problem),
   )
 }
 

@@ -31,6 +31,7 @@ import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
 import { readEngineMarker, rejoinAdvice } from './data-engine.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
+import { withLogAdvice } from './misplaced-log.ts'
 import { examineStopped } from './stopped-verdict.ts'
 
 /** How many entries of a directory are searched for misplaced data. */
@@ -120,7 +121,8 @@ function isForbidden(directory: string): boolean {
 export function damageWarnings(disk: Disk, places: Directories): readonly LogLine<LogCode>[] {
   const sign = signOfDamage(disk, places)?.replace(/\.$/, '')
   if (sign === undefined) return []
-  const message = `This server may not trust its data: ${sign}. A member then repairs itself from a quorum of its peers. Without one, put the files back, restore a backup, or run "quorate accept-loss".`
+  const reason = withLogAdvice(disk, places, sign)
+  const message = `This server may not trust its data: ${reason}. A member then repairs itself from a quorum of its peers. Without one, put the files back, restore a backup, or run "quorate accept-loss".`
   return [{ level: 'warn', code: 'DATA_DAMAGED', message }]
 }
 

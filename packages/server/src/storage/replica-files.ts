@@ -15,6 +15,7 @@ import type { ServerMeters } from '../monitoring/server-meters.ts'
 import type { ReplicaDriver, ReplicaDriverOptions } from '../replica-driver.ts'
 import { FileCheck } from './file-check/file-check.ts'
 import { LogMarkerWriter } from './log-marker.ts'
+import { withLogAdvice } from './misplaced-log.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
 import { SpaceKeeper } from './space/space-keeper.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
@@ -43,7 +44,12 @@ export class ReplicaFiles {
   readonly space: SpaceKeeper
   /** For the replica. */
   readonly storage: DiskStorage &
-    Required<Pick<DiskStorage, 'backgroundDisk' | 'store' | 'checkpointSaved' | 'journal'>>
+    Required<
+      Pick<
+        DiskStorage,
+        'backgroundDisk' | 'store' | 'checkpointSaved' | 'explainDamage' | 'journal'
+      >
+    >
   readonly #parts: ReplicaFilesOptions
   readonly #marker: LogMarkerWriter
   #check: FileCheck | undefined
@@ -79,6 +85,7 @@ export class ReplicaFiles {
       backgroundDisk: this.snapshots.disk,
       store: this.stores?.options,
       checkpointSaved: () => space.filesSuperseded(),
+      explainDamage: (problem) => withLogAdvice(this.disk, config, problem),
       journal: {
         ...config.history,
         allowedBytes: () => space.keeper?.historyBytesMax ?? Infinity,

@@ -1,6 +1,7 @@
-/** Takes snapshots on request. They are ordinary snapshots in dataDir, so a slow download never affects the server. */
+/** Takes snapshots on request. They are ordinary snapshots in dataDir, so a slow download does not affect the server. */
 import type { Disk } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
+import type { SnapshotImage } from '@quorate/tree'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { SnapshotKeeper } from './snapshot-keeper.ts'
@@ -16,13 +17,14 @@ const catchUpMsMax = 500
 export class RequestedSnapshots {
   readonly #driver: ReplicaDriver
   readonly #keeper: SnapshotKeeper
-  readonly #pending = new Set<(outcome: SnapshotOutcome) => void>()
+  /** Each ends one request without a result. */
+  readonly #pending = new Set<() => void>()
 
   /** @param failure resolves when the replica has failed, after which it answers no request */
   constructor(driver: ReplicaDriver, keeper: SnapshotKeeper, failure: Promise<unknown>) {
     this.#driver = driver
     this.#keeper = keeper
-    void failure.then(() => this.#pending.forEach((resolve) => resolve({ type: 'unavailable' })))
+    void failure.then(() => this.#pending.forEach((abandon) => abandon()))
   }
 
   /** The disk that holds the snapshots. It is in memory for a server of the test kit. */
@@ -45,17 +47,25 @@ export class RequestedSnapshots {
 
   /** Writes a snapshot of committed state that is no older than this call. */
   async take(): Promise<SnapshotOutcome> {
+    const outcome = await this.#request<SnapshotOutcome>((resolve) =>
+      this.#driver.replica.requestSnapshot((zxid) => resolve(this.#outcomeOf(zxid))),
+    )
+    return outcome ?? { type: 'unavailable' }
+  }
+
+  /** Like {@link take}, but it needs no disk. The caller must close the image. It resolves with undefined for `unavailable`. */
+  openImage(): Promise<SnapshotImage | undefined> {
+    return this.#request((resolve) => this.#driver.replica.requestImage(resolve))
+  }
+
+  async #request<T>(ask: (resolve: (result?: T) => void) => void): Promise<T | undefined> {
     await this.catchUp()
-    return await new Promise((resolve) => {
-      if (!this.#driver.isServing) return resolve({ type: 'unavailable' })
-      this.#pending.add(resolve)
-      this.#driver.enter(() =>
-        this.#driver.replica.requestSnapshot((zxid) => {
-          this.#pending.delete(resolve)
-          resolve(this.#outcomeOf(zxid))
-        }),
-      )
-    })
+    if (!this.#driver.isServing) return undefined
+    const { promise, resolve } = Promise.withResolvers<T | undefined>()
+    const abandon = (): void => resolve(undefined)
+    this.#pending.add(abandon)
+    this.#driver.enter(() => ask(resolve))
+    return await promise.finally(() => this.#pending.delete(abandon))
   }
 
   #outcomeOf(zxid: Zxid | undefined): SnapshotOutcome {

@@ -114,7 +114,7 @@ export class SnapshotKeeper {
     this.#log.write({
       level: 'error',
       code: 'SNAPSHOT_FAILED',
-      message: `Cannot write snapshot ${writer.path} (${describeDiskError(error)}). The server keeps running and the transaction log still holds all data. Fix the disk error.`,
+      message: `Cannot write snapshot ${writer.path} (${describeDiskError(error)}). The server keeps running. Its transaction log still holds all data, unless that was deleted. Fix the disk error.`,
     })
   }
 

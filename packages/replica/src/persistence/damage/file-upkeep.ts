@@ -32,17 +32,21 @@ export interface KeptHistory {
   requestCheckpoint(): boolean
 }
 
+/** The log tries again at every fsync, and would flood the server's log. */
+const reportIntervalMs = 60_000
+
 export class FileUpkeep {
   readonly history: KeptHistory
   readonly unloadable: UnloadableSnapshots = new UnloadableSnapshots()
   /** Why the history has failed, if it was taking a leader's data then. */
   copyFailure: Error | undefined
-  /** The open log is not rolled meanwhile: a failure to create the next one would end a server whose memory may be the only copy. */
-  isLogFolderLost = false
+  /** The last error that has put off a new log file, or a flush or checkpoint of the store. */
+  creationFailure: Error | undefined
   readonly #options: DiskHistoryOptions
   readonly #fail: (error: Error) => void
   #startedCount = 0
   #endedCount = 0
+  #hasReported = false
 
   constructor(options: DiskHistoryOptions, history: KeptHistory, fail: (error: Error) => void) {
     this.#fail = fail
@@ -66,6 +70,19 @@ export class FileUpkeep {
   changeEnded(): void {
     assertInvariant(this.#endedCount < this.#startedCount, 'only a started change ends')
     this.#endedCount++
+  }
+
+  /** A directory takes no new file, and the history continues without it. */
+  creationFailed(error: Error): void {
+    this.creationFailure = error
+    if (this.#hasReported) return
+    this.#hasReported = true
+    this.#options.after?.(reportIntervalMs, () => (this.#hasReported = false))
+    this.#options.report?.({
+      level: 'error',
+      code: 'DIRECTORY_UNWRITABLE',
+      message: `Cannot create a data file (${error.message}). The server continues with its open files, and will try again. If its files were deleted, a restart would lose the data: keep it running, and run "quorate backup". Then repair the directory. RocksDB needs a restart after that.`,
+    })
   }
 
   /** Replaces one of the engine's files. The engine's own writes wait for the same queue. */

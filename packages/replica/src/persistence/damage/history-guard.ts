@@ -64,6 +64,7 @@ export class HistoryGuard {
   judge(error: Error, repairable: () => void): void {
     const ended = this.#unlessFailed(repairable)
     if (!isDamage(error, this.#found !== undefined)) return ended(error)
+    error.message = this.#options.explainDamage?.(error.message) ?? error.message
     const refusal = this.#options.awaitsLostState === true ? undefined : withWaysOut(error)
     if (this.#found === undefined) ended(refusal)
     else this.mark.keepEvidence(() => ended(refusal))

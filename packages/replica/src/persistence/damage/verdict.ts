@@ -60,11 +60,9 @@ export function examine(
   if (note !== undefined) throw new LogError('DATA_DAMAGED', note.reason)
   const places = { dataDir: dataDirectory, dataLogDir: logDirectory }
   if (mark !== undefined && isLogFolderLost(disk, places))
-    throw new LogError(
-      'DATA_DAMAGED',
-      'the folder of the transaction log is missing. Check dataLogDir, and that its volume is mounted',
-      { file: versionDirectory(logDirectory) },
-    )
+    throw new LogError('DATA_DAMAGED', 'the folder of the transaction log is missing', {
+      file: versionDirectory(logDirectory),
+    })
   return expectedZxidsOf(mark, files.marked)
 }
 

@@ -5,15 +5,20 @@
  * 2. A checkpoint holds only committed transactions. So does the store, unless the changes outgrow the cache while the server has no
  *    leader. A truncation then restores a checkpoint.
  * 3. One flush, checkpoint or export of the store's files is in flight at a time.
+ * 4. A directory that takes no new file fails the history only when the unwritten changes have filled the cache. Until then the server
+ *    keeps running, because its memory and its open files may be the only copy of its data.
  */
 import {
+  asError,
   type Done,
   handOver,
+  LogError,
   type OpenStore,
   saveCheckpoint,
   storeFailed,
   type StoreLocation,
 } from '@quorate/log'
+import { isDirectoryUnwritable } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { FrozenChanges, TreeStorage } from '@quorate/tree'
 import type { SaveState } from '../periodic-snapshots.ts'
@@ -33,6 +38,8 @@ export interface FlusherHost {
   isTransferring(): boolean
   /** A flush has ended, so clean nodes can be evicted and another flush may start. */
   flushed(checkpointZxid: Zxid | undefined): void
+  /** A flush or checkpoint could not create a file. The flush is repeated after the next tick, and the checkpoint is skipped. */
+  postponed(error: Error): void
   failed(error: Error): void
 }
 
@@ -76,6 +83,8 @@ export class StoreFlusher {
   #isCheckpointDue = false
   #isCheckpointing = false
   #hasFlushedSinceTick = false
+  /** Whether the waiting flush has failed since the last tick. */
+  #isPostponed = false
   #isStopped = false
   #releasesLeft = 0
   /** Called in order when the write in flight has ended. */
@@ -153,6 +162,10 @@ export class StoreFlusher {
    */
   ticked(): void {
     this.#hasFlushedSinceTick = false
+    if (this.#isPostponed) {
+      this.#isPostponed = false
+      this.#proceed()
+    }
     if (this.#isStopped || this.#afterWrite.length === 0 || this.#releasesLeft === 0) return
     this.#releasesLeft--
     for (const acknowledge of this.#afterWrite.splice(0)) acknowledge()
@@ -186,8 +199,9 @@ export class StoreFlusher {
       this.#isWriting = true
       this.#releasesLeft = releasesPerWriteMax
       task(() => this.#ended(undefined))
-    } else if (waiting !== undefined && waiting.frozen.zxid <= this.#parts.host.durableZxid())
-      this.#write(waiting)
+    } else if (waiting !== undefined && !this.#isPostponed) {
+      if (waiting.frozen.zxid <= this.#parts.host.durableZxid()) this.#write(waiting)
+    }
   }
 
   #ended(checkpointZxid: Zxid | undefined): void {
@@ -196,6 +210,19 @@ export class StoreFlusher {
     for (const run of this.#afterWrite.splice(0)) run()
     this.#proceed()
     if (!this.#isStopped) this.#parts.host.flushed(checkpointZxid)
+  }
+
+  /** @param unwritten the changes, unless only their checkpoint has failed */
+  #writeFailed(error: Error, unwritten?: FrozenChanges): void {
+    const { host } = this.#parts
+    const isFull = unwritten !== undefined && this.#storage.isFull
+    if (isFull || this.#isStopped || !isDirectoryUnwritable(error))
+      return host.failed(storeFailed('write', error))
+    this.#waiting = unwritten && { frozen: unwritten, isCheckpoint: false }
+    this.#isPostponed = unwritten !== undefined
+    // The advice of a failed checkpoint to restart does not apply.
+    host.postponed(error instanceof LogError ? asError(error.cause ?? error) : error)
+    this.#ended(undefined)
   }
 
   #write({ frozen, isCheckpoint }: Flush): void {
@@ -210,7 +237,7 @@ export class StoreFlusher {
     this.#isCheckpointing = isCheckpoint
     this.#releasesLeft = releasesPerWriteMax
     const ended: Done = (error) => {
-      if (error !== undefined) return host.failed(storeFailed('write', error))
+      if (error !== undefined) return this.#writeFailed(error)
       if (isCheckpoint && !this.#isStopped) counters.checkpointCount++
       this.#ended(isCheckpoint ? zxid : undefined)
     }
@@ -220,7 +247,7 @@ export class StoreFlusher {
           handOver((done) => frozen.write({ isDurable: true }, done), written),
         ),
       (error) => {
-        if (error !== undefined) return ended(error)
+        if (error !== undefined) return this.#writeFailed(error, frozen)
         counters.flushCount++
         counters.flushedBytes += bytes
         if (isCheckpoint && !this.#isStopped) saveCheckpoint(location, open, zxid, ended)

@@ -188,14 +188,6 @@ test('the background check changes files only at the revision that it has checke
   assert.deepEqual(member.names(/^damaged/), ['damaged.1', 'damaged.2', 'damaged.2.new'])
 })
 
-test('the log is not rolled while its folder is lost', () => {
-  const member = new GuardedMember()
-  member.history.upkeep.isLogFolderLost = true
-  member.history.roll()
-  member.test.log(proposals(2, [3]))
-  assert.equal(member.names(/^log/).length, 2)
-})
-
 test('only a snapshot that failed to load counts as unloadable, and only until it is replaced', () => {
   const member = new GuardedMember()
   for (const name of ['snapshot.100000002', 'log.200000003'])

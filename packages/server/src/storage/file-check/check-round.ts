@@ -5,7 +5,9 @@
  * 2. Nothing is set aside before a durable snapshot or checkpoint covers it, so a crash at any point loses nothing.
  * 3. Older logs go with a damaged one, oldest first, because a gap at the end of an epoch may be undetectable. To the change journal,
  *    backups and learners, that looks like a purge.
+ * 4. A log is replaced only if its directory takes the next file. Otherwise later records would still go to the lost one.
  */
+import { access, constants } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { LogCode } from '@quorate/consensus'
@@ -44,6 +46,8 @@ export class CheckRound {
   readonly #parts: RoundParts
   readonly #history: FileUpkeep['history']
   readonly #revision: number
+  /** The history's `creationFailure` when the round began to save the tree. */
+  #knownFailure: Error | undefined
 
   constructor(parts: RoundParts) {
     this.#parts = parts
@@ -64,7 +68,6 @@ export class CheckRound {
     const { upkeep, pacer, store } = this.#parts
     this.#requireValid()
     const inFolder = await this.#scanLogFolder()
-    upkeep.isLogFolderLost = inFolder !== undefined
     const small = await scanEngineFiles(upkeep, pacer)
     const [base] = await this.#listSnapshots()
     const inBase = await this.#scanBase(base)
@@ -86,7 +89,6 @@ export class CheckRound {
     const { disk, dataDirectory, logDirectory } = this.#history.backgroundFiles
     for (const directory of [dataDirectory, logDirectory])
       await callInBackground(disk, ['makeDirectory', directory])
-    upkeep.isLogFolderLost = false
     for (const { file, text } of small)
       await replyOf((done) => upkeep.rewrite(this.#revision, file, Buffer.from(text), done))
     if (stored?.store !== undefined) await this.#replaceStore(stored.store, listed)
@@ -122,8 +124,10 @@ export class CheckRound {
 
   /** Saves the tree. @returns the files that must no longer be read */
   async #supersede(damaged: readonly DataFile[], isLogLost: boolean): Promise<DataFile[]> {
-    const { driver, store } = this.#parts
+    const { driver, store, upkeep } = this.#parts
+    if (isLogLost) await access(this.#history.backgroundFiles.logDirectory, constants.W_OK)
     this.#requireValid()
+    this.#knownFailure = upkeep.creationFailure
     driver.enter(() => this.#history.roll())
     // The open log may hold transactions that the tree has yet to apply.
     const { lastZxid } = this.#history
@@ -227,9 +231,15 @@ export class CheckRound {
     return readInBackground(disk, (view) => listLogs(view, logDirectory))
   }
 
+  /** Waits for a step in saving the tree. @throws if the log has failed to roll meanwhile, or the store to write */
   async #until(isReached: () => boolean): Promise<void> {
-    while (this.isValid && !isReached()) await setTimeout(pollIntervalMs)
-    this.#requireValid()
+    for (;;) {
+      const { creationFailure } = this.#parts.upkeep
+      this.#requireValid()
+      if (creationFailure !== this.#knownFailure) throw creationFailure!
+      if (isReached()) return
+      await setTimeout(pollIntervalMs)
+    }
   }
 
   #requireValid(): void {

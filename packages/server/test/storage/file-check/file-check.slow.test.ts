@@ -16,6 +16,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { test, type TestContext } from 'node:test'
+import { DiskError } from '@quorate/log'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { until } from '../../../../../harness/wait.ts'
@@ -171,6 +172,42 @@ for (const [name, lines, removed] of [
     await server.stop()
     await verify((await standalone(t, settings, paths.data)).port, 50)
   })
+
+test('data stays unsaved while the log cannot leave its deleted file', limits, async (t) => {
+  const [dataDir, dataLogDir] = [temporaryDirectory(), temporaryDirectory()]
+  const rounds = new Rounds()
+  const log = new LineLog()
+  let isReadOnly = false
+  const machine: Machine = {
+    ...rounds.machine,
+    openDisk(options) {
+      const disk = thisMachine.openDisk(options)
+      const open = disk.openForWrite.bind(disk)
+      disk.openForWrite = (path, how) => {
+        if (isReadOnly && path.startsWith(dataLogDir)) throw new DiskError('EROFS', 'injected')
+        return open(path, how)
+      }
+      return disk
+    },
+  }
+  const config = standaloneConfig(dataDir, `dataLogDir=${dataLogDir}`)
+  const server = await startServer({ config, log, machine })
+  t.after(() => server.stop())
+  await fill(server.port, 5)
+  damage(`${dataLogDir}/version-2/log.*`, remove)
+  isReadOnly = true
+  const session = await RawSession.open(server.port)
+  const round = { isRunning: true }
+  const ended = rounds.run().finally(() => (round.isRunning = false))
+  while (round.isRunning) await session.setData('/n0', value)
+  await ended
+  assert.ok(await isUnsaved(server.port))
+  isReadOnly = false
+  await rounds.run()
+  assert.ok(!(await isUnsaved(server.port)))
+  await server.stop()
+  await verify((await standalone(t, `dataLogDir=${dataLogDir}`, dataDir)).port, 5)
+})
 
 test('neither the removal of old logs nor a failed read makes data unsaved', limits, async (t) => {
   const { server, port, rounds, log, dataDir } = await standalone(t, '')

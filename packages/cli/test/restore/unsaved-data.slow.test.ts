@@ -1,0 +1,116 @@
+/** The data directory is deleted under real servers, and the operator does what `quorate status` advises. */
+import assert from 'node:assert/strict'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { describeDataProblem } from '@quorate/server/internal'
+import { Ensemble } from '../../../../harness/ensemble.ts'
+import { freePort } from '../../../../harness/ports.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
+import { ServerProcess } from '../../../../harness/server-process.ts'
+import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
+import { run as backupCommand } from '../../src/backup/backup-command.ts'
+import { run as restoreCommand } from '../../src/restore/restore-command.ts'
+import { scratchFolder } from '../scratch-folder.ts'
+import { runTool } from '../tool-run.ts'
+
+const limits = { timeout: 120_000 }
+const passwordFile = join(scratchFolder(), 'password')
+const login = ['--digest-user', 'super', '--digest-password-file', passwordFile]
+writeFileSync(passwordFile, 'test-password')
+
+/** More than `snapCount`, and together more than one slice of a snapshot. */
+const nodeCount = 30
+const value = 'v'.repeat(10_000)
+const snapCount = 'snapCount=20'
+
+async function enableAdmin(server: ServerProcess): Promise<void> {
+  const settings = {
+    ...administratorSettings,
+    'admin.enableServer': true,
+    'admin.serverPort': await freePort(),
+    'admin.rateLimiterIntervalInMS': 0,
+  }
+  for (const [key, setting] of Object.entries(settings)) server.configure(key, String(setting))
+}
+
+async function fill(server: ServerProcess, parent: string): Promise<void> {
+  await using zk = new ZooKeeper(server.address)
+  await zk.create(parent, '')
+  for (let index = 0; index < nodeCount; index++) await zk.create(`${parent}/${index}`, value)
+}
+
+async function followAdvice(server: ServerProcess, name: string): Promise<string> {
+  const advice = describeDataProblem({ state: 'unsaved', serverId: 0, group: 0 })
+  assert.match(advice, /first save the data with "quorate backup FILE"/)
+  const file = join(server.directory, name)
+  const { code, notices } = await runTool(backupCommand, [
+    file,
+    '--server',
+    server.address,
+    ...login,
+  ])
+  assert.deepEqual({ code, notices }, { code: 0, notices: [] })
+  return file
+}
+
+/** Takes a backup before and after further writes, and restores the second one. */
+async function rescue(server: ServerProcess): Promise<void> {
+  await followAdvice(server, 'first')
+  await fill(server, '/after')
+  const file = await followAdvice(server, 'second')
+  await server.program.awaitOutput(/DIRECTORY_UNWRITABLE/)
+
+  await using copy = new ServerProcess(quorateFromSource, { port: await freePort() })
+  assert.equal((await runTool(restoreCommand, [file, copy.configurationFile])).code, 0)
+  await copy.restart()
+  await using zk = new ZooKeeper(copy.address)
+  for (const parent of ['/before', '/after']) {
+    assert.equal((await zk.children(parent)).length, nodeCount)
+    assert.equal(await zk.get(`${parent}/${nodeCount - 1}`), value)
+  }
+}
+
+function remove(directory: string): void {
+  rmSync(directory, { recursive: true, maxRetries: 5 })
+}
+
+/** Unlike a lack of permission, this also stops root. */
+function block(directory: string): void {
+  remove(directory)
+  mkdirSync(directory)
+  for (const name of ['version-2', 'export', 'store']) writeFileSync(join(directory, name), '')
+}
+
+const cases: Record<string, [lines: string[], harm: (directory: string) => void]> = {
+  'a deleted directory': [[], remove],
+  'a new directory that takes no files': [[], block],
+  'a deleted store': [['quorate.storage=rocksdb'], remove],
+  'a store whose new directory takes no files': [['quorate.storage=rocksdb'], block],
+  'deleted partitions': [['quorate.partitions=/*', 'quorate.partitions.groups=1'], remove],
+}
+
+for (const [name, [lines, harm]] of Object.entries(cases))
+  test(`a backup saves the data of a standalone server with ${name}`, limits, async () => {
+    const options = { configuration: [snapCount, ...lines] }
+    await using server = new ServerProcess(quorateFromSource, { port: await freePort() }, options)
+    await enableAdmin(server)
+    await server.restart()
+    await fill(server, '/before')
+    harm(server.dataDirectory)
+    await rescue(server)
+  })
+
+test('a backup saves the data of an ensemble that has lost every directory', limits, async () => {
+  const voters = [quorateFromSource, quorateFromSource, quorateFromSource]
+  await using ensemble = await Ensemble.create({ voters, configuration: [snapCount] })
+  const { members } = ensemble
+  for (const member of members) await enableAdmin(member)
+  await Promise.all(members.map((member) => member.start()))
+  await Promise.all(members.map((member) => member.awaitServing()))
+  await fill(members[0], '/before')
+  for (const member of members) remove(member.dataDirectory)
+  await rescue(members[0])
+  assert.ok(members.every((member) => member.isRunning))
+})
