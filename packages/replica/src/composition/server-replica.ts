@@ -290,6 +290,7 @@ export class ServerReplica {
     this.terms.stopTimers()
     deployment.drain(() => {
       this.terms.stop()
+      this.#reports?.stop()
       if (this.#condemning !== undefined) this.#condemning.stopped = done
       else if (this.#engine === undefined) deployment.close(done)
       else this.#engine.stop(() => deployment.close(done))

@@ -261,7 +261,8 @@ describe('a successor’s settings', () => {
       })
       assert.equal(movesAfter(2 * moveMs), 0)
       assert.ok(reason().endsWith(`it differs from this server in ${key}.`))
-      assert.equal(isHarmful(), true)
+      // A rolling change of the setting must not send a drain's successor out of the zone.
+      assert.equal(isHarmful(), false)
     })
 
   it('may differ where they concern only that server', () => {

@@ -3,6 +3,7 @@ import { boolean, int, long, record, string, vector } from '@quorate/protocol'
 import {
   type Answerer,
   answererOf,
+  type MemberLink,
   type NoAnswer,
   type QuestionType,
 } from '../../change-streams/peers/member-link.ts'
@@ -23,6 +24,7 @@ export interface MemberReport {
   /** The member's `quorate.leaderZone`, or an empty string. */
   readonly zone: string
   readonly isInZone: boolean
+  readonly isInTerm: boolean
   /** Whether the member is healthy and does not drain. */
   readonly isFit: boolean
   /** The handovers to the successor that this member has attempted or heard of. */
@@ -40,8 +42,8 @@ export const noContact = -1
  * The ID 4 is reserved for the question of 0.8.0, whose leader would hand over without these measurements.
  *
  *     question = long successorId
- *     answer   = string zone · boolean isInZone · boolean isFit · int attemptCount · int contactMs · int syncMs ·
- *                vector<string key · string value> settings
+ *     answer   = string zone · boolean isInZone · boolean isInTerm · boolean isFit · int attemptCount · int contactMs ·
+ *                int syncMs · vector<string key · string value> settings
  */
 const reportOn: QuestionType<{ successorId: number }, MemberReport> = {
   id: 5,
@@ -49,6 +51,7 @@ const reportOn: QuestionType<{ successorId: number }, MemberReport> = {
   answer: record({
     zone: string,
     isInZone: boolean,
+    isInTerm: boolean,
     isFit: boolean,
     attemptCount: int,
     contactMs: int,
@@ -77,6 +80,7 @@ export class MemberReports {
   /** By successor. */
   readonly attemptCountById: Map<number, number> = new Map()
   readonly #parts: MemberReportsParts
+  readonly #openLinks = new Set<MemberLink>()
 
   constructor(parts: MemberReportsParts) {
     this.#parts = parts
@@ -95,6 +99,11 @@ export class MemberReports {
     else this.#ask(memberId, reportOn, { successorId }, reportMsMax, done)
   }
 
+  /** A link to a silent member would otherwise keep the process alive. */
+  stop(): void {
+    for (const link of this.#openLinks) link.close()
+  }
+
   #measure(successorId: number, done: (report: MemberReport) => void): void {
     const { zone, terms, diskTimer } = this.#parts
     diskTimer.measure((syncMs) =>
@@ -102,7 +111,8 @@ export class MemberReports {
         done({
           zone: zone?.name ?? '',
           isInZone: zone?.isOwn === true,
-          isFit: terms.isInTerm && terms.digests?.state === undefined && zone?.unfit?.[0] !== 1,
+          isInTerm: terms.isInTerm,
+          isFit: terms.digests?.state === undefined && zone?.unfit?.[0] !== 1,
           attemptCount: this.attemptCountById.get(successorId) ?? 0,
           contactMs,
           syncMs,
@@ -130,7 +140,9 @@ export class MemberReports {
   ): void {
     const link = this.#parts.terms.changePeers.linkMembers().find((it) => it.memberId === memberId)
     if (link === undefined) return done('unavailable')
+    this.#openLinks.add(link)
     link.ask(type, question, silenceMsMax, (answer) => {
+      this.#openLinks.delete(link)
       link.close()
       done(answer)
     })

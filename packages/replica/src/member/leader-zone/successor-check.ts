@@ -93,7 +93,7 @@ export class SuccessorCheck {
         reason: `its link to server ${id} loses packets, or one of them stalls`,
       }
     const worse = id === this.#leaderId ? comparisonOf({ leader: report, successor }) : undefined
-    if (worse !== undefined) return { kind: 'harm', reason: worse }
+    if (worse !== undefined) return worse
     // Each member fsyncs several times during a leader change, while its clients wait.
     if (report.syncMs >= syncMsMax) return { kind: 'other', reason: `server ${id} has a slow disk` }
     return undefined
@@ -116,6 +116,7 @@ function unanswered(memberId: number): Obstacle {
 function ownObstacleOf(successor: MemberReport): Obstacle | undefined {
   if (!successor.isInZone) return { kind: 'outside', reason: 'it is outside the zone' }
   if (successor.syncMs >= syncMsMax) return { kind: 'harm', reason: 'it has a slow disk' }
+  if (!successor.isInTerm) return { kind: 'other', reason: 'it is not serving yet' }
   if (!successor.isFit) return { kind: 'other', reason: 'it is draining or unhealthy' }
   return undefined
 }
@@ -124,12 +125,13 @@ function ownObstacleOf(successor: MemberReport): Obstacle | undefined {
 function comparisonOf(reports: {
   readonly leader: MemberReport
   readonly successor: MemberReport
-}): string | undefined {
+}): Obstacle | undefined {
   const { leader, successor } = reports
   if (successor.syncMs > leader.syncMs + slowerSyncMsMax)
-    return 'its disk is slower than this server’s'
+    return { kind: 'harm', reason: 'its disk is slower than this server’s' }
   const differing = leader.settings.find(({ key, value }) =>
     successor.settings.some((it) => it.key === key && it.value !== value),
   )
-  return differing && `it differs from this server in ${differing.key}`
+  // In a rolling change of a setting, every other voter differs too, so this is no reason to choose one of those.
+  return differing && { kind: 'other', reason: `it differs from this server in ${differing.key}` }
 }
