@@ -56,6 +56,9 @@ export async function writeSnapshot(
  * @throws HttpError
  */
 export async function openDownload(context: AdminContext): Promise<Download> {
+  const obstacle = await context.requireOperations().snapshots.findObstacle()
+  if (obstacle !== undefined)
+    throw refusal('SNAPSHOT_NOT_WRITTEN', `This server cannot take a snapshot: ${obstacle}.`)
   try {
     return await (isPartitioned(context) ? fromMergedFile(context) : fromFile(context))
   } catch (error) {

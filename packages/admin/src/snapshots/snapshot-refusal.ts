@@ -15,7 +15,7 @@ export type SnapshotCommandErrorCode =
   | 'UPLOAD_TOO_LARGE'
   /** 429: the command is running, or has succeeded within `admin.rateLimiterIntervalInMS`. */
   | 'COMMAND_TOO_SOON'
-  /** 500: the snapshot could not be written. A download is then sent from memory instead. */
+  /** 500: the snapshot could not be written. A download is then sent from memory, unless the files of a RocksDB store have been deleted. */
   | 'SNAPSHOT_NOT_WRITTEN'
   /** 503: `admin.snapshot.enabled` or `admin.restore.enabled` is false. */
   | 'COMMAND_DISABLED'

@@ -3,11 +3,12 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
 import { run } from '../../src/debug/debug-command.ts'
-import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
-const scratch = scratchFolder()
+/** Several test files of one process use it. */
+const scratch = scratchDirectory('debug')
 
 /** A search path on which these shell scripts replace the machine's programs. */
 export function pathWith(scriptsByProgram: Readonly<Record<string, string>>): string {

@@ -6,11 +6,13 @@ import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { describeDataProblem } from '@quorate/server/internal'
 import { Ensemble } from '../../../../harness/ensemble.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { ServerProcess } from '../../../../harness/server-process.ts'
 import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
+import { run as exportCommand } from '../../src/export/export-command.ts'
 import { run as restoreCommand } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
@@ -24,6 +26,7 @@ writeFileSync(passwordFile, 'test-password')
 const nodeCount = 30
 const value = 'v'.repeat(10_000)
 const snapCount = 'snapCount=20'
+const partitionLines = ['quorate.partitions=/*', 'quorate.partitions.groups=1']
 
 async function enableAdmin(server: ServerProcess): Promise<void> {
   const settings = {
@@ -41,6 +44,14 @@ async function fill(server: ServerProcess, parent: string): Promise<void> {
   for (let index = 0; index < nodeCount; index++) await zk.create(`${parent}/${index}`, value)
 }
 
+/** Fills the tree, and waits until each group has a log to keep open. */
+async function startFilled(server: ServerProcess, lines: readonly string[]): Promise<void> {
+  await enableAdmin(server)
+  await server.restart()
+  await fill(server, '/before')
+  if (lines === partitionLines) await server.program.awaitLogRecord('UNIT_MOVED')
+}
+
 async function followAdvice(server: ServerProcess, name: string): Promise<string> {
   const advice = describeDataProblem({ state: 'unsaved', serverId: 0, group: 0 })
   assert.match(advice, /first save the data with "quorate backup FILE"/)
@@ -51,7 +62,7 @@ async function followAdvice(server: ServerProcess, name: string): Promise<string
     server.address,
     ...login,
   ])
-  assert.deepEqual({ code, notices }, { code: 0, notices: [] })
+  assert.deepEqual({ code, notices }, { code: 0, notices: [] }, server.program.logTail())
   return file
 }
 
@@ -61,6 +72,7 @@ async function rescue(server: ServerProcess): Promise<void> {
   await fill(server, '/after')
   const file = await followAdvice(server, 'second')
   await server.program.awaitOutput(/DIRECTORY_UNWRITABLE/)
+  assert.match(await fourLetterWord(server.port, 'srvr'), /^Data: unsaved /m)
 
   await using copy = new ServerProcess(quorateFromSource, { port: await freePort() })
   assert.equal((await runTool(restoreCommand, [file, copy.configurationFile])).code, 0)
@@ -86,20 +98,42 @@ function block(directory: string): void {
 const cases: Record<string, [lines: string[], harm: (directory: string) => void]> = {
   'a deleted directory': [[], remove],
   'a new directory that takes no files': [[], block],
-  'a deleted store': [['quorate.storage=rocksdb'], remove],
-  'a store whose new directory takes no files': [['quorate.storage=rocksdb'], block],
-  'deleted partitions': [['quorate.partitions=/*', 'quorate.partitions.groups=1'], remove],
+  'deleted partitions': [partitionLines, remove],
 }
 
 for (const [name, [lines, harm]] of Object.entries(cases))
   test(`a backup saves the data of a standalone server with ${name}`, limits, async () => {
     const options = { configuration: [snapCount, ...lines] }
     await using server = new ServerProcess(quorateFromSource, { port: await freePort() }, options)
-    await enableAdmin(server)
-    await server.restart()
-    await fill(server, '/before')
+    await startFilled(server, lines)
     harm(server.dataDirectory)
     await rescue(server)
+  })
+
+const storeCases: typeof cases = {
+  'a deleted store': [[], remove],
+  'a store whose new directory takes no files': [[], block],
+  'the deleted stores of partitions': [partitionLines, remove],
+}
+
+for (const [name, [lines, harm]] of Object.entries(storeCases))
+  test(`a backup is refused, and an export saves the data of ${name}`, limits, async () => {
+    const options = { configuration: [snapCount, 'quorate.storage=rocksdb', ...lines] }
+    await using server = new ServerProcess(quorateFromSource, { port: await freePort() }, options)
+    await startFilled(server, lines)
+    // A checkpoint in flight would create its directory again, between the steps of the harm.
+    await server.program.suspend()
+    harm(server.dataDirectory)
+    server.program.signal('SIGCONT')
+    await fill(server, '/after')
+
+    const target = ['--server', server.address, ...login]
+    const backup = await runTool(backupCommand, [join(server.directory, 'refused'), ...target])
+    assert.equal(backup.code, 1)
+    assert.match(backup.notices.join(), /have been deleted.*quorate export/)
+    const { code, output } = await runTool(exportCommand, ['/', ...target])
+    assert.equal(code, 0, server.program.logTail())
+    assert.equal(output.split(value).length - 1, 2 * nodeCount)
   })
 
 test('a backup saves the data of an ensemble that has lost every directory', limits, async () => {

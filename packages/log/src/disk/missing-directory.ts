@@ -1,10 +1,10 @@
-/** Recognises the errors of a directory in which no file can be created. Files that are already open may still work. */
-const codes: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EROFS'])
+/** Recognises the errors of a directory that was deleted or replaced. Files that are already open still work. */
+const codes: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR'])
+/** RocksDB reports system errors only as text. */
+const text = /No such file or directory|Not a directory/
 
-/** Whether an error, or one of its causes, reports a directory that is missing, read-only or not permitted. */
-export function isDirectoryUnwritable(error: unknown): boolean {
+export function isDirectoryMissing(error: unknown): boolean {
   if (!(error instanceof Error)) return false
-  return (
-    codes.has((error as { readonly code?: unknown }).code) || isDirectoryUnwritable(error.cause)
-  )
+  const { code } = error as { readonly code?: unknown }
+  return codes.has(code) || text.test(error.message) || isDirectoryMissing(error.cause)
 }

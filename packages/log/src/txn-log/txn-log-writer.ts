@@ -5,14 +5,13 @@
  * 2. Records are on disk in append order. A crash leaves a prefix of them.
  * 3. After a failed write or fsync, nothing more is appended. The state after a failed fsync is unknown, and a later successful one
  *    proves nothing about the earlier pages.
- * 4. A file is closed only once the next exists. If the directory takes no new file, records go to the open one, and each sync tries
- *    again: the server's memory may then be the only copy of its data, so it must keep running.
+ * 4. A file is closed only once the next exists. If that cannot be created and the open file is gone from its directory, records go to
+ *    the open file, and each sync tries again. The server's memory may then be the only copy of its data, so it must keep running.
  */
 import { assertInvariant, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
-import { codeProbe } from '@quorate/protocol/internal'
+import { codeProbe, ifReadable } from '@quorate/protocol/internal'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
-import { isDirectoryUnwritable } from '../disk/unwritable.ts'
 import { asError, LogError } from '../log-error.ts'
 import { LogFile } from './log-file.ts'
 import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from './log-format.ts'
@@ -225,7 +224,7 @@ export class TxnLog {
     try {
       file = this.#createFile(batch.firstZxid)
     } catch (error) {
-      if (before === undefined || !isDirectoryUnwritable(error)) return ready(asError(error))
+      if (before === undefined || this.#isListed(before)) return ready(asError(error))
       this.#startsFile = true
       this.#options.rollFailed?.(asError(error))
       return ready(undefined, before)
@@ -233,6 +232,11 @@ export class TxnLog {
     this.#file = file
     if (before === undefined) return ready(undefined, file)
     before.close((error) => (error === undefined ? ready(undefined, file) : ready(error)))
+  }
+
+  #isListed({ path }: LogFile): boolean {
+    const names = ifReadable(() => this.#disk.list(this.#directory)) ?? []
+    return names.some((name) => path === `${this.#directory}/${name}`)
   }
 
   #createFile(zxid: Zxid): LogFile {

@@ -206,10 +206,12 @@ test('a zxid that does not grow, and a file that is there already, are refused',
   assert.equal(disk.contents(`${directory}/log.5`).length, 3)
 })
 
-/** A log with one record, whose disk refuses new files with `refusal.code` while that is set. */
-function refusingLog() {
+/** A log whose disk refuses new files with `refusal.code` while that is set. The directory then seems empty, unless `isIntact`. */
+function refusingLog({ isIntact = false } = {}) {
   const disk = new MemoryDisk()
   const refusal: { code?: string } = {}
+  const list = disk.list.bind(disk)
+  disk.list = (path) => (refusal.code === undefined || isIntact ? list(path) : [])
   const open = disk.openForWrite.bind(disk)
   disk.openForWrite = (path, options) => {
     if (refusal.code !== undefined) throw new DiskError(refusal.code, 'injected')
@@ -243,9 +245,9 @@ for (const code of ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EROFS'])
     assert.deepEqual(readZxids(disk), range(1, 5))
   })
 
-test('a roll that meets a full or failing disk fails the log', () => {
-  for (const code of ['ENOSPC', 'EIO']) {
-    const { disk, log, refusal, write } = refusingLog()
+test('a roll that cannot create a file fails the log if its files are intact', () => {
+  for (const code of ['ENOSPC', 'EIO', 'EACCES', 'EROFS']) {
+    const { disk, log, refusal, write } = refusingLog({ isIntact: true })
     write(1)
     refusal.code = code
     log.roll()

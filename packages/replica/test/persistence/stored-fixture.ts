@@ -173,7 +173,7 @@ export function copy({ history }: TestHistory, stream: Uint8Array, count: number
 export function failing(
   kind: StoreOperation,
   count: number,
-  code: 'EIO' | 'ENOSPC' | 'EROFS' = 'EIO',
+  code: 'EIO' | 'ENOSPC' | 'ENOENT' | 'EACCES' = 'EIO',
 ) {
   return (operation: StoreOperation): Error | undefined =>
     operation === kind && count-- > 0 ? new DiskError(code, 'injected') : undefined

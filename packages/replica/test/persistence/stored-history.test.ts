@@ -54,11 +54,11 @@ describe('a history with a store', () => {
     assert.deepEqual(history.recent, all)
   })
 
-  it('repeats a flush after a tick if the directory has taken no new file', () => {
+  it('repeats a flush after a tick if the directory is missing', () => {
     const machine = new StoredMachine()
     machine.cacheBytes = 1 << 24
     const test = machine.start()
-    machine.fault = failing('write', 2, 'EROFS')
+    machine.fault = failing('write', 2, 'ENOENT')
     commit(test, all.slice(0, 10))
     test.history.ticked()
     assert.equal(test.history.storeStatus()?.storedZxid, 0)
@@ -70,9 +70,9 @@ describe('a history with a store', () => {
     assert.equal(stateOf(machine.start().history.tree), stateAt(10))
   })
 
-  it('skips a checkpoint if the directory takes no new file', () => {
+  it('skips a checkpoint if the directory is missing', () => {
     const { machine, test } = filled()
-    machine.fault = failing('checkpoint', 1, 'EROFS')
+    machine.fault = failing('checkpoint', 1, 'ENOENT')
     for (const count of [2, 3]) {
       checkpoint(test)
       assert.equal(test.history.storeStatus()?.checkpointCount, count)
@@ -80,10 +80,17 @@ describe('a history with a store', () => {
     assert.deepEqual(test.failures, [])
   })
 
+  it('fails at once if its intact directory takes no new file', () => {
+    const { machine, test } = filled()
+    machine.fault = failing('checkpoint', 1, 'EACCES')
+    checkpoint(test)
+    assert.deepEqual(test.failures.map(codeOf), ['STORE_FAILED'])
+  })
+
   it('fails once the changes that it cannot store have filled the cache', () => {
     const machine = new StoredMachine()
     const test = machine.start()
-    machine.fault = failing('write', Infinity, 'EROFS')
+    machine.fault = failing('write', Infinity, 'ENOENT')
     commit(test, all.slice(0, 2))
     test.history.ticked()
     assert.deepEqual(test.failures.map(codeOf), ['STORE_FAILED'])

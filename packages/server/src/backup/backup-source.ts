@@ -90,6 +90,8 @@ export class BackupSource {
   async takeSnapshot(): Promise<SourceSnapshot> {
     const { snapshots, partitions } = this.#parts
     await this.committedZxid(0)
+    const obstacle = await snapshots.findObstacle()
+    if (obstacle !== undefined) throw new Error(`Cannot write a snapshot: ${obstacle}`)
     if (partitions !== undefined) return await this.#takeMerged(partitions)
     const outcome = await snapshots.take()
     if (outcome.type === 'written') return { ...outcome, starts: { 0: outcome.zxid }, release() {} }

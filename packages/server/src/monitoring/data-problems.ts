@@ -28,7 +28,8 @@ const lineCountMax = 1_024
 
 export function dataStateOf(replica: ServerReplica, isUnsaved = false): DataState | undefined {
   if (replica.damage !== undefined) return 'damaged'
-  return replica.inspection.disputeState ?? (isUnsaved ? 'unsaved' : undefined)
+  const lacksFiles = isUnsaved || replica.upkeep?.creationFailure !== undefined
+  return replica.inspection.disputeState ?? (lacksFiles ? 'unsaved' : undefined)
 }
 
 export function dataLines(problems: readonly DataProblem[] = []): string {
@@ -54,7 +55,7 @@ const explanationByState: Readonly<Record<DataState, string>> = {
   disputed:
     'is in a digest dispute that no majority has settled, and may be the good copy. Keep the files of every server, and look for DIGEST_DISPUTED in its log.',
   unsaved:
-    'would not survive a restart, because files are missing or damaged and cannot be replaced. Keep the server running, and first save the data with "quorate backup FILE". Then create or repair the directory that FILE_CHECK_FAILED in its log names, and wait a minute. If this note stays, restore that backup.',
+    'would not survive a restart, because files are missing or damaged and cannot be replaced. Keep the server running, and first save the data with "quorate backup FILE", or with "quorate export /" if a RocksDB store has been deleted. Then create or repair the directory that FILE_CHECK_FAILED or DIRECTORY_UNWRITABLE in its log names, and wait a minute. If this note stays, restore what you have saved.',
 }
 
 /** Sentences for `quorate status` and the console. */

@@ -61,7 +61,9 @@ export class ReplicaFiles {
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded', hasBackground: true })
     const space = new SpaceKeeper({ ...parts, disk, compact: () => this.stores?.files.compact?.() })
     this.space = space
-    this.snapshots = new SnapshotKeeper({ ...parts, disk, space })
+    const isStoreDeleted = async (): Promise<boolean> =>
+      (await this.stores?.files.isDeleted?.()) === true
+    this.snapshots = new SnapshotKeeper({ ...parts, disk, space, isStoreDeleted })
     this.#parts = parts
     this.#marker = new LogMarkerWriter(this.snapshots.disk, config)
     this.disk = machine.openDisk({

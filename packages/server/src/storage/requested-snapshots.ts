@@ -45,8 +45,16 @@ export class RequestedSnapshots {
     return promise.finally(() => clearTimeout(timer))
   }
 
+  /** Why the tree must not be read for a snapshot now. RocksDB opens some files only to read them, and a failed read stops the server. */
+  async findObstacle(): Promise<string | undefined> {
+    if (!(await this.#keeper.isStoreDeleted())) return undefined
+    return 'the files of its RocksDB store have been deleted. Keep the server running, and save what its cache holds with "quorate export /"'
+  }
+
   /** Writes a snapshot of committed state that is no older than this call. */
   async take(): Promise<SnapshotOutcome> {
+    const reason = await this.findObstacle()
+    if (reason !== undefined) return { type: 'failed', reason }
     const outcome = await this.#request<SnapshotOutcome>((resolve) =>
       this.#driver.replica.requestSnapshot((zxid) => resolve(this.#outcomeOf(zxid))),
     )

@@ -29,6 +29,7 @@ import { newGzipCompressor } from '../platform/native-gzip.ts'
 export class SnapshotKeeper {
   /** The last snapshot that ended, and why it failed if it did. */
   last: { readonly path: string; readonly error: Error | undefined } | undefined
+  readonly isStoreDeleted: () => Promise<boolean>
   readonly #space: SpaceKeeper
   readonly #config: ServerConfig
   readonly #log: LogSink<LogCode>
@@ -43,7 +44,9 @@ export class SnapshotKeeper {
     readonly space: SpaceKeeper
     readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
+    readonly isStoreDeleted: () => Promise<boolean>
   }) {
+    this.isStoreDeleted = parts.isStoreDeleted
     this.#config = parts.config
     this.#log = parts.log
     this.#meters = parts.meters

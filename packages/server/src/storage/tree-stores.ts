@@ -24,6 +24,8 @@ export interface MachineStores {
   measureDiskBytes?(): Promise<number>
   /** Frees the space of overwritten and deleted values in the open store. */
   compact?(): Promise<void>
+  /** Whether the files of the open store have been deleted. */
+  isDeleted?(): Promise<boolean>
   /** Closes what is still open, and resolves when the directory no longer changes. */
   close(): Promise<void>
 }
@@ -47,6 +49,7 @@ function openRocksStores(
     diskBytes: () => directory.diskBytes(),
     measureDiskBytes: () => new StoreFiles(options.dataDir).measureBytes(),
     compact: () => directory.compact(),
+    isDeleted: () => directory.isDeleted(),
     close: async () => {
       directory.close()
       await directory.whenIdle()

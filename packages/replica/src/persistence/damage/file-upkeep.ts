@@ -40,7 +40,7 @@ export class FileUpkeep {
   readonly unloadable: UnloadableSnapshots = new UnloadableSnapshots()
   /** Why the history has failed, if it was taking a leader's data then. */
   copyFailure: Error | undefined
-  /** The last error that has put off a new log file, or a flush or checkpoint of the store. */
+  /** The last error that has put off a new log file, or a flush or checkpoint of the store. The background check clears it. */
   creationFailure: Error | undefined
   readonly #options: DiskHistoryOptions
   readonly #fail: (error: Error) => void
@@ -81,7 +81,7 @@ export class FileUpkeep {
     this.#options.report?.({
       level: 'error',
       code: 'DIRECTORY_UNWRITABLE',
-      message: `Cannot create a data file (${error.message}). The server continues with its open files, and will try again. If its files were deleted, a restart would lose the data: keep it running, and run "quorate backup". Then repair the directory. RocksDB needs a restart after that.`,
+      message: `Cannot create a data file (${error.message}). The server continues with its open files, and will try again. If its files were deleted, a restart would lose the data: keep it running, and follow the advice of "quorate status".`,
     })
   }
 

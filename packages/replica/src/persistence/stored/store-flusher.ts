@@ -5,7 +5,7 @@
  * 2. A checkpoint holds only committed transactions. So does the store, unless the changes outgrow the cache while the server has no
  *    leader. A truncation then restores a checkpoint.
  * 3. One flush, checkpoint or export of the store's files is in flight at a time.
- * 4. A directory that takes no new file fails the history only when the unwritten changes have filled the cache. Until then the server
+ * 4. A deleted directory fails the history only when the unwritten changes have filled the cache. Until then the server
  *    keeps running, because its memory and its open files may be the only copy of its data.
  */
 import {
@@ -18,7 +18,7 @@ import {
   storeFailed,
   type StoreLocation,
 } from '@quorate/log'
-import { isDirectoryUnwritable } from '@quorate/log/internal'
+import { isDirectoryMissing } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { FrozenChanges, TreeStorage } from '@quorate/tree'
 import type { SaveState } from '../periodic-snapshots.ts'
@@ -216,7 +216,7 @@ export class StoreFlusher {
   #writeFailed(error: Error, unwritten?: FrozenChanges): void {
     const { host } = this.#parts
     const isFull = unwritten !== undefined && this.#storage.isFull
-    if (isFull || this.#isStopped || !isDirectoryUnwritable(error))
+    if (isFull || this.#isStopped || !isDirectoryMissing(error))
       return host.failed(storeFailed('write', error))
     this.#waiting = unwritten && { frozen: unwritten, isCheckpoint: false }
     this.#isPostponed = unwritten !== undefined

@@ -102,6 +102,15 @@ export class CheckRound {
     return false
   }
 
+  /** Ends the state of an earlier failure to create a file. @throws if a directory still takes none */
+  async confirmWritable(): Promise<void> {
+    const { upkeep } = this.#parts
+    if (upkeep.creationFailure === undefined) return
+    const { dataDirectory, logDirectory } = this.#history.backgroundFiles
+    for (const directory of [dataDirectory, logDirectory]) await requireWritable(directory)
+    upkeep.creationFailure = undefined
+  }
+
   async #scanBase(base: SnapshotFile | undefined): Promise<Finding | undefined> {
     const { pacer, store } = this.#parts
     if (base !== undefined) return await (store ? scanMarker : scanSnapshot)(base, pacer)
@@ -125,7 +134,7 @@ export class CheckRound {
   /** Saves the tree. @returns the files that must no longer be read */
   async #supersede(damaged: readonly DataFile[], isLogLost: boolean): Promise<DataFile[]> {
     const { driver, store, upkeep } = this.#parts
-    if (isLogLost) await access(this.#history.backgroundFiles.logDirectory, constants.W_OK)
+    if (isLogLost) await requireWritable(this.#history.backgroundFiles.logDirectory)
     this.#requireValid()
     this.#knownFailure = upkeep.creationFailure
     driver.enter(() => this.#history.roll())
@@ -245,4 +254,9 @@ export class CheckRound {
   #requireValid(): void {
     if (!this.isValid) throw new Error('the replica has left its term')
   }
+}
+
+function requireWritable(directory: string): Promise<void> {
+  // The slash makes the call fail for a plain file.
+  return access(`${directory}/`, constants.W_OK)
 }

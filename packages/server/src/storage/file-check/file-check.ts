@@ -55,6 +55,7 @@ export class FileCheck {
           meters.filesCheckedAtMs = Date.now()
           parts.space.hasOpenFinding = false
         }
+        await round.confirmWritable()
         const names = await list()
         lost = (await namesAtStart).filter((it) => identityNames.has(it) && !names.includes(it))
         if (lost.length > 0)

@@ -44,8 +44,6 @@ const codeByText = [
   [/While lock file|lock hold by/, 'EBUSY'],
   [/Cannot allocate memory/, 'ENOMEM'],
   [/Read-only file system/, 'EROFS'],
-  [/Operation not permitted/, 'EPERM'],
-  [/No such file or directory/, 'ENOENT'],
 ] as const
 
 /** Databases that could not be closed because their flush failed, by path. */

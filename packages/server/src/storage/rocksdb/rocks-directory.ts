@@ -1,4 +1,5 @@
 /** A {@link StoreDirectory} of RocksDB databases in a data directory. The binding is loaded when the first one is opened. */
+import { isDirectoryMissing } from '@quorate/log/internal'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type {
   ImportedFiles,
@@ -201,6 +202,14 @@ export class RocksDirectory implements StoreDirectory {
   /** Frees the space of overwritten and deleted values in the current store, if it is open. */
   async compact(): Promise<void> {
     await this.#openStoreByNumber.get(await this.#files.findCurrent())?.compact()
+  }
+
+  /** Whether a store is open although its directory is gone. */
+  async isDeleted(): Promise<boolean> {
+    const current = await this.#files.findCurrent().catch((error: unknown) => {
+      return isDirectoryMissing(error) ? 0 : undefined
+    })
+    return current === 0 && this.#openStoreByNumber.size > 0
   }
 
   /** Closes every store and checkpoint that is still open. */
