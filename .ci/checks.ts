@@ -11,7 +11,14 @@ export function interop(pattern: string, ...needs: readonly Need[]): Check {
 
 /** The tests of one file whose names match a regular expression. */
 export function interopPart(file: string, name: string): Check {
-  return { command: `${runTests} --name '${name}' interop/${file}.test.ts`, needs: ['debian'] }
+  const path = `interop/${file}.test.ts`
+  return { command: `${runTests} --name '${name}' ${path}`, entries: [path], needs: ['debian'] }
+}
+
+/** One of the long runs of `npm run interop`, whose program is in the folder of that name. */
+export function longRun(name: string): Check {
+  const command = `node interop/main.ts ${name}`
+  return { command, entries: [`interop/${name}/main.ts`], needs: ['debian'] }
 }
 
 export function slow(pattern: string): Check {

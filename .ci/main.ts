@@ -5,21 +5,24 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { scratchDirectory } from '../harness/scratch.ts'
-import { gatesOf, phasesOf, plannedSeconds, suitesNamed } from './plan.ts'
-import { Rotation } from './rotation.ts'
+import { affectedSuites, changedFiles } from './affected.ts'
+import { fixedSuites, phasesOf, plannedSeconds, suitesNamed } from './plan.ts'
+import { Draw } from './draw.ts'
 import { type Result, runPhase } from './runner.ts'
 import type { Suite } from './suite.ts'
 import { allSuites } from './suites.ts'
 
-const usage = `Usage: .ci/run [--full | --only NAME,... | --failed] [--rotation KEY] [--list]
+const usage = `Usage: .ci/run [--since COMMIT | --full | --only NAME,... | --failed] [options]
 
-Without options, runs the gate, which takes at most 20 minutes.
+Without options, runs the fixed suites, which take at most 15 minutes.
 
-  --full          run every suite
-  --only NAME     build, and run this suite, or a group such as "interop"
-  --failed        build, and run what the last run failed or did not finish, with the same seeds
-  --rotation KEY  use the seeds and suites of the run that printed this key
-  --list          print the suites and their commands, and run nothing`
+  --since COMMIT   also run every suite that the changes since COMMIT can affect
+  --full           run every suite
+  --only NAME      build, and run this suite, or a group such as "interop"
+  --failed         build, and run what the last run failed or did not finish, with the same seeds
+  --exclude NAME   do not run this suite or group. Otherwise a suite that cannot run fails.
+  --draw KEY       use the seeds and engines of the run that printed this key
+  --list           print the suites and their commands, and run nothing`
 
 const logDirectory = 'node_modules/.cache/ci'
 const lastRunFile = join(logDirectory, 'last-run.json')
@@ -31,54 +34,65 @@ interface LastRun {
 
 async function main(): Promise<boolean> {
   const flag = { type: 'boolean', default: false } as const
-  const only = { type: 'string', multiple: true } as const
+  const list = { type: 'string', multiple: true } as const
+  const text = { type: 'string' } as const
   const { values } = parseArgs({
     options: {
+      since: text,
       full: flag,
+      only: list,
       failed: flag,
+      exclude: list,
+      draw: text,
       list: flag,
       help: flag,
-      only,
-      rotation: { type: 'string' },
     },
   })
   if (values.help) {
     console.log(usage)
     return true
   }
-  if ([values.full, values.failed, values.only].filter(Boolean).length > 1)
-    throw new Error('Use only one of --full, --only and --failed.')
+  if ([values.since, values.full, values.failed, values.only].filter(Boolean).length > 1)
+    throw new Error('Use only one of --since, --full, --only and --failed.')
   if (values.failed && !existsSync(lastRunFile))
     throw new Error('--failed needs an earlier run in this clone.')
   const last = values.failed
     ? (JSON.parse(readFileSync(lastRunFile, 'utf8')) as LastRun)
     : undefined
-  const key = values.rotation ?? last?.key
-  const rotation = key === undefined ? Rotation.ofCheckout('.') : new Rotation(key)
-  const names = last?.unfinished ?? values.only?.flatMap((list) => list.split(','))
-  let suites = allSuites(rotation)
-  if (names !== undefined) suites = suitesNamed(suites, ['build', ...names])
-  else if (!values.full) suites = rotation.pick('share', gatesOf(suites))
+  const key = values.draw ?? last?.key
+  const draw = key === undefined ? Draw.ofCheckout('.') : new Draw(key)
+  const all = allSuites(draw)
+  const names = last?.unfinished ?? values.only
+  let suites = values.full ? all : fixedSuites(all)
+  if (names !== undefined) suites = suitesNamed(all, ['build', ...splitNames(names)])
+  if (values.since !== undefined) {
+    const others = all.filter((suite) => !suites.includes(suite))
+    suites = [...suites, ...affectedSuites(others, changedFiles(values.since))]
+  }
+  const excluded = suitesNamed(all, splitNames(values.exclude ?? []))
+  for (const suite of suites) if (excluded.includes(suite)) say(`${suite.name} is excluded`)
+  suites = suites.filter((suite) => !excluded.includes(suite))
 
-  const absent = suites.filter(({ needs }) => needs?.includes('shared') && !existsSync('../shared'))
-  for (const { name } of absent) say(`${name} is left out, because ../shared does not exist`)
-  suites = suites.filter((suite) => !absent.includes(suite))
-  const threads = (process.env['TEST_PARTITION_THREADS'] ??= rotation.pick('threads', [
+  const threads = (process.env['TEST_PARTITION_THREADS'] ??= draw.pick('threads', [
     'true',
     'false',
   ]))
   say(
-    `rotation ${rotation.key}, TEST_PARTITION_THREADS=${threads}: ${suites.length} suites, about ${plannedSeconds(suites)} s`,
+    `draw ${draw.key}, TEST_PARTITION_THREADS=${threads}: ${suites.length} suites, about ${plannedSeconds(suites)} s`,
   )
-  if (!values.list) return run(suites, rotation)
-  for (const { name, stage, seconds, command } of suites)
+  if (!values.list) return run(suites, draw)
+  for (const { name, stage, seconds, command } of phasesOf(suites).flat())
     console.log(
       `${name.padEnd(25)} ${stage.padEnd(8)} ${String(seconds).padStart(4)} s  ${command}`,
     )
   return true
 }
 
-async function run(suites: readonly Suite[], { key }: Rotation): Promise<boolean> {
+function splitNames(lists: readonly string[]): readonly string[] {
+  return lists.flatMap((list) => list.split(','))
+}
+
+async function run(suites: readonly Suite[], { key }: Draw): Promise<boolean> {
   const scratch = scratchDirectory('ci')
   const stop = new AbortController()
   setMaxListeners(suites.length, stop.signal)
@@ -122,7 +136,7 @@ function install(suites: readonly Suite[], directory: string): void {
     stdio: ['ignore', 'inherit', 'inherit'],
     timeout: 1_200_000,
   })
-  if (status !== 0) throw new Error(`Cannot install what the suites need: ${needs.join(', ')}.`)
+  if (status !== 0) throw new Error(`Cannot install what the suites need: ${needs.join(', ')}. To do without a suite, pass --exclude.`)
   if (existsSync(directory)) process.env['PATH'] += `:${directory}/bin`
 }
 

@@ -1,8 +1,8 @@
-/** Chooses the suites of the gate, and decides which of them run at the same time. */
-import type { Load, Suite } from './suite.ts'
+/** Decides in which order suites run, and which of them at the same time. */
+import type { Load, Stage, Suite } from './suite.ts'
 
-/** The limit for the recorded seconds. The rest of the gate's 20 minutes is a margin for a slow run. */
-export const gateSecondsMax = 1_000
+/** The limit for the recorded seconds. The rest of the gate's 15 minutes is a margin for a slow run. */
+export const gateSecondsMax = 780
 
 /** The share of the machine that a suite takes. */
 const slotsByLoad: Readonly<Record<Load, number>> = { alone: 6, heavy: 3, light: 2 }
@@ -15,14 +15,23 @@ function width({ load }: Suite): number {
   return slotsByLoad[load]
 }
 
-/** A phase starts when the previous one has ended. Within it, the widest and then the longest suites come first. */
+/** A phase starts when the previous one has ended. Affected suites keep their order. Of the others, the widest and longest come first. */
 export function phasesOf(suites: readonly Suite[]): Suite[][] {
   const sorted = suites.toSorted((a, b) => width(b) - width(a) || b.seconds - a.seconds)
   return [
-    sorted.filter(({ stage }) => stage === 'static'),
-    sorted.filter(({ stage }) => stage === 'tests'),
-    sorted.filter((suite) => !stopsRun(suite)),
+    inStage(sorted, 'static'),
+    inStage(sorted, 'tests'),
+    [...inStage(suites, 'affected'), ...inStage(sorted, 'always')],
   ]
+}
+
+function inStage(suites: readonly Suite[], stage: Stage): Suite[] {
+  return suites.filter((suite) => suite.stage === stage)
+}
+
+/** The suites of every gate. */
+export function fixedSuites(suites: readonly Suite[]): readonly Suite[] {
+  return suites.filter(({ stage }) => stage !== 'affected')
 }
 
 /** Removes and returns the first waiting suite that fits beside the running ones. */
@@ -45,21 +54,6 @@ export function plannedSeconds(suites: readonly Suite[]): number {
     }
   }
   return now
-}
-
-/** The gates that take turns. Each has the fixed suites and one share of the rotating ones, so long and short suites run equally often. */
-export function gatesOf(suites: readonly Suite[]): readonly (readonly Suite[])[] {
-  const fixed = suites.filter((suite) => stopsRun(suite) || suite.stage === 'always')
-  const largestFirst = suites
-    .filter(({ stage }) => stage === 'rotating')
-    .toSorted((a, b) => width(b) * b.seconds - width(a) * a.seconds)
-  const gates: Suite[][] = []
-  for (const suite of largestFirst) {
-    const gate = gates.find((each) => plannedSeconds([...each, suite]) <= gateSecondsMax)
-    if (gate === undefined) gates.push([...fixed, suite])
-    else gate.push(suite)
-  }
-  return gates
 }
 
 /** @param names of suites, or of groups such as `interop` @throws Error if one matches no suite */

@@ -3,10 +3,9 @@
 /**
  * - `static` and `tests` run first, in this order, and a failure in either stops the run.
  * - `always` suites are part of every run.
- * - `rotating` suites share the rest of the gate's time.
- * - `full` suites run only with `--full`.
+ * - `affected` suites run with `--since` if the change can affect them, and with `--full`.
  */
-export type Stage = 'static' | 'tests' | 'always' | 'rotating' | 'full'
+export type Stage = 'static' | 'tests' | 'always' | 'affected'
 
 /**
  * - `light` suites tolerate a busy machine. Three run at once.
@@ -33,6 +32,8 @@ export interface Check {
   readonly needs?: readonly Need[]
   /** The test files that the command runs completely. */
   readonly files?: readonly string[]
+  /** The files whose imports show what the command loads. Default: `files`. */
+  readonly entries?: readonly string[]
   /** How the last line of the output must start, for a command that exits with 0 even if it fails. */
   readonly lastLine?: string
 }

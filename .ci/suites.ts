@@ -7,76 +7,38 @@ import {
   interop,
   interopPart,
   kazoo,
+  longRun,
   released,
   simulate,
   slow,
 } from './checks.ts'
-import type { Rotation } from './rotation.ts'
+import type { Draw } from './draw.ts'
 import type { Check, Load, Stage, Suite } from './suite.ts'
 
 type Row = readonly [name: string, seconds: number, load: Load, check: Check]
 
-/** Seeds that once failed. */
-const regressions = [
-  '--seed 471050727',
-  '--seed 880001087',
-  '--seed 880001101',
-  '--seed 880001031 --consensus raft',
-  '--seed 563346736 --consensus raft',
-  '--seed 912303102',
-  '--seed 136',
-  '--seed 217',
-  '--seed 217 --consensus paxos',
-  '--seed 690200004',
-  '--seed 680201207 --consensus raft',
-  '--seed 680300103 --consensus raft --storage mixed --duration-ms 8000 --clients 6 --load 60',
-  '--seed 912301304 --consensus raft',
-  '--seed 912302232 --consensus paxos',
-  '--seed 912401058 --consensus raft',
-  '--seed 912402060 --consensus paxos',
-  '--seed 912401205 --consensus raft',
-  '--seed 912402328 --consensus paxos',
-  '--seed 912500024 --consensus raft --duration-ms 8000 --stream-clients 3 --flood-clients 1',
-  '--seed 251 --consensus paxos --duration-ms 8000 --load 40',
-  '--seed 912601489 --faults drill.outage',
-  '--seed 912602264 --consensus raft --storage mixed --faults drill.large-packets',
-  '--seed 912602162 --partitions --consensus raft --faults drill.slow-disks',
-  '--seed 17 --partitions --consensus zab --faults drill.slow-disks',
-  '--seed 8 --partitions',
-  '--seed 851000100',
-  '--seed 270102059',
-  '--seed 270103009 --consensus raft',
-  '--seed 89030281 --consensus paxos',
-  '--seed 89020053 --consensus raft',
-  '--seed 89010055',
-  '--seed 89010076',
-  '--seed 89010031 --faults drill.outage',
-  '--seed 90110060 --faults drill.cut-links',
-  '--seed 90130100 --consensus raft --faults drill.cut-links',
-  '--seed 90130247 --consensus raft --faults drill.cut-links',
-  '--seed 4 --faults drill.busy-holders',
-  '--seed 912601030 --faults drill.slow-disks',
-  '--seed 912601019 --faults drill.graceful-stops',
-  '--seed 912601019 --clients 6 --load 60 --duration-ms 5000',
-  '--seed 5 --storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
-  '--seed 15 --consensus paxos --storage mixed --duration-ms 8000 --clients 6 --load 60',
-  '--seed 440797722 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
-  '--seed 700202009 --partitions --consensus paxos --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
-  '--seed 39411822 --partitions --consensus zab --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
-  '--seed 20595930 --consensus raft',
-  '--seed 20595946 --consensus raft',
-  '--seed 711012 --consensus zab',
-  '--seed 849322132 --consensus raft --storage mixed --duration-ms 8000 --clients 6 --load 60',
-  '--seed 700200030 --partitions --consensus zab --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
-  '--seed 700200047 --partitions --consensus zab --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
-  '--seed 700201035 --partitions --consensus raft --storage mixed --duration-ms 3000 --clients 2 --tenant-clients 3 --load 30',
+/** Options under which a seed has found a bug, and which no other suite uses. A seed gives another run once the code changes (ADR 37). */
+const fruitfulOptions = [
+  '--faults drill.busy-holders',
+  '--faults drill.cut-links',
+  '--faults drill.graceful-stops',
+  '--faults drill.outage',
+  '--faults drill.slow-disks',
+  '--consensus raft --faults drill.cut-links',
+  '--consensus raft --storage mixed --faults drill.large-packets',
+  '--consensus raft --duration-ms 8000 --stream-clients 3 --flood-clients 1',
+  '--consensus paxos --duration-ms 8000 --load 40',
+  '--clients 6 --load 60 --duration-ms 5000',
+  '--storage mixed --faults process.kill --voters 3 --observers 0 --clients 4 --load 60 --duration-ms 5000',
+  '--partitions --consensus zab --faults drill.slow-disks',
+  '--partitions --consensus raft --faults drill.slow-disks',
 ]
 const short = '--duration-ms 8000'
 const stores = `${short} --storage mixed --clients 6 --load 60`
 const tenants = '--tenant-clients 3 --storage mixed --clients 2 --load 30 --duration-ms 3000'
 
 // prettier-ignore
-const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]>> = {
+const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
   static: () => [
     ['build', 20, 'alone', { command: 'npm run -s build && tsc -p .ci && npm run -s types:published' }],
     ['lint', 25, 'heavy', { command: 'npm run -s lint' }],
@@ -89,28 +51,29 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['released/data', 100, 'light', released('check-data', 32_200)],
   ],
 
-  always: (rotation) => [
-    ['short/faults', 105, 'light', interopPart('faults/faults', rotation.pick('faults', ['3 zab', '3 raft', '3 paxos']))],
-    ['short/kills', 90, 'heavy', interopPart('kills/kills', `on ${rotation.pick('kills', consensusEngines)}`)],
-    ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${rotation.pick('cuts', consensusEngines)}`)],
-    ['short/continuity', 30, 'heavy', interopPart('continuity/continuity', `a ${rotation.pick('continuity', consensusEngines)} leader`)],
+  always: (draw) => [
+    ['short/faults', 105, 'light', interopPart('faults/faults', draw.pick('faults', ['3 zab', '3 raft', '3 paxos']))],
+    ['short/kills', 90, 'heavy', interopPart('kills/kills', `on ${draw.pick('kills', consensusEngines)}`)],
+    ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${draw.pick('cuts', consensusEngines)}`)],
+    ['short/continuity', 30, 'heavy', interopPart('continuity/continuity', `a ${draw.pick('continuity', consensusEngines)} leader`)],
     ['short/damage', 30, 'heavy', interop('damage/sample')],
-    ['short/mirror', 65, 'heavy', shortMirror(rotation)],
+    ['short/mirror', 65, 'heavy', shortMirror(draw)],
     ['short/differential', 55, 'light', interopPart('differential/differential', '20,000 operations')],
-    ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
+    ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', draw.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
     ['models', 45, 'light', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
-    ['seeds/regressions', 230, 'light', simulate(...regressions)],
-    ['seeds/default', 85, 'light', fresh(rotation, 10, '')],
-    ['seeds/short', 90, 'light', fresh(rotation, 7, short)],
-    ['seeds/stores', 70, 'light', fresh(rotation, 3, stores)],
-    ['seeds/autopilot', 30, 'light', fresh(rotation, 4, '--autopilot')],
-    ['seeds/partitions', 60, 'light', fresh(rotation, 3, '--partitions')],
-    ['seeds/grants', 25, 'light', freshGrants(rotation)],
+    ['seeds/options', 80, 'light', simulate(...fruitfulOptions.map((run) => `--seed ${draw.seed(run)} ${run}`))],
+    ['seeds/tenants', 30, 'light', fresh(draw, 1, `--partitions ${tenants}`)],
+    ['seeds/default', 85, 'light', fresh(draw, 10, '')],
+    ['seeds/short', 90, 'light', fresh(draw, 7, short)],
+    ['seeds/stores', 70, 'light', fresh(draw, 3, stores)],
+    ['seeds/autopilot', 30, 'light', fresh(draw, 4, '--autopilot')],
+    ['seeds/partitions', 60, 'light', fresh(draw, 3, '--partitions')],
+    ['seeds/grants', 25, 'light', freshGrants(draw)],
   ],
 
-  rotating: () => [
+  affected: (draw) => [
     ['api-reference', 55, 'heavy', { command: 'npm run -s docs:api' }],
     ['stored-tree', 35, 'heavy', { command: 'npm run -s test:stored' }],
     ['cases/general', 185, 'light', cases('.', 22_500)],
@@ -151,10 +114,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['slow/partitions', 270, 'light', slow('packages/simulator/test/partitions/**/*')],
     ['slow/mutants', 150, 'alone', slow('packages/simulator/test/planted/found-faults')],
     ['slow/more-mutants', 70, 'alone', slow('packages/simulator/test/planted/found-*-faults')],
-    ...rotatingInterop(),
-  ],
-
-  full: (rotation) => [
+    ...interopRows(),
     ['long/chart', 200, 'light', interop('deploy/chart', 'kubernetes')],
     ['long/chart-upgrade', 210, 'heavy', interop('deploy/chart-upgrade', 'kubernetes')],
     ['long/chart-bitnami', 255, 'light', interop('deploy/chart-bitnami', 'kubernetes')],
@@ -173,10 +133,10 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/arm64', 280, 'heavy', interop('install/servers/arm64', 'packaging')],
     ['long/upgrade', 850, 'heavy', interop('upgrade/*')],
     ['long/runbooks', 440, 'heavy', interop('runbooks/*')],
-    ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
-    ['long/soak', 3_750, 'alone', { command: 'npm run -s --ignore-scripts interop:soak', needs: ['debian'] }],
+    ['long/clickhouse', 255, 'heavy', longRun('clickhouse')],
+    ['long/soak', 3_750, 'alone', longRun('soak')],
     ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
-    ['long/fresh-seeds', 270, 'light', fresh(rotation, 20, short)],
+    ['long/fresh-seeds', 270, 'light', fresh(draw, 20, short)],
     ['long/probes', 360, 'light', slow('packages/simulator/test/probes/*')],
     ['long/stores', 140, 'light', eachEngine(`${stores} --seeds 1..20`)],
     ['long/autopilot', 235, 'light', eachEngine('--autopilot --seeds 1..30')],
@@ -185,7 +145,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
 }
 
 // prettier-ignore
-const rotatingInterop = (): readonly Row[] => [
+const interopRows = (): readonly Row[] => [
   ['interop/accept-loss', 40, 'light', interop('damage/accept-loss')],
   ['interop/directory', 130, 'heavy', interop('damage/directory')],
   ['interop/access', 220, 'light', interop('access/!(effects)')],
@@ -248,9 +208,9 @@ const rotatingInterop = (): readonly Row[] => [
   ['interop/volumes-paxos', 170, 'heavy', interopPart('volumes/volumes', 'with paxos')],
 ]
 
-export function allSuites(rotation: Rotation): readonly Suite[] {
+export function allSuites(draw: Draw): readonly Suite[] {
   return (Object.keys(rowsByStage) as Stage[]).flatMap((stage) =>
-    rowsByStage[stage](rotation).map(([name, seconds, load, check]) => ({
+    rowsByStage[stage](draw).map(([name, seconds, load, check]) => ({
       name,
       stage,
       seconds,
@@ -265,24 +225,24 @@ function eachEngine(options: string): Check {
 }
 
 /** `count` seeds for each engine. */
-function fresh(rotation: Rotation, count: number, options: string): Check {
+function fresh(draw: Draw, count: number, options: string): Check {
   const runs = consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`)
-  return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
+  return simulate(...runs.map((run) => `--seed ${draw.seed(run)} ${run}`))
 }
 
 /** One seed for each engine. One of them is partitioned. */
-function freshGrants(rotation: Rotation): Check {
-  const partitioned = rotation.pick('grants', consensusEngines)
+function freshGrants(draw: Draw): Check {
+  const partitioned = draw.pick('grants', consensusEngines)
   const runs = consensusEngines.map(
     (it) => `--consensus ${it} ${tenants}${it === partitioned ? ' --partitions' : ''}`,
   )
-  return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
+  return simulate(...runs.map((run) => `--seed ${draw.seed(run)} ${run}`))
 }
 
-function shortMirror(rotation: Rotation): Check {
-  const features = ['rocksdb', 'partitions', 'tls'].filter((it) => rotation.pick(it, [true, false]))
-  const engine = rotation.pick('mirror', consensusEngines)
-  const mode = [engine, ...features, `seed=${rotation.seed('mirror seed')}`, 'kills=13']
+function shortMirror(draw: Draw): Check {
+  const features = ['rocksdb', 'partitions', 'tls'].filter((it) => draw.pick(it, [true, false]))
+  const engine = draw.pick('mirror', consensusEngines)
+  const mode = [engine, ...features, `seed=${draw.seed('mirror seed')}`, 'kills=13']
   return {
     command: `INTEROP_MIRROR=${mode.join()} ${interop('changes/*').command}`,
     needs: ['debian'],

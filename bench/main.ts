@@ -2,19 +2,11 @@
  * The benchmark runner: `npm run bench -- NAME [options]`. It builds the repository, runs the benchmark in a process of its own with the
  * Node flags that it needs, and regenerates the figures in the docs.
  */
-import { spawnSync } from 'node:child_process'
-import { join } from 'node:path'
-import { repositoryRoot } from '../harness/repository.ts'
-
-interface Benchmark {
-  readonly script: string
-  readonly summary: string
-  readonly nodeFlags?: readonly string[]
-}
+import { type ProgramTable, runNamed, runOrExit, summariesOf } from '../harness/named-programs.ts'
 
 const exposesGc = { nodeFlags: ['--expose-gc'] }
 
-const benchmarks: Readonly<Record<string, Benchmark>> = {
+const benchmarks: ProgramTable = {
   peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd' },
   recovery: { script: 'peers/recovery.ts', summary: 'long cuts and slow elections' },
   writes: { script: 'writes/main.ts', summary: 'writes on slow disks and long links' },
@@ -57,19 +49,10 @@ const defaultName = 'standalone'
 
 const usage = `Usage: npm run bench -- NAME [options]
 
-${Object.entries(benchmarks)
-  .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
-  .join('\n')}
+${summariesOf(benchmarks)}
 
 The default is ${defaultName}. "npm run bench -- NAME --help" lists the options of a benchmark.
 `
-
-/** Exits with the command's status if it fails. */
-function run(command: string, args: readonly string[]): void {
-  const { status, error } = spawnSync(command, args, { cwd: repositoryRoot, stdio: 'inherit' })
-  if (error !== undefined) throw error
-  if (status !== 0) process.exit(status ?? 1)
-}
 
 const words = process.argv.slice(2)
 const isNamed = words[0]?.startsWith('-') === false
@@ -81,9 +64,7 @@ if (wantsHelp && !isNamed) {
   process.stderr.write(`Unknown benchmark "${name}".\n\n${usage}`)
   process.exitCode = 2
 } else {
-  const { script, nodeFlags = [] } = benchmarks[name]!
-  if (!wantsHelp) run('npm', ['run', '-s', 'build'])
-  const path = join(import.meta.dirname, script)
-  run(process.execPath, [...nodeFlags, '--conditions=source', path, ...args])
-  if (!wantsHelp) run('npm', ['run', '-s', 'generate'])
+  if (!wantsHelp) runOrExit('npm', ['run', '-s', 'build'])
+  runNamed(benchmarks[name]!, import.meta.dirname, args)
+  if (!wantsHelp) runOrExit('npm', ['run', '-s', 'generate'])
 }

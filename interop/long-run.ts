@@ -1,4 +1,4 @@
-/** The command-line parsing and reporting that the long runs (`npm run interop:…`) share. */
+/** The command-line parsing and reporting that the long runs (`npm run interop`) share. */
 
 /** A long run is a series of short ones, because the history of each must fit into memory. */
 export function* shortRuns(

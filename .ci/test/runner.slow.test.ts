@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { scratchDirectory } from '../../harness/scratch.ts'
-import { Rotation } from '../rotation.ts'
+import { Draw } from '../draw.ts'
 import { runPhase } from '../runner.ts'
 import type { Check, Stage } from '../suite.ts'
 
@@ -44,13 +44,13 @@ test('a later stage reports every exit code, wrong last line and process left ru
   })
 })
 
-test('the rotation depends only on the contents of packages/ that git does not ignore', () => {
-  const root = scratchDirectory('rotation')
+test('the draw depends only on the contents of packages/ that git does not ignore', () => {
+  const root = scratchDirectory('draw')
   execFileSync('git', ['init', '-q', root])
   mkdirSync(join(root, 'packages'))
   const keyAfter = (file: string, text: string) => {
     writeFileSync(join(root, file), text)
-    return Rotation.ofCheckout(root).key
+    return Draw.ofCheckout(root).key
   }
   const key = keyAfter('packages/a.ts', 'a')
   execFileSync('git', ['-C', root, 'add', '.'])

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
 import { globSync } from 'node:fs'
 import { test } from 'node:test'
-import { gatesOf, gateSecondsMax, plannedSeconds, suitesNamed } from '../plan.ts'
-import { Rotation } from '../rotation.ts'
+import { fixedSuites, gateSecondsMax, phasesOf, plannedSeconds, suitesNamed } from '../plan.ts'
+import { Draw } from '../draw.ts'
 import { allSuites } from '../suites.ts'
 
-const suites = allSuites(new Rotation('test'))
-const gates = gatesOf(suites)
+const suites = allSuites(new Draw('test'))
 
 test('every test file belongs to exactly one suite', () => {
   const files = globSync('{.ci,*}/**/*.test.{ts,tsx,js,mjs,cjs}', {
@@ -15,23 +14,17 @@ test('every test file belongs to exactly one suite', () => {
   assert.deepEqual(suites.flatMap((suite) => suite.files ?? []).toSorted(), files.toSorted())
 })
 
-test('the recorded seconds of the gate are within its budget', () => {
-  assert.ok(gateSecondsMax <= 20 * 60)
-  for (const gate of gates)
-    assert.ok(
-      plannedSeconds(gate) <= gateSecondsMax,
-      `${gate.at(-1)!.name} does not fit: split it, or shorten the fixed suites`,
-    )
+test('the recorded seconds of the fixed suites are within the budget of the gate', () => {
+  assert.ok(gateSecondsMax <= 15 * 60)
+  assert.ok(plannedSeconds(fixedSuites(suites)) <= gateSecondsMax)
 })
 
-test('a rotating suite is in one gate, a long one in none, and every other suite in all', () => {
-  const counts: Record<string, number> = { rotating: 1, full: 0 }
-  for (const suite of suites)
-    assert.equal(
-      gates.filter((gate) => gate.includes(suite)).length,
-      counts[suite.stage] ?? gates.length,
-      suite.name,
-    )
+test('affected suites start in their given order, before the fixed suites of their phase', () => {
+  const chosen = suitesNamed(suites, ['models', 'interop/terminal', 'interop/console', 'lint'])
+  assert.deepEqual(
+    phasesOf(chosen).map((phase) => phase.map(({ name }) => name)),
+    [['lint'], [], ['interop/terminal', 'interop/console', 'models']],
+  )
 })
 
 test('a name selects one suite or a group, and an unknown name is refused', () => {

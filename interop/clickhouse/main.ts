@@ -1,7 +1,7 @@
 /**
  * Runs ClickHouse against Quorate. No test suite includes this file, because it installs more than 500 MB.
  *
- *     npm run interop:clickhouse
+ *     npm run interop -- clickhouse
  */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'

@@ -1,4 +1,4 @@
-/** A few changes of each kind. `npm run interop:continuity` makes many, and also runs the previous release. */
+/** A few changes of each kind. `npm run interop -- continuity` makes many, and also runs the previous release. */
 import { test } from 'node:test'
 import { apache } from '../../harness/apache-server.ts'
 import { consensusEngines } from '../../harness/consensus.ts'

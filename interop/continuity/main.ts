@@ -1,7 +1,7 @@
 /**
  * Takes stock clients through many leader changes.
  *
- *     npm run interop:continuity -- --consensus raft --only changes,previous --rounds 5
+ *     npm run interop -- continuity --consensus raft --only changes,previous --rounds 5
  */
 import { parseArgs } from 'node:util'
 import { apache } from '../../harness/apache-server.ts'

@@ -1,4 +1,4 @@
-/** Real connections to real processes, cut at random bytes. Ten thousand cuts: `npm run interop:cuts`. */
+/** Real connections to real processes, cut at random bytes. Ten thousand cuts: `npm run interop -- cuts`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusEngines } from '../../harness/consensus.ts'

@@ -1,5 +1,5 @@
 /**
- * The workload of `npm run cuts` on real server processes. Connections are cut at random bytes while the leader is killed and restarted,
+ * The workload of `npm run interop -- cuts-in-process` on real server processes. Connections are cut at random bytes while the leader is killed and restarted,
  * so it can lose its memory and sockets at any instant.
  */
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'

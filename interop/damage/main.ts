@@ -1,4 +1,4 @@
-/** Counts the outcomes of the cells that apply to both servers: `node interop/damage/main.ts [--apache]`. */
+/** Counts the outcomes of the cells that apply to both servers: `npm run interop -- damage [--apache]`. */
 import { parseArgs } from 'node:util'
 import { printCounts } from '../long-run.ts'
 import { onAlternateRoles, situations } from './cells.ts'

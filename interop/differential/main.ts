@@ -1,9 +1,9 @@
 /**
  * Compares our server with Apache ZooKeeper under random operations.
  *
- *     npm run interop:differential -- --operations 20000 --seed 1
- *     npm run interop:differential -- --subject apache          (Apache against itself: must show nothing)
- *     npm run interop:differential -- --subject stored          (RocksDB with a cache of a few nodes)
+ *     npm run interop -- differential --operations 20000 --seed 1
+ *     npm run interop -- differential --subject apache          (Apache against itself: must show nothing)
+ *     npm run interop -- differential --subject stored          (RocksDB with a cache of a few nodes)
  */
 import { parseArgs } from 'node:util'
 import { subjectKinds } from './pair.ts'

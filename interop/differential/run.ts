@@ -123,7 +123,7 @@ class DifferentialRun {
       configuration: configuration.name,
       names: ['apache', this.#options.subject],
       replayCommand:
-        `npm run interop:differential -- --seed ${seed} --configuration ${configuration.name} ` +
+        `npm run interop -- differential --seed ${seed} --configuration ${configuration.name} ` +
         `--round ${number} --subject ${this.#options.subject}`,
     })
     print(described)

@@ -1,4 +1,4 @@
-/** Every kind of fault on each kind of network; hours of them are for `npm run interop:faults`. */
+/** Every kind of fault on each kind of network; hours of them are for `npm run interop -- faults`. */
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
 import type { Consensus } from '../../harness/consensus.ts'
@@ -55,7 +55,7 @@ async function run(
   const minutes = Math.ceil((performance.now() - beganAtMs) / 60_000)
   const summary = [
     `logs and data: ${result.keptAt}`,
-    `again: npm run interop:faults -- --seed ${seed} --minutes ${minutes} --consensus ${consensus} --voters ${voterCount} --observers 1 --network ${network}`,
+    `again: npm run interop -- faults --seed ${seed} --minutes ${minutes} --consensus ${consensus} --voters ${voterCount} --observers 1 --network ${network}`,
     ...result.problems.slice(0, summaryProblemsMax),
     ...result.evidence,
   ].map((line) => line.slice(0, summaryLineLengthMax))

@@ -1,8 +1,8 @@
 /**
  * Runs server processes under faults, and checks them with the simulator's checkers.
  *
- *     npm run interop:faults -- --seed 1 --minutes 2
- *     npm run interop:faults -- --seed 1 --minutes 120 --voters 5 --observers 1
+ *     npm run interop -- faults --seed 1 --minutes 2
+ *     npm run interop -- faults --seed 1 --minutes 120 --voters 5 --observers 1
  */
 import { parseArgs } from 'node:util'
 import { parseConsensus } from '../../harness/consensus.ts'
@@ -73,6 +73,6 @@ function report(
   for (const line of result.evidence) console.log(`  ${line}`)
   console.log(`  logs and data: ${result.keptAt}`)
   console.log(
-    `  again: npm run interop:faults -- --seed ${run.seed} --minutes ${run.runMinutes} --consensus ${consensus} --voters ${voterCount} --observers ${observerCount} --network ${run.network}`,
+    `  again: npm run interop -- faults --seed ${run.seed} --minutes ${run.runMinutes} --consensus ${consensus} --voters ${voterCount} --observers ${observerCount} --network ${run.network}`,
   )
 }

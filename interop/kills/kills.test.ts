@@ -1,4 +1,4 @@
-/** A short run per engine; `npm run interop:kills` makes long ones. */
+/** A short run per engine; `npm run interop -- kills` makes long ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusEngines } from '../../harness/consensus.ts'
@@ -36,7 +36,7 @@ for (const consensus of consensusEngines)
         const lines: string[] = []
         const print = (line: string): void => void lines.push(line)
         const result = await runKills({ seed, durationMs, consensus, print })
-        const again = `npm run interop:kills -- --seed ${seed} --minutes 0.75 --consensus ${consensus}`
+        const again = `npm run interop -- kills --seed ${seed} --minutes 0.75 --consensus ${consensus}`
         assert.deepEqual(
           result.problems,
           [],

@@ -1,7 +1,7 @@
 /**
  * Runs all recipes while client and server processes are killed and suspended.
  *
- *     npm run interop:kills -- --seed 1 --minutes 10
+ *     npm run interop -- kills --seed 1 --minutes 10
  */
 import { parseArgs } from 'node:util'
 import { parseConsensus } from '../../harness/consensus.ts'
@@ -38,7 +38,7 @@ for (const { seed, minutes: runMinutes } of shortRuns(values, runMinutesMax)) {
   for (const problem of problems) console.log(`  PROBLEM: ${problem}`)
   console.log(`  journals: ${keptAt}`)
   console.log(
-    `  again: npm run interop:kills -- --seed ${seed} --minutes ${runMinutes} --consensus ${consensus}`,
+    `  again: npm run interop -- kills --seed ${seed} --minutes ${runMinutes} --consensus ${consensus}`,
   )
 }
 console.log(`\n${runCount - failedCount} of ${runCount} runs passed`)

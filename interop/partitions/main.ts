@@ -1,7 +1,7 @@
 /**
  * Runs kazoo's and Curator's recipes on a partitioned ensemble while units move and servers are killed.
  *
- *     npm run interop:partitions -- --consensus raft --kills 50
+ *     npm run interop -- partitions --consensus raft --kills 50
  */
 import { parseArgs } from 'node:util'
 import { consensusEngines, parseConsensus } from '../../harness/consensus.ts'

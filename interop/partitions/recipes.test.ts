@@ -1,4 +1,4 @@
-/** A short run with one engine. `npm run interop:partitions` makes longer ones with all. */
+/** A short run with one engine. `npm run interop -- partitions` makes longer ones with all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runRecipes } from './recipe-run.ts'

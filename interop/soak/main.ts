@@ -1,4 +1,4 @@
-/** `npm run interop:soak -- [--minutes 60] [--report]`: see docs/reference/soak.md. `--report` only judges and draws the latest run. */
+/** `npm run interop -- soak [--minutes 60] [--report]`: see docs/reference/soak.md. `--report` only judges and draws the latest run. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,4 +1,4 @@
-/** One kill in each phase. `npm run interop:storage` runs 200. */
+/** One kill in each phase. `npm run interop -- storage` runs 200. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runKillRounds } from './kill-rounds.ts'

@@ -1,7 +1,7 @@
 /**
  * Kills servers on RocksDB during flushes, checkpoints, migrations and snapshot installations.
  *
- *     npm run interop:storage -- --rounds 200 --seed 1
+ *     npm run interop -- storage --rounds 200 --seed 1
  */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../long-run.ts'

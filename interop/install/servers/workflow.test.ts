@@ -1,4 +1,4 @@
-/** Checks the release workflow without GitHub. */
+/** Checks the workflows without GitHub. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { parse } from 'yaml'
@@ -16,7 +16,7 @@ const step = (name: string, tag = `v${version}`) =>
   `GITHUB_REF_NAME=${tag}\n${steps.find((one) => one.name === name)!.run}`
 
 it('passes actionlint, which checks the scripts with ShellCheck', async () => {
-  await shell(`command -v shellcheck; actionlint ${file}`, repositoryRoot)
+  await shell(`command -v shellcheck; actionlint .github/workflows/*.yml`, repositoryRoot)
 })
 
 it('accepts only the tag of the version', async () => {

@@ -1,7 +1,7 @@
 /**
  * Rolling migrations from Apache's servers to ours and back, under load.
  *
- *     npm run interop:migration -- --runs 20 --seed 1
+ *     npm run interop -- migration --runs 20 --seed 1
  */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../../long-run.ts'

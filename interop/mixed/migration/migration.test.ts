@@ -1,4 +1,4 @@
-/** One rolling migration there and back; `npm run interop:migration` does many. */
+/** One rolling migration there and back; `npm run interop -- migration` does many. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ApacheLogHole } from '../apache-log-holes.ts'

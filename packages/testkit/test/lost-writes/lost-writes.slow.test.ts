@@ -1,4 +1,4 @@
-/** Real connections to a real ensemble, cut at random bytes. Ten thousand cuts: `npm run cuts`. */
+/** Real connections to a real ensemble, cut at random bytes. Ten thousand cuts: `npm run interop -- cuts-in-process`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runLostWrites } from './lost-writes-run.ts'

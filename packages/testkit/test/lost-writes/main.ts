@@ -1,4 +1,4 @@
-/** `npm run cuts -- --cuts 10000`: the long form of lost-writes.slow.test.ts. */
+/** `npm run interop -- cuts-in-process --cuts 10000`: the long form of lost-writes.slow.test.ts. */
 import { runLostWritesCommand } from './lost-writes-command.ts'
 import { runLostWrites } from './lost-writes-run.ts'
 

@@ -1,0 +1,55 @@
+/** Follows the imports of TypeScript files through the repository. Paths are relative to its root. */
+import { posix } from 'node:path'
+import { exists, manifestOf, packageNames, readText } from '../scripts/repository.ts'
+import { referencedFiles } from '../scripts/source-graph.ts'
+
+/** The build checks these, and they load no code. */
+const typeImport = /^(?:import|export) type [^']*'[^']*'/gm
+const packageImport = /(?:from |import\(|resolve\()'((?:@quorate\/|quorate\b)[^']*)'/g
+
+export class ImportGraph {
+  readonly #importsByFile = new Map<string, readonly string[]>()
+  readonly #fileBySpecifier = entryPoints()
+
+  /**
+   * @param isFollowed decides for each imported file whether it counts
+   * @returns each file that the given ones load, with the number of imports that lead to it
+   */
+  distancesFrom(
+    files: readonly string[],
+    isFollowed: (file: string) => boolean,
+  ): ReadonlyMap<string, number> {
+    const distanceByFile = new Map(files.map((file) => [file, 0]))
+    // A map's iterator also visits the entries that are added meanwhile.
+    for (const [file, distance] of distanceByFile)
+      for (const imported of this.#importsOf(file))
+        if (!distanceByFile.has(imported) && isFollowed(imported))
+          distanceByFile.set(imported, distance + 1)
+    return distanceByFile
+  }
+
+  #importsOf(file: string): readonly string[] {
+    let imports = this.#importsByFile.get(file)
+    if (imports === undefined) {
+      const text = readText(file).replaceAll(typeImport, '')
+      const entries = [...text.matchAll(packageImport)].flatMap(
+        ([, specifier]) => this.#fileBySpecifier.get(specifier!) ?? [],
+      )
+      imports = [...referencedFiles(file, text), ...entries].filter((other) => exists(other))
+      this.#importsByFile.set(file, imports)
+    }
+    return imports
+  }
+}
+
+/** The source file of each specifier that a package exports. */
+function entryPoints(): ReadonlyMap<string, string> {
+  const fileBySpecifier = new Map<string, string>()
+  for (const folder of packageNames()) {
+    const { name, exports = {} } = manifestOf(folder)
+    for (const [subpath, { source }] of Object.entries(exports))
+      if (source !== undefined)
+        fileBySpecifier.set(posix.join(name, subpath), posix.join('packages', folder, source))
+  }
+  return fileBySpecifier
+}

@@ -1,0 +1,161 @@
+/**
+ * The code that each suite of real processes is about. `.ci/run --since` runs a suite if one of its paths has changed. The suite's own
+ * tests, and the helpers that they import, need no entry.
+ */
+
+/** @param folders separated by spaces; by default the whole source */
+function source(name: string, folders = ''): readonly string[] {
+  const root = `packages/${name}/src`
+  return folders === '' ? [root] : folders.split(' ').map((folder) => `${root}/${folder}`)
+}
+
+const consensus = [
+  source('consensus'),
+  source('protocol', 'peer'),
+  source('replica', 'composition hold member roles'),
+  source('server', 'ensemble membership-store network/peer-ports'),
+]
+const requests = [
+  source('protocol', 'client jute platform'),
+  source('replica', 'collections connection front requests sessions watches'),
+  source('server', 'network/client-port network/sockets'),
+  source('tree', 'acl apply prepare quota sessions store watches'),
+]
+const files = [
+  source('log'),
+  source('protocol', 'txn'),
+  source('replica', 'persistence'),
+  source('server', 'disk platform storage'),
+  source('tree', 'snapshot'),
+]
+const stores = [
+  source('log', 'recovery/stored'),
+  source('replica', 'cold persistence/stored'),
+  source('server', 'storage/rocksdb'),
+  source('tree', 'stored'),
+]
+const space = [source('replica', 'directory'), source('server', 'disk lifecycle storage')]
+const history = [source('replica', 'change-journal change-streams')]
+const undo = [history, source('cli', 'undo'), source('data-tools', 'undo')]
+const oldValues = [undo, source('replica', 'directory'), source('server', 'storage/undo')]
+const grants = [source('admin', 'access v1/access'), source('cli', 'access'), source('replica', 'access')]
+const backups = [source('cli', 'backup restore'), source('data-tools', 'commit files restore servers'), source('log', 'backup'), source('server', 'backup')]
+const partitions = [source('cli', 'partitions'), source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')]
+const joining = [source('cli', 'leave'), source('cluster'), source('server', 'autopilot join')]
+const maintenance = [source('cli', 'maintenance status'), source('server', 'maintenance')]
+const security = [source('gssapi'), source('protocol', 'sasl'), source('security'), source('server', 'secrets')]
+const monitoring = [source('replica', 'monitoring'), source('server', 'four-letter-words monitoring')]
+const client = [source('client')]
+const recipes = [client, source('recipes')]
+const startup = [source('cli', 'server'), source('config'), source('server', 'lifecycle logging')]
+const bundles = ['package.json', 'packages/cli/bin', 'scripts/assemble-libraries.ts', 'scripts/bundle.ts', source('cli', 'exports main.ts')]
+const tarballs = [bundles, 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
+const packaging = [bundles, 'deploy/package', 'deploy/runtime', 'deploy/systemd', 'scripts/packaging']
+const chart = ['deploy/helm', 'deploy/image']
+const simulation = [source('simulator'), source('cli', 'simulate')]
+
+type Paths = string | readonly Paths[]
+
+// prettier-ignore
+const table: Readonly<Record<string, Paths>> = {
+  'api-reference': [recipes, source('testkit'), 'typedoc.json'],
+  'stored-tree': [source('tree'), 'packages/tree/test'],
+
+  'interop/accept-loss': [files, source('cli', 'accept-loss'), source('data-tools', 'accept-loss history')],
+  'interop/access': [grants, source('client', 'auth')],
+  'interop/access-effects': [grants, source('server', 'diagnosis')],
+  'interop/bucket': backups,
+  'interop/bulk-history': history,
+  'interop/chart-values': 'deploy/helm',
+  'interop/client': [client, requests, source('cli', 'arguments connection scripting shell terminal')],
+  'interop/console': [source('admin'), source('console'), source('server', 'diagnosis'), 'scripts/build-console.ts'],
+  'interop/continuity': [consensus, maintenance],
+  'interop/crash': [files, space],
+  'interop/cuts': [client, source('replica', 'hold'), source('tree', 'outcomes')],
+  'interop/differential': [requests, source('replica', 'keeper')],
+  'interop/directory': [files, space],
+  'interop/disaster': [backups, source('cli', 'export import')],
+  'interop/distance': consensus,
+  'interop/floods': [source('cli', 'traffic'), source('replica', 'admission connection front'), source('server', 'event-loop')],
+  'interop/foreign': [requests, monitoring, source('cli', 'ensemble'), 'README.md', 'docs/getting-started.md'],
+  'interop/forget': [history, source('cli', 'scripting'), source('replica', 'access'), source('server', 'forget')],
+  'interop/health': [monitoring, source('server', 'disk event-loop')],
+  'interop/image': [startup, bundles, 'deploy/compose', 'deploy/image', 'deploy/systemd'],
+  'interop/image-switch': [source('config'), 'deploy/image'],
+  'interop/interchange': [files, source('cli', 'backup log restore snapshot')],
+  'interop/judgement': source('simulator', 'checkers history'),
+  'interop/kills': [recipes, source('replica', 'sessions')],
+  'interop/leader-zone': [maintenance, source('replica', 'member')],
+  'interop/memory': [source('replica', 'memory'), source('server', 'memory storage/rocksdb')],
+  'interop/metrics': [monitoring, source('admin', 'metrics'), 'deploy/grafana', 'deploy/prometheus'],
+  'interop/migration': [consensus, source('config'), 'docs/guides/migrate-from-apache.md'],
+  'interop/mirror': [history, source('client', 'changes')],
+  'interop/mixed': [consensus, maintenance, source('replica', 'access sessions')],
+  'interop/mixed-sync': [consensus, source('cluster', 'peer-proof'), source('log', 'transfer')],
+  'interop/mixes': consensus,
+  'interop/observer-masters': consensus,
+  'interop/own-locks': [source('client', 'connection session'), source('recipes', 'foundation lock')],
+  'interop/packages': [tarballs, source('client', 'node'), source('server', 'platform')],
+  'interop/partitions': [partitions, source('cli', 'convert'), source('data-tools', 'convert')],
+  'interop/recipes': recipes,
+  'interop/releases': [recipes, source('cli', 'export import scripting shell')],
+  'interop/scaling': joining,
+  'interop/security': [security, source('cli', 'certificates connection'), source('client', 'auth'), source('config', 'security'), source('replica', 'audit'), source('server', 'audit')],
+  'interop/shadow': [source('cli', 'shadow'), source('consensus', 'zab')],
+  'interop/stalls': [source('log', 'disk'), source('replica', 'change-journal persistence'), source('server', 'disk storage')],
+  'interop/storage': stores,
+  'interop/terminal': source('cli', 'completion shell terminal'),
+  'interop/test-fixtures': [source('cli', 'ensemble'), 'examples'],
+  'interop/testkit': [source('testkit'), tarballs],
+  'interop/timing': [source('consensus'), source('security', 'tls'), source('server', 'disk event-loop')],
+  'interop/traces': [source('client', 'node'), source('server', 'tracing')],
+  'interop/undo': undo,
+  'interop/undo-access': [history, grants],
+  'interop/undo-full': oldValues,
+  'interop/undo-full-groups': source('server', 'storage/undo'),
+  'interop/undo-full-store': source('server', 'storage/undo'),
+  'interop/undo-old': oldValues,
+  'interop/undo-partitions': [undo, source('partition', 'gateway')],
+  'interop/undo-versions': [undo, source('tree', 'prepare')],
+  'interop/volumes': space,
+  'interop/volumes-paxos': [source('consensus', 'paxos'), source('replica', 'directory')],
+  'interop/volumes-raft': [source('consensus', 'raft'), source('replica', 'directory')],
+
+  'long/arm64': packaging,
+  'long/autopilot': [simulation, source('cluster')],
+  'long/chart': [chart, source('cluster', 'join')],
+  'long/chart-bitnami': chart,
+  'long/chart-upgrade': chart,
+  'long/clickhouse': source('replica', 'keeper'),
+  'long/damage': [source('log', 'damage recovery'), source('replica', 'persistence/damage')],
+  'long/debian': packaging,
+  'long/disaster': [source('server', 'backup/bucket'), 'scripts/packaging'],
+  'long/dist': packaging,
+  'long/faults': source('consensus'),
+  'long/fixed-seeds': [simulation, source('consensus')],
+  'long/fresh-seeds': [simulation, source('consensus'), source('replica')],
+  'long/image-archive': ['deploy/image', 'scripts/packaging'],
+  'long/install': tarballs,
+  'long/migration': ['deploy/package', 'deploy/systemd', 'docs/guides/migrate-from-apache.md'],
+  'long/package-upgrade': ['deploy/package', 'deploy/systemd', 'docs/operations/upgrade.md'],
+  'long/partitions': [simulation, source('partition')],
+  'long/probes': simulation,
+  'long/rpm': packaging,
+  'long/runbooks': [maintenance, source('cli', 'recover'), source('data-tools', 'convert recover'), 'docs/operations'],
+  'long/service': [source('cli', 'debug server'), source('config', 'sources'), 'deploy/package', 'deploy/systemd'],
+  'long/soak': [],
+  'long/stores': [simulation, stores],
+  'long/upgrade': [source('protocol', 'peer txn'), source('replica', 'change-streams/peers')],
+  'long/workflow': '.github/workflows',
+}
+
+function flattened(paths: Paths): readonly string[] {
+  return typeof paths === 'string' ? [paths] : paths.flatMap(flattened)
+}
+
+export const pathsBySuite: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
+  Object.entries(table).map(([name, paths]) => [name, flattened(paths)]),
+)
+
+/** Another version of a dependency can affect any suite. */
+export const pathsOfAllSuites: readonly string[] = ['package-lock.json']

@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { globSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { exists } from '../../scripts/repository.ts'
+import { affectedSuites, changedFiles } from '../affected.ts'
+import { Draw } from '../draw.ts'
+import { ImportGraph } from '../imports.ts'
+import { pathsBySuite } from '../paths.ts'
+import { allSuites } from '../suites.ts'
+
+const suites = allSuites(new Draw('test')).filter(({ stage }) => stage === 'affected')
+const graph = new ImportGraph()
+
+function affectedBy(...files: string[]): string[] {
+  for (const file of files) assert.ok(exists(file), file)
+  return affectedSuites(suites, files, graph).map(({ name }) => name)
+}
+
+test('a changed test selects only its own suite', () => {
+  assert.deepEqual(affectedBy('interop/traces/traces.test.ts'), ['interop/traces'])
+  assert.deepEqual(affectedBy('packages/cli/test/restore/unsaved-data.slow.test.ts'), [
+    'slow/restore',
+  ])
+})
+
+test('a source file selects the slow suites that load it, and the suites that list its folder', () => {
+  const names = affectedBy('packages/server/src/tracing/txn-timer.ts')
+  assert.match(names[0], /^slow\/(server|files)$/)
+  for (const name of ['slow/server', 'slow/admin', 'interop/traces']) assert.ok(names.includes(name))
+  for (const name of ['slow/seeds', 'interop/console']) assert.ok(!names.includes(name))
+})
+
+test('a helper selects the suites that import it', () => {
+  const names = affectedBy('harness/minio.ts')
+  assert.ok(names.includes('interop/bucket') && !names.includes('interop/client'))
+})
+
+test('a page selects only the suites that run its commands', () => {
+  assert.deepEqual(affectedBy('docs/internals/architecture.md'), [])
+  assert.ok(affectedBy('docs/guides/migrate-from-apache.md').includes('long/migration'))
+})
+
+test('the lock file selects every suite', () => {
+  assert.equal(affectedBy('package-lock.json').length, suites.length)
+})
+
+test('every suite that is not a slow one lists its paths, and all of them exist', () => {
+  const names = suites.map(({ name }) => name).filter((name) => !name.startsWith('slow/'))
+  assert.deepEqual(Object.keys(pathsBySuite).toSorted(), names.toSorted())
+  const paths = Object.values(pathsBySuite).flat()
+  assert.deepEqual([...new Set(paths.filter((path) => !exists(path)))], [])
+})
+
+test('every folder of the source is listed for some suite', () => {
+  // These wrap other code under its earlier names, or only measure.
+  const unlisted = /\/(?:compat|bench)$/
+  const paths = Object.values(pathsBySuite).flat()
+  const isListed = (folder: string) =>
+    paths.some((path) => `${folder}/`.startsWith(`${path}/`) || path.startsWith(`${folder}/`))
+  const folders = globSync('packages/*/src/*/').filter((folder) => !unlisted.test(folder))
+  assert.deepEqual(
+    folders.filter((folder) => !isListed(folder)),
+    [],
+  )
+})
+
+test('the changes include deleted, uncommitted and new files, but not those of the other branch', () => {
+  const root = scratchDirectory('changes')
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], {
+      cwd: root,
+    })
+  const commit = (...files: string[]) => {
+    for (const file of files) writeFileSync(join(root, file), file)
+    git('add', '.')
+    git('commit', '-q', '--no-gpg-sign', '-m', 'test')
+  }
+  git('init', '-q', '-b', 'main')
+  commit('kept', 'deleted')
+  git('branch', 'topic')
+  commit('on-main')
+  git('checkout', '-q', 'topic')
+  commit('committed')
+  rmSync(join(root, 'deleted'))
+  writeFileSync(join(root, 'new file'), '')
+  assert.deepEqual(changedFiles('main', root), ['committed', 'deleted', 'new file'])
+  assert.throws(() => changedFiles('absent', root), /Cannot list the changes since "absent"/)
+})
