@@ -1,6 +1,7 @@
 /** TLS on the client ports of a whole server. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import dns from 'node:dns/promises'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -204,6 +205,19 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.deepEqual(await identitiesOf(await open(secure, bob)), ['x509:CN=bob'])
     await assert.rejects(open(secure, alice))
     assert.match((await log.until('CLIENT_TLS_FAILED')).message, /does not name 127.0.0.1/)
+  })
+
+  it('accepts the reverse name of a client only with ssl.allowReverseDnsLookup', async (t) => {
+    t.mock.method(dns, 'lookupService', async () => ({ hostname: 'app.test', service: '0' }))
+    t.mock.method(dns, 'lookup', async () => [{ address: '127.0.0.1', family: 4 }])
+    const named = { ...anonymous, ...(await ca.issue({ name: 'CN=app', hosts: ['app.test'] })) }
+    const lines = `${securePort}ssl.clientHostnameVerification=true\n`
+    const strict = await start(t, lines)
+    await assert.rejects(open(strict.secure, named))
+    const { message } = await strict.log.until('CLIENT_TLS_FAILED')
+    assert.match(message, /set ssl\.allowReverseDnsLookup=true/)
+    const lenient = await start(t, `${lines}ssl.allowReverseDnsLookup=true`)
+    assert.deepEqual(await identitiesOf(await open(lenient.secure, named)), ['x509:CN=app'])
   })
 
   it('accepts both on a unified port, where enforce.auth can demand a certificate', async (t) => {
