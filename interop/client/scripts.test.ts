@@ -290,6 +290,32 @@ describe('lock and elect under a service manager', { timeout }, () => {
       assert.equal((await shell.exited).code, 0)
     })
 
+  it('stop the orphans of a killed lock before the lock is free', async () => {
+    writeFileSync(join(directory, 'orphan.sh'), 'echo "orphan $$."; exec sleep 120')
+    const command = '(timeout 120 sh orphan.sh &); sleep 120'
+    const script = `exec "$Q" lock /killed --session-timeout 4s -- sh -c '${command}'`
+    await using holder = await start(server.connectString, script)
+    const [, orphan] = await holder.awaitOutput(/orphan (\d+)\./)
+    process.kill(holder.pid, 'SIGKILL')
+    await using _ = await new Mutex(await server.client(), '/killed').acquire()
+    assert.equal(isRunning(orphan!), false)
+  })
+
+  it('pass SIGUSR1 to the command of lock, and keep the lock', async () => {
+    const command =
+      'trap "echo reopened" USR1; sleep 120 & echo ready; while kill -0 $!; do wait; done'
+    await using holder = await start(
+      server.connectString,
+      `exec "$Q" lock /usr1 -- sh -c '${command}'`,
+    )
+    await holder.awaitOutput(/ready/)
+    holder.signal('SIGUSR1')
+    await holder.awaitOutput(/reopened/)
+    assert.equal((await (await server.client()).children('/usr1')).length, 1)
+    holder.signal('SIGTERM')
+    assert.equal((await holder.exited).code, 143)
+  })
+
   it('share a lock and an election with kazoo', async () => {
     writeFileSync(
       join(directory, 'contend.py'),

@@ -34,6 +34,22 @@ test('--check includes the warnings about missing data', async () => {
   )
 })
 
+test('--check warns if the administrator of a bootstrapped server cannot log in', async () => {
+  writeFileSync(join(root, 'secret'), 'a secret of sufficient length', { mode: 0o600 })
+  const lines = [
+    `dataDir=${root}/founder`,
+    'clientPort=2181',
+    'quorate.bootstrap=true',
+    'quorate.advertise=127.0.0.1',
+    `quorate.joinSecretFile=${root}/secret`,
+    'DigestAuthenticationProvider.enabled=false',
+  ]
+  assert.match(
+    (await check(lines.join('\n'))).text,
+    /^warning: No administrator.*digest scheme.*\(ADMINISTRATOR_UNAVAILABLE\)$/m,
+  )
+})
+
 test('--check prints control characters as escapes', async () => {
   const { text } = await check(`dataDir=${root}/a\\u001b[2J\n4lw.commands.whitelist=a\\nb`)
   assert.doesNotMatch(text.replaceAll('\n', ''), /\p{Cc}/u)

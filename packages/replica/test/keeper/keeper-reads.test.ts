@@ -13,7 +13,15 @@ import {
   utf8Decode,
 } from '@quorate/protocol'
 import { coldServer, createAll, numbered } from '../cold/held-store.ts'
-import { create, exists, joined, setData, takeEvents, TestReplica } from '../replica-fixture.ts'
+import {
+  create,
+  exists,
+  joined,
+  setData,
+  takeEvents,
+  type TestClient,
+  TestReplica,
+} from '../replica-fixture.ts'
 import {
   askRead,
   multiReadRecord,
@@ -178,6 +186,32 @@ test('the scans of one request visit at most 16,384 nodes of a stored tree, howe
   assert.deepEqual(
     [errorOf(128, 2), errorOf(129, 2), errorOf(129, 0)],
     [0, ErrorCode.SystemError, 0],
+  )
+})
+
+test('filtered lists that visit many children and return none take turns with other reads', () => {
+  const world = new TestReplica({ keeperApi: true })
+  const other = world.connectedClient()
+  createAll(other, ['/p', ...numbered('/p/', 2_000)])
+  const reads = Array.from({ length: 20 }, () => ({ type: filteredList, path: '/p', filter: 2 }))
+  const clients = Array.from({ length: 10 }, () => world.connectedClient())
+  const receive = (client: TestClient, frame: Uint8Array): void =>
+    world.replica.received(client.connection, frame, 0, frame.length)
+  for (const client of clients)
+    receive(client, client.frame(OpCode.multiRead, multiReadRecord, reads))
+
+  const errors: number[] = []
+  for (let iteration = 0; iteration < 50; iteration++) {
+    receive(other, other.frame(OpCode.exists, readRecord, { type: OpCode.exists, path: '/p' }))
+    assert.deepEqual(other.takeErrors(), [ErrorCode.Ok])
+    const answered = clients.flatMap((client) => client.takeErrors())
+    assert.ok(answered.length <= 2, `${answered.length} multiReads in iteration ${iteration}`)
+    errors.push(...answered)
+    world.replica.turnEnded()
+  }
+  assert.deepEqual(
+    errors,
+    clients.map(() => ErrorCode.Ok),
   )
 })
 

@@ -100,6 +100,16 @@ describe('a standalone server', () => {
     assert.deepEqual(await run({ dataDir, dataLogDir: join(home, 'volume') }), [])
   })
 
+  it('refuses to start with a block of zeros in its log, and keeps the later records', async () => {
+    await run({ dataDir, dataLogDir }, (port) => write(port, 150))
+    const path = join(dataLogDir, 'version-2', 'log.1')
+    const damaged = readFileSync(path).fill(0, 4_096, 8_192)
+    assert.ok(damaged.includes('/n149'))
+    writeFileSync(path, damaged)
+    await assert.rejects(run({ dataDir, dataLogDir }), { code: 'RECOVERY_FAILED', exitCode: 3 })
+    assert.ok(readFileSync(path).equals(damaged))
+  })
+
   describe('without a durable mark', () => {
     it('warns at every start while the log volume is missing, although it has only snapshot.0', async () => {
       await runUnmarked({ dataDir, dataLogDir }, writeOnce)

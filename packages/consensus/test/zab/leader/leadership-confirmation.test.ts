@@ -115,6 +115,19 @@ describe('the confirmation of a leadership', () => {
     assert.deepEqual(confirmed, ['a'])
   })
 
+  test('precedes the commit of a later proposal, even if no ping has been answered', () => {
+    lastProposed = 7
+    ask('in a round')
+    confirmation.turnEnded()
+    ask('waiting for a round')
+    lastProposed = 8
+    ask('after the proposal')
+    confirmation.committing(7)
+    assert.deepEqual(confirmed, [])
+    confirmation.committing(8)
+    assert.deepEqual(confirmed, ['in a round', 'waiting for a round'])
+  })
+
   test('takes no answers of observers, nor of learners that do not serve yet', () => {
     handlers[0].isObserver = true
     handlers[1].phase = 'in-sync'
