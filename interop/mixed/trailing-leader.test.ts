@@ -7,6 +7,7 @@ import { ZooKeeper } from '@quorate/client'
 import { Conditions } from '../../bench/servers/conditions.ts'
 import { adminLogin, adminSettings } from '../../harness/admin-api.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { slowDiskWrapper } from '../../harness/slow-disk.ts'
 import { until } from '../../harness/wait.ts'
@@ -71,3 +72,49 @@ test('the admin API of a leader that trails a follower', { timeout: 120_000 }, a
     },
   )
 })
+
+test(
+  'distant servers resume sessions while a write cannot be committed',
+  { timeout: 120_000 },
+  async () => {
+    using conditions = new Conditions({ rttMs: 200 })
+    const stalls = { directory: scratchDirectory('stalls'), paths: '*/stalling/*' }
+    await using ensemble = await Ensemble.create({
+      wrapper: await slowDiskWrapper({ stalls }),
+      voters: ['quorate', 'quorate', 'quorate'],
+      configuration: ['tickTime=2000', 'syncLimit=30'],
+    })
+    const followers = [ensemble.member(1), ensemble.member(2)]
+    for (const follower of followers)
+      follower.configure('dataLogDir', join(scratchDirectory('log'), 'stalling'))
+    await separate(ensemble, conditions)
+    await ensemble.startInOrder([2, 3])
+    const leader = await ensemble.awaitLeader()
+    assert.equal(leader.id, 3)
+    await using writer = new ZooKeeper(leader.address, { timeout: 40_000 })
+    await until(async () => {
+      await writer.set('/', '')
+      return followers.every(({ id }) => leader.log().includes(`a round trip to server ${id} `))
+    })
+    const sessions = await Promise.all(
+      ensemble.members.map(({ port }) => RawSession.open(port, { timeOut: 40_000 })),
+    )
+
+    const flags = ['write', 'sync'].map((kind) => join(stalls.directory, kind))
+    for (const flag of flags) writeFileSync(flag, '')
+    let isCommitted = false
+    const written = writer.set('/', 'stalled').then(() => (isCommitted = true))
+    try {
+      for (const follower of followers) await follower.program.awaitOutput(/stalls in/)
+      for (const [at, session] of sessions.entries()) {
+        const resumed = await session.moveTo(ensemble.members[at]!.port)
+        resumed.abandon()
+        assert.equal(resumed.sessionId, session.sessionId)
+      }
+      assert.equal(isCommitted, false)
+    } finally {
+      for (const flag of flags) rmSync(flag)
+    }
+    await written
+  },
+)

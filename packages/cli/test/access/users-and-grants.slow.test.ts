@@ -14,6 +14,7 @@ import { startEnsemble } from '@quorate/testkit'
 import { ChildProgram } from '../../../../harness/child-program.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
+import { until } from '../../../../harness/wait.ts'
 import { quorate } from '../../src/commands.ts'
 import { runCommand } from '../command-run.ts'
 import { runTool } from '../tool-run.ts'
@@ -182,6 +183,40 @@ it('names the clients that a new user cuts off, and asks first on a terminal', a
   assert.doesNotMatch(await outcome('users'), /mail/)
   assert.equal(await answering('y\n'), 0)
   await assert.rejects(login('mail:present'), { code: 'AuthFailed' })
+})
+
+it('names the clients that a new user has cut off without a terminal', async () => {
+  await login('orders:present')
+  assert.match(
+    await outcome('users add orders'),
+    /^0 .*127\.0\.0\.1:\d+ +2 +digest:orders +cannot log in/s,
+  )
+})
+
+it('names the whole subject when only its common name is revoked', async () => {
+  await outcome('grants add x509:CN=orders,O=Example /orders --allow write')
+  assert.match(
+    await outcome('users revoke x509:CN=orders'),
+    /matches no grant.*Did you mean x509:CN=orders,O=Example\?/,
+  )
+})
+
+it('proposes a grant for a standby that has only held a watch since before the report', async (t) => {
+  t.after(() => outcome('grants mode off'))
+  await outcome('users add standby --password-file', fileWith('standby', 'x'))
+  const active = await login('admin:secret')
+  const lock = await active.create('/election/lock', '', { ephemeral: true, createParents: true })
+  const standby = await login('standby:x')
+  let isNotified = false
+  await standby.get(lock, { watch: () => void (isNotified = true) })
+
+  await outcome('grants mode report')
+  const report = await outcome('grants report')
+  const [, proposal] = /^quorate (grants add user:standby .*)/m.exec(report) ?? assert.fail(report)
+  assert.match(await outcome(proposal), /^0 /)
+  assert.match(await outcome('grants mode enforce'), /^0 /)
+  await active.close()
+  await until(() => isNotified)
 })
 
 it('saves a generated password privately, and never replaces or leaves a wrong file', async () => {

@@ -9,6 +9,7 @@ import { startServer } from '@quorate/testkit'
 import { sequenceMarker } from '@quorate/tree/internal'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { HistorySource } from '../../../data-tools/src/undo/history-source.ts'
+import { run as history } from '../../src/scripting/history-command.ts'
 import { run } from '../../src/undo/undo-command.ts'
 import { UndoWriter } from '../../../data-tools/src/undo/undo-writer.ts'
 import { BackedUpServer } from '../restore/backed-up-server.ts'
@@ -268,4 +269,16 @@ test('backups of another ensemble or another time are refused', async (t) => {
     '--from',
     other.directory,
   )
+})
+
+test('the history hides the value of a node that becomes private after its undo', async () => {
+  await zk.create('/orders/db', 'hunter2', { createParents: true })
+  await zk.delete('/orders', { recursive: true })
+  const flags = ['--server', server.connectString]
+  assert.equal((await runTool(run, ['/orders', '--deleted', '--yes', ...flags])).code, 0)
+  const isShown = async (...login: string[]) =>
+    (await runTool(history, ['/orders/db', ...flags, ...login])).output.includes('hunter2')
+  assert.equal(await isShown(), true)
+  await zk.setAcl('/orders/db', [of('app')])
+  assert.deepEqual([await isShown(), await isShown(...as('app'))], [false, true])
 })

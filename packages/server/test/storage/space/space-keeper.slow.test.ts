@@ -1,7 +1,8 @@
 /** Servers on real files, whose volumes are directories with a nominal size. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
 import { test, type TestContext } from 'node:test'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
@@ -9,7 +10,12 @@ import { until } from '../../../../../harness/wait.ts'
 import { thisMachine } from '../../../src/machine.ts'
 import { makeRoomFor } from '../../../src/storage/space/stopped-replicas.ts'
 import { LineLog } from '../../line-log.ts'
-import { standaloneConfig, startStandalone, temporaryDirectory } from '../../server-fixture.ts'
+import {
+  exposeMocks,
+  standaloneConfig,
+  startStandalone,
+  temporaryDirectory,
+} from '../../server-fixture.ts'
 
 const limits = { timeout: 120_000 }
 const mebibyte = 1_048_576
@@ -245,4 +251,47 @@ test('a server that a full disk has stopped keeps two snapshots', limits, async 
   await takeAllFromStopped(volume)
   assert.deepEqual(volume.snapshots, paths.slice(1))
   await restart()
+})
+
+test('the sparse logs of Apache ZooKeeper cause no shortage', limits, async (t) => {
+  const lines = 'autopurge.snapRetainCount=100'
+  const volume = new Volume()
+  volume.reportedMb = 500
+  const first = await start(t, lines, volume)
+  for (let count = 0; count < 40; count++) {
+    await first.client.setData('/', '')
+    await first.snapshot()
+  }
+  await first.server.stop()
+  for (const path of volume.files('version-2/log.*')) truncateSync(path, 64 * mebibyte + 16)
+  assert.ok(volume.usedMb > 2_000)
+  const { snapshots } = volume
+
+  const { client, log } = await start(t, lines, volume)
+  await client.setData('/', 'later')
+  const { readCount } = volume
+  await until(() => volume.readCount >= readCount + 4, { what: 'further measurements' })
+  assert.deepEqual(volume.snapshots.slice(0, snapshots.length), snapshots)
+  assert.deepEqual(
+    log.lines.filter(({ code }) => /DISK_LOW|RETENTION_SHORTENED|CHANGES_DROPPED/.test(code)),
+    [],
+  )
+})
+
+test('without free inodes, writes continue in the open log', limits, async (t) => {
+  const stats = { bavail: 64, bsize: mebibyte, files: 200, ffree: 100 }
+  t.mock.method(fs, 'statfs', async () => stats)
+  exposeMocks(t)
+  const volume = new Volume()
+  const { log, port } = await startStandalone(t, '', { dataDir: volume.directory })
+  await using client = await RawSession.open(port, { timeOut: 40_000 })
+  await client.create('/state', value)
+  const files = volume.files('version-2/{log,snapshot}.*')
+
+  stats.ffree = 0
+  await log.until('DISK_LOW', { where: ({ message }) => message.includes('no free inodes') })
+  // With free inodes, so much log would start a new log file and a snapshot on this volume.
+  for (let count = 0; count < 60; count++)
+    assert.equal((await client.setData('/state', value)).err, 0)
+  assert.deepEqual(volume.files('version-2/{log,snapshot}.*'), files)
 })
