@@ -47,14 +47,6 @@ export function released(check: string, firstPort: number): Check {
   }
 }
 
-/** @param firstPort the first of 200 ports that no other suite uses. The test kit uses the cases' default range. */
-export function cases(folder: string, firstPort: number, ...needs: readonly Need[]): Check {
-  return {
-    command: `QUORATE=quorate CHECK_PORTS=${firstPort}-${firstPort + 199} ../shared/cases/run "$PWD/../shared/cases/${folder}"`,
-    needs: ['shared', 'debian', ...needs],
-  }
-}
-
 interface Acceptance {
   readonly passed: number
   readonly skipped?: number
