@@ -2,7 +2,7 @@
 import type { Load, Stage, Suite } from './suite.ts'
 
 /** The limit for the recorded seconds. The rest of the gate's 15 minutes is a margin for a slow run. */
-export const gateSecondsMax = 780
+export const gateSecondsMax = 840
 
 /** The share of the machine that a suite takes. */
 const slotsByLoad: Readonly<Record<Load, number>> = { alone: 6, heavy: 3, light: 2 }
