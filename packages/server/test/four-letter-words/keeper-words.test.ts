@@ -88,6 +88,8 @@ describe('the words of ClickHouse Keeper', { timeout: 60_000, concurrency: true 
   it('report the log positions, and survive a missing directory', async (t) => {
     const { port, dataDir } = await startStandalone(t, all)
     await (await RawSession.open(port)).close()
+    // If the disk is slow to list the files, the reply has the figures of the previous listing.
+    await until(async () => (await values(port, 'lgif'))['first_log_idx'] !== 0)
     assert.equal(
       await ask(port, 'lgif'),
       'first_log_idx\t1\nfirst_log_term\t0\nlast_log_idx\t2\nlast_log_term\t0\nlast_committed_log_idx\t2\nleader_committed_log_idx\t2\ntarget_committed_log_idx\t2\nlast_snapshot_idx\t0\n',
