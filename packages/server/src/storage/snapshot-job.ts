@@ -2,11 +2,14 @@
 import type { SnapshotWriter, StepLimits } from '@quorate/log'
 import type { SnapshotPacer } from './snapshot-pacer.ts'
 
+/** Resolves when the job may continue, or with the error that ends it. */
+type Admission = Promise<Error | undefined>
+
 export class SnapshotJob {
   readonly #writer: SnapshotWriter
   readonly #ended: (error: Error | undefined) => void
   readonly #pacer: SnapshotPacer | undefined
-  readonly #admit: (() => Promise<Error | undefined> | undefined) | undefined
+  readonly #admit: (() => Admission | undefined) | undefined
   #isStopped = false
   #isStepping = false
 
@@ -19,12 +22,25 @@ export class SnapshotJob {
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admit?: () => Promise<Error | undefined> | undefined,
+    admit?: () => Admission | undefined,
+  )
+  /** @deprecated Pass a function that returns the promise. */
+  constructor(
+    writer: SnapshotWriter,
+    ended: (error: Error | undefined) => void,
+    pacer?: SnapshotPacer,
+    admission?: Admission,
+  )
+  constructor(
+    writer: SnapshotWriter,
+    ended: (error: Error | undefined) => void,
+    pacer?: SnapshotPacer,
+    admit?: (() => Admission | undefined) | Admission,
   ) {
     this.#writer = writer
     this.#ended = ended
     this.#pacer = pacer
-    this.#admit = admit
+    this.#admit = typeof admit === 'object' ? () => admit : admit
     this.#requestStep()
   }
 

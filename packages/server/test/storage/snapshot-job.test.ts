@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { basename } from 'node:path'
 import { it } from 'node:test'
 import { MemoryDisk, recover, SnapshotWriter, versionDirectory } from '@quorate/log'
 import { type SnapshotImage, Tree } from '@quorate/tree'
@@ -62,6 +63,32 @@ it('a snapshot is aborted even if closing its file reports a full disk, as on NF
   while (disk.openCount === 0) await turnEnd()
   job.stop()
   await turnEnd()
+  assert.deepEqual(disk.list(directory), [])
+})
+
+it('a job waits for an admission that is given as a promise, as in 0.7.0', async () => {
+  const disk = new MemoryDisk()
+  const directory = versionDirectory('/d')
+  const writer = new SnapshotWriter(disk, directory, newTree().openImage())
+  const admission = Promise.withResolvers<undefined>()
+  const ended = Promise.withResolvers<Error | undefined>()
+  const job = new SnapshotJob(writer, ended.resolve, undefined, admission.promise)
+  await turnEnd()
+  assert.deepEqual(disk.list(directory), [])
+  admission.resolve(undefined)
+  assert.ifError(await ended.promise)
+  assert.deepEqual(disk.list(directory), [basename(job.path)])
+})
+
+it('a job ends with the error of an admission that is given as a promise', async () => {
+  const disk = new MemoryDisk()
+  const directory = versionDirectory('/d')
+  const writer = new SnapshotWriter(disk, directory, newTree().openImage())
+  const refusal = new Error('The disk is full.')
+  const ended = new Promise(
+    (resolve) => void new SnapshotJob(writer, resolve, undefined, Promise.resolve(refusal)),
+  )
+  assert.equal(await ended, refusal)
   assert.deepEqual(disk.list(directory), [])
 })
 
