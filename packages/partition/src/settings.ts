@@ -1,4 +1,4 @@
 /** What a server needs to read its configuration, without loading the rest of this package. */
-export * from './model/settings.ts'
-export * from './model/unit-patterns.ts'
-export * from './partition-error.ts'
+export { groupCountMax, partitionDefaults, type PartitionSettings } from './model/settings.ts'
+export { patternCountMax, patternLengthMax, UnitPatterns } from './model/unit-patterns.ts'
+export { PartitionError } from './partition-error.ts'

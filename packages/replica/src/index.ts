@@ -1,33 +1,62 @@
 /** The public API of @quorate/replica. */
 export { ClientConnection } from './connection/client-connection.ts'
-export type * from './audit/audit-event.ts'
-export type * from './sessions/service-observer.ts'
-export type * from './hold/release-reason.ts'
+export type { AuditEvent, AuditOperation, AuditSink } from './audit/audit-event.ts'
+export type {
+  AnsweredRequest,
+  Disconnection,
+  ServiceObserver,
+  SessionEnding,
+  SessionHolder,
+} from './sessions/service-observer.ts'
+export type { ReleaseReason } from './hold/release-reason.ts'
 export type { SessionPasswords } from './sessions/session-passwords.ts'
-export * from './driver-port.ts'
-export * from './monitoring/histogram.ts'
-export * from './monitoring/inspection.ts'
+export type { ClientLink, ReplicaReport } from './driver-port.ts'
+export { Histogram, type HistogramView } from './monitoring/histogram.ts'
+export type {
+  ConnectionView,
+  Counters,
+  LatencyView,
+  ServerView,
+  SessionIdsByExpiry,
+  SessionsView,
+  WatchesView,
+} from './monitoring/inspection.ts'
 export type { RequestKind, RequestLatenciesView } from './monitoring/request-latencies.ts'
 export type { Replayed } from './persistence/snapshot-schedule.ts'
-export * from './replica-options.ts'
+export {
+  replicaDefaults,
+  type ReplicaOptions,
+  type SaslOptions,
+  type SessionAttempt,
+} from './replica-options.ts'
 export { TransientMap } from './collections/transient-map.ts'
 export type { DiskStorage, HistorySettings } from './composition/disk-storage.ts'
 export type { ReplicaInspection } from './composition/replica-inspection.ts'
-export * from './composition/server-driver.ts'
-export * from './composition/server-replica.ts'
+export {
+  DriverClock,
+  type HistoryObserver,
+  type PeerDriver,
+  type ServerDriver,
+  type TermObserver,
+} from './composition/server-driver.ts'
+export {
+  type MemberState,
+  ServerReplica,
+  type ServerReplicaParts,
+} from './composition/server-replica.ts'
 export type { EnsembleParts } from './member/ensemble-deployment.ts'
-export * from './persistence/disk-history.ts'
-export * from './persistence/diskless-history.ts'
-export type * from './persistence/stored/store-options.ts'
+export { DiskHistory, type DiskHistoryOptions } from './persistence/disk-history.ts'
+export { DisklessHistory } from './persistence/diskless-history.ts'
+export type { StoreOptions, StoreStatus } from './persistence/stored/store-options.ts'
 export type { JournalSettings } from './compat/journal-settings.ts'
-export type * from './group/leader-rules.ts'
-export type * from './group/group-mode.ts'
-export type * from './group/group-service.ts'
-export type * from './group/lane-port.ts'
+export type { GroupLeader, LaneClaim, LeaderRules, PrepareTxn } from './group/leader-rules.ts'
+export type { GroupMode } from './group/group-mode.ts'
+export type { GroupService, MemberChange, ResumedSession } from './group/group-service.ts'
+export type { LanePort } from './group/lane-port.ts'
 export { Queue } from './collections/queue.ts'
 export { ReplyBuffers } from './front/reply-buffers.ts'
-export * from './front/silent-connections.ts'
-export * from './front/unread-output.ts'
+export { type HeardConnection, SilentConnections } from './front/silent-connections.ts'
+export { type UnreadConnection, UnreadOutput } from './front/unread-output.ts'
 export { Latency } from './monitoring/latency.ts'
 export { RequestLatencies } from './monitoring/request-latencies.ts'
 export type { ReplicaDriver } from './compat/driver-history.ts'

@@ -1,6 +1,60 @@
 /** The public API of the server package. */
-export * from '@quorate/config'
-export * from '@quorate/security'
+export {
+  type AdminConfig,
+  type CfgEntry,
+  type ConfigArea,
+  ConfigError,
+  type ConfigErrorCode,
+  type ConfigFile,
+  type ConfigKey,
+  configKeys,
+  type ConfigNotice,
+  type ConfigSources,
+  decodeConfigText,
+  describeKind,
+  type EffectiveSetting,
+  type EnrolmentConfig,
+  type EnsembleConfig,
+  type JoinConfig,
+  type MetricsPortConfig,
+  type ObserverRange,
+  parseJvmFlags,
+  parseMyId,
+  parseObserverRange,
+  parseZooCfg,
+  type PartitionConfig,
+  readConfigFile,
+  resolveConfig,
+  type ResolvedConfig,
+  type ServerConfig,
+  type StorageConfig,
+  type StorageMode,
+  storageModes,
+  suggestChoice,
+  type SystemProperty,
+  usesHttp,
+  type ValueKind,
+} from '@quorate/config'
+export {
+  type CertificateOptions,
+  decodeJaas,
+  describeTlsError,
+  DevelopmentCa,
+  digestCredentialsOf,
+  fileBytesMax,
+  type IssuedCertificate,
+  type IssueOptions,
+  type JaasFile,
+  type JaasModule,
+  type JaasProperties,
+  jaasSection,
+  type JaasSection,
+  kerberosModuleOf,
+  parseJaas,
+  readJaasFile,
+  readTlsClientOptions,
+  type TlsClientSettings,
+} from '@quorate/security'
 // For tools that read the files of a membership store.
 export {
   type Member,
@@ -35,7 +89,16 @@ export { notServing } from './four-letter-words/answer.ts'
 export { type AutopilotReport, autopilotReport } from './four-letter-words/autopilot-word.ts'
 export { javaSocketAddress, lastOperationName } from './four-letter-words/connection-words.ts'
 export { javaAverage } from './four-letter-words/java-text.ts'
-export * from './four-letter-words/probe-member.ts'
+export {
+  askWord,
+  type MemberProbe,
+  parseSrvr,
+  probeMember,
+  type ProbeOptions,
+  type ServingMember,
+  type WordAnswer,
+  zxidLag,
+} from './four-letter-words/probe-member.ts'
 export { monitorValues } from './four-letter-words/server-words.ts'
 export { makeDurableDirectory } from './disk/durable-directory.ts'
 export { nativeDecompressor } from './platform/native-gzip.ts'
@@ -65,7 +128,20 @@ export {
   hardStateFileName,
   memberHardState,
 } from '@quorate/consensus'
-export * from './storage/data-engine.ts'
+export {
+  conversionFileName,
+  type DataEngine,
+  type EngineMarker,
+  engineMarkerText,
+  readDataEngine,
+  readEngineMarker,
+  readRestoreMarker,
+  readSmallFile,
+  readStoredEngine,
+  rejoinAdvice,
+  writeEngineMarker,
+  writeRestoreMarker,
+} from './storage/data-engine.ts'
 export { logMarkerPath, logMarkerText } from './storage/log-marker.ts'
 export { removeScratchStores, ScratchStore } from './storage/scratch-store.ts'
 export { SnapshotJob } from './storage/snapshot-job.ts'
@@ -82,15 +158,20 @@ export {
 } from './storage/tree-stores.ts'
 export { storeDirectoryOf } from './storage/rocksdb/store-files.ts'
 // For `quorate leave`.
-export * from './join/open-leave.ts'
+export {
+  type JoinEndpoint,
+  type LeaveTarget,
+  openJoinEndpoint,
+  openLeaveTarget,
+} from './join/open-leave.ts'
 // For the admin server.
 export { RateLimitedLog } from './logging/rate-limited-log.ts'
 export type { Transfer } from './maintenance/leadership.ts'
 export type { DrainStatus, Maintenance } from './maintenance/maintenance.ts'
-export * from './maintenance/maintenance-error.ts'
+export { MaintenanceError, type MaintenanceErrorCode } from './maintenance/maintenance-error.ts'
 export type { ServerOperations } from './monitoring/server-operations.ts'
 export { listeningHost } from './network/addresses.ts'
 export { plainAddress } from '@quorate/client/internal'
 export type { HttpsAcceptor } from '@quorate/security/tls'
 export type { ServerMetrics, ServingMetrics } from './monitoring/server-metrics.ts'
-export * from './compat/start-server-alone.ts'
+export { startServerAlone } from './compat/start-server-alone.ts'

@@ -42,16 +42,32 @@ export { isUndeletable } from './prepare/reserved-paths.ts'
 export { isCreate, WriteRequest } from './prepare/write-request.ts'
 export type { PathSpan } from './prepare/sequential-path.ts'
 export type { SessionEnd } from './sessions/session-ends.ts'
-export * from './snapshot/snapshot-image.ts'
+export type { DigestHalves, SnapshotImage, TreeLoader } from './snapshot/snapshot-image.ts'
 export { Tree, type TreeOptions, type TxnRecorder } from './tree.ts'
 export { TreeError, type TreeErrorCode } from './tree-error.ts'
 export type { TxnResult } from './apply/txn-result.ts'
 export { type Watcher, type WatchKind, WatchTable } from './watches/watch-table.ts'
-export * from './stored/ports/key-order.ts'
-export * from './stored/ports/key-value-store.ts'
+export { compareKeys, keyAfter, prefixRange, scanAll } from './stored/ports/key-order.ts'
+export {
+  type ExportedFiles,
+  type FilePiece,
+  keyLengthMax,
+  type KeyRange,
+  type KeyValue,
+  type KeyValueReader,
+  type KeyValueStore,
+  type KeyValueView,
+  type StoreDone,
+  type StoreStatistics,
+  type StoreWriteOptions,
+  WriteBatch,
+} from './stored/ports/key-value-store.ts'
 export type { StoreOperation } from './stored/ports/memory-store.ts'
-export * from './stored/ports/memory-store-directory.ts'
-export type * from './stored/ports/store-directory.ts'
+export {
+  MemoryStoreDirectory,
+  type MemoryStoreOptions,
+} from './stored/ports/memory-store-directory.ts'
+export type { ImportedFiles, StoreDirectory } from './stored/ports/store-directory.ts'
 export {
   readTreeRecord,
   storedFormatVersion,

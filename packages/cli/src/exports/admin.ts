@@ -1,6 +1,6 @@
 /** `quorate/admin`: everything that `@quorate/admin` exports. */
 import { warnOfUnsupportedNode } from './node-version-warning.ts'
 
-export * from '@quorate/admin'
+export { type AdminOptions, type RunningAdmin, startAdmin } from '@quorate/admin'
 
 warnOfUnsupportedNode()

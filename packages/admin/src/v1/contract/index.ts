@@ -1,23 +1,235 @@
 /** The schemas and types of the JSON API. */
 export type { HttpErrorCode } from '../../http-error.ts'
-export * from './access.ts'
-export * from './autopilot.ts'
-export * from './backups.ts'
-export * from './changes.ts'
-export * from './ensemble.ts'
-export * from './series.ts'
-export * from './sessions.ts'
-export { type ServerSettings, serverSettingsSchema } from './settings.ts'
-export * from './timeline.ts'
-export * from './errors.ts'
-export * from './identity.ts'
-export * from './locks.ts'
-export * from './maintenance.ts'
-export * from './nodes.ts'
-export * from './partitions.ts'
-export * from './scalars.ts'
-export * from './search.ts'
-export * from './traffic.ts'
-export * from './tree-usage.ts'
-export * from './undo.ts'
-export * from './watch.ts'
+export {
+  type Access,
+  type AccessChange,
+  accessChangeSchema,
+  type AccessGrant,
+  accessGrantSchema,
+  type AccessImpact,
+  type AccessMode,
+  type AccessRefusal,
+  accessRefusalSchema,
+  type AccessReport,
+  accessReportSchema,
+  accessSchema,
+  type AccessUser,
+  type AffectedClient,
+  affectedClientSchema,
+  type GrantKey,
+  grantKeySchema,
+  type GrantProposal,
+  type ModeSetting,
+  modeSettingSchema,
+  type NewUser,
+  newUserSchema,
+  type Revocation,
+  type RevocationKey,
+  revocationKeySchema,
+  revocationSchema,
+  type UserChange,
+  userChangeSchema,
+  type UserRemoval,
+  userRemovalSchema,
+} from './access.ts'
+export {
+  type Autopilot,
+  type AutopilotDecision,
+  autopilotDecisionSchema,
+  type AutopilotMember,
+  autopilotMemberSchema,
+  autopilotSchema,
+  parseAutopilot,
+} from './autopilot.ts'
+export { type Backups, backupsSchema } from './backups.ts'
+export {
+  type ChangeEvent,
+  changeEventSchema,
+  changesHeadersSchema,
+  type ChangesQuery,
+  changesQuerySchema,
+  historyEntriesPerPageMax,
+  type HistoryEntry,
+  historyEntrySchema,
+  type HistoryQuery,
+  historyQuerySchema,
+  type NodeHistory,
+  nodeHistorySchema,
+} from './changes.ts'
+export {
+  type Ensemble,
+  type EnsembleMember,
+  ensembleMemberSchema,
+  ensembleSchema,
+  type MemberRole,
+  memberRoleSchema,
+} from './ensemble.ts'
+export {
+  type MemberLoad,
+  type Series,
+  seriesQuerySchema,
+  type SeriesSample,
+  seriesSampleSchema,
+  seriesSchema,
+} from './series.ts'
+export {
+  type Session,
+  type SessionDetail,
+  sessionDetailSchema,
+  type SessionEnd,
+  type SessionEndCause,
+  sessionEndCauseSchema,
+  sessionEndSchema,
+  type SessionPage,
+  sessionPageSchema,
+  sessionParamsSchema,
+  sessionSchema,
+  sessionsQuerySchema,
+  type SessionWatch,
+  sessionWatchSchema,
+} from './sessions.ts'
+export {
+  type Election,
+  electionSchema,
+  type LargeDelete,
+  largeDeleteSchema,
+  type MembershipChange,
+  membershipChangeSchema,
+  type RoleSpan,
+  roleSpanSchema,
+  type Stall,
+  stallSchema,
+  type Timeline,
+  timelineSchema,
+} from './timeline.ts'
+export { type TreeErrorCode, treeErrorStatuses } from './errors.ts'
+export { type WhoAmI, whoAmISchema } from './identity.ts'
+export {
+  type Lock,
+  type LockContender,
+  lockContenderSchema,
+  type LockList,
+  lockListSchema,
+  lockSchema,
+  type LocksQuery,
+  locksQuerySchema,
+} from './locks.ts'
+export {
+  type Drain,
+  drainBodySchema,
+  drainSchema,
+  type Reload,
+  reloadOutcomeSchema,
+  reloadSchema,
+  type Transfer,
+  transferBodySchema,
+  transferSchema,
+} from './maintenance.ts'
+export {
+  type AclEntry,
+  aclEntrySchema,
+  type Child,
+  type ChildNames,
+  childNamesPerPageMax,
+  type ChildNamesQuery,
+  childNamesQuerySchema,
+  childNamesSchema,
+  type ChildrenPage,
+  childrenPageSchema,
+  childrenPerPageMax,
+  type ChildrenQuery,
+  childrenQuerySchema,
+  childSchema,
+  type CreateNodeBody,
+  createNodeBodySchema,
+  createNodeQuerySchema,
+  deletedDescendantsMax,
+  type DeletedNodes,
+  deletedNodesSchema,
+  type DeleteNodeQuery,
+  deleteNodeQuerySchema,
+  type NodeAcl,
+  nodeAclSchema,
+  type NodeQuery,
+  nodeQuerySchema,
+  type NodeStat,
+  type NodeState,
+  nodeStateSchema,
+  type NodeValue,
+  type Permission,
+  permissionSchema,
+  type SetAclBody,
+  setAclBodySchema,
+  type SetValueBody,
+  setValueBodySchema,
+  statSchema,
+  type TreeNode,
+  treeNodeSchema,
+  valueSchema,
+  type WrittenNode,
+  writtenNodeSchema,
+} from './nodes.ts'
+export {
+  type PartitionDecision,
+  partitionDecisionSchema,
+  type PartitionGroup,
+  partitionGroupSchema,
+  partitionMoveBodySchema,
+  type PartitionPlace,
+  partitionPlaceSchema,
+  type Partitions,
+  partitionsSchema,
+  type PartitionUnit,
+  type PartitionUnitPage,
+  partitionUnitPageSchema,
+  partitionUnitSchema,
+  partitionUnitsQuerySchema,
+} from './partitions.ts'
+export { pathSchema, queryBoolean, queryInteger, sessionIdSchema, zxidSchema } from './scalars.ts'
+export {
+  type Scan,
+  scanSchema,
+  type SearchMatch,
+  searchMatchSchema,
+  type SearchQuery,
+  searchQuerySchema,
+  type SearchResult,
+  searchResultSchema,
+} from './search.ts'
+export {
+  type BusyClient,
+  type BusyPath,
+  type LimitInUse,
+  type LimitList,
+  limitListSchema,
+  type LimitSetting,
+  limitSettingSchema,
+  type LimitSubject,
+  limitSubjectSchema,
+  type StoredLimit,
+  storedLimitSchema,
+  type Traffic,
+  type TrafficQuery,
+  trafficQuerySchema,
+  type TrafficRates,
+  trafficSchema,
+} from './traffic.ts'
+export {
+  type SubtreeUsage,
+  subtreeUsageSchema,
+  type TreeUsage,
+  type TreeUsageQuery,
+  treeUsageQuerySchema,
+  treeUsageSchema,
+} from './tree-usage.ts'
+export { type Undo, type UndoQuery, undoQuerySchema, undoSchema, undoTargetSchema } from './undo.ts'
+export {
+  endEventSchema,
+  type NodeChange,
+  nodeChangeSchema,
+  type WatchBody,
+  watchBodySchema,
+  watchedPathsMax,
+  type WatchEvent,
+  watchEventSchema,
+} from './watch.ts'
