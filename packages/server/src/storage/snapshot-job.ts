@@ -3,13 +3,13 @@ import type { SnapshotWriter, StepLimits } from '@quorate/log'
 import type { SnapshotPacer } from './snapshot-pacer.ts'
 
 /** Resolves when the job may continue, or with the error that ends it. */
-type Admission = Promise<Error | undefined>
+type StepAdmission = Promise<Error | undefined>
 
 export class SnapshotJob {
   readonly #writer: SnapshotWriter
   readonly #ended: (error: Error | undefined) => void
   readonly #pacer: SnapshotPacer | undefined
-  readonly #admit: (() => Admission | undefined) | undefined
+  readonly #admit: (() => StepAdmission | undefined) | undefined
   #isStopped = false
   #isStepping = false
 
@@ -22,20 +22,20 @@ export class SnapshotJob {
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admit?: () => Admission | undefined,
+    admit?: () => StepAdmission | undefined,
   )
   /** @deprecated Pass a function that returns the promise. */
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admission?: Admission,
+    admission?: StepAdmission,
   )
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
     pacer?: SnapshotPacer,
-    admit?: (() => Admission | undefined) | Admission,
+    admit?: (() => StepAdmission | undefined) | StepAdmission,
   ) {
     this.#writer = writer
     this.#ended = ended
