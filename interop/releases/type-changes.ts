@@ -5,6 +5,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import ts from 'typescript'
+import { isClass, isForeign, isObject, isRequired, TypeKinds } from './type-kinds.ts'
 
 interface Pair<T> {
   readonly before: T
@@ -62,6 +63,7 @@ function entryPoints(packages: string): Map<string, string> {
 class TypeComparison {
   readonly changes = new Set<string>()
   readonly #checker: ts.TypeChecker
+  readonly #kinds: TypeKinds
   readonly #seenByMaker = {
     user: new Map<object, Set<object>>(),
     quorate: new Map<object, Set<object>>(),
@@ -69,6 +71,7 @@ class TypeComparison {
 
   constructor(checker: ts.TypeChecker) {
     this.#checker = checker
+    this.#kinds = new TypeKinds(checker)
   }
 
   modules(files: Pair<ts.SourceFile>): void {
@@ -106,6 +109,7 @@ class TypeComparison {
   }
 
   #types(given: Pair<ts.Type>, place: string, maker: Maker): void {
+    if (!this.#fits(given, maker)) return void this.changes.add(`${place} has another type`)
     const types = both(given, (type) => type.getNonNullableType())
     const { before, after } = types
     if (before === after) return
@@ -116,20 +120,48 @@ class TypeComparison {
     }
     if (!this.#isNew(types, maker)) return
     const symbol = before.aliasSymbol ?? before.getSymbol()
-    const isForeign = symbol?.declarations?.[0]?.getSourceFile().isDeclarationFile === true
     const name =
-      symbol === undefined || isForeign || !/^[A-Z]/.test(symbol.name) ? place : symbol.name
+      symbol === undefined || isForeign(symbol) || !/^[A-Z]/.test(symbol.name) ? place : symbol.name
     if (before.isUnion() || after.isUnion())
       return this.#unions(types, before.aliasSymbol ? `${name}.*` : name, maker)
     if (!isObject(before) || !isObject(after)) return
     const lists = both(types, (type) => (type as ts.TypeReference).typeArguments ?? [])
     for (const each of zip(lists)) this.#types(each, name, maker)
-    if (isForeign && before.aliasSymbol === undefined) return
+    if (isForeign(symbol) && before.aliasSymbol === undefined) return
     this.#members(types, name, isClass(before) ? 'quorate' : maker)
-    for (const each of zip(
+    this.#overloads(
       both(types, (type) => [...type.getCallSignatures(), ...type.getConstructSignatures()]),
-    ))
-      this.#signatures(each, name, maker)
+      name,
+      maker,
+    )
+  }
+
+  /** Quorate must accept each value that a program made before, and may return no other kind of value than before. */
+  #fits({ before, after }: Pair<ts.Type>, maker: Maker): boolean {
+    return maker === 'user'
+      ? this.#kinds.fits({ given: before, expected: after, comparesLiterals: true })
+      : // A union may gain members, which the upgrade notes list.
+        this.#kinds.fits({ given: after, expected: before, comparesLiterals: false })
+  }
+
+  /** Compares each signature with the overload that takes its parameters, which may have moved. */
+  #overloads(signatures: Pair<readonly ts.Signature[]>, name: string, maker: Maker): void {
+    for (const [at, before] of signatures.before.entries()) {
+      const candidates = [...signatures.after.slice(at), ...signatures.after.slice(0, at)]
+      const after =
+        candidates.find((each) => this.#takesParameters({ before, after: each }, maker)) ??
+        candidates[0]
+      if (after !== undefined) this.#signatures({ before, after }, name, maker)
+    }
+  }
+
+  #takesParameters(signatures: Pair<ts.Signature>, maker: Maker): boolean {
+    return zip(both(signatures, ({ parameters }) => parameters)).every((parameters) =>
+      this.#fits(
+        both(parameters, (symbol) => this.#checker.getTypeOfSymbol(symbol)),
+        opposite(maker),
+      ),
+    )
   }
 
   /** The instances of a generic type count as one, because its methods can lead to new instances without end. */
@@ -181,7 +213,12 @@ class TypeComparison {
         this.changes.add(`${name} is optional`)
       else if (maker === 'user' && !isRequired(before) && isRequired(after))
         this.changes.add(`${name} is required`)
-      if (before !== undefined && after !== undefined) this.#values({ before, after }, name, maker)
+      if (before === undefined || after === undefined) continue
+      this.#types(
+        both({ before, after }, (each) => this.#checker.getTypeOfSymbol(each).getNonNullableType()),
+        name,
+        maker,
+      )
     }
   }
 
@@ -207,8 +244,10 @@ class TypeComparison {
         ).length,
     )
     if (counts.after > counts.before) this.changes.add(`${name} needs more arguments`)
+    const countsMax = both(signatures, ({ parameters }) => parameters.length)
+    if (countsMax.after < countsMax.before) this.changes.add(`${name} takes fewer arguments`)
     for (const each of zip(both(signatures, ({ parameters }) => parameters)))
-      this.#values(each, `${name}(${each.before.name})`, maker === 'user' ? 'quorate' : 'user')
+      this.#values(each, `${name}(${each.before.name})`, opposite(maker))
     this.#types(
       both(signatures, (each) => each.getReturnType()),
       `${name}()`,
@@ -217,18 +256,9 @@ class TypeComparison {
   }
 }
 
-function isClass(type: ts.Type): boolean {
-  return ((type.getSymbol()?.flags ?? 0) & ts.SymbolFlags.Class) !== 0
-}
-
-function isObject(type: ts.Type): boolean {
-  return type.isIntersection()
-    ? type.types.every(isObject)
-    : (type.flags & ts.TypeFlags.Object) !== 0
-}
-
-function isRequired(member: ts.Symbol | undefined): boolean {
-  return member !== undefined && (member.flags & ts.SymbolFlags.Optional) === 0
+/** The maker of the arguments of a function. */
+function opposite(maker: Maker): Maker {
+  return maker === 'user' ? 'quorate' : 'user'
 }
 
 function both<T, Result>({ before, after }: Pair<T>, map: (value: T) => Result): Pair<Result> {

@@ -1,6 +1,13 @@
 /** Uses of exported types that compiled with a release. `types.test.ts` compiles them with this checkout. */
+import type { SnapshotWriter } from '@quorate/log'
 import type { CallName, Calls, Groups, Outcome } from '@quorate/partition'
-import type { DiskStorage, JournalSettings } from '@quorate/replica'
+import type {
+  ClientConnection,
+  DiskStorage,
+  JournalSettings,
+  ServiceObserver,
+} from '@quorate/replica'
+import { SnapshotJob } from '@quorate/server'
 
 // With 0.5.0.
 export const settings: JournalSettings = {
@@ -22,6 +29,10 @@ export function counts(countsByCall: Record<EarlierName, number>): Record<CallNa
   return countsByCall
 }
 
+export function observer(slow: Set<ClientConnection>): Pick<ServiceObserver, 'requestSlow'> {
+  return { requestSlow: (connection: ClientConnection) => void slow.add(connection) }
+}
+
 // With 0.6.0.
 export const tuned: JournalSettings = {
   ...settings,
@@ -35,7 +46,15 @@ export function readSubtree(groups: Groups, args: Calls['readSubtreeHistory']['a
   groups.call(0, 'readSubtreeHistory', args, () => {})
 }
 
-// With both.
+// With 0.7.0.
+export function admittedJob(
+  writer: SnapshotWriter,
+  admission?: Promise<Error | undefined>,
+): SnapshotJob {
+  return new SnapshotJob(writer, () => {}, undefined, admission)
+}
+
+// With 0.5.0 and 0.6.0.
 export function forwarding(groups: Groups): Pick<Groups, 'call'> {
   return {
     call<Name extends CallName>(

@@ -1,12 +1,17 @@
 /** Programs that compiled with an earlier release still compile. */
 import assert from 'node:assert/strict'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { packagesAt } from '../../harness/earlier-release.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { runProgram } from '../../harness/run-program.ts'
-import { commitsByRelease, type Release } from './differences.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { commitsByRelease } from './differences.ts'
 import { typeChanges } from './type-changes.ts'
+
+const comparedCommitsByRelease = { ...commitsByRelease, '0.8.0': '4f1b63d4' }
+type Release = keyof typeof comparedCommitsByRelease
 
 const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
   '0.5.0': [
@@ -23,6 +28,11 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
     'SharedResources.watchTable is required',
     // Only a server can construct its operations, which hold instances of private classes.
     'ServerOperations.admission.counters.denied is required',
+    // They take the base class `FrontConnection`. An implementation for 0.5.0 still compiles, as `typed-program.ts` shows.
+    'ConnectionHost.eventSent(connection) has another type',
+    'ConnectionHost.outputAppeared(connection) has another type',
+    'ConnectionHost.outputGrew(connection) has another type',
+    'ServiceObserver.requestSlow(connection) has another type',
     // The tree is the caller, and a recorder may ignore the argument.
     'TxnRecorder.txnStarting needs more arguments',
   ],
@@ -40,16 +50,76 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
     'Reading.access.usesKerberos is required',
   ],
   '0.7.0': [],
+  '0.8.0': [
+    // Only the unsupported `tracer` members reach this type. Traces must not contain session IDs.
+    'TracedClient.remotePort is required',
+    'TracedClient.sessionId is missing',
+  ],
 }
 
-for (const [release, commit] of Object.entries(commitsByRelease))
-  test(`the public types of ${release} have lost no member, and gained no required one`, async () => {
+for (const [release, commit] of Object.entries(comparedCommitsByRelease))
+  test(`the public types of ${release} have changed only in compatible ways`, async () => {
     const changes = typeChanges({
       before: await packagesAt(commit),
       after: join(repositoryRoot, 'packages'),
     })
     assert.deepEqual(changes, acceptedByRelease[release as Release].toSorted())
   })
+
+/** @returns a `packages` directory with one package, which has these declarations */
+function packagesWith(declarations: readonly string[]): string {
+  const packages = scratchDirectory('types')
+  const manifest = { name: 'sample', type: 'module', exports: { '.': { source: './index.ts' } } }
+  mkdirSync(join(packages, 'sample'))
+  writeFileSync(join(packages, 'sample/package.json'), JSON.stringify(manifest))
+  const source = declarations.map((each) => `export declare ${each}\n`).join('')
+  writeFileSync(join(packages, 'sample/index.ts'), source)
+  return packages
+}
+
+function changesOf(pairs: readonly (readonly [before: string, after: string])[]): string[] {
+  return typeChanges({
+    before: packagesWith(pairs.map(([before]) => before)),
+    after: packagesWith(pairs.map(([, after]) => after)),
+  })
+}
+
+test('the comparison reports changed types of parameters, options and results', () => {
+  const changes = changesOf([
+    [
+      'class Job { constructor(admit?: Promise<void>) }',
+      'class Job { constructor(admit?: () => Promise<void>) }',
+    ],
+    ['interface Options { ms?: number }', 'interface Options { ms?: string }'],
+    ['function count(): number', 'function count(): number | undefined'],
+    ['function list(paths: string[]): void', 'function list(paths: number[]): void'],
+    ["function open(mode: 'r' | 'w'): void", "function open(mode: 'r'): void"],
+    ['function stop(force?: boolean): void', 'function stop(): void'],
+    ['function wait(ms: number): void', 'function wait(ms: { value: number }): void'],
+  ])
+  assert.deepEqual(changes, [
+    'Job(admit) has another type',
+    'Options.ms has another type',
+    'count() has another type',
+    'list(paths) has another type',
+    'open(mode) has another type',
+    'stop takes fewer arguments',
+    'wait(ms) has another type',
+  ])
+})
+
+test('the comparison accepts wider parameters, new overloads and new members of unions', () => {
+  const changes = changesOf([
+    [
+      'class Job { constructor(admit?: Promise<void>) }',
+      'class Job { constructor(admit?: () => void); constructor(admit?: Promise<void>) }',
+    ],
+    ['function list(paths: string[]): void', 'function list(paths: Iterable<string>): number'],
+    ["function open(mode: 'r'): void", "function open(mode: 'r' | 'w', size?: number): void"],
+    ["function role(): 'leader'", "function role(): 'leader' | 'observer'"],
+  ])
+  assert.deepEqual(changes, [])
+})
 
 test('uses of types from each release compile with the built declarations', async () => {
   const flags = '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext'
