@@ -46,6 +46,7 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
 
   tests: () => [
     ['tests', 175, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
+    ['api-report', 15, 'light', { command: 'npm run -s generate -- --api --check' }],
     ['released/api', 35, 'light', released('check-api', 32_100)],
     ['released/data', 100, 'light', released('check-data', 32_200)],
   ],

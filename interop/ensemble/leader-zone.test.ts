@@ -48,7 +48,7 @@ async function withSlowDisk(fsyncMs: VariableDelay): Promise<ServerKind> {
     name: 'quorate with a slow disk',
     command(file, options) {
       const own = quorate.command(file, options)
-      return { ...own, command, args: [...wrapper, own.command, ...own.args] }
+      return { ...own, command: command!, args: [...wrapper, own.command, ...own.args] }
     },
   }
 }

@@ -35,7 +35,7 @@ export class BusyClients {
     const before = [...this.#counts]
     await until(() => {
       assert.deepEqual(this.#problems, [])
-      return this.#counts.every((count, index) => count > before[index] + 1)
+      return this.#counts.every((count, index) => count > before[index]! + 1)
     })
   }
 
@@ -49,7 +49,7 @@ export class BusyClients {
 
   async #write(client: ZooKeeper, path: string, index: number): Promise<void> {
     try {
-      while (this.#isRunning) await client.set(path, 'x', { version: this.#counts[index]++ })
+      while (this.#isRunning) await client.set(path, 'x', { version: this.#counts[index]!++ })
       assert.ok(await client.exists(`${path}/owner`))
     } catch (error) {
       this.#problems.push(error)
