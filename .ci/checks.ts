@@ -39,14 +39,6 @@ export function simulate(...runs: readonly string[]): Check {
   }
 }
 
-/** @param firstPort the first of 100 ports that no other suite uses. A check picks its ports long before it listens on them. */
-export function released(check: string, firstPort: number): Check {
-  return {
-    command: `TREE=$PWD PORT_BASE=${firstPort} ../shared/released/${check}`,
-    needs: ['shared'],
-  }
-}
-
 interface Acceptance {
   readonly passed: number
   readonly skipped?: number

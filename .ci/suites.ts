@@ -7,7 +7,6 @@ import {
   interopPart,
   kazoo,
   longRun,
-  released,
   simulate,
   slow,
 } from './checks.ts'
@@ -46,12 +45,12 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
 
   tests: () => [
     ['tests', 175, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
-    ['api-report', 15, 'light', { command: 'npm run -s generate -- --api --check' }],
-    ['released/api', 35, 'light', released('check-api', 32_100)],
-    ['released/data', 100, 'light', released('check-data', 32_200)],
   ],
 
   always: (draw) => [
+    ['api-report', 15, 'light', { command: 'npm run -s generate -- --api --check' }],
+    ['released/api', 35, 'light', interop('releases/api/*')],
+    ['released/data', 100, 'heavy', { ...interop('releases/data/*'), command: "node scripts/run-tests.ts --jobs 2 'interop/releases/data/*.test.ts'" }],
     ['short/faults', 105, 'light', interopPart('faults/faults', draw.pick('faults', ['3 zab', '3 raft', '3 paxos']))],
     ['short/kills', 90, 'heavy', interopPart('kills/kills', `on ${draw.pick('kills', consensusEngines)}`)],
     ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${draw.pick('cuts', consensusEngines)}`)],

@@ -19,6 +19,10 @@ const runs: ProgramTable = {
   kills: { script: 'kills/main.ts', summary: 'all recipes while processes are killed' },
   migration: { script: 'mixed/migration/main.ts', summary: 'from ZooKeeper and back, under load' },
   partitions: { script: 'partitions/main.ts', summary: 'recipes while units move' },
+  'record-release': {
+    script: 'releases/record-release.ts',
+    summary: 'records the API and the data of this build as VERSION',
+  },
   soak: { script: 'soak/main.ts', summary: 'an hour of load and restarts' },
   storage: { script: 'storage/main.ts', summary: 'kills in each phase of RocksDB' },
 }

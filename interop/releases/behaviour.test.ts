@@ -6,14 +6,14 @@ import { test } from 'node:test'
 import { packagesAt } from '../../harness/earlier-release.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { corrections } from './corrections.ts'
-import { commitsByRelease, problemsWith, type Release } from './differences.ts'
+import { type ComparedRelease, comparedReleases, problemsWith } from './differences.ts'
 import { observe, type Results } from './observe.ts'
+import { commitsByVersion } from './release-table.ts'
 
 const recipeProgram = join(import.meta.dirname, 'recipe-program.ts')
-const releases = Object.keys(commitsByRelease) as Release[]
 
-async function observeRelease(release: Release): Promise<[Release, Results]> {
-  const packages = await packagesAt(commitsByRelease[release])
+async function observeRelease(release: ComparedRelease): Promise<[ComparedRelease, Results]> {
+  const packages = await packagesAt(commitsByVersion[release])
   const copy = join(packages, 'recipe-program.mts')
   copyFileSync(recipeProgram, copy)
   return [release, await observe(packages, copy)]
@@ -21,11 +21,11 @@ async function observeRelease(release: Release): Promise<[Release, Results]> {
 
 const [current, ...earlier] = await Promise.all([
   observe(join(repositoryRoot, 'packages'), recipeProgram),
-  ...releases.map(observeRelease),
+  ...comparedReleases.map(observeRelease),
 ])
-const results = { ...(Object.fromEntries(earlier) as Record<Release, Results>), current }
+const results = { ...(Object.fromEntries(earlier) as Record<ComparedRelease, Results>), current }
 
-for (const release of releases)
+for (const release of comparedReleases)
   test(`the results differ from those of ${release} by exactly the listed corrections`, () => {
     assert.deepEqual(problemsWith(release, results, corrections), [])
   })

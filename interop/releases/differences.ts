@@ -1,12 +1,18 @@
 /** Matches the differences between a release and this checkout against the list of corrections. */
 import type { Results } from './observe.ts'
+import { commitsByVersion } from './release-table.ts'
 
-export const commitsByRelease = {
-  '0.5.0': 'fc11eed2',
-  '0.6.0': '78128781',
-  '0.7.0': '6e8d362e',
-} as const
-export type Release = keyof typeof commitsByRelease
+/** The releases that the tests of types and upgrades use. */
+export type Release = '0.5.0' | '0.6.0' | '0.7.0'
+export const commitsByRelease: Readonly<Record<Release, string>> = {
+  '0.5.0': commitsByVersion['0.5.0'],
+  '0.6.0': commitsByVersion['0.6.0'],
+  '0.7.0': commitsByVersion['0.7.0'],
+}
+
+/** The releases whose behaviour is compared. */
+export const comparedReleases = ['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const
+export type ComparedRelease = (typeof comparedReleases)[number]
 
 /** The value of a result that a version does not have, such as a node that it did not create. */
 export const absent = '(absent)'
@@ -14,21 +20,21 @@ export const absent = '(absent)'
 export interface Correction {
   readonly reason: string
   /** The releases that had other results. */
-  readonly releases: readonly Release[]
+  readonly releases: readonly ComparedRelease[]
   /** A pattern for the names of results, and their correct value or a release that had it. */
   readonly results: readonly (readonly [
     names: RegExp,
-    correct: string | { readonly asIn: Release },
+    correct: string | { readonly asIn: ComparedRelease },
   ])[]
 }
 
 /** @returns the differences that are not listed, and the listed ones that do not occur */
 export function problemsWith(
-  release: Release,
-  resultsByVersion: Readonly<Record<Release | 'current', Results>>,
+  release: ComparedRelease,
+  resultsByVersion: Readonly<Record<ComparedRelease | 'current', Results>>,
   corrections: readonly Correction[],
 ): string[] {
-  const valueIn = (version: Release | 'current', name: string): string =>
+  const valueIn = (version: ComparedRelease | 'current', name: string): string =>
     resultsByVersion[version].get(name) ?? absent
   const names = new Set([...resultsByVersion[release].keys(), ...resultsByVersion.current.keys()])
   const changed = [...names].filter((name) => valueIn(release, name) !== valueIn('current', name))

@@ -1,0 +1,46 @@
+/** Records the current build as a release: `npm run interop -- record-release VERSION`. */
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { runChecked } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import manifest from '../../package.json' with { type: 'json' }
+import { currentSurface } from './api/record-surface.ts'
+import { releasedSurface, subtract } from './api/surface.ts'
+import { writeStandardFixture } from './data/standard-fixture.ts'
+import { commitsByVersion, recordedFile, tableFile } from './release-table.ts'
+
+function refuse(message: string): never {
+  console.error(message)
+  process.exit(2)
+}
+
+async function git(...args: readonly string[]): Promise<string> {
+  return (await runChecked(['git', '-C', repositoryRoot, ...args])).trim()
+}
+
+const [version = '', ...rest] = process.argv.slice(2)
+if (!/^\d+\.\d+\.\d+$/.test(version) || rest.length > 0)
+  refuse('Usage: npm run interop -- record-release VERSION')
+if (version in commitsByVersion) refuse(`${version} is already recorded. A record never changes.`)
+if (version !== manifest.version)
+  refuse(`package.json has the version ${manifest.version}. Set it to ${version} and commit first.`)
+if ((await git('status', '--porcelain', '--', 'packages', 'package.json')) !== '')
+  refuse(
+    'The packages have uncommitted changes. Commit them first, because the record names the commit.',
+  )
+
+const commit = await git('rev-parse', '--short=8', 'HEAD')
+const released = releasedSurface()
+const added = subtract(await currentSurface(released), released)
+const archive = join(scratchDirectory('record'), 'data.tar.gz')
+await writeStandardFixture(archive)
+
+// The repository changes only after everything has succeeded.
+const surfaceFile = recordedFile(version, 'surface.json')
+mkdirSync(dirname(surfaceFile), { recursive: true })
+copyFileSync(archive, recordedFile(version, 'data.tar.gz'))
+writeFileSync(surfaceFile, JSON.stringify(added, undefined, 2))
+writeFileSync(tableFile, JSON.stringify({ ...commitsByVersion, [version]: commit }, undefined, 2))
+await runChecked([join(repositoryRoot, 'node_modules/.bin/oxfmt'), surfaceFile, tableFile])
+console.log(`Recorded ${commit} as ${version} in ${dirname(surfaceFile)}. Review and commit it.`)
