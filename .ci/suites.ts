@@ -162,7 +162,7 @@ const interopRows = (): readonly Row[] => [
   ['interop/packages', 265, 'light', interop('install/{client-package,windows}')],
   ['interop/partitions', 325, 'light', interop('partitions/*')],
   ['interop/recipes', 295, 'light', interop('recipes/*')],
-  ['interop/releases', 130, 'heavy', interop('releases/*')],
+  ['interop/releases', 260, 'heavy', interop('releases/*')],
   ['interop/scaling', 80, 'heavy', interop('scaling/*')],
   ['interop/security', 220, 'light', interop('security/!(client-tls)')],
   ['interop/shadow', 230, 'heavy', interop('shadow/*')],
