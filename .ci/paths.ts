@@ -61,6 +61,12 @@ const table: Readonly<Record<string, Paths>> = {
   'api-reference': [recipes, source('testkit'), 'typedoc.json'],
   'stored-tree': [source('tree'), 'packages/tree/test'],
 
+  'third-party/kazoo-partitioned': [source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')],
+  'third-party/node-zookeeper': requests,
+  'third-party/taskflow': requests,
+  'third-party/tooz': requests,
+  'third-party/zkcli': [requests, monitoring],
+
   'interop/accept-loss': [files, source('cli', 'accept-loss'), source('data-tools', 'accept-loss history')],
   'interop/access': [grants, source('client', 'auth')],
   'interop/access-effects': [grants, source('server', 'diagnosis')],

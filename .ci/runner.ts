@@ -71,8 +71,6 @@ async function runSuite(suite: Suite, options: RunOptions): Promise<Result> {
   const left = processesWith(mark).map((pid) => readProcess(pid, 'cmdline').join(' '))
   signalAll(mark, 'SIGKILL')
   if (left.length > 0) failure ??= `left running: ${left.join('; ')}`
-  const lastLine = readFileSync(logFile, 'utf8').trimEnd().split('\n').at(-1)!
-  if (!lastLine.startsWith(suite.lastLine ?? '')) failure ??= `expected "${suite.lastLine}"`
   return { suite, seconds: Math.round((performance.now() - startMs) / 1_000), logFile, failure }
 }
 

@@ -14,7 +14,7 @@ export type Stage = 'static' | 'tests' | 'always' | 'affected'
  */
 export type Load = 'light' | 'heavy' | 'alone'
 
-/** `.ci/install` provides all but `shared`, the folder of reference suites beside the clone. Without it, those are left out. */
+/** What `.ci/install` provides. */
 export type Need =
   | 'debian'
   | 'fixtures'
@@ -24,18 +24,15 @@ export type Need =
   | 'packaging'
   | 'actionlint'
   | 'acceptance'
-  | 'shared'
 
 export interface Check {
-  /** A bash command that runs in the root of the clone. `$WORK` is an empty directory. */
+  /** A bash command that runs in the root of the clone. */
   readonly command: string
   readonly needs?: readonly Need[]
   /** The test files that the command runs completely. */
   readonly files?: readonly string[]
   /** The files whose imports show what the command loads. Default: `files`. */
   readonly entries?: readonly string[]
-  /** How the last line of the output must start, for a command that exits with 0 even if it fails. */
-  readonly lastLine?: string
 }
 
 export interface Suite extends Check {

@@ -2,10 +2,8 @@
 import { consensusEngines } from '../harness/consensus.ts'
 import { testsOfKind } from '../scripts/test-runner.ts'
 import {
-  acceptance,
   interop,
   interopPart,
-  kazoo,
   longRun,
   simulate,
   slow,
@@ -60,7 +58,7 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
     ['short/differential', 55, 'light', interopPart('differential/differential', '20,000 operations')],
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', draw.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
-    ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
+    ['third-party/kazoo', 115, 'alone', interop('third-party/kazoo', 'acceptance')],
     ['models', 45, 'light', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
     ['seeds/options', 80, 'light', simulate(...fruitfulOptions.map((run) => `--seed ${draw.seed(run)} ${run}`))],
     ['seeds/tenants', 30, 'light', fresh(draw, 1, `--partitions ${tenants}`)],
@@ -75,11 +73,11 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
   affected: (draw) => [
     ['api-reference', 55, 'heavy', { command: 'npm run -s docs:api' }],
     ['stored-tree', 35, 'heavy', { command: 'npm run -s test:stored' }],
-    ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
-    ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
-    ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
-    ['accept/tooz', 45, 'light', acceptance('tooz', { passed: 83, skipped: 8 })],
-    ['accept/zkcli', 30, 'light', acceptance('zkcli', { passed: 148 })],
+    ['third-party/kazoo-partitioned', 80, 'alone', interop('third-party/kazoo-partitioned', 'acceptance')],
+    ['third-party/node-zookeeper', 75, 'light', interop('third-party/node-zookeeper', 'acceptance')],
+    ['third-party/taskflow', 15, 'light', interop('third-party/taskflow', 'acceptance')],
+    ['third-party/tooz', 45, 'light', interop('third-party/tooz', 'acceptance')],
+    ['third-party/zkcli', 30, 'light', interop('third-party/{four-letter-words,zkcli}')],
     ['slow/scripts', 290, 'light', slow('{scripts,.ci}/test/*')],
     ['slow/cli', 330, 'light', slow('packages/{cli,data-tools}/test/{.,!(connection|ensemble|maintenance|recover|restore|server|traffic)}/*')],
     ['slow/addresses', 330, 'light', slow('packages/cli/test/connection/*')],

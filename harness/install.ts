@@ -88,6 +88,30 @@ const imagePackages: readonly ForeignPackage[] = [
   { name: 'systemd', file: '/usr/bin/systemd-analyze', purpose: 'verifies the unit file' },
 ]
 
+/** Where Debian installs Python libraries, and the tests that they include. */
+export const pythonPackages = '/usr/lib/python3/dist-packages'
+
+const pythonSuitePackages: readonly ForeignPackage[] = [
+  pythonPackage('tooz', 'a third-party test suite'),
+  pythonPackage('taskflow', 'a third-party test suite'),
+  pythonPackage('pytest', 'runs those suites'),
+  pythonPackage('pytest-timeout', 'limits the time of each test'),
+  pythonPackage('mock', "kazoo's tests"),
+  pythonPackage('gevent', "kazoo's tests"),
+  pythonPackage('eventlet', "kazoo's tests"),
+  pythonPackage('objgraph', "kazoo's tests"),
+  pythonPackage('oslotest', 'the tests of tooz and taskflow'),
+  pythonPackage('testscenarios', 'the tests of tooz and taskflow'),
+  pythonPackage('testtools', 'the tests of tooz and taskflow'),
+  pythonPackage('fixtures', 'the tests of tooz and taskflow'),
+  pythonPackage('zake', 'the tests of tooz and taskflow'),
+]
+
+function pythonPackage(library: string, purpose: string): ForeignPackage {
+  const name = `python3-${library}`
+  return { name, file: `/usr/share/doc/${name}`, purpose }
+}
+
 /** Another test file may be installing at the same time. */
 const waitForLock = ['-o', 'DPkg::Lock::Timeout=300']
 
@@ -104,6 +128,11 @@ export function installKerberos(): void {
 /** @throws Error as {@link installForeignPrograms} does */
 export function installImageTools(): void {
   install(imagePackages)
+}
+
+/** @throws Error as {@link installForeignPrograms} does */
+export function installPythonSuites(): void {
+  install([...foreignPackages, ...pythonSuitePackages])
 }
 
 /** @throws Error that says what is missing and how to get it, when apt-get cannot install it here */

@@ -9,7 +9,6 @@ import { createServer, type Server } from 'node:net'
 
 const firstPort = 10_240
 const blockSize = 400
-/** The last block ends below 22,200, where third-party test suites have their fixed ports. */
 const blockCount = 29
 
 let block: Promise<number> | undefined
@@ -32,6 +31,15 @@ export async function freePorts(wanted: number): Promise<readonly number[]> {
 
 export async function freePort(): Promise<number> {
   return (await freePorts(1))[0]!
+}
+
+/** For a program that derives its ports from one number. @returns the first of `length` consecutive ports that nobody listens on */
+export async function freePortRange(length: number): Promise<number> {
+  for (let tried = 0; tried < blockSize; tried += length) {
+    const ports = await freePorts(length)
+    if (ports.every((port, index) => port === ports[0]! + index)) return ports[0]!
+  }
+  throw new Error(`found no ${length} consecutive free ports`)
 }
 
 /** @returns the first port of the block */

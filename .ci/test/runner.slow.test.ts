@@ -28,19 +28,17 @@ test('a failure in an early stage ends the running suites and starts no other', 
   assert.deepEqual(await failuresOf('static', ...checks), { s1: 'exit 3' })
 })
 
-test('a later stage reports every exit code, wrong last line and process left running', async () => {
+test('a later stage reports every exit code and process left running', async () => {
   const failures = await failuresOf(
     'always',
     { command: 'exit 3' },
-    { command: 'echo 2 passed', lastLine: '3 passed' },
-    { command: 'echo 3 passed of 3', lastLine: '3 passed' },
+    { command: 'true' },
     { command: 'setsid sleep 60 &' },
   )
   assert.deepEqual(failures, {
     s0: 'exit 3',
-    s1: 'expected "3 passed"',
-    s2: undefined,
-    s3: 'left running: sleep 60 ',
+    s1: undefined,
+    s2: 'left running: sleep 60 ',
   })
 })
 
