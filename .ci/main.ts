@@ -120,7 +120,7 @@ async function run(suites: readonly Suite[], { key }: Draw): Promise<boolean> {
     if (stop.signal.aborted) break
     install(phase, join(scratch, 'tools'))
     const startMs = performance.now()
-    await runPhase(phase, { logDirectory, scratch, stop, ended })
+    await runPhase(phase, { logDirectory, stop, ended })
     elapsedMs += performance.now() - startMs
   }
   for (const failure of failures) explain(failure)

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { stopsRun, takeNext } from './plan.ts'
@@ -18,7 +18,6 @@ export interface Result {
 
 export interface RunOptions {
   readonly logDirectory: string
-  readonly scratch: string
   /** Ends the running suites, which then have no result. The runner aborts it when a failure stops the run. */
   readonly stop: AbortController
   ended(result: Result): void
@@ -46,14 +45,12 @@ export async function runPhase(suites: readonly Suite[], options: RunOptions): P
 async function runSuite(suite: Suite, options: RunOptions): Promise<Result> {
   const fileName = suite.name.replaceAll('/', '-')
   const logFile = join(options.logDirectory, `${fileName}.log`)
-  const work = join(options.scratch, fileName)
-  mkdirSync(work)
   // Every descendant inherits the mark, even one that starts its own session.
   const mark = randomUUID()
   const startMs = performance.now()
   const log = openSync(logFile, 'w')
   const child = spawn('bash', ['-c', suite.command], {
-    env: { ...process.env, QUORATE_CI_RUN: mark, WORK: work },
+    env: { ...process.env, QUORATE_CI_RUN: mark },
     stdio: ['ignore', log, log],
   })
   closeSync(log)

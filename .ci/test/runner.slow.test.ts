@@ -14,7 +14,6 @@ async function failuresOf(stage: Stage, ...checks: Check[]) {
   await runPhase(
     checks.map((check, at) => ({ name: `s${at}`, stage, load: 'heavy', seconds: 1, ...check })),
     {
-      scratch,
       logDirectory: scratch,
       stop: new AbortController(),
       ended: ({ suite, failure }) => void (failures[suite.name] = failure),
