@@ -1,6 +1,6 @@
 /** Follows the imports of TypeScript files through the repository. Paths are relative to its root. */
 import { posix } from 'node:path'
-import { exists, manifestOf, packageNames, readText } from '../scripts/repository.ts'
+import { exists, type Manifest, manifestOf, packageNames, readText } from '../scripts/repository.ts'
 import { referencedFiles } from '../scripts/source-graph.ts'
 
 /** The build checks these, and they load no code. */
@@ -46,7 +46,7 @@ export class ImportGraph {
 function entryPoints(): ReadonlyMap<string, string> {
   const fileBySpecifier = new Map<string, string>()
   for (const folder of packageNames()) {
-    const { name, exports = {} } = manifestOf(folder)
+    const { name = '', exports = {} } = manifestOf(folder) as Partial<Manifest>
     for (const [subpath, { source }] of Object.entries(exports))
       if (source !== undefined)
         fileBySpecifier.set(posix.join(name, subpath), posix.join('packages', folder, source))

@@ -136,7 +136,10 @@ function install(suites: readonly Suite[], directory: string): void {
     stdio: ['ignore', 'inherit', 'inherit'],
     timeout: 1_200_000,
   })
-  if (status !== 0) throw new Error(`Cannot install what the suites need: ${needs.join(', ')}. To do without a suite, pass --exclude.`)
+  if (status !== 0)
+    throw new Error(
+      `Cannot install what the suites need: ${needs.join(', ')}. To do without a suite, pass --exclude.`,
+    )
   if (existsSync(directory)) process.env['PATH'] += `:${directory}/bin`
 }
 

@@ -38,19 +38,54 @@ const space = [source('replica', 'directory'), source('server', 'disk lifecycle 
 const history = [source('replica', 'change-journal change-streams')]
 const undo = [history, source('cli', 'undo'), source('data-tools', 'undo')]
 const oldValues = [undo, source('replica', 'directory'), source('server', 'storage/undo')]
-const grants = [source('admin', 'access v1/access'), source('cli', 'access'), source('replica', 'access')]
-const backups = [source('cli', 'backup restore'), source('data-tools', 'commit files restore servers'), source('log', 'backup'), source('server', 'backup')]
-const partitions = [source('cli', 'partitions'), source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')]
+const grants = [
+  source('admin', 'access v1/access'),
+  source('cli', 'access'),
+  source('replica', 'access'),
+]
+const backups = [
+  source('cli', 'backup restore'),
+  source('data-tools', 'commit files restore servers'),
+  source('log', 'backup'),
+  source('server', 'backup'),
+]
+const partitions = [
+  source('cli', 'partitions'),
+  source('partition'),
+  source('replica', 'group'),
+  source('server', 'partitions'),
+  source('tree', 'partition'),
+]
 const joining = [source('cli', 'leave'), source('cluster'), source('server', 'autopilot join')]
 const maintenance = [source('cli', 'maintenance status'), source('server', 'maintenance')]
-const security = [source('gssapi'), source('protocol', 'sasl'), source('security'), source('server', 'secrets')]
-const monitoring = [source('replica', 'monitoring'), source('server', 'four-letter-words monitoring')]
+const security = [
+  source('gssapi'),
+  source('protocol', 'sasl'),
+  source('security'),
+  source('server', 'secrets'),
+]
+const monitoring = [
+  source('replica', 'monitoring'),
+  source('server', 'four-letter-words monitoring'),
+]
 const client = [source('client')]
 const recipes = [client, source('recipes')]
 const startup = [source('cli', 'server'), source('config'), source('server', 'lifecycle logging')]
-const bundles = ['package.json', 'packages/cli/bin', 'scripts/assemble-libraries.ts', 'scripts/bundle.ts', source('cli', 'exports main.ts')]
+const bundles = [
+  'package.json',
+  'packages/cli/bin',
+  'scripts/assemble-libraries.ts',
+  'scripts/bundle.ts',
+  source('cli', 'exports main.ts'),
+]
 const tarballs = [bundles, 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
-const packaging = [bundles, 'deploy/package', 'deploy/runtime', 'deploy/systemd', 'scripts/packaging']
+const packaging = [
+  bundles,
+  'deploy/package',
+  'deploy/runtime',
+  'deploy/systemd',
+  'scripts/packaging',
+]
 const chart = ['deploy/helm', 'deploy/image']
 const simulation = [source('simulator'), source('cli', 'simulate')]
 

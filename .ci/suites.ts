@@ -1,13 +1,7 @@
 /** The table of suites. A run prints each suite's duration beside the recorded one: update a row when they differ much. */
 import { consensusEngines } from '../harness/consensus.ts'
 import { testsOfKind } from '../scripts/test-runner.ts'
-import {
-  interop,
-  interopPart,
-  longRun,
-  simulate,
-  slow,
-} from './checks.ts'
+import { interop, interopPart, longRun, simulate, slow } from './checks.ts'
 import type { Draw } from './draw.ts'
 import type { Check, Load, Stage, Suite } from './suite.ts'
 

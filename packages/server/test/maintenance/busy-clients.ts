@@ -35,7 +35,7 @@ export class BusyClients {
     const before = [...this.#counts]
     await until(() => {
       assert.deepEqual(this.#problems, [])
-      return this.#counts.every((count, index) => count > before[index]! + 1)
+      return this.#counts.every((count, index) => count > before.at(index)! + 1)
     })
   }
 
@@ -49,7 +49,10 @@ export class BusyClients {
 
   async #write(client: ZooKeeper, path: string, index: number): Promise<void> {
     try {
-      while (this.#isRunning) await client.set(path, 'x', { version: this.#counts[index]!++ })
+      for (let version = 0; this.#isRunning; version++) {
+        this.#counts[index] = version + 1
+        await client.set(path, 'x', { version })
+      }
       assert.ok(await client.exists(`${path}/owner`))
     } catch (error) {
       this.#problems.push(error)
