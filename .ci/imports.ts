@@ -1,11 +1,14 @@
-/** Follows the imports of TypeScript files through the repository. Paths are relative to its root. */
+/**
+ * Follows the imports of TypeScript files through the repository. Paths are relative to its root.
+ * Any quoted path of a file counts as an import, because tests name the programs that they start in that way.
+ */
 import { posix } from 'node:path'
 import { exists, type Manifest, manifestOf, packageNames, readText } from '../scripts/repository.ts'
-import { referencedFiles } from '../scripts/source-graph.ts'
 
 /** The build checks these, and they load no code. */
 const typeImport = /^(?:import|export) type [^']*'[^']*'/gm
 const packageImport = /(?:from |import\(|resolve\()'((?:@quorate\/|quorate\b)[^']*)'/g
+const quotedPath = /['"`]([\w.][\w./-]*\.[a-z]+)['"`]/g
 
 export class ImportGraph {
   readonly #importsByFile = new Map<string, readonly string[]>()
@@ -29,17 +32,26 @@ export class ImportGraph {
   }
 
   #importsOf(file: string): readonly string[] {
+    if (!/\.tsx?$/.test(file)) return []
     let imports = this.#importsByFile.get(file)
     if (imports === undefined) {
       const text = readText(file).replaceAll(typeImport, '')
       const entries = [...text.matchAll(packageImport)].flatMap(
         ([, specifier]) => this.#fileBySpecifier.get(specifier!) ?? [],
       )
-      imports = [...referencedFiles(file, text), ...entries].filter((other) => exists(other))
+      imports = [...namedFiles(file, text), ...entries]
       this.#importsByFile.set(file, imports)
     }
     return imports
   }
+}
+
+/** A path is relative to the file's folder, or else to the root. */
+function namedFiles(file: string, text: string): readonly string[] {
+  return [...text.matchAll(quotedPath)].flatMap(([, path]) => {
+    const candidates = [posix.join(posix.dirname(file), path!), posix.normalize(path!)]
+    return candidates.find((candidate) => exists(candidate)) ?? []
+  })
 }
 
 /** The source file of each specifier that a package exports. */

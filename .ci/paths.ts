@@ -2,11 +2,16 @@
  * The code that each suite of real processes is about. `.ci/run --since` runs a suite if one of its paths has changed. The suite's own
  * tests, and the helpers that they import, need no entry.
  */
+import { packageNames } from '../scripts/repository.ts'
 
 /** @param folders separated by spaces; by default the whole source */
 function source(name: string, folders = ''): readonly string[] {
   const root = `packages/${name}/src`
   return folders === '' ? [root] : folders.split(' ').map((folder) => `${root}/${folder}`)
+}
+
+function inEachPackage(file: string): readonly string[] {
+  return packageNames().map((name) => `packages/${name}/${file}`)
 }
 
 const consensus = [
@@ -95,6 +100,9 @@ type Paths = string | readonly Paths[]
 const table: Readonly<Record<string, Paths>> = {
   'api-reference': [recipes, source('testkit'), 'typedoc.json'],
   'stored-tree': [source('tree'), 'packages/tree/test'],
+
+  'slow/examples': [recipes, bundles, source('testkit'), 'docs', 'examples', inEachPackage('README.md')],
+  'slow/tarballs': [recipes, tarballs, source('testkit'), inEachPackage('package.json')],
 
   'third-party/kazoo-partitioned': [source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')],
   'third-party/node-zookeeper': requests,

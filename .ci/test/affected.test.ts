@@ -4,7 +4,7 @@ import { globSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { scratchDirectory } from '../../harness/scratch.ts'
-import { exists } from '../../scripts/repository.ts'
+import { exists, readText } from '../../scripts/repository.ts'
 import { affectedSuites, changedFiles } from '../affected.ts'
 import { Draw } from '../draw.ts'
 import { ImportGraph } from '../imports.ts'
@@ -39,8 +39,26 @@ test('a helper selects the suites that import it', () => {
   assert.ok(names.includes('interop/bucket') && !names.includes('interop/client'))
 })
 
-test('a page selects only the suites that run its commands', () => {
-  assert.deepEqual(affectedBy('docs/internals/architecture.md'), [])
+test('a program selects the suites whose tests start it', () => {
+  assert.deepEqual(affectedBy('interop/security/handshake-burst.ts'), ['interop/timing'])
+  assert.ok(affectedBy('harness/slow-disk.c').includes('interop/stalls'))
+  assert.ok(affectedBy('packages/cli/src/main.ts').includes('slow/launch'))
+})
+
+test('the imports lead to all code of the harness and of the tests of the whole system', () => {
+  const tests = allSuites(new Draw('test')).flatMap((suite) => suite.entries ?? suite.files ?? [])
+  const reached = graph.distancesFrom([...tests, 'interop/main.ts'], () => true)
+  const unreached = globSync('{harness,interop}/**/*.ts').filter((file) => !reached.has(file))
+  const code = /^(?:export )?(?:async|await|class|const|function) /m
+  assert.deepEqual(
+    unreached.filter((file) => code.test(readText(file))),
+    [],
+    'Name each of these by one quoted path, or delete it.',
+  )
+})
+
+test('a page selects only the suites that run its examples or commands', () => {
+  assert.deepEqual(affectedBy('docs/internals/architecture.md'), ['slow/examples'])
   assert.ok(affectedBy('docs/guides/migrate-from-apache.md').includes('long/migration'))
 })
 
@@ -49,7 +67,9 @@ test('the lock file selects every suite', () => {
 })
 
 test('every suite that is not a slow one lists its paths, and all of them exist', () => {
-  const names = suites.map(({ name }) => name).filter((name) => !name.startsWith('slow/'))
+  const names = suites
+    .map(({ name }) => name)
+    .filter((name) => name in pathsBySuite || !name.startsWith('slow/'))
   assert.deepEqual(Object.keys(pathsBySuite).toSorted(), names.toSorted())
   const paths = Object.values(pathsBySuite).flat()
   assert.deepEqual([...new Set(paths.filter((path) => !exists(path)))], [])

@@ -5,7 +5,7 @@ import { Journal } from './journal.ts'
 import { nowUs } from './events.ts'
 import type { WorkerPlan } from './worker/main.ts'
 
-const program = join(import.meta.dirname, 'worker', 'main.ts')
+const program = join(import.meta.dirname, 'worker/main.ts')
 
 /** A period in which a process was suspended, on the machine's monotonic clock. */
 export interface Pause {

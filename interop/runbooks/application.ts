@@ -8,9 +8,9 @@ import { clientCommand } from '../recipes/contenders.ts'
 import { type Site, voters } from './site/site.ts'
 
 const sourceByLibrary = {
-  kazoo: 'kazoo_orders.py',
-  curator: 'CuratorOrders.java',
-  quorate: 'quorate-orders.ts',
+  kazoo: 'programs/kazoo_orders.py',
+  curator: 'programs/CuratorOrders.java',
+  quorate: 'programs/quorate-orders.ts',
 }
 
 /** A program reads `NUMBER COMMAND`, answers `NUMBER: WORDS`, and exits if a command fails. */
@@ -44,7 +44,7 @@ export class Application {
   /** Logs in as `orders`. Each start has a new subtree, so that it need not wait for earlier sessions to expire. */
   async start(site: Site): Promise<void> {
     await this.#program?.kill()
-    const source = `/mnt/clone/interop/runbooks/programs/${sourceByLibrary[this.library]}`
+    const source = `/mnt/clone/interop/runbooks/${sourceByLibrary[this.library]}`
     const { command, args } =
       this.library === 'quorate' ? { command: 'node', args: [source] } : clientCommand(source, [])
     const servers = voters.map((host) => `${host}:2281`).join(',')
