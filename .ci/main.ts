@@ -14,7 +14,7 @@ import { allSuites } from './suites.ts'
 
 const usage = `Usage: .ci/run [--since COMMIT | --full | --only NAME,... | --failed] [options]
 
-Without options, runs the fixed suites, which take about 16 minutes on two cores.
+Without options, runs the fixed suites, which take at most 15 minutes on two cores.
 
   --since COMMIT   also run every suite that the changes since COMMIT can affect
   --full           run every suite

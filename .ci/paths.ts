@@ -104,6 +104,7 @@ const table: Readonly<Record<string, Paths>> = {
   'slow/examples': [recipes, bundles, source('testkit'), 'docs', 'examples', inEachPackage('README.md')],
   'slow/tarballs': [recipes, tarballs, source('testkit'), inEachPackage('package.json')],
 
+  'third-party/kazoo': [requests, consensus, source('security', 'sasl')],
   'third-party/kazoo-partitioned': [source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')],
   'third-party/node-zookeeper': requests,
   'third-party/taskflow': requests,

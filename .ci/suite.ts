@@ -39,6 +39,6 @@ export interface Suite extends Check {
   readonly name: string
   readonly stage: Stage
   readonly load: Load
-  /** The measured duration on two cores, beside the suites that its load allows. */
+  /** The measured duration on two slow cores, beside the suites that its load allows. */
   readonly seconds: number
 }

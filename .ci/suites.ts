@@ -1,5 +1,6 @@
 /** The table of suites. A run prints each suite's duration beside the recorded one: update a row when they differ much. */
 import { consensusEngines } from '../harness/consensus.ts'
+import { versions } from '../interop/releases/release-table.ts'
 import { testsOfKind } from '../scripts/test-runner.ts'
 import { interop, interopPart, longRun, simulate, slow } from './checks.ts'
 import type { Draw } from './draw.ts'
@@ -41,8 +42,10 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
 
   always: (draw) => [
     ['api-report', 15, 'light', { command: 'npm run -s generate -- --api --check' }],
-    ['released/api', 35, 'light', interop('releases/api/*')],
-    ['released/data', 100, 'heavy', { ...interop('releases/data/*'), command: "node scripts/run-tests.ts --jobs 2 'interop/releases/data/*.test.ts'" }],
+    ['released/api', 75, 'light', interop('releases/api/*')],
+    // The latest release was itself compared with the earlier ones.
+    ['released/types', 30, 'light', interopPart('releases/types', `types of ${versions.at(-1)} |built declarations`)],
+    ['released/data', 180, 'heavy', { ...interop('releases/data/*'), command: "node scripts/run-tests.ts --jobs 2 'interop/releases/data/*.test.ts'" }],
     ['short/faults', 105, 'light', interopPart('faults/faults', draw.pick('faults', ['3 zab', '3 raft', '3 paxos']))],
     ['short/kills', 90, 'heavy', interopPart('kills/kills', `on ${draw.pick('kills', consensusEngines)}`)],
     ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${draw.pick('cuts', consensusEngines)}`)],
@@ -51,8 +54,6 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
     ['short/mirror', 65, 'heavy', shortMirror(draw)],
     ['short/differential', 55, 'light', interopPart('differential/differential', '20,000 operations')],
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', draw.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
-    // kazoo's tests have short waits, and races between their own threads.
-    ['third-party/kazoo', 115, 'alone', interop('third-party/kazoo', 'acceptance')],
     ['models', 45, 'light', { command: 'npm run -s test:models', files: ['models/models.test.ts'], needs: ['spin'] }],
     ['seeds/options', 80, 'light', simulate(...fruitfulOptions.map((run) => `--seed ${draw.seed(run)} ${run}`))],
     ['seeds/tenants', 30, 'light', fresh(draw, 1, `--partitions ${tenants}`)],
@@ -67,6 +68,8 @@ const rowsByStage: Readonly<Record<Stage, (draw: Draw) => readonly Row[]>> = {
   affected: (draw) => [
     ['api-reference', 55, 'heavy', { command: 'npm run -s docs:api' }],
     ['stored-tree', 35, 'heavy', { command: 'npm run -s test:stored' }],
+    // kazoo's tests have short waits, and races between their own threads.
+    ['third-party/kazoo', 115, 'alone', interop('third-party/kazoo', 'acceptance')],
     ['third-party/kazoo-partitioned', 80, 'alone', interop('third-party/kazoo-partitioned', 'acceptance')],
     ['third-party/node-zookeeper', 75, 'light', interop('third-party/node-zookeeper', 'acceptance')],
     ['third-party/taskflow', 15, 'light', interop('third-party/taskflow', 'acceptance')],

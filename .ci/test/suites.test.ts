@@ -29,7 +29,7 @@ test('affected suites start in their given order, before the fixed suites of the
 
 test('a name selects one suite or a group, and an unknown name is refused', () => {
   for (const suite of suites) assert.deepEqual(suitesNamed(suites, [suite.name]), [suite])
-  assert.equal(suitesNamed(suites, ['released', 'released/api']).length, 2)
+  assert.equal(suitesNamed(suites, ['released', 'released/api']).length, 3)
   assert.throws(() => suitesNamed(suites, ['release']), /No suite is named "release"/)
 })
 
