@@ -1,18 +1,16 @@
 /** Matches the differences between a release and this checkout against the list of corrections. */
 import type { Results } from './observe.ts'
-import { commitsByVersion } from './release-table.ts'
+import { type Version, versions } from './release-table.ts'
 
-/** The releases that the tests of types and upgrades use. */
-export type Release = '0.5.0' | '0.6.0' | '0.7.0'
-export const commitsByRelease: Readonly<Record<Release, string>> = {
-  '0.5.0': commitsByVersion['0.5.0'],
-  '0.6.0': commitsByVersion['0.6.0'],
-  '0.7.0': commitsByVersion['0.7.0'],
+export { commitsByVersion as commitsByRelease } from './release-table.ts'
+
+/** The releases whose behaviour and types are compared: 0.5.0 and every later one. */
+export const comparedReleases: readonly ComparedRelease[] = versions.filter(isCompared)
+export type ComparedRelease = Exclude<Version, '0.1.0' | '0.2.0'>
+
+function isCompared(version: Version): version is ComparedRelease {
+  return version !== '0.1.0' && version !== '0.2.0'
 }
-
-/** The releases whose behaviour is compared. */
-export const comparedReleases = ['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const
-export type ComparedRelease = (typeof comparedReleases)[number]
 
 /** The value of a result that a version does not have, such as a node that it did not create. */
 export const absent = '(absent)'

@@ -7,13 +7,12 @@ import { packagesAt } from '../../harness/earlier-release.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
-import { commitsByRelease } from './differences.ts'
+import { type ComparedRelease, comparedReleases } from './differences.ts'
+import { commitsByVersion } from './release-table.ts'
 import { typeChanges } from './type-changes.ts'
 
-const comparedCommitsByRelease = { ...commitsByRelease, '0.8.0': '4f1b63d4' }
-type Release = keyof typeof comparedCommitsByRelease
-
-const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
+/** No change is accepted for a release without an entry. */
+const acceptedByRelease: Readonly<Partial<Record<ComparedRelease, readonly string[]>>> = {
   '0.5.0': [
     // These types are not exported. They describe what one part of a server passes to another.
     'ConnectionHost.backlogGrew is missing',
@@ -49,7 +48,6 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
     'Reading.access.recordingSinceMs is required',
     'Reading.access.usesKerberos is required',
   ],
-  '0.7.0': [],
   '0.8.0': [
     // Only the unsupported `tracer` members reach this type. Traces must not contain session IDs.
     'TracedClient.remotePort is required',
@@ -57,13 +55,13 @@ const acceptedByRelease: Readonly<Record<Release, readonly string[]>> = {
   ],
 }
 
-for (const [release, commit] of Object.entries(comparedCommitsByRelease))
+for (const release of comparedReleases)
   test(`the public types of ${release} have changed only in compatible ways`, async () => {
     const changes = typeChanges({
-      before: await packagesAt(commit),
+      before: await packagesAt(commitsByVersion[release]),
       after: join(repositoryRoot, 'packages'),
     })
-    assert.deepEqual(changes, acceptedByRelease[release as Release].toSorted())
+    assert.deepEqual(changes, acceptedByRelease[release]?.toSorted() ?? [])
   })
 
 /** @returns a `packages` directory with one package, which has these declarations */
