@@ -10,7 +10,6 @@ import type { HoldScenario } from '../scenarios/hold-scenarios.ts'
 import type { LeaseScenario } from '../scenarios/lease-scenarios.ts'
 import type { LogScenario } from '../scenarios/log-scenarios.ts'
 import type { RequestScenario } from '../scenarios/request-scenarios.ts'
-import type { StreamScenario } from '../scenarios/stream-scenarios.ts'
 
 export interface SourceEdit {
   /** Relative to `packages/`. */
@@ -30,13 +29,7 @@ export interface PlantedFault {
   /** The engine that the runs use; by default Zab. */
   readonly consensus?: ConsensusName
   /** A scripted schedule that takes the place of the random faults. */
-  readonly scenario?:
-    | LogScenario
-    | HoldScenario
-    | LeaseScenario
-    | RequestScenario
-    | StreamScenario
-    | undefined
+  readonly scenario?: LogScenario | HoldScenario | LeaseScenario | RequestScenario | undefined
   readonly edits: readonly SourceEdit[]
   /** Processes that use recipes are added to the default mix, the same for all of these faults. */
   readonly hasRecipes?: boolean

@@ -5,9 +5,19 @@ import { test } from 'node:test'
 import { allPlantedFaults } from './all-planted-faults.ts'
 import { filesOf, plant, type PlantedFault } from './planted-fault.ts'
 import { unknownNames } from './planted-names.ts'
+import { readResults } from './results.ts'
 
 const packages = new URL('../../../', import.meta.url)
 const textOf = (file: string): string => readFileSync(new URL(file, packages), 'utf8')
+
+/** Each mutant quotes the source, so it has to be updated whenever that code is redesigned. */
+const mutantsPerCheckerMax = 2
+
+/** The names in the last column of the models' tables of rules. */
+function mutantsOfModelRules(): readonly string[] {
+  const rows = textOf('../docs/internals/models.md').matchAll(/^\| `[A-Z_]+` \|.*\| `(.+)` \|$/gm)
+  return Array.from(rows, ([, name]) => name)
+}
 
 for (const fault of allPlantedFaults) {
   test(`the fault ${fault.name} can be planted`, () => {
@@ -23,7 +33,8 @@ test('what is planted names only values that are there', () => {
 })
 
 test('a fault that takes a type for a value, or names what nobody declares, is found out', () => {
-  const [file, original] = ['log/src/recovery/purge.ts', 'export function purge(']
+  const file = 'log/src/recovery/purge.ts'
+  const original = 'export function purge('
   const faults = [
     ['type', 'new Disk()'],
     ['nobody', 'nobody()'],
@@ -37,6 +48,28 @@ test('a fault that takes a type for a value, or names what nobody declares, is f
 test('the names of the faults are all different', () => {
   const names = allPlantedFaults.map(({ name }) => name)
   assert.equal(new Set(names).size, names.length)
+})
+
+test('results.json lists exactly the mutants that exist', () => {
+  const names = allPlantedFaults.map(({ name }) => name)
+  assert.deepEqual(Object.keys(readResults()).toSorted(), names.toSorted())
+})
+
+test("every mutant that a model's rule names exists", () => {
+  const names = new Set(allPlantedFaults.map(({ name }) => name))
+  const missing = mutantsOfModelRules().filter((name) => !names.has(name))
+  assert.deepEqual(missing, [])
+})
+
+test("a checker has at most two mutants besides those of models' rules and ZooKeeper's bugs", () => {
+  const results = readResults()
+  const modelMutants = mutantsOfModelRules()
+  const counted = allPlantedFaults
+    .filter(({ name, jira }) => jira === undefined && !modelMutants.includes(name))
+    .map(({ name }) => name)
+  const namesByChecker = Map.groupBy(counted, (name) => results[name]?.checker)
+  const overLimit = [...namesByChecker].filter(([, names]) => names.length > mutantsPerCheckerMax)
+  assert.deepEqual(overLimit, [])
 })
 
 test('a fault whose place has changed is refused', () => {

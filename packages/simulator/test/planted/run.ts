@@ -1,15 +1,14 @@
 /**
  * Searches for a seed that detects each injected bug, and reports the cost.
  *
- *     npm run planted -- [--fault a,b,...] [--partitions] [--removals] [--seeds N] [--first-seed N] [--seed-step N]
+ *     npm run planted -- [--fault a,b,...] [--partitions] [--seeds N] [--first-seed N] [--seed-step N]
  *       [--minutes M] [--jobs J] [--write]
  *
- * `--partitions` selects the bugs in partitioning, and `--removals` those in the rule for removing files. `--write` updates results.json.
+ * `--partitions` selects the bugs in partitioning. `--write` updates results.json.
  * Exits with 1 when a fault was not found.
  */
 import { parseArgs } from 'node:util'
 import { allPlantedFaults } from './all-planted-faults.ts'
-import { removalFaults } from './faults/removals.ts'
 import { Controls, type Search, search } from './seed-search.ts'
 import type { PlantedFault } from './planted-fault.ts'
 import { writeResults } from './results.ts'
@@ -18,7 +17,6 @@ const { values } = parseArgs({
   options: {
     fault: { type: 'string' },
     partitions: { type: 'boolean', default: false },
-    removals: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '300' },
     'first-seed': { type: 'string', default: '1' },
     'seed-step': { type: 'string', default: '1' },
@@ -38,7 +36,6 @@ for (const name of names ?? [])
 const waiting = allPlantedFaults
   .filter(({ name }) => names?.includes(name) ?? true)
   .filter(({ hasPartitions }) => !values.partitions || hasPartitions === true)
-  .filter((fault) => !values.removals || removalFaults.includes(fault))
 const controls = new Controls()
 let missedCount = 0
 

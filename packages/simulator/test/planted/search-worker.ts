@@ -5,7 +5,6 @@ import { isHoldScenario, playHoldScenario } from '../scenarios/hold-scenarios.ts
 import { isLeaseScenario, playLeaseScenario } from '../scenarios/lease-scenarios.ts'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
 import { isRequestScenario, playRequestScenario } from '../scenarios/request-scenarios.ts'
-import { playReplayedTail } from '../scenarios/stream-scenarios.ts'
 import type { SearchRequest } from './seed-search.ts'
 
 // Node would write the cache at exit, but this process is killed.
@@ -19,7 +18,6 @@ process.on('message', async ({ scenario, race, ...request }: SearchRequest) => {
     return
   }
   if (scenario === undefined) process.send?.(await runRequest(request))
-  else if (scenario === 'replayed-tail') process.send?.(await playReplayedTail({ seed, consensus }))
   else if (isHoldScenario(scenario)) process.send?.(playHoldScenario(scenario, { seed, consensus }))
   else if (isLeaseScenario(scenario))
     process.send?.(await playLeaseScenario(scenario, { seed, consensus }))

@@ -3,8 +3,6 @@ import { readerName } from '../../src/workload/guarded.ts'
 import { strand } from './log-scenarios.ts'
 import { join, othersOf, playAsync, type Played, type PlayOptions } from './scenario.ts'
 
-export type StreamScenario = 'replayed-tail'
-
 /** A leader logs writes alone, replays them after a restart, and has to truncate them. All readers then continue their streams there. */
 export function playReplayedTail(options: PlayOptions): Promise<Played> {
   const load = { workload: 'pairs', clientCount: 6, streamClientCount: 4, livenessBoundMs: 4_000 }

@@ -39,31 +39,6 @@ export const autopilotFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'removed-without-quorum-check',
-    consensus: 'raft',
-    hasAutopilot: true,
-    explanation: 'A voter may leave although the remaining healthy voters are not a quorum.',
-    edits: [
-      {
-        file: 'cluster/src/autopilot/safety.ts',
-        original: 'if (failureTolerance(after) < 0)',
-        planted: 'if (false)',
-      },
-      // The forecast of the departure would stop at the next step, and refuse the request.
-      {
-        file: 'cluster/src/autopilot/decide.ts',
-        original: 'if (failureTolerance(view) < 0)',
-        planted: 'if (false)',
-      },
-      // The engine makes a check of its own, which would refuse the change.
-      {
-        file: 'consensus/src/parts/leading/leading-term.ts',
-        original: 'if (!membership.quorums.isQuorum(canVote))',
-        planted: 'if (false)',
-      },
-    ],
-  },
-  {
     name: 'live-id-reused',
     hasAutopilot: true,
     explanation: 'A joining server is given the ID of a member that has no open sessions.',

@@ -32,38 +32,6 @@ export const broadcastFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'delivered-before-commit',
-    explanation:
-      'A follower delivers a proposal and replies to its client without waiting for the COMMIT.',
-    edits: [
-      {
-        file: 'consensus/src/zab/learner/learned-history.ts',
-        original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
-        planted: `ports.history.append(window.push(zxid, bytes, start, end))
-    while (window.head !== undefined) this.#owner.deliver(window.deliverNext())
-`,
-      },
-    ],
-  },
-  {
-    name: 'one-quorum-while-reconfiguring',
-    explanation: 'A quorum of the old configuration alone commits a reconfiguration.',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/broadcast.ts',
-        original:
-          'return pending === undefined || zxid < pending.zxid || pending.membership.quorums.isQuorum(isIn)',
-        planted: 'return true',
-      },
-      {
-        file: 'consensus/src/parts/leading/leading-term.ts',
-        original:
-          '    if (!membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum\n',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'fast-forward-skipped',
     jira: 'ZOOKEEPER-2845',
     explanation:

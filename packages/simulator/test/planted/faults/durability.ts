@@ -3,48 +3,6 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const durabilityFaults: readonly PlantedFault[] = [
   {
-    name: 'ack-before-fsync',
-    explanation: 'A follower acknowledges a proposal before it is durable.',
-    edits: [
-      {
-        file: 'consensus/src/zab/learner/learned-history.ts',
-        original: 'const { durable } = this.#parts.logSync',
-        planted: 'const durable = this.#parts.window.lastZxid',
-      },
-      {
-        file: 'consensus/src/zab/learner/learned-history.ts',
-        original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
-        planted:
-          'ports.history.append(window.push(zxid, bytes, start, end))\n    this.#acknowledge()\n',
-      },
-    ],
-  },
-  {
-    name: 'own-vote-before-fsync',
-    explanation: 'A leader counts its own log towards a commit before the fsync has completed.',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/broadcast.ts',
-        original: 'return this.#parts.logSync.durable',
-        planted: 'return this.#parts.window.lastZxid',
-      },
-    ],
-  },
-  {
-    name: 'sync-reported-early',
-    explanation: 'The log reports an fsync as complete while it is still in flight.',
-    edits: [
-      {
-        file: 'log/src/txn-log/log-file.ts',
-        original: 'if (this.#isSyncForced) handOver((handed) => this.#file.sync(handed), done)',
-        planted: `if (this.#isSyncForced) {
-      handOver((handed) => this.#file.sync(handed), () => {})
-      done()
-    }`,
-      },
-    ],
-  },
-  {
     name: 'append-forgotten',
     explanation: 'One transaction in fifty is not written to the log.',
     edits: [
@@ -139,28 +97,6 @@ export const durabilityFaults: readonly PlantedFault[] = [
         file: 'log/src/txn-log/torn-tail.ts',
         original: 'rewrite(file, tail.offset, handed)',
         planted: 'handed()',
-      },
-    ],
-  },
-  {
-    name: 'diskless-member-counts',
-    explanation:
-      'A voter with a full disk connects under its own ID and acknowledges proposals that it holds only in memory.',
-    edits: [
-      {
-        file: 'consensus/src/zab/learner/learner-introduction.ts',
-        original: 'const type = isObserver ?',
-        planted: 'const type = isObserver && !isDiskless ?',
-      },
-      {
-        file: 'consensus/src/zab/learner/learner-introduction.ts',
-        original: 'serverId: isDiskless ? disklessIdOf(serverId) : serverId,',
-        planted: 'serverId,',
-      },
-      {
-        file: 'consensus/src/zab/learner/learner.ts',
-        original: 'if (!isObserver || showsProgress)',
-        planted: 'if (!isObserver || showsProgress || parts.options.isDiskless)',
       },
     ],
   },

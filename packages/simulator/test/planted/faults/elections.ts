@@ -30,31 +30,4 @@ export const electionFaults: readonly PlantedFault[] = [
       },
     ],
   },
-  ...(['raft', 'paxos'] as const).map((consensus) => ({
-    name: `${consensus}-candidates-duel`,
-    consensus,
-    explanation: 'A server campaigns without waiting for a candidate whose disk is slow.',
-    edits: [
-      {
-        file: 'consensus/src/replication/replicated-engine.ts',
-        original: 'this.#announceCandidacy()',
-        planted: '',
-      },
-      {
-        file: 'consensus/src/replication/durable-state.ts',
-        original: 'return this.#lastVote.durationMs',
-        planted: 'return 0',
-      },
-      {
-        file: 'consensus/src/replication/election/leader-search.ts',
-        original: 'this.#awaitRivals()',
-        planted: '',
-      },
-      {
-        file: 'consensus/src/replication/election/poll.ts',
-        original: ' * 2 ** lostCount',
-        planted: '',
-      },
-    ],
-  })),
 ]

@@ -43,58 +43,6 @@ export const epochFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'vote-ignores-zxid',
-    explanation:
-      'The election prefers the higher ID to the longer history, and the leader does not fetch what it lacks.',
-    edits: [
-      {
-        file: 'consensus/src/zab/election/vote.ts',
-        original: '  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid\n',
-        planted: '',
-      },
-      // Otherwise the fetch would make up for the wrong choice.
-      {
-        file: 'consensus/src/zab/leader/leader.ts',
-        original: '    this.#fetchIfNeeded()\n',
-        planted: '',
-      },
-    ],
-  },
-  {
-    name: 'ahead-learner-accepted',
-    explanation:
-      'The election prefers the higher ID to the longer history, and the leader counts learners that are ahead of it.',
-    edits: [
-      {
-        file: 'consensus/src/zab/election/vote.ts',
-        original: '  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid\n',
-        planted: '',
-      },
-      {
-        file: 'consensus/src/zab/leader/discovery.ts',
-        original: '    if (isAhead) return false\n',
-        planted: '',
-      },
-    ],
-  },
-  {
-    name: 'dead-leader-stays',
-    explanation: 'A leader keeps leading after it has lost its quorum.',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/leader.ts',
-        original:
-          "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync', { givesWayMs })",
-        planted: 'return',
-      },
-      {
-        file: 'consensus/src/zab/leader/leader.ts',
-        original: "else this.#end('LEADER_WITHOUT_QUORUM', silence)",
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'silent-leader-kept',
     explanation: 'A learner never abandons a silent leader.',
     edits: [

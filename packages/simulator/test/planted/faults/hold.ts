@@ -17,22 +17,6 @@ const forcedFlush: SourceEdit = {
 
 export const holdFaults: readonly PlantedFault[] = [
   {
-    name: 'pings-answered-while-holding',
-    explanation: 'A server without a leader answers the pings of an idle connection.',
-    edits: [
-      forcedFlush,
-      {
-        file: 'replica/src/connection/client-input.ts',
-        original: '    if (connection.flow.isBuffering) connection.splitter.keep(',
-        planted: `    const isIdle = connection.outstandingCount + connection.splitter.keptLength + connection.bufferedBytes === 0
-    if (connection.flow.isHeld && isIdle && end - start === 12 && bytes[end - 1] === 11) {
-      connection.reply(-2, connection.lastZxid, 0)
-      connection.flush(true)
-    } else if (connection.flow.isBuffering) connection.splitter.keep(`,
-      },
-    ],
-  },
-  {
     name: 'tail-event-delivered',
     explanation: 'A held connection is sent the watch events of the uncommitted end of the log.',
     edits: [
@@ -66,23 +50,6 @@ export const holdFaults: readonly PlantedFault[] = [
         original: '  historyChanges(): void {',
         planted: `  historyChanges(): void {
     for (const it of this.#service?.connections() ?? []) it.flush(true)`,
-      },
-    ],
-  },
-  {
-    name: 'tail-applied-early',
-    explanation:
-      'A deposed leader applies its uncommitted proposals, so their truncation disconnects its clients.',
-    edits: [
-      {
-        file: 'consensus/src/zab/zab-engine.ts',
-        original: '        this.#isSettling = false\n',
-        planted: '        this.#isSettling = false\n        this.applyLog()\n',
-      },
-      {
-        file: 'consensus/src/replication/replicated-engine.ts',
-        original: '  #settled(): void {\n',
-        planted: '  #settled(): void {\n    this.#server.log.applyUpTo(Infinity)\n',
       },
     ],
   },
@@ -252,48 +219,6 @@ export const holdFaults: readonly PlantedFault[] = [
     explanation: 'A server releases its connections after a sixth of their session timeout.',
     edits: [
       { file: hold, original: 'Math.floor(timeoutMs / 3)', planted: 'Math.floor(timeoutMs / 6)' },
-    ],
-  },
-  {
-    name: 'resumed-after-snapshot',
-    explanation:
-      'Idle connections are resumed on a tree that was replaced with a snapshot, which does not have their watches.',
-    scenario: 'snapshot-during-hold',
-    edits: [
-      {
-        file: termHost,
-        original: "    this.#endService('history')\n",
-        planted: `    for (const old of this.#service?.connections() ?? []) {
-      if (old.isClosed || old.outstandingCount + old.splitter.keptLength + old.bufferedBytes > 0) continue
-      if (!old.flow.isHeld || old.session.isLocal) continue
-      old.kept = { old, link: old.link, input: [] }
-      old.link = { remotePort: 0, queuedBytes: 0, close() {} }
-      ;(this.kept ??= []).push(old.kept)
-    }
-    this.#endService('history')
-`,
-      },
-      {
-        file: termHost,
-        original: '    if (this.#isTermNew) this.#service?.hold.resume()\n',
-        planted: `    if (this.#isTermNew) this.#service?.hold.resume()
-    for (const kept of this.#isTermNew ? (this.kept?.splice(0) ?? []) : []) {
-      const service = this.#service
-      const { session, capabilities } = kept.old
-      kept.next = Object.assign(service.connected(kept.link), { capabilities })
-      service.attach(kept.next, session)
-      if (service.authority.resume(kept.next) !== undefined) service.release(kept.next, 'moved')
-      for (const bytes of kept.input) service.received(kept.next, bytes, 0, bytes.length)
-    }
-`,
-      },
-      {
-        file: 'replica/src/composition/server-replica.ts',
-        original: '    if (!connection.isClosed) this.terms.connectedService?.received(',
-        planted: `    if (connection.kept?.next) return this.received(connection.kept.next, bytes, start, end)
-    connection.kept?.input.push(bytes.slice(start, end))
-    if (!connection.isClosed) this.terms.connectedService?.received(`,
-      },
     ],
   },
 ]

@@ -62,28 +62,6 @@ const sessionLink = 'client/src/session/session-link.ts'
 /** These harm a holder without need. */
 const needless: readonly PlantedFault[] = [
   {
-    name: 'lost-lock-deleted-under-job',
-    explanation: 'A client deletes the node of a lost lock one session timeout later.',
-    edits: [
-      {
-        file: 'recipes/src/foundation/own-node.ts',
-        original: 'this.#lost.abort(',
-        planted: `this.zk.world.clock.wakeAfter(this.zk.timeout, () => {
-          if (!this.isRemoved) this.removeByCzxid().catch(() => {})
-        })
-        this.#lost.abort(`,
-      },
-    ],
-  },
-  {
-    name: 'heartbeat-starved',
-    explanation: "A holder's heartbeats wait behind any number of its own requests.",
-    edits: [
-      { file: sessionLink, original: 'this.#parts.window.engage()', planted: '' },
-      { file: sessionLink, original: 'if (this.#isStarved(nowMs))', planted: 'if (false)' },
-    ],
-  },
-  {
     name: 'backlog-outlasts-lease',
     explanation: 'A holder stays on a connection whose pending replies take longer than its lease.',
     edits: [{ file: sessionLink, original: 'if (this.#isStarved(nowMs))', planted: 'if (false)' }],

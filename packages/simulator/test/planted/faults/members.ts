@@ -3,17 +3,6 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 const barrierFaults: readonly PlantedFault[] = [
   {
-    name: 'barrier-opened-by-one',
-    explanation: 'The first member opens a double barrier, whatever the required count.',
-    edits: [
-      {
-        file: 'recipes/src/barrier/double-barrier.ts',
-        original: 'members.length < this.memberCount',
-        planted: 'members.length < 1',
-      },
-    ],
-  },
-  {
     name: 'barrier-left-alone',
     explanation: 'A member leaves a double barrier without waiting for the others.',
     edits: [

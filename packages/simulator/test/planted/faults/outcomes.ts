@@ -14,46 +14,6 @@ export const outcomeFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'ended-without-fence',
-    explanation:
-      'A server reports the outcome of a lost session’s write while that session may still be alive.',
-    hasRecipes: true,
-    scenario: 'outcome-of-delayed-write',
-    edits: [
-      {
-        file: 'replica/src/requests/outcome-handler.ts',
-        original: 'this.#authority.fenceEnded(request, id, (isOver) => {',
-        planted: '[true].forEach((isOver) => {',
-      },
-    ],
-  },
-  {
-    name: 'fence-passes-proposals',
-    explanation:
-      'A leader reports the outcome of a write after confirming its leadership, without waiting for its outstanding proposals.',
-    hasRecipes: true,
-    edits: [
-      {
-        file: 'replica/src/roles/leader-barriers.ts',
-        original: 'this.#fence(fenceCxid(request.xid), session, () => fenced(err))',
-        planted: 'this.#term.confirmQuorum(() => fenced(err))',
-      },
-    ],
-  },
-  {
-    name: 'outcomes-forgotten',
-    explanation: 'A server reports a write whose outcome it has forgotten as never applied.',
-    hasRecipes: true,
-    scenario: 'outcome-before-snapshot',
-    edits: [
-      {
-        file: 'tree/src/outcomes/outcome-table.ts',
-        original: "floor <= after ? { type: 'neverApplied' } : { type: 'unknown' }",
-        planted: "{ type: 'neverApplied' }",
-      },
-    ],
-  },
-  {
     name: 'outcomes-not-recovered',
     explanation: 'A server that starts from a snapshot assumes that there were no earlier writes.',
     hasRecipes: true,

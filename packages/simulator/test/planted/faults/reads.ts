@@ -3,18 +3,6 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const readFaults: readonly PlantedFault[] = [
   {
-    name: 'sync-answered-by-follower',
-    explanation: 'A follower answers a `sync` without asking its leader.',
-    edits: [
-      {
-        file: 'replica/src/roles/learner-authority.ts',
-        original: `    this.#syncs.push(answered)
-    this.#term.sync(forwardedOf(request, OpCode.sync, body))`,
-        planted: '    answered()',
-      },
-    ],
-  },
-  {
     name: 'sync-misses-early-commit',
     explanation: 'A leader answers a `sync` before it has applied what a follower committed early.',
     consensus: 'raft',
@@ -122,19 +110,6 @@ export const readFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'served-while-looking',
-    explanation: 'A server keeps serving clients after its term has ended.',
-    edits: [
-      {
-        file: 'replica/src/composition/term-host.ts',
-        original: `    if (this.#canHold && this.#isServing) this.#holdConnections(contactMs)
-    else this.#endService()
-`,
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'shared-reply-never-invalidated',
     explanation: 'A shared reply is sent again after its node has changed.',
     isAlwaysSearched: true,
@@ -143,41 +118,6 @@ export const readFaults: readonly PlantedFault[] = [
         file: 'replica/src/front/shared-replies.ts',
         original: 'body === undefined || !endsWith(body.bytes, ending)',
         planted: 'body === undefined',
-      },
-    ],
-  },
-  {
-    name: 'sliced-events-after-replies',
-    explanation:
-      'Events that wait for a later slice are overtaken by the replies of their connection.',
-    isAlwaysSearched: true,
-    edits: [
-      {
-        file: 'replica/src/front/front-connection.ts',
-        original: '  resetStats(): void {',
-        planted: `  setAside(): void {
-    this.aside = this.#out.bytes.slice(0, this.#out.position)
-    this.#out.position = 0
-  }
-
-  putBack(): void {
-    const later = this.#out.bytes.slice(0, this.#out.position)
-    this.#out.position = 0
-    this.output().writeBytes(this.aside)
-    this.output().writeBytes(later)
-  }
-
-  resetStats(): void {`,
-      },
-      {
-        file: 'replica/src/front/front-end.ts',
-        original: 'connection.isPostponed = true',
-        planted: 'connection.isPostponed = true\nconnection.setAside()',
-      },
-      {
-        file: 'replica/src/front/front-end.ts',
-        original: 'connection.isPostponed = false',
-        planted: 'connection.isPostponed = false\nconnection.putBack()',
       },
     ],
   },
@@ -191,28 +131,6 @@ export const readFaults: readonly PlantedFault[] = [
       this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
         planted: `} else if (true) {
       this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
-      },
-    ],
-  },
-  {
-    name: 'replies-out-of-order',
-    explanation:
-      'A reply is sent as soon as it is ready, ahead of the replies to earlier requests.',
-    scenario: 'refusal-behind-write',
-    edits: [
-      {
-        file: 'replica/src/connection/reply-order.ts',
-        original: `else if (request.ordinal === connection.requests.answeredCount + 1) {
-      connection.endReply()`,
-        planted: `else if (true) {
-      connection.endReply()`,
-      },
-      {
-        file: 'replica/src/connection/reply-order.ts',
-        original: `else if (request.ordinal === connection.requests.answeredCount + 1) {
-      answer()`,
-        planted: `else if (true) {
-      answer()`,
       },
     ],
   },

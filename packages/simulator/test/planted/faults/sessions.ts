@@ -3,22 +3,6 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const sessionFaults: readonly PlantedFault[] = [
   {
-    name: 'answers-without-confirmation',
-    explanation: 'A learner answers its clients without knowing that the leader has heard of them.',
-    edits: [
-      {
-        file: 'replica/src/roles/learner-authority.ts',
-        original: 'return this.#term.reportTouches !== undefined',
-        planted: 'return false',
-      },
-      {
-        file: 'replica/src/roles/learner-authority.ts',
-        original: 'this.#receipts.push(confirmed)\n    this.#term.reportTouches!()',
-        planted: 'confirmed(0)',
-      },
-    ],
-  },
-  {
     name: 'session-ends-in-two-steps',
     explanation: 'A leader deletes one ephemeral of an expired session before the others.',
     edits: [
@@ -92,31 +76,6 @@ export const sessionFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'closing-session-writes',
-    explanation:
-      'A session can write while it is being closed, which leaves an ephemeral node without an owner.',
-    edits: [
-      {
-        file: 'replica/src/roles/session-checks.ts',
-        original:
-          'return session.isClosing ? ErrorCode.SessionExpired : ownerError(session, owner)',
-        planted: 'return ownerError(session, owner)',
-      },
-    ],
-  },
-  {
-    name: 'dead-session-revalidated',
-    explanation:
-      'A leader confirms every session that a follower asks about, including expired ones.',
-    edits: [
-      {
-        file: 'replica/src/roles/leader-sessions.ts',
-        original: 'isAlive && this.#sessions.get(id) !== undefined',
-        planted: '!isAlive || this.#sessions.get(id) !== undefined',
-      },
-    ],
-  },
-  {
     name: 'revalidations-out-of-order',
     explanation: 'A leader answers the revalidations of an Apache learner out of order.',
     edits: [
@@ -124,22 +83,6 @@ export const sessionFaults: readonly PlantedFault[] = [
         file: 'replica/src/roles/revalidation-answers.ts',
         original: 'learner.needsOrderedRevalidations === true ? learner : id',
         planted: 'id',
-      },
-    ],
-  },
-  {
-    name: 'ephemerals-outlive-session',
-    explanation: 'Closing a session does not delete its ephemeral nodes.',
-    edits: [
-      {
-        file: 'tree/src/prepare/preparer.ts',
-        original: '    const owned = this.#state.ephemeralsOf(session)\n',
-        planted: '    const owned: number[] = []\n',
-      },
-      {
-        file: 'tree/src/apply/txn-applier.ts',
-        original: 'const owned = Array.from(state.ephemeralsOf(session))',
-        planted: 'const owned: number[] = []',
       },
     ],
   },

@@ -29,18 +29,6 @@ export const storageFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'copy-not-made-current',
-    storage: 'stored',
-    explanation: 'A server discards its log for a copied store that a restart would not find.',
-    edits: [
-      {
-        file: 'log/src/recovery/stored/received-store.ts',
-        original: '(next) => store.directory.replace(received.store, next),',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'read-error-is-no-node',
     storage: 'stored',
     faultNames: ['store.read-error'],

@@ -73,35 +73,6 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'ahead-learner-not-truncated',
-    explanation: 'A learner that is ahead of the leader receives an empty DIFF instead of a TRUNC.',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/sync-plan.ts',
-        original: "{ kind: 'trunc', zxid: max, sendAfter: max }",
-        planted: "{ kind: 'diff', zxid: max, sendAfter: max }",
-      },
-    ],
-  },
-  {
-    name: 'own-branch-not-truncated',
-    explanation:
-      'A learner whose last transaction is not in the leader’s history receives a DIFF and keeps that transaction.',
-    scenario: 'overlapping-slots',
-    edits: [
-      {
-        file: 'consensus/src/zab/leader/sync-plan.ts',
-        original: "return { kind: 'trunc', zxid: before, sendAfter: before }",
-        planted: "return { kind: 'diff', zxid: max, sendAfter: peer }",
-      },
-      {
-        file: 'consensus/src/zab/leader/sync-plan.ts',
-        original: 'if (before === undefined || !(isWithinEpoch || verifiesTruncation)) return snap',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'memory-kept-after-trunc',
     scenario: 'restart-with-tail',
     jira: 'ZOOKEEPER-5094',
@@ -265,22 +236,6 @@ hold: (adopt) => (this.onlyInMemory = { durable: this.durableZxid, adopt, propos
         file: 'log/src/txn-log/truncate-log.ts',
         original: 'else cut ??= reader.place',
         planted: 'else if (before > options.zxid) cut ??= reader.place',
-      },
-    ],
-  },
-  {
-    name: 'trunc-too-much',
-    scenario: 'restart-with-tail',
-    explanation: 'A TRUNC drops the last transaction that it should keep.',
-    edits: [
-      {
-        file: 'log/src/txn-log/truncate-log.ts',
-        original: 'if (reader.zxid <= options.zxid) last = reader.zxid\n',
-        planted: `if (reader.zxid <= options.zxid) {
-        last = reader.zxid
-        if (last === options.zxid) cut = reader.place
-      }
-`,
       },
     ],
   },

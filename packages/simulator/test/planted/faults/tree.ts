@@ -14,17 +14,6 @@ export const treeFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'multi-not-rolled-back',
-    explanation: 'The changes of a failed multi remain visible to the checks of the next request.',
-    edits: [
-      {
-        file: 'tree/src/prepare/preparer.ts',
-        original: 'else {\n      this.#changes.rollBackMulti()',
-        planted: 'else {\n      this.#changes.endMulti()',
-      },
-    ],
-  },
-  {
     name: 'sequence-counts-children',
     explanation: 'A sequential node is numbered by the count of its siblings, so numbers repeat.',
     edits: [
@@ -48,18 +37,6 @@ export const treeFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'in-flight-not-seen',
-    explanation:
-      'A leader checks a request against the committed state and ignores the transactions in flight.',
-    edits: [
-      {
-        file: 'tree/src/prepare/pending-changes.ts',
-        original: '    if (pending !== undefined) return pending.exists ? pending : undefined\n',
-        planted: '',
-      },
-    ],
-  },
-  {
     name: 'removal-misses-in-flight',
     explanation: 'A recursive remove overlooks the children whose creation is in flight.',
     workload: 'keeper',
@@ -79,22 +56,6 @@ export const treeFaults: readonly PlantedFault[] = [
         file: 'replica/src/roles/node-cleaner.ts',
         original: 'wallMs - znodes.mtime(node) > ttlMs',
         planted: 'wallMs - znodes.ctime(node) > ttlMs',
-      },
-    ],
-  },
-  {
-    name: 'container-removed-in-use',
-    explanation: 'A container is deleted while the creation of a child is in flight.',
-    edits: [
-      {
-        file: 'tree/src/prepare/preparer.ts',
-        original: 'else if (node.childCount > 0) err = ErrorCode.NotEmpty',
-        planted: 'else if (node.childCount > 1e9) err = ErrorCode.NotEmpty',
-      },
-      {
-        file: 'replica/src/requests/write-pipeline.ts',
-        original: '    if (this.#preparer.isChanging(path)) return\n',
-        planted: '',
       },
     ],
   },
