@@ -14,12 +14,10 @@ import { ModeServers } from '../mode-servers.ts'
 
 const modes = process.env['INTEROP_FORGET'] ?? 'zab,joined raft,rocksdb,tls paxos,partitions'
 const timeout = 300_000
-const [unit, secret, gone, other] = [
-  '/tenants/a',
-  '/tenants/a/secret',
-  '/tenants/a/gone',
-  '/tenants/b',
-]
+const unit = '/tenants/a'
+const secret = '/tenants/a/secret'
+const gone = '/tenants/a/gone'
+const other = '/tenants/b'
 
 function forget({ address }: ServerProcess, path: string) {
   return quorate.run(['history', path, '--forget', '--server', address])
@@ -38,7 +36,9 @@ async function leak({ address }: ServerProcess, path = secret): Promise<void> {
 /** Gets forgotten values back from the running member's files, by both kinds of advice. */
 async function restoreAsAdvised(member: ServerProcess): Promise<void> {
   const server = ['--server', member.address]
-  const [top, changed, deleted] = ['/tenants/c', '/tenants/c/changed', '/tenants/c/deleted']
+  const top = '/tenants/c'
+  const changed = '/tenants/c/changed'
+  const deleted = '/tenants/c/deleted'
   await using zk = new ZooKeeper(member.address)
   await zk.create(deleted, 'hunter2', { createParents: true })
   await mark()
@@ -72,7 +72,8 @@ for (const mode of modes.split(' '))
     async () => {
       await using servers = new ModeServers(`${mode},no-backups`)
       const { members, connectString } = await servers.start([])
-      const [first, zk] = [members[0]!, servers.connect()]
+      const first = members[0]!
+      const zk = servers.connect()
       const move = async (group: number): Promise<void> => {
         if (!servers.mode.isPartitioned) return
         await using operator = new PartitionOperator(connectString)
@@ -140,7 +141,8 @@ test(
   { timeout },
   async () => {
     await using ensemble = await Ensemble.start(threeServers)
-    const [absent, present] = [ensemble.member(1), ensemble.member(2)]
+    const absent = ensemble.member(1)
+    const present = ensemble.member(2)
     await leak(absent)
     for (const fault of ['suspend', 'kill'] as const) {
       await absent[fault]()
