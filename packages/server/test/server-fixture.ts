@@ -10,7 +10,7 @@ import { resolveConfig, type ServerConfig } from '@quorate/config'
 import type { Codec } from '@quorate/protocol'
 import type { ServerOptions } from '../src/lifecycle/server-inputs.ts'
 import { Server } from '../src/server.ts'
-import { LineLog } from './line-log.ts'
+import { LineLog } from '../../../harness/line-log.ts'
 import type { RawSession } from '../../../harness/raw-session.ts'
 
 let root: string | undefined

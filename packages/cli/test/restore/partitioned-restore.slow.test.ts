@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { thisMachine } from '../../../server/src/machine.ts'
-import { TestEnsemble } from '../../../server/test/ensemble/test-ensemble.ts'
+import { InProcessEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import {
   assertReadable,
   create,
@@ -25,7 +25,7 @@ test(
   async (t) => {
     const voters = ['participant', 'participant', 'participant']
     const settings = 'quorate.partitions=/t/*\nquorate.partitions.groups=1'
-    const ensemble = await TestEnsemble.create(scratch, voters, settings)
+    const ensemble = await InProcessEnsemble.create(scratch, voters, settings)
     t.after(() => ensemble.stopAll())
     const startAndCreate = async (ids: readonly number[], unit: string): Promise<void> => {
       for (const id of ids) await ensemble.start(id, unthreaded)

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { startAdmin } from '@quorate/admin'
 import { until } from '../../../../harness/wait.ts'
 import { type Answer, send } from '../../../admin/test/admin-fixture.ts'
-import { startEnsemble } from '../../../server/test/ensemble/test-ensemble.ts'
+import { startEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { run as status } from '../../src/status/status-command.ts'
 import { runTool } from '../tool-run.ts'
 

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { thisMachine } from '../../../server/src/machine.ts'
-import { TestEnsemble } from '../../../server/test/ensemble/test-ensemble.ts'
+import { InProcessEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { untilGroupsServe } from '../../../server/test/partitions/placed-units.ts'
 import { run as status } from '../../src/status/status-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -13,7 +13,7 @@ const scratch = scratchFolder()
 
 test('a server that has lost a data group is degraded', { timeout: 60_000 }, async (t) => {
   const settings = 'quorate.partitions=/t/*\nquorate.partitions.groups=1'
-  const ensemble = await TestEnsemble.create(scratch, ['participant'], settings)
+  const ensemble = await InProcessEnsemble.create(scratch, ['participant'], settings)
   t.after(() => ensemble.stopAll())
   const check = () => runTool(status, [`127.0.0.1:${ensemble.port(1)}`])
   await ensemble.start(1, { ...thisMachine })

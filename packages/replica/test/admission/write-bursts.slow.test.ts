@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode, OpCode, setDataRequest } from '@quorate/protocol'
 import { create, exists, type TestClient, TestReplica } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 interface Burst {
   readonly count: number
@@ -75,7 +75,7 @@ test('3,000 writes of 10 KB share at most 75 fsyncs once the disk has become slo
 })
 
 test('600 pipelined writes of 20 KB share at most 15 round trips between distant servers', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const reader = world.leading.connectedClient()
   const client = world.leading.connectedClient()
   create(reader, '/n')

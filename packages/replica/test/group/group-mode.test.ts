@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreateMode, ErrorCode, JuteReader, OpCode } from '@quorate/protocol'
 import { create, exists, sendCreate } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 import { id, identities, openLane, serviceOf, testGroupMode } from './test-group-mode.ts'
 
 function dataGroup() {
   const admitted: unknown[] = []
-  return { world: new TestEnsemble({ group: testGroupMode(admitted) }), admitted }
+  return { world: new EnginelessEnsemble({ group: testGroupMode(admitted) }), admitted }
 }
 
 test('the gate sees the claim of a forwarded write, and the preparer only its identities', () => {

@@ -3,7 +3,7 @@ import { ErrorCode, type SessionId } from '@quorate/protocol'
 import type { GroupMode, LanePort } from '@quorate/replica'
 import { ReplicaGroupService } from '../../src/group/replica-group-service.ts'
 import { TestClient } from '../replica-fixture.ts'
-import type { TestServer } from '../roles/ensemble-fixture.ts'
+import type { TestServer } from '../roles/engineless-ensemble.ts'
 
 export const id = 0x42n as SessionId
 export const identities = [{ scheme: 'digest', id: 'ann:hash' }]

@@ -25,7 +25,7 @@ import {
   sendSync,
   type TestClient,
 } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 const { Ok } = ErrorCode
 const capabilities = Capability.outcomes | Capability.linearizableReads
@@ -34,8 +34,8 @@ const releases = ({ reports }: TestServer) =>
     code === 'CONNECTIONS_RELEASED' ? Object.keys(fields!) : [],
   )
 
-function scene(at: number, options: ConstructorParameters<typeof TestEnsemble>[0] = {}) {
-  const world = new TestEnsemble(options)
+function scene(at: number, options: ConstructorParameters<typeof EnginelessEnsemble>[0] = {}) {
+  const world = new EnginelessEnsemble(options)
   const server = world.servers[at]
   return { world, server, client: server.connectedClient({ capabilities }) }
 }
@@ -286,7 +286,7 @@ for (const generations of [
 ])
   test(`of two writing lanes with the generations ${generations.join(' and ')}, the later one is kept`, () => {
     for (const at of [0, 1]) {
-      const world = new TestEnsemble({ group: testGroupMode(), leaderServes: false })
+      const world = new EnginelessEnsemble({ group: testGroupMode(), leaderServes: false })
       const lanes = generations.map((it) => openLane(world.servers[at], it))
       const [stale, kept] = generations[0] > generations[1] ? lanes.toReversed() : lanes
       for (const path of ['/a', '/b']) create(stale, path)
@@ -306,7 +306,7 @@ for (const generations of [
   })
 
 test('a held client may read its backlog before the new term has taken over its session', () => {
-  const world = new TestEnsemble({ localSessionsEnabled: true, queuedReplyBytesMax: 50 })
+  const world = new EnginelessEnsemble({ localSessionsEnabled: true, queuedReplyBytesMax: 50 })
   const server = world.servers[1]
   const client = server.connectedClient()
   client.isStuck = true
@@ -357,7 +357,7 @@ test('a session that a former leader had decided to expire lives on if that was 
 })
 
 test('a lane resumes without a takeover fence, and reports activity when it does', () => {
-  const world = new TestEnsemble({ group: testGroupMode() })
+  const world = new EnginelessEnsemble({ group: testGroupMode() })
   const lanes = world.servers.map((it) => openLane(it, 1))
   world.suspend()
   world.elect(world.leading)

@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import { MemberWorld } from '../member/member-world.ts'
 import { create, exists, joined, TestReplica } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 import {
   allPaths,
   alone,
@@ -70,7 +70,7 @@ test('Quorate’s client is offered listings with data only from a tree in memor
 })
 
 test('a connection has one recursive remove in flight at a time, and its requests keep their order', () => {
-  const world = new TestEnsemble({ keeperApi })
+  const world = new EnginelessEnsemble({ keeperApi })
   const client = world.leading.connectedClient()
   world.isCommitting = false
   const xids = [
@@ -90,7 +90,7 @@ test('a connection has one recursive remove in flight at a time, and its request
 })
 
 test('under a leader without Keeper’s writes, only the reads are advertised, and no such write is forwarded', () => {
-  const world = new TestEnsemble({ keeperApi, isLeaderApache: true })
+  const world = new EnginelessEnsemble({ keeperApi, isLeaderApache: true })
   const client = world.servers[1].connectedClient()
   assert.equal(readFlags(client), 'c530')
   world.forwarded.length = 0
@@ -102,7 +102,7 @@ test('under a leader without Keeper’s writes, only the reads are advertised, a
 })
 
 test('a connection that has seen the write flags is not resumed under such a leader', () => {
-  const world = new TestEnsemble({ keeperApi, isLeaderApache: true })
+  const world = new EnginelessEnsemble({ keeperApi, isLeaderApache: true })
   const [informed, modest] = [0, 1].map((at) => world.servers[at].connectedClient())
   assert.deepEqual([informed, modest].map(readFlags), ['fffc', 'c530'])
   const { learner } = world.servers[1]
@@ -113,14 +113,14 @@ test('a connection that has seen the write flags is not resumed under such a lea
 })
 
 test('a read-only server refuses the writes', () => {
-  const world = new TestEnsemble({ keeperApi })
+  const world = new EnginelessEnsemble({ keeperApi })
   world.isolate(world.servers[1])
   const client = world.servers[1].connectedClient({ readOnly: true })
   assert.equal(askAlone(client, createIfNotExists('/a')).err, ErrorCode.NotReadOnly)
 })
 
 test('an ephemeral createIfNotExists needs a global session', () => {
-  const world = new TestEnsemble({ keeperApi, localSessionsEnabled: true })
+  const world = new EnginelessEnsemble({ keeperApi, localSessionsEnabled: true })
   const { err } = askAlone(world.leading.connectedClient(), createIfNotExists('/a', { flags: 1 }))
   assert.equal(err, ErrorCode.EphemeralOnLocalSession)
 })

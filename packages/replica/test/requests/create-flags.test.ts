@@ -14,7 +14,7 @@ import {
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { create, createDefaults, remove, type TestClient, TestReplica } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const { BadArguments: bad, MarshallingError: malformed } = ErrorCode
 type Row = readonly (string | number)[]
@@ -72,7 +72,7 @@ for (const [role, index] of [
 ] as const)
   for (const isMulti of [false, true])
     test(`each op code and flag ${isMulti ? 'in a multi' : 'alone'}, sent to the ${role}`, () => {
-      const server = new TestEnsemble().servers[index]
+      const server = new EnginelessEnsemble().servers[index]
       const client = server.connectedClient()
       for (const [type, row] of isMulti ? multiRows : singleRows) {
         const found = row.map((_, flags) =>
@@ -83,7 +83,7 @@ for (const [role, index] of [
     })
 
 test('a follower forwards a create with the container flag as createContainer', () => {
-  const world = new TestEnsemble({ isLeaderApache: true })
+  const world = new EnginelessEnsemble({ isLeaderApache: true })
   create(world.servers[1].connectedClient(), '/c', { flags: 4 })
   assert.equal(world.forwarded.at(-1)?.type, OpCode.createContainer)
 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Acl, ErrorCode, multiRequest, OpCode, readInt32 } from '@quorate/protocol'
 import { authenticate, create, setAcl, type TestClient } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const { InvalidACL: invalid, MarshallingError: malformed } = ErrorCode
 
@@ -48,7 +48,7 @@ for (const [role, index] of [
   ['follower', 1],
 ] as const)
   test(`create, setACL and multi on the ${role} fail as in Apache ZooKeeper`, () => {
-    const client = new TestEnsemble().servers[index].connectedClient()
+    const client = new EnginelessEnsemble().servers[index].connectedClient()
     for (const [text, err] of cases) {
       const acl = aclOf(text)
       assert.deepEqual(
@@ -66,7 +66,7 @@ for (const [role, index] of [
   })
 
 test('an authenticated client may send the auth scheme with a null id in setACL', () => {
-  const client = new TestEnsemble().leading.connectedClient()
+  const client = new EnginelessEnsemble().leading.connectedClient()
   authenticate(client, 'user:password')
   create(client, '/a')
   assert.equal(setAcl(client, '/a', aclOf('auth:?')).err, ErrorCode.Ok)

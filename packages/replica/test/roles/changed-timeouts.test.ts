@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SessionId, sessionPassword } from '@quorate/protocol'
 import { ping } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 function comeBack(server: TestServer, sessionId: SessionId, timeOut: number) {
   const client = server.client()
@@ -16,7 +16,7 @@ for (const [used, abandoned] of [
   [1, 0],
 ])
   test(`an abandoned handshake on server ${abandoned} leaves the timeout that server ${used} has granted`, () => {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const client = world.servers[used].connectedClient({ timeOut: 30_000 })
     comeBack(world.servers[abandoned], client.connection.sessionId, 4_000)
     for (let round = 0; round < 5; round++) {
@@ -29,7 +29,7 @@ for (const [used, abandoned] of [
 
 for (const at of [0, 2])
   test(`a shorter timeout on server ${at} applies once the longer one has run out`, () => {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const { sessionId } = world.servers[1].connectedClient({ timeOut: 12_000 }).connection
     const client = comeBack(world.servers[at], sessionId, 4_000)
     for (let round = 0; round < 10; round++) {
@@ -45,7 +45,7 @@ for (const at of [0, 2])
   })
 
 test('the log keeps the longest of two timeouts that are proposed together', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const { sessionId } = world.servers[0].connectedClient({ timeOut: 4_000 }).connection
   world.isCommitting = false
   for (const [at, timeOut] of [

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sessionPassword } from '@quorate/protocol'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 /** A session was created at server `home`. Server 1 has applied the creation of another one early. */
 function start({ home = 1, isInherited = false } = {}) {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const follower = world.servers[1]
   const { sessionId } = world.servers[home].connectedClient().connection
   if (isInherited) world.elect(world.leading)

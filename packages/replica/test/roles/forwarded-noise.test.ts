@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
 import { create } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 const types = [...Object.values(OpCode), OpCode.createSession, OpCode.closeSession, 77]
 const ints = [0, 1, -1, 4_000, 2 ** 31 - 1, -(2 ** 31)]
@@ -15,7 +15,7 @@ for (const localSessionsEnabled of [false, true])
       return values[state % values.length]
     }
     for (let run = 0; run < 40; run++) {
-      const world = new TestEnsemble({ localSessionsEnabled, reconfigEnabled: true })
+      const world = new EnginelessEnsemble({ localSessionsEnabled, reconfigEnabled: true })
       world.arePeersCorrect = false
       const [{ leader }, peer] = world.servers
       const known = world.servers.map((server) => server.connectedClient().connection.sessionId)

@@ -25,7 +25,7 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 const { NotReadOnly } = ErrorCode
 
@@ -92,7 +92,7 @@ test('on a full disk, a global session cannot be closed, and its nodes stay', ()
 for (const isDiskFull of [true, false])
   test(`a ${isDiskFull ? 'full' : 'read-only'} server answers barriers at once, and promises only what it knows`, () => {
     const { server: full, sessionId } = fullServer()
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     world.isolate(world.servers[1])
     const server = isDiskFull ? full : world.servers[1]
     const [client, closed] = [server.client(), server.client()]

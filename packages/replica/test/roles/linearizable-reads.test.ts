@@ -23,7 +23,7 @@ import {
   sendCreate,
   type TestClient,
 } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 interface LinearizableExists {
   readonly path: string
@@ -57,7 +57,7 @@ const ways = [
 
 for (const { name, at, isLeaderApache } of ways) {
   test(`through ${name} a linearizable read shows what was submitted before it`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const writer = world.servers[2].connectedClient()
     const client = readerOf(world.servers[at])
     world.isCommitting = false
@@ -71,7 +71,7 @@ for (const { name, at, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a linearizable read keeps its place between the writes of its session`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = readerOf(world.servers[at])
     world.isCommitting = world.isConfirming = false
     const createFrame = (path: string): Uint8Array =>
@@ -102,7 +102,7 @@ for (const { name, at, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a read that nobody confirms is never answered`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = readerOf(world.servers[at])
     world.isCommitting = world.isConfirming = false
     send(client, '/a')
@@ -114,7 +114,7 @@ for (const { name, at, isLeaderApache } of ways) {
 }
 
 test('the barrier through Apache’s leader fails and changes nothing', () => {
-  const world = new TestEnsemble({ isLeaderApache: true })
+  const world = new EnginelessEnsemble({ isLeaderApache: true })
   const client = readerOf(world.servers[1])
   create(client, '/a')
   const nodes = world.leading.tree.nodes.count
@@ -126,7 +126,7 @@ test('the barrier through Apache’s leader fails and changes nothing', () => {
 })
 
 test('a linearizable read through a session that has moved closes the connection', () => {
-  const world = new TestEnsemble({ isLeaderApache: true })
+  const world = new EnginelessEnsemble({ isLeaderApache: true })
   const client = readerOf(world.servers[1])
   const session = world.leading.leader!
   session.revalidationAsked(world.servers[2], client.connection.sessionId, 10_000)
@@ -136,7 +136,7 @@ test('a linearizable read through a session that has moved closes the connection
 })
 
 test('a linearizable read that wraps no valid read of znodes is refused', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = readerOf(world.leading)
   const ask = (type: number): number => {
     const inner: Codec<object> = { encode: (writer) => writer.writeInt(type), decode: () => ({}) }
@@ -149,7 +149,7 @@ test('a linearizable read that wraps no valid read of znodes is refused', () => 
 })
 
 test('a client that did not announce the capability gets an unknown-operation error and a plain connect response', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const plain = world.servers[1].connectedClient()
   send(plain, '/a')
   assert.deepEqual([plain.takeErrors(), plain.isClosed], [[ErrorCode.Unimplemented], true])

@@ -9,14 +9,14 @@ import {
   sessionPassword,
 } from '@quorate/protocol'
 import { closeSession, create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 const local = { localSessionsEnabled: true }
 
 test('a local session costs no transaction, writes, and is answered when it closes', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble(local)
+    const world = new EnginelessEnsemble(local)
     const { tree } = world.leading
     const client = world.servers[at].connectedClient()
     assert.equal(tree.lastZxid, 0)
@@ -30,7 +30,7 @@ test('a local session costs no transaction, writes, and is answered when it clos
 
 test('a local session expires on its own server, and is unknown on any other', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble(local)
+    const world = new EnginelessEnsemble(local)
     const client = world.servers[at].connectedClient({ timeOut: 6_000 })
     const { sessionId } = client.connection
     const passwd = sessionPassword(sessionId)
@@ -46,7 +46,7 @@ test('a local session expires on its own server, and is unknown on any other', (
 test('a closed local session is not revived by requests sent after the close', () => {
   // Otherwise it would be reported as expired at every later tick.
   for (const at of [0, 1]) {
-    const world = new TestEnsemble(local)
+    const world = new EnginelessEnsemble(local)
     const server = world.servers[at]
     const client = server.connectedClient()
     world.isCommitting = false
@@ -63,7 +63,7 @@ test('a closed local session is not revived by requests sent after the close', (
 
 test('a local session may not own a node', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble(local)
+    const world = new EnginelessEnsemble(local)
     const client = world.servers[at].connectedClient()
     assert.equal(create(client, '/mine', ephemeral).err, ErrorCode.EphemeralOnLocalSession)
     assert.equal(create(client, '/a').err, ErrorCode.Ok)
@@ -72,7 +72,7 @@ test('a local session may not own a node', () => {
 
 test('a refusal after a write shows no older zxid than the reply to that write', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble(local)
+    const world = new EnginelessEnsemble(local)
     const client = world.servers[at].connectedClient()
     world.isCommitting = false
     sendCreate(client, '/a')
@@ -87,7 +87,7 @@ test('a refusal after a write shows no older zxid than the reply to that write',
 
 test('a local session that creates an ephemeral, alone or in a multi, is first upgraded to a global one', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
+    const world = new EnginelessEnsemble({ ...local, localSessionsUpgradingEnabled: true })
     const client = world.servers[at].connectedClient()
     const other = world.servers[at].connectedClient()
     assert.equal(create(client, '/mine', ephemeral).err, ErrorCode.Ok)
@@ -109,7 +109,7 @@ test('a local session that creates an ephemeral, alone or in a multi, is first u
 })
 
 test('an upgraded session is kept alive by its server’s touches', () => {
-  const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
+  const world = new EnginelessEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const client = world.servers[1].connectedClient({ timeOut: 6_000 })
   create(client, '/mine', ephemeral)
   for (let i = 0; i < 12; i++) {
@@ -123,7 +123,7 @@ test('an upgraded session is kept alive by its server’s touches', () => {
 })
 
 test('local sessions are listed separately from global ones, which only the leader expires', () => {
-  const world = new TestEnsemble(local)
+  const world = new EnginelessEnsemble(local)
   const ids = [0, 1].map((at) => world.servers[at].connectedClient().connection.sessionId)
   const [ofLeader, ofLearner] = [0, 1].map((at) => world.servers[at].service.sessionsView())
   const shown = (view: typeof ofLeader) => [...(view?.localSessionIdsByExpiryMs?.values() ?? [])]
@@ -133,7 +133,7 @@ test('local sessions are listed separately from global ones, which only the lead
 })
 
 test('every server lists the global sessions with their timeouts', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const { sessionId } = world.servers[1].connectedClient({ timeOut: 6_000 }).connection
   for (const at of [0, 1]) {
     const view = world.servers[at].service.sessionsView()
@@ -145,7 +145,7 @@ test('every server lists the global sessions with their timeouts', () => {
 
 test('a client whose session has become global does not receive an earlier refusal', () => {
   // A refusal waits for a quorum's confirmation and an acceptance does not, so the acceptance could overtake the refusal.
-  const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
+  const world = new EnginelessEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home, away] = world.servers
   const { sessionId } = home.connectedClient().connection
   const passwd = sessionPassword(sessionId)
@@ -164,7 +164,7 @@ test('a client whose session has become global does not receive an earlier refus
 })
 
 test('a longer timeout from a reconnect during the upgrade to a global session survives a failover', () => {
-  const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
+  const world = new EnginelessEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home, away] = world.servers
   const client = home.connectedClient({ timeOut: 4_000 })
   const { sessionId } = client.connection
@@ -181,7 +181,7 @@ test('a longer timeout from a reconnect during the upgrade to a global session s
 
 test('an expired session cannot write, even with local sessions enabled', () => {
   // If the leader mistook it for a local session, a client that had lost its lock could still write.
-  const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
+  const world = new EnginelessEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home] = world.servers
   const client = home.connectedClient({ timeOut: 6_000 })
   const other = world.leading.connectedClient()

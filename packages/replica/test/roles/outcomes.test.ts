@@ -34,7 +34,7 @@ import {
   sendCreate,
   type TestClient,
 } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 const capabilities = Capability.outcomes
 const questionXid = 5_000
@@ -102,7 +102,7 @@ function askFor(client: TestClient, xids: readonly number[]): readonly OutcomeAn
 }
 
 /** Lets the session expire while the querying session stays alive. */
-function expire(world: TestEnsemble, session: SessionId, asker: TestClient): void {
+function expire(world: EnginelessEnsemble, session: SessionId, asker: TestClient): void {
   const { sessionId } = asker.connection
   for (let i = 0; i < 30; i++) {
     world.leading.leader!.sessionTouched(world.servers[1], sessionId)
@@ -121,7 +121,7 @@ const ways = [
 
 for (const { name, to, isLeaderApache } of ways) {
   test(`through ${name} the outcome of every kind of write is what its reply was`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = world.servers[2].connectedClient()
     const data = Uint8Array.of(1, 2, 3)
     const acl = openAcl
@@ -177,7 +177,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a write that is still on its way is never applied, now and later`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = world.servers[2].connectedClient()
     world.servers[2].isHeard = false
     const xid = sendCreate(client, '/late')
@@ -191,7 +191,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a query waits for writes that are proposed and not decided`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = world.servers[2].connectedClient()
     world.isCommitting = false
     const xid = sendCreate(client, '/a')
@@ -208,7 +208,7 @@ for (const { name, to, isLeaderApache } of ways) {
   test(`through ${name} a query is not answered by the fence of a query through another server`, () => {
     // Otherwise the write between the two would be reported as never applied, and be retried.
     for (const from of [0, 2]) {
-      const world = new TestEnsemble({ isLeaderApache })
+      const world = new EnginelessEnsemble({ isLeaderApache })
       const client = world.servers[from].connectedClient({ capabilities })
       world.isCommitting = false
       sendAs(client, questionXid - 1, OpCode.outcomes, outcomesRequest, { questions: [] })
@@ -226,7 +226,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} nothing is answered without a quorum`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const back = moved(world.servers[2].connectedClient(), world.servers[to])
     world.isCommitting = false
     sendQuestion(back, [{ xid: 1, after: 0 }])
@@ -236,7 +236,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a connection that the session has left learns nothing`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const client = world.servers[to].connectedClient({ capabilities })
     world.leading.leader!.revalidationAsked(world.servers[2], client.connection.sessionId, 10_000)
     world.servers[2].fromLeader.length = 0
@@ -247,7 +247,7 @@ for (const { name, to, isLeaderApache } of ways) {
 
 for (const { name, to, isLeaderApache } of ways) {
   test(`through ${name} another session can query an expired session with that session’s password`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
     const xid = sendCreate(lost, '/a')
@@ -261,7 +261,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} no write of another live session is reported as never applied`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
     const asker = world.servers[to].connectedClient({ capabilities })
@@ -277,7 +277,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a write of an expired session that comes too late is never applied`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
     const asker = world.servers[to].connectedClient({ capabilities })
@@ -292,7 +292,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 
   test(`through ${name} a query about an expired session waits for undecided writes`, () => {
-    const world = new TestEnsemble({ isLeaderApache })
+    const world = new EnginelessEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
     const asker = world.servers[to].connectedClient({ capabilities })
@@ -310,7 +310,7 @@ for (const { name, to, isLeaderApache } of ways) {
 }
 
 test('with local sessions, a session of another server is never known to have ended', () => {
-  const world = new TestEnsemble({
+  const world = new EnginelessEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
   })
@@ -323,7 +323,7 @@ test('with local sessions, a session of another server is never known to have en
 })
 
 test('the leader knows which of its own local sessions have ended', () => {
-  const world = new TestEnsemble({
+  const world = new EnginelessEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
   })
@@ -336,7 +336,7 @@ test('the leader knows which of its own local sessions have ended', () => {
 })
 
 test('queries keep their place in the order of replies, and leave no outcome themselves', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ capabilities })
   world.isCommitting = false
   const xid = sendCreate(client, '/a')
@@ -349,7 +349,7 @@ test('queries keep their place in the order of replies, and leave no outcome the
 })
 
 test('through an Apache observer master, no write is reported as never applied', () => {
-  const world = new TestEnsemble({ isLeaderApache: true, isMasterApache: true })
+  const world = new EnginelessEnsemble({ isLeaderApache: true, isMasterApache: true })
   const client = world.servers[2].connectedClient()
   const { xid } = create(client, '/there')
   world.servers[2].isHeard = false
@@ -363,7 +363,7 @@ test('through an Apache observer master, no write is reported as never applied',
 
 test('a query through an observer is not answered once its master reports that the session has moved', () => {
   // The master replaced its fence like any late write, so a write reported as never applied could still arrive by the other route.
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, observer] = world.servers
   const client = observer.connectedClient({ capabilities })
   world.isLeaderHeard = false
@@ -375,7 +375,7 @@ test('a query through an observer is not answered once its master reports that t
 })
 
 test('all servers know the same outcomes', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const clients = world.servers.map((server) => server.connectedClient())
   for (const [i, client] of clients.entries()) {
     create(client, `/${i}`)
@@ -388,7 +388,7 @@ test('all servers know the same outcomes', () => {
 })
 
 test('a client receives the outcome terms only if it announced the capability', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const first = world.servers[1].connectedClient({ capabilities })
   create(first, '/a')
   const client = world.servers[1].client()
@@ -407,13 +407,13 @@ test('a client receives the outcome terms only if it announced the capability', 
 })
 
 test('a malformed query is refused', () => {
-  const client = new TestEnsemble().leading.connectedClient({ capabilities })
+  const client = new EnginelessEnsemble().leading.connectedClient({ capabilities })
   assert.equal(client.ask(OpCode.outcomes, noRecord, {}).err, ErrorCode.MarshallingError)
   assert.deepEqual(askFor(client, []), [])
 })
 
 test('a reply is bounded, however often a query names a long result', () => {
-  const client = new TestEnsemble().leading.connectedClient({ capabilities })
+  const client = new EnginelessEnsemble().leading.connectedClient({ capabilities })
   const ops = Array.from({ length: 3_000 }, (_, number) => {
     return { type: OpCode.create2, path: `/${number}`, ...createDefaults } as const
   })
@@ -429,7 +429,7 @@ test('a reply is bounded, however often a query names a long result', () => {
 
 test('no outcome is looked up for a client that has stopped reading its replies', () => {
   // Otherwise thousands of queries for long results would keep the server busy for seconds after it disconnected the client.
-  const world = new TestEnsemble({ queuedReplyBytesMax: 1_000, queuedBytesMax: 100_000 })
+  const world = new EnginelessEnsemble({ queuedReplyBytesMax: 1_000, queuedBytesMax: 100_000 })
   const client = world.leading.connectedClient({ capabilities })
   const ops = Array.from({ length: 300 }, (_, number) => {
     return { type: OpCode.create2, path: `/${number}`, ...createDefaults } as const

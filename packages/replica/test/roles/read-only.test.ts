@@ -11,10 +11,10 @@ import {
   sessionPassword,
 } from '@quorate/protocol'
 import { closeSession, create, exists, setData, type TestClient } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 function isolated(): { readonly server: TestServer; readonly before: TestClient } {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const server = world.servers[2]
   const before = server.connectedClient()
   create(before, '/a')

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { OpCode } from '@quorate/protocol'
 import { noRecord, ping, sendCreate, type TestClient } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 const timeOut = 12_000
 
 /** Pings once a second. @returns the number of replies */
-function pingFor(world: TestEnsemble, client: TestClient, seconds: number): number {
+function pingFor(world: EnginelessEnsemble, client: TestClient, seconds: number): number {
   for (let second = 0; second < seconds; second++) {
     world.advance(100, 10)
     if (!client.isClosed) client.send(OpCode.ping, noRecord, {})
@@ -18,7 +18,7 @@ function pingFor(world: TestEnsemble, client: TestClient, seconds: number): numb
 for (const [at, role] of ['the leader', 'a learner'].entries()) {
   describe(`a client of ${role}`, () => {
     test('gets replies for only a third of its timeout without a quorum, and is then disconnected', () => {
-      const world = new TestEnsemble()
+      const world = new EnginelessEnsemble()
       const server = world.servers[at]
       const client = server.connectedClient({ timeOut })
       world.isConfirming = false
@@ -28,7 +28,7 @@ for (const [at, role] of ['the leader', 'a learner'].entries()) {
     })
 
     test('gets its withheld reply when a quorum answers the leader', () => {
-      const world = new TestEnsemble()
+      const world = new EnginelessEnsemble()
       const client = world.servers[at].connectedClient({ timeOut })
       world.advance(100, 40)
       world.isConfirming = false
@@ -40,7 +40,7 @@ for (const [at, role] of ['the leader', 'a learner'].entries()) {
     })
 
     test('keeps its session and gets its replies while a quorum answers but commits nothing', () => {
-      const world = new TestEnsemble()
+      const world = new EnginelessEnsemble()
       const client = world.servers[at].connectedClient({ timeOut })
       const writer = world.leading.connectedClient()
       world.isCommitting = false

@@ -30,7 +30,7 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 const change = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }
@@ -45,7 +45,7 @@ function observed(localSessionsEnabled = false) {
     sessionDisconnected() {},
     sessionEnding: (it) => endings.push(it),
   }
-  return { world: new TestEnsemble({ observer, localSessionsEnabled }), endings }
+  return { world: new EnginelessEnsemble({ observer, localSessionsEnabled }), endings }
 }
 
 for (const [at, role] of ['leader', 'learner'].entries()) {
@@ -77,7 +77,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
       })
 
   test(`a local session of a ${role} reconnects with a new timeout, which cannot undo its end`, () => {
-    const world = new TestEnsemble({ localSessionsEnabled: true })
+    const world = new EnginelessEnsemble({ localSessionsEnabled: true })
     const server = world.servers[at]
     const [short, ended] = [server.connectedClient(), server.connectedClient()]
     server.service.authority.endSession!(ended.connection.sessionId)
@@ -92,7 +92,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
   })
 
   test(`a local session of a ${role} writes nothing after its close`, () => {
-    const world = new TestEnsemble({ localSessionsEnabled: true })
+    const world = new EnginelessEnsemble({ localSessionsEnabled: true })
     const client = world.servers[at].connectedClient()
     world.isCommitting = false
     sendCreate(client, '/a')
@@ -104,7 +104,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
 
   for (const cause of ['is closed', 'moves on', 'is ended'])
     test(`a ${role} grants no longer timeout if the connection ${cause} during the wait`, () => {
-      const world = new TestEnsemble()
+      const world = new EnginelessEnsemble()
       const first = world.servers[2].connectedClient()
       world.isCommitting = false
       const client = world.servers[at].reconnect(first, { timeOut: 20_000 })
@@ -117,7 +117,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
     })
 
   test(`a ${role} closes a connection as asked after its reply, and is then idle`, (t) => {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const server = world.servers[at]
     const client = server.reconnect(server.connectedClient())
     const close = t.mock.method(client, 'close')
@@ -131,7 +131,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
   })
 
   test(`a ${role} that restarts at the same time of day reuses no live session's ID`, () => {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const server = world.servers[at]
     const { sessionId } = server.connectedClient().connection
     Object.assign(server, {
@@ -142,7 +142,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
   })
 
   test(`an upgraded session of a ${role} lives while it pings`, () => {
-    const world = new TestEnsemble({
+    const world = new EnginelessEnsemble({
       localSessionsEnabled: true,
       localSessionsUpgradingEnabled: true,
     })
@@ -155,7 +155,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
   })
 
   test(`a ${role} gives no session to a connection that has closed`, () => {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const client = world.servers[at].client()
     world.isCommitting = false
     client.sendConnect()
@@ -166,7 +166,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
 
   for (const state of ['live', 'local', 'closing', 'moved'])
     test(`only a live session reconfigures through a ${role}: ${state}`, () => {
-      const world = new TestEnsemble({ localSessionsEnabled: state === 'local' })
+      const world = new EnginelessEnsemble({ localSessionsEnabled: state === 'local' })
       const client = world.servers[at].connectedClient()
       client.connection.addIdentity(agentIdentity)
       world.plan = () => 'members'
@@ -186,7 +186,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
       admitClose: () => -602,
       applied: t.mock.fn(),
     } satisfies Partial<LeaderRules>
-    const world = new TestEnsemble({
+    const world = new EnginelessEnsemble({
       group: {
         ...mode,
         isRoot: true,
@@ -210,7 +210,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
 
   test(`a session of a ${role} stays alive while the server does not read its pings`, () => {
     for (const localSessionsEnabled of [false, true]) {
-      const world = new TestEnsemble({ localSessionsEnabled })
+      const world = new EnginelessEnsemble({ localSessionsEnabled })
       const [client, ended] = [0, 1].map(() => world.servers[at].connectedClient())
       world.servers[at].client()
       for (const it of [client, ended]) it.connection.flow.throttle()
@@ -227,7 +227,7 @@ for (const [at, role] of ['leader', 'learner'].entries()) {
 
 for (const [at, role] of ['leader', 'learner', 'read-only server'].entries())
   test(`a ${role} expires any number of local sessions within one tick`, () => {
-    const world = new TestEnsemble({ localSessionsEnabled: true })
+    const world = new EnginelessEnsemble({ localSessionsEnabled: true })
     world.isolate(world.servers[2])
     const server = world.servers[at]
     for (let count = 0; count < 260; count++)
@@ -246,7 +246,7 @@ test('a session that no client has used since the election has no holder', () =>
 })
 
 test('an Apache learner can close a session that has moved', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[2].connectedClient()
   const request = {
     session: client.connection.sessionId,
@@ -260,7 +260,7 @@ test('an Apache learner can close a session that has moved', () => {
 })
 
 test('a learner that connects again keeps its sessions', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient()
   const request = {
     session: client.connection.sessionId,
@@ -274,7 +274,7 @@ test('a learner that connects again keeps its sessions', () => {
 })
 
 test('a learner reports an upgraded session at once, and a closed one no more', () => {
-  const world = new TestEnsemble({
+  const world = new EnginelessEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
   })
@@ -287,7 +287,7 @@ test('a learner reports an upgraded session at once, and a closed one no more', 
 })
 
 test('a leader proposes no fence for a session that is closing', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.leading.connectedClient({ capabilities: Capability.outcomes })
   world.isCommitting = false
   sendClose(client)
@@ -297,7 +297,7 @@ test('a leader proposes no fence for a session that is closing', () => {
 })
 
 test('a leader refuses forwarded requests that are not writes', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const session = world.servers[1].connectedClient().connection.sessionId
   for (const type of [OpCode.sync, OpCode.deleteContainer, OpCode.check]) {
     world.leading.leader!.requestForwarded(world.servers[1], {
@@ -313,7 +313,7 @@ test('a leader refuses forwarded requests that are not writes', () => {
 })
 
 test('a leader tells a learner of no session that has ended while the answer waited', (t) => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.leading.connectedClient()
   const answers = t.mock.method(world.servers[1].learner!, 'revalidated')
   world.isConfirming = false
@@ -326,7 +326,7 @@ test('a leader tells a learner of no session that has ended while the answer wai
 })
 
 test('a handshake restarts the timeout, even if its learner then falls silent', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.leading.connectedClient()
   world.advance(2_000, 4)
   world.isLeaderHeard = false
@@ -336,7 +336,7 @@ test('a handshake restarts the timeout, even if its learner then falls silent', 
 })
 
 test('a shorter timeout does not replace one that another server or process has granted', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient()
   world.servers[1].isHeard = false
   world.leading.reconnect(client, { timeOut: 4_000 })
@@ -350,7 +350,7 @@ test('a shorter timeout does not replace one that another server or process has 
 
 test('a read-only server resumes its own sessions, audits their writes, and refuses them once ended', (t) => {
   const audit = t.mock.fn()
-  const world = new TestEnsemble({ audit })
+  const world = new EnginelessEnsemble({ audit })
   const server = world.servers[1]
   world.isolate(server)
   const client = server.reconnect(server.connectedClient({ readOnly: true }), { readOnly: true })
@@ -364,7 +364,7 @@ test('a read-only server resumes its own sessions, audits their writes, and refu
 
 test('a learner answers no query of a session whose close is postponed', () => {
   const mode = testGroupMode()
-  const world = new TestEnsemble({
+  const world = new EnginelessEnsemble({
     group: {
       ...mode,
       isRoot: true,
@@ -389,7 +389,10 @@ test('a close with the xid 0 is not an expiry on its own learner, which ignores 
 
 test('a leader expires slice after slice within one tick, and reports progress when it takes over', (t) => {
   const progressed = t.mock.fn()
-  const world = new TestEnsemble({ expirySliceCost: 4, platform: { ...purePlatform, progressed } })
+  const world = new EnginelessEnsemble({
+    expirySliceCost: 4,
+    platform: { ...purePlatform, progressed },
+  })
   for (const server of world.servers) server.connectedClient()
   progressed.mock.resetCalls()
   world.elect(world.leading)
@@ -399,7 +402,7 @@ test('a leader expires slice after slice within one tick, and reports progress w
 })
 
 test('the record of ended sessions is no promise about one that may be local to another server', () => {
-  const world = new TestEnsemble({
+  const world = new EnginelessEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
   })

@@ -21,7 +21,7 @@ import {
   sendSync,
   type TestClient,
 } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from './engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 
@@ -33,7 +33,7 @@ function comeBack(server: TestServer, sessionId: SessionId, timeOut = 10_000): T
 }
 
 test('every server makes ids of its own', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   for (const server of world.servers) {
     const { sessionId } = server.client().connect()
     assert.equal(sessionId >> 56n, BigInt(server.serverId))
@@ -46,7 +46,7 @@ test('a session that moves leaves its old server: a write there closes the conne
     [0, 1],
     [1, 0],
   ] as const) {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const old = world.servers[from].connectedClient()
     create(old, '/before')
     const now = comeBack(world.servers[to], old.connection.sessionId)
@@ -60,7 +60,7 @@ test('a session that moves leaves its old server: a write there closes the conne
 })
 
 test('a server that learns that a session has moved closes its connection, and sends no result of its writes', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, observer] = world.servers
   const [old, other] = [observer.connectedClient(), observer.connectedClient()]
   world.isLeaderHeard = false
@@ -74,7 +74,7 @@ test('a server that learns that a session has moved closes its connection, and s
 })
 
 test('only the server that a session came to last can close it', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const old = world.servers[1].connectedClient()
   const now = comeBack(world.servers[2], old.connection.sessionId)
   create(now, '/mine', ephemeral)
@@ -87,7 +87,7 @@ test('only the server that a session came to last can close it', () => {
 })
 
 test('a reconnect to a learner does not scan the requests in flight of other sessions', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, server] = world.servers
   const away = Array.from({ length: 20 }, () => world.leading.connectedClient())
   const busy = Array.from({ length: 20 }, () => server.connectedClient())
@@ -111,7 +111,7 @@ test('a reconnect to a learner does not scan the requests in flight of other ses
 })
 
 test('a session that nobody knows, or with a wrong password, is refused by a learner', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const id = 0x0123n as SessionId
   const refuse = (sessionId: SessionId, passwd: Uint8Array): void => {
     const client = world.servers[1].client()
@@ -126,7 +126,7 @@ test('a session that nobody knows, or with a wrong password, is refused by a lea
 
 test('a leader refuses a session only when a quorum has confirmed that it leads', () => {
   // A deposed leader does not know its successor's sessions, and would report them to their clients as expired.
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const follower = world.servers[1]
   world.isConfirming = world.isLeaderHeard = false
   world.leading.leader!.revalidationAsked(follower, 0x0123n as SessionId, 10_000)
@@ -138,7 +138,7 @@ test('a leader refuses a session only when a quorum has confirmed that it leads'
 })
 
 test('a session that reconnects to the same learner replaces its old connection, with the new timeout', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient()
   const { sessionId } = old.connection
@@ -148,7 +148,7 @@ test('a session that reconnects to the same learner replaces its old connection,
 })
 
 test('a write on the old connection is not forwarded while the leader is asked for the session', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient()
   const { sessionId } = old.connection
@@ -173,7 +173,7 @@ test('a write on the old connection is not forwarded while the leader is asked f
 })
 
 test('a session on a learner lives while the learner receives its traffic, and then expires with its ephemerals', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 6_000 })
   create(client, '/mine', ephemeral)
   for (let i = 0; i < 10; i++) {
@@ -196,7 +196,7 @@ test('a silent connection whose session has moved to another server is closed', 
     [1, 2],
     [0, 1],
   ] as const) {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const old = world.servers[from].connectedClient({ timeOut: 4_000 })
     exists(old, '/watched', true)
     const now = comeBack(world.servers[to], old.connection.sessionId, 4_000)
@@ -212,7 +212,7 @@ test('a silent connection whose session has moved to another server is closed', 
 
 test('a session that has moved keeps its latest timeout, whatever its old server still reports', () => {
   // Otherwise it would expire after the old, shorter timeout while its client relies on the longer one.
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const old = world.servers[2].connectedClient({ timeOut: 4_000 })
   const now = comeBack(world.servers[1], old.connection.sessionId, 30_000)
   world.ping()
@@ -223,7 +223,7 @@ test('a session that has moved keeps its latest timeout, whatever its old server
 })
 
 test('after a pause of the leader, sessions that may be active on learners get their full timeout', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 6_000 })
   world.advance(1_000)
   world.advance(30_000)
@@ -235,7 +235,7 @@ test('after a pause of the leader, sessions that may be active on learners get t
 for (const pauseMs of [2_001, 4_000, 30_000])
   for (const stepsBetween of [0, 3, 7])
     test(`pauses of ${pauseMs} ms that are ${stepsBetween} s apart expire only a silent session`, () => {
-      const world = new TestEnsemble()
+      const world = new EnginelessEnsemble()
       const [live, dead] = [1, 2].map((at) => world.servers[at].connectedClient({ timeOut: 6_000 }))
       create(live, '/live', ephemeral)
       create(dead, '/dead', ephemeral)
@@ -251,7 +251,7 @@ for (const pauseMs of [2_001, 4_000, 30_000])
     })
 
 test('at a failover clients are disconnected, reconnect with their sessions and find their ephemerals', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [first, second, third] = world.servers
   const client = third.connectedClient()
   const gone = third.connectedClient()
@@ -274,7 +274,7 @@ test('at a failover clients are disconnected, reconnect with their sessions and 
 
 test('after a failover a session has its latest timeout, not its initial one', () => {
   // Otherwise a client that took it over with a longer timeout could reconnect in time and find it expired.
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const { sessionId } = world.servers[1].connectedClient({ timeOut: 4_000 }).connection
   for (const at of [2, 0]) {
     comeBack(world.servers[at], sessionId, 30_000)
@@ -285,7 +285,7 @@ test('after a failover a session has its latest timeout, not its initial one', (
 })
 
 test('requests of a session that has expired meanwhile fail', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 4_000 })
   world.isCommitting = false
   world.advance(1_000, 8)
@@ -298,7 +298,7 @@ test('requests of a session that has expired meanwhile fail', () => {
 
 test('the close of a session is not mistaken for the reply to a request with xid 0', () => {
   // The leader's own transactions have cxid 0. A client that starts at xid 0 could otherwise hold a lock whose node was never created.
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 4_000 })
   world.isCommitting = false
   world.advance(1_000, 8)
@@ -311,7 +311,7 @@ test('the close of a session is not mistaken for the reply to a request with xid
 })
 
 test('every server of a term accepts a client that has seen the start of the epoch, but not one that has seen more', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   for (const server of world.servers) {
     assert.ok(server.client().connect({ lastZxidSeen: 0x1_0000_0000 }).timeOut > 0)
     const ahead = server.client()
@@ -321,7 +321,7 @@ test('every server of a term accepts a client that has seen the start of the epo
 })
 
 test('a learner revalidates a session after the requests that it forwarded for it earlier', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient()
   const { sessionId } = old.connection
@@ -343,7 +343,7 @@ function vanish(client: TestClient): void {
 }
 
 test('a session that reconnects with a longer timeout keeps it while its old connection is closing', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient({ timeOut: 4_000 })
   vanish(old)
@@ -363,7 +363,7 @@ test('a session that reconnects with a longer timeout keeps it while its old con
 
 test('a connection that was closed while a request waited does not keep its session alive', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const server = world.servers[at]
     const client = server.connectedClient({ timeOut: 4_000 })
     create(client, '/mine', ephemeral)
@@ -388,7 +388,7 @@ test('a connection that was closed while a request waited does not keep its sess
 })
 
 test('a client that moved to another server while its previous one waited for the leader keeps its session', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, left, server] = world.servers
   const old = left.connectedClient()
   const { sessionId } = old.connection
@@ -407,7 +407,7 @@ test('a client that moved to another server while its previous one waited for th
 })
 
 test('a session that reconnects with a longer timeout keeps it although its server still reports the previous one', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient({ timeOut: 4_000 })
   const { sessionId } = old.connection
@@ -427,7 +427,7 @@ test('a session that reconnects with a longer timeout keeps it although its serv
 
 test('a learner does not report the shorter timeout of a closed connection that was throttled', () => {
   // An Apache ZooKeeper leader expires the session by the timeout that was reported last.
-  const world = new TestEnsemble({ globalOutstandingLimit: 1 })
+  const world = new EnginelessEnsemble({ globalOutstandingLimit: 1 })
   const [, follower] = world.servers
   const { sessionId } = follower.connectedClient({ timeOut: 30_000 }).connection
   const old = comeBack(follower, sessionId, 4_000)
@@ -448,7 +448,7 @@ test('a learner does not report the shorter timeout of a closed connection that 
 
 test('a longer timeout is granted only when it is committed', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const { sessionId } = world.servers[2].connectedClient({ timeOut: 4_000 }).connection
     const client = world.servers[at].client()
     world.isCommitting = false

@@ -29,10 +29,10 @@ import {
   setData,
   takeEvents,
 } from '../replica-fixture.ts'
-import { TestEnsemble } from './ensemble-fixture.ts'
+import { EnginelessEnsemble } from './engineless-ensemble.ts'
 
 test('a write through a learner is answered with the stat of its transaction, and is there on every server', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [leader, follower, observer] = world.servers
   const client = follower.connectedClient()
   assert.equal(create(client, '/a').err, ErrorCode.Ok)
@@ -44,7 +44,7 @@ test('a write through a learner is answered with the stat of its transaction, an
 })
 
 test('pipelined requests of one session are answered in order, reads after the writes before them', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
   const xids = [
@@ -71,7 +71,7 @@ test('pipelined requests of one session are answered in order, reads after the w
 })
 
 test('a learner limits the bytes that it has forwarded and that are not yet committed', () => {
-  const world = new TestEnsemble({ outstandingBytesMax: 10_000 })
+  const world = new EnginelessEnsemble({ outstandingBytesMax: 10_000 })
   const [, follower] = world.servers
   const client = follower.connectedClient()
   world.isCommitting = false
@@ -87,7 +87,7 @@ test('a learner limits the bytes that it has forwarded and that are not yet comm
 })
 
 test('the identities that a learner forwards with each request count towards that limit', () => {
-  const world = new TestEnsemble({ outstandingBytesMax: 10_000 })
+  const world = new EnginelessEnsemble({ outstandingBytesMax: 10_000 })
   const [, follower] = world.servers
   const client = follower.connectedClient()
   authenticate(client, `${'long'.repeat(1_000)}:secret`)
@@ -104,7 +104,7 @@ test('the identities that a learner forwards with each request count towards tha
 
 test('a write waits for the sync before it, which a leader that is not confirmed leaves unanswered', () => {
   for (const at of [0, 1]) {
-    const world = new TestEnsemble()
+    const world = new EnginelessEnsemble()
     const client = world.servers[at].connectedClient()
     world.isConfirming = false
     const synced = sendSync(client, '/here')
@@ -124,7 +124,7 @@ test('a write waits for the sync before it, which a leader that is not confirmed
 })
 
 test('a sync through a learner is answered after everything that was submitted before it', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const writer = world.leading.connectedClient()
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
@@ -138,7 +138,7 @@ test('a sync through a learner is answered after everything that was submitted b
 })
 
 test('a write that a learner cannot read is answered there and forwarded nowhere', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient()
   const before = world.forwarded.length
   for (const type of [OpCode.create, OpCode.multi, OpCode.reconfig, OpCode.sync]) {
@@ -149,7 +149,7 @@ test('a write that a learner cannot read is answered there and forwarded nowhere
 })
 
 test('what a learner forwards and the leader cannot read becomes a transaction all the same', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [leader, follower] = world.servers
   const session = follower.connectedClient().connection.sessionId
   const { lastZxid } = leader.tree
@@ -162,7 +162,7 @@ test('what a learner forwards and the leader cannot read becomes a transaction a
 })
 
 test('a multi through a learner has the results of all its operations', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.servers[1].connectedClient()
   const reply = client.ask(OpCode.multi, multiRequest, [
     { type: OpCode.create, path: '/a', data: null, acl: openAcl, flags: 0 },
@@ -173,7 +173,7 @@ test('a multi through a learner has the results of all its operations', () => {
 })
 
 test('watches on a follower report changes made elsewhere before a read shows them', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const watcher = world.servers[1].connectedClient()
   exists(watcher, '/a', true)
   create(world.servers[2].connectedClient(), '/a')
@@ -181,7 +181,7 @@ test('watches on a follower report changes made elsewhere before a read shows th
 })
 
 test('a reconfiguration is planned, then checked for permission, and shows the new membership', () => {
-  const world = new TestEnsemble({ reconfigEnabled: true, superDigest: undefined })
+  const world = new EnginelessEnsemble({ reconfigEnabled: true, superDigest: undefined })
   const request = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }
   const ask = (at: number): ReturnType<typeof create> =>
     world.servers[at].connectedClient().ask(OpCode.reconfig, reconfigRequest, request)
@@ -191,7 +191,7 @@ test('a reconfiguration is planned, then checked for permission, and shows the n
   for (const at of [0, 1]) assert.equal(ask(at).err, ErrorCode.NoAuth)
   assert.deepEqual(world.memberships, [])
 
-  const open = new TestEnsemble({ reconfigEnabled: true, skipAcl: true })
+  const open = new EnginelessEnsemble({ reconfigEnabled: true, skipAcl: true })
   open.plan = world.plan
   for (const at of [0, 1]) {
     const client = open.servers[at].connectedClient()
@@ -201,13 +201,13 @@ test('a reconfiguration is planned, then checked for permission, and shows the n
     assert.deepEqual([shown.stat.version, shown.stat.mzxid], [-1, reply.zxid])
   }
   assert.equal(open.memberships.length, 2)
-  const off = new TestEnsemble()
+  const off = new EnginelessEnsemble()
   const { err } = off.servers[1].connectedClient().ask(OpCode.reconfig, reconfigRequest, request)
   assert.equal(err, ErrorCode.ReconfigDisabled)
 })
 
 test('writes that a leader before 3.5 would drop are refused in order, and the session stays alive', () => {
-  const world = new TestEnsemble({ isLeaderApache: true, isLeaderBefore35: true })
+  const world = new EnginelessEnsemble({ isLeaderApache: true, isLeaderBefore35: true })
   const client = world.servers[1].connectedClient()
   const request = { path: '/b', ...createDefaults }
   const xids = [

@@ -12,13 +12,13 @@ import {
 } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
 import { closeSession, create, type TestClient, TestReplica } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
 
 /** A follower's session with three ephemerals, and the transactions with which a 0.7.0 leader begins to end it. */
 function slicedEnd(options: Partial<ReplicaOptions> = {}) {
-  const world = new TestEnsemble(options)
+  const world = new EnginelessEnsemble(options)
   const owner = world.servers[1].connectedClient()
   const id = owner.connection.sessionId
   for (const path of ['/a', '/b', '/c']) create(owner, path, ephemeral)
@@ -46,7 +46,7 @@ function comeBack(server: TestServer, sessionId: SessionId): TestClient {
 
 for (const [at, role] of ['leader', 'follower'].entries()) {
   test(`a large session of a ${role} ends in one transaction, without a mark`, () => {
-    const server = new TestEnsemble().servers[at]
+    const server = new EnginelessEnsemble().servers[at]
     const owner = server.connectedClient()
     for (let i = 0; i < 5_001; i++) create(owner, `/${i}`, ephemeral)
     const { lastZxid } = server.tree
@@ -55,7 +55,7 @@ for (const [at, role] of ['leader', 'follower'].entries()) {
   })
 
   test(`a ${role} does not grant the timeout of the mark`, () => {
-    const server = new TestEnsemble({ minSessionTimeoutMs: 0 }).servers[at]
+    const server = new EnginelessEnsemble({ minSessionTimeoutMs: 0 }).servers[at]
     const { sessionId, timeOut } = server.client().connect({ timeOut: 0 })
     assert.deepEqual([timeOut, server.tree.timeoutMsBySession.get(sessionId)], [1, 1])
   })
@@ -100,7 +100,7 @@ test('each follower audits the deletes of a slice', () => {
 })
 
 test('a forwarded session with the timeout 0 is not logged as a mark', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const session = 7n as SessionId
   const request = { session, cxid: 0, type: OpCode.createSession, body: new Uint8Array(4) }
   world.leading.leader!.requestForwarded(world.servers[1], { ...request, identities: [] })

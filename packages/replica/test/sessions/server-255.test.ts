@@ -25,7 +25,7 @@ import {
   remove,
   TestReplica,
 } from '../replica-fixture.ts'
-import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble } from '../roles/engineless-ensemble.ts'
 
 const fixture = new URL('../fixtures/server-255/', import.meta.url)
 const liveSession = 0xff00_0009_2818_0001n as SessionId
@@ -131,7 +131,7 @@ test('a TTL node whose TTL equals the id of a live session stays a TTL node', ()
 })
 
 test('a new leader reports TTL nodes that resemble ephemerals of server 255, and keeps them', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.leading.connectedClient()
   for (const [path, ttl] of [
     ['/suspect', 600_001 * 65_536 + 3],
@@ -150,7 +150,7 @@ test('a new leader reports TTL nodes that resemble ephemerals of server 255, and
 })
 
 test('the report of suspect TTL nodes counts all and names 16', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const client = world.leading.connectedClient()
   const request = { ...createDefaults, path: '/t', flags: 6, ttl: 600_001 * 65_536 }
   for (let count = 0; count < 17; count++) client.ask(OpCode.createTTL, createTtlRequest, request)

@@ -10,7 +10,7 @@ import {
   sessionPassword,
 } from '@quorate/protocol'
 import { create, noRecord, sendCreate, type TestClient } from '../replica-fixture.ts'
-import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
+import { EnginelessEnsemble, type TestServer } from '../roles/engineless-ensemble.ts'
 
 function takeOver(server: TestServer, previous: TestClient): TestClient {
   const { sessionId } = previous.connection
@@ -23,7 +23,7 @@ function createdPaths(client: TestClient): (string | number)[] {
     .map(({ err, body }) => (err === ErrorCode.Ok ? decode(pathRecord, body).path : err))
 }
 
-function commit(world: TestEnsemble): void {
+function commit(world: EnginelessEnsemble): void {
   world.isCommitting = true
   world.settle()
 }
@@ -36,7 +36,7 @@ for (const isLeaderApache of [false, true]) {
     ['another follower', 2],
   ] as const)
     test(`under ${leader}, writes in flight from ${place} do not answer the new owner`, () => {
-      const world = new TestEnsemble({ isLeaderApache })
+      const world = new EnginelessEnsemble({ isLeaderApache })
       const previous = world.servers[index].connectedClient()
       world.isCommitting = false
       for (const path of ['/old-1', '/old-2']) sendCreate(previous, path)
@@ -47,7 +47,7 @@ for (const isLeaderApache of [false, true]) {
     })
 
   test(`under ${leader}, each of several owners in a row gets its own answer`, () => {
-    const world = new TestEnsemble({ isLeaderApache }, 4)
+    const world = new EnginelessEnsemble({ isLeaderApache }, 4)
     let owner = world.leading.connectedClient()
     world.isCommitting = false
     const owners = [1, 2, 3].map((index) => {
@@ -61,7 +61,7 @@ for (const isLeaderApache of [false, true]) {
 }
 
 test("the previous owner's write is not the answer to a closeSession", () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const previous = world.leading.connectedClient()
   world.isCommitting = false
   sendCreate(previous, '/missing/child')
@@ -72,7 +72,7 @@ test("the previous owner's write is not the answer to a closeSession", () => {
 })
 
 test("the new owner never receives the error of the previous owner's late write", () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, near, far] = world.servers
   const previous = far.connectedClient()
   far.isHeard = false
@@ -87,7 +87,7 @@ test("the new owner never receives the error of the previous owner's late write"
 })
 
 test('a late write of the previous owner after the fence gives no answer to the new owner', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, near, far] = world.servers
   const previous = far.connectedClient()
   far.isHeard = false
@@ -102,7 +102,7 @@ test('a late write of the previous owner after the fence gives no answer to the 
 })
 
 test('a late reconfig of the previous owner does not lend its error to the new owner', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const [, near, far] = world.servers
   const previous = far.connectedClient()
   far.isHeard = false
@@ -119,7 +119,7 @@ test('a late reconfig of the previous owner does not lend its error to the new o
 })
 
 test('a reconnect costs one transaction, and only if the client writes', () => {
-  const world = new TestEnsemble()
+  const world = new EnginelessEnsemble()
   const next = takeOver(world.servers[1], world.leading.connectedClient())
   assert.equal(world.forwarded.length, 0)
   for (const path of ['/a', '/b']) create(next, path)

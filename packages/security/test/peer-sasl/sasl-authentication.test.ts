@@ -13,7 +13,7 @@ import {
 import { quorumService } from '../../src/peer-sasl/peer-sasl.ts'
 import { digestMd5Client, DigestMd5Server } from '../../src/sasl/digest-md5.ts'
 import { jaasSection, parseJaas } from '../../src/sasl/jaas.ts'
-import { LineLog } from '../../../server/test/line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { peerJaas } from './peer-jaas.ts'
 
 const timeoutMs = 5_000

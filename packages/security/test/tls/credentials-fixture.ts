@@ -10,7 +10,7 @@ import { DevelopmentCa, type IssuedCertificate } from '../../src/development-ca.
 import { TlsCredentials } from '../../src/tls/credentials.ts'
 import { acceptTls } from '../../src/tls/secure-sockets.ts'
 import { describeTlsError } from '../../src/tls/tls-errors.ts'
-import { LineLog } from '../../../server/test/line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
 
 export const ca: DevelopmentCa = await DevelopmentCa.create({ name: 'root' })

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AuditFile } from '../../src/audit/audit-file.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
 const root = temporaryDirectory()

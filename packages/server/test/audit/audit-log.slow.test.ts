@@ -25,9 +25,9 @@ import { startServer } from '../../src/lifecycle/start-server.ts'
 import { nativePlatform } from '../../src/platform/native-platform.ts'
 import { checkSecurity } from '../../src/lifecycle/server-security.ts'
 import { HeldDisk } from '../ensemble/held-disk.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { noBody, standaloneConfig, temporaryDirectory, untilClosed } from '../server-fixture.ts'
-import { createEnsemble, startEnsemble } from '../ensemble/test-ensemble.ts'
+import { createEnsemble, startEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 
 const root = temporaryDirectory()

@@ -13,7 +13,7 @@ import { BackupSchedule } from '../../src/backup/backup-schedule.ts'
 import type { MemberReport } from '../../src/backup/backup-peers.ts'
 import { DirectoryError, DirectoryProcess } from '../../src/backup/directory-process.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
-import { createEnsemble } from '../ensemble/test-ensemble.ts'
+import { createEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { startStandalone, temporaryDirectory } from '../server-fixture.ts'
 
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
@@ -38,8 +38,10 @@ async function start(t: TestContext, directory: string, dataDir: string, lines =
 }
 
 test('a restart continues the backup, and other data begins a new history', options, async (t) => {
-  const [directory, dataDir] = [join(temporaryDirectory(), 'backups'), temporaryDirectory()]
-  const [copy, keepsTwo] = [temporaryDirectory(), 'quorate.backup.retainCount=2']
+  const directory = join(temporaryDirectory(), 'backups')
+  const dataDir = temporaryDirectory()
+  const copy = temporaryDirectory()
+  const keepsTwo = 'quorate.backup.retainCount=2'
   const first = await start(t, directory, dataDir, keepsTwo)
   await first.log.until('BACKUP_SAVED')
   await first.write()
@@ -124,7 +126,8 @@ test(
   'work that is stuck is overdue after ten minutes, but not just after a start',
   options,
   async (t) => {
-    const [directory, dataDir] = [temporaryDirectory(), temporaryDirectory()]
+    const directory = temporaryDirectory()
+    const dataDir = temporaryDirectory()
     const first = await start(t, directory, dataDir)
     await first.log.until('BACKUP_SAVED')
     await first.stop()
@@ -198,7 +201,8 @@ for (const [clock, aheadMs] of Object.entries({ ahead: 3_600_000, behind: -3_600
     `a member's failure stands until another succeeds, if its clock is ${clock}`,
     options,
     async (t) => {
-      const [directory, links] = [temporaryDirectory(), temporaryDirectory()]
+      const directory = temporaryDirectory()
+      const links = temporaryDirectory()
       const linkOf = (id: number): string => join(links, `${id}`)
       const ensemble = await createEnsemble(t, 'quorate.backup.interval=6s')
       for (const id of ensemble.ids) {

@@ -6,7 +6,7 @@ import { createAt } from '../../../../harness/node-calls.ts'
 import { QuorateProgram } from '../../../../harness/quorate-server.ts'
 import { repositoryRoot } from '../../../../harness/repository.ts'
 import { until } from '../../../../harness/wait.ts'
-import { peerTlsSettings } from './test-ensemble.ts'
+import { peerTlsSettings } from '../../../../harness/in-process-ensemble.ts'
 
 const preload = `--import=${import.meta.resolve('./block-on-signal.ts')}`
 /** Not the bundle, whose modules the preloaded file could not share. */

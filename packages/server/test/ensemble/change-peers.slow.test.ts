@@ -7,7 +7,12 @@ import { ZooKeeper } from '@quorate/client'
 import { thisMachine } from '../../src/machine.ts'
 import { create, placed, untilGroupsServe } from '../partitions/placed-units.ts'
 import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
-import { createEnsemble, peerTlsSettings, type TestEnsemble, threeVoters } from './test-ensemble.ts'
+import {
+  createEnsemble,
+  peerTlsSettings,
+  type InProcessEnsemble,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 
 const partitioned = [
@@ -16,18 +21,18 @@ const partitioned = [
   'quorate.partitions.threads=true',
 ]
 
-function clientOf(ensemble: TestEnsemble, id: number): ZooKeeper {
+function clientOf(ensemble: InProcessEnsemble, id: number): ZooKeeper {
   return new ZooKeeper(`127.0.0.1:${ensemble.port(id)}`, { deadlineMs: 60_000 })
 }
 
-async function writeThrough(ensemble: TestEnsemble, id: number): Promise<void> {
+async function writeThrough(ensemble: InProcessEnsemble, id: number): Promise<void> {
   await using zk = clientOf(ensemble, id)
   await zk.addAuth('digest', `user${id}:secret`)
   await zk.set('/t/a', `v${id}`)
 }
 
 /** Waits until the member knows the writer of each value of `/t/a`. */
-async function writersOn(ensemble: TestEnsemble, id: number): Promise<string[]> {
+async function writersOn(ensemble: InProcessEnsemble, id: number): Promise<string[]> {
   await using zk = clientOf(ensemble, id)
   await zk.sync('/t/a')
   let writers: string[] = []

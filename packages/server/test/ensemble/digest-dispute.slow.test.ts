@@ -8,11 +8,16 @@ import { until } from '../../../../harness/wait.ts'
 import { corrupt } from '../../../replica/test/member/digests/corrupt.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { assertReadable, create, placed, untilGroupsServe } from '../partitions/placed-units.ts'
-import { createEnsemble, startEnsemble, type TestEnsemble, threeVoters } from './test-ensemble.ts'
+import {
+  createEnsemble,
+  startEnsemble,
+  type InProcessEnsemble,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 
-const healthOf = (ensemble: TestEnsemble, id: number) =>
+const healthOf = (ensemble: InProcessEnsemble, id: number) =>
   ensemble.server(id).operations!.inspection.health
-const replicaOf = (ensemble: TestEnsemble, id: number) =>
+const replicaOf = (ensemble: InProcessEnsemble, id: number) =>
   ensemble.server(id).operations!.diagnosis.replica
 
 /** Changes a logged value and its record's checksum, so that only the digest shows it. */
@@ -32,7 +37,11 @@ function falsifyLog(dataDir: string, value: string): void {
   assert.fail(`${value} is not in the log`)
 }
 
-async function assertRepaired(ensemble: TestEnsemble, wrong: number, path: string): Promise<void> {
+async function assertRepaired(
+  ensemble: InProcessEnsemble,
+  wrong: number,
+  path: string,
+): Promise<void> {
   await ensemble.log(wrong).until('DIGEST_OUTVOTED')
   await ensemble.log(wrong).until('DATA_REPAIRED')
   for (const id of ensemble.ids) {

@@ -6,7 +6,11 @@ import { describe, it } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { MemberAddresses } from '../../src/ensemble/member-addresses.ts'
 import { probeMember } from '../../src/four-letter-words/probe-member.ts'
-import { peerTlsSettings, startEnsemble, threeVoters } from './test-ensemble.ts'
+import {
+  peerTlsSettings,
+  startEnsemble,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 
 const tls = `sslQuorum=true\n${(await peerTlsSettings('*.zk.test')).stores}`

@@ -6,13 +6,17 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Server } from '../../src/server.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { watchSyncs } from '../watched-syncs.ts'
 import { HeldDisk, machineThatOpens } from './held-disk.ts'
 import { freePort, freePorts } from '../../../../harness/ports.ts'
 import { exposeMocks, untilClosed } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
-import { createEnsemble, startEnsemble, threeVoters } from './test-ensemble.ts'
+import {
+  createEnsemble,
+  startEnsemble,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startEnsemble } from './test-ensemble.ts'
+import { startEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 

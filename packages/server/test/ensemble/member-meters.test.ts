@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { MemberMeters } from '../../src/ensemble/member-meters.ts'
 import { freePort } from '../../../../harness/ports.ts'
-import { startEnsemble } from './test-ensemble.ts'
+import { startEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { fourLetterWord, serverMetrics } from '../../../../harness/four-letter-words.ts'
 
 async function metricsOf(port: number): Promise<Readonly<Record<string, number>>> {

@@ -7,7 +7,7 @@ import { resolveConfig } from '@quorate/config'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { freePorts } from '../../../../harness/ports.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
 const directory = temporaryDirectory()

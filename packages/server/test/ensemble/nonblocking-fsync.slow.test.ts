@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
 import { watchSyncs } from '../watched-syncs.ts'
-import { createEnsemble } from './test-ensemble.ts'
+import { createEnsemble } from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 
 const timeout = 30_000

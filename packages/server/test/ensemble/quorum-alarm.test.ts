@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { QuorumAlarm } from '../../src/ensemble/quorum-alarm.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 
 const committed = parseMembership(
   [1, 2, 3, 4, 5]

@@ -7,9 +7,13 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
 import { encodeElectionHello } from '@quorate/protocol'
-import type { LineLog } from '../line-log.ts'
+import type { LineLog } from '../../../../harness/line-log.ts'
 import { jaasSetting, peerJaas, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
-import { createEnsemble, peerTlsSettings, type TestEnsemble } from './test-ensemble.ts'
+import {
+  createEnsemble,
+  peerTlsSettings,
+  type InProcessEnsemble,
+} from '../../../../harness/in-process-ensemble.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
@@ -18,13 +22,13 @@ const timeout = 60_000
 const rightJaas = jaasSetting(peerJaas(), 'right.conf')
 const required = [rightJaas, ...saslSwitches].join('\n')
 
-async function restartWith(ensemble: TestEnsemble, id: number, line: string): Promise<void> {
+async function restartWith(ensemble: InProcessEnsemble, id: number, line: string): Promise<void> {
   await ensemble.stop(id)
   appendFileSync(join(ensemble.directory(id), 'zoo.cfg'), `\n${line}`)
   await ensemble.start(id)
 }
 
-function hasLogged(ensemble: TestEnsemble, code: string): boolean {
+function hasLogged(ensemble: InProcessEnsemble, code: string): boolean {
   return ensemble.ids.some((id) => ensemble.log(id).lines.some((line) => line.code === code))
 }
 

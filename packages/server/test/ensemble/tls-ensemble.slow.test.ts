@@ -15,7 +15,11 @@ import {
 import { bare, loopback, usage } from '../../../security/test/tls/bare-certificates.ts'
 import { temporaryFile } from '../server-fixture.ts'
 import { freePort } from '../../../../harness/ports.ts'
-import { createEnsemble, peerTlsSettings, threeVoters } from './test-ensemble.ts'
+import {
+  createEnsemble,
+  peerTlsSettings,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 
 const { ca, identity, stores } = await peerTlsSettings()

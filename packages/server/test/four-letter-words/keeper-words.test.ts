@@ -8,7 +8,7 @@ import { fourLetterWord as ask, serverState } from '../../../../harness/four-let
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
 import { keeperControlWords } from '@quorate/config/internal'
-import { startEnsemble, threeVoters } from '../ensemble/test-ensemble.ts'
+import { startEnsemble, threeVoters } from '../../../../harness/in-process-ensemble.ts'
 import { startStandalone } from '../server-fixture.ts'
 
 const on = 'quorate.keeperApi=true'

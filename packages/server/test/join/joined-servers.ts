@@ -13,7 +13,7 @@ import {
   startServer,
 } from '../../src/index.ts'
 import { freePorts } from '../../../../harness/ports.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
 

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { jaasSetting, peerJaas, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
 import { until } from '../../../../harness/wait.ts'
 import { ProofFile } from '../../src/join/proof-file.ts'
-import { peerTlsSettings } from '../ensemble/test-ensemble.ts'
+import { peerTlsSettings } from '../../../../harness/in-process-ensemble.ts'
 import { JoinedServers, type Keys } from './joined-servers.ts'
 
 const timeout = 120_000

@@ -10,7 +10,7 @@ import {
 } from '../../src/lifecycle/disk-full-supervisor.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 
 const { config } = resolveConfig({ file: undefined })
 

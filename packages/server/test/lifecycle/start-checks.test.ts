@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test'
 import { resolveConfig } from '@quorate/config'
 import { freePorts } from '../../../../harness/ports.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory, temporaryFile } from '../server-fixture.ts'
 
 async function takenPort(t: TestContext): Promise<number> {

@@ -7,7 +7,11 @@ import { describe, it } from 'node:test'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { until } from '../../../../harness/wait.ts'
-import { startEnsemble, type TestEnsemble, threeVoters } from '../ensemble/test-ensemble.ts'
+import {
+  startEnsemble,
+  type InProcessEnsemble,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { startStandalone, untilClosed } from '../server-fixture.ts'
 
 /** A stall of the test process must not cause an election, and no stop may end because of its deadline. */
@@ -16,7 +20,7 @@ const patient =
 
 const state = (from: number) => `?quorate/1 {"from":${from},"question":{"type":"state"}}\n`
 
-function maintenanceOf(ensemble: TestEnsemble, id: number) {
+function maintenanceOf(ensemble: InProcessEnsemble, id: number) {
   return ensemble.server(id).operations!.maintenance
 }
 

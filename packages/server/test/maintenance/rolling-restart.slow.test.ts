@@ -7,7 +7,11 @@ import { until } from '../../../../harness/wait.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { thisMachine } from '../../src/machine.ts'
 import type { PartitionHost } from '../../src/partitions/partition-host.ts'
-import { createEnsemble, peerTlsSettings, type TestEnsemble } from '../ensemble/test-ensemble.ts'
+import {
+  createEnsemble,
+  peerTlsSettings,
+  type InProcessEnsemble,
+} from '../../../../harness/in-process-ensemble.ts'
 import { JoinedServers } from '../join/joined-servers.ts'
 import { create, placed, untilGroupsServe } from '../partitions/placed-units.ts'
 import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
@@ -43,7 +47,7 @@ async function start(t: TestContext, lines: readonly string[]) {
   return { ensemble, ports }
 }
 
-async function untilHealthy(ensemble: TestEnsemble): Promise<void> {
+async function untilHealthy(ensemble: InProcessEnsemble): Promise<void> {
   const healths = ensemble.ids.map((id) => ensemble.server(id).operations!.inspection.health)
   await until(
     () =>
@@ -52,7 +56,7 @@ async function untilHealthy(ensemble: TestEnsemble): Promise<void> {
   )
 }
 
-async function restartEach(ensemble: TestEnsemble, clients: BusyClients): Promise<void> {
+async function restartEach(ensemble: InProcessEnsemble, clients: BusyClients): Promise<void> {
   const leader = await ensemble.leader()
   for (const id of [leader, ...ensemble.ids.filter((each) => each !== leader)]) {
     const { maintenance } = ensemble.server(id).operations!

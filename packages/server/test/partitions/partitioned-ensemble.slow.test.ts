@@ -9,7 +9,11 @@ import { realDirectoryTree } from '../../src/storage/group-directories.ts'
 import { machineThatOpens } from '../ensemble/held-disk.ts'
 import { jaasSetting, saslSwitches } from '../../../security/test/peer-sasl/peer-jaas.ts'
 import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
-import { createEnsemble, peerTlsSettings, threeVoters } from '../ensemble/test-ensemble.ts'
+import {
+  createEnsemble,
+  peerTlsSettings,
+  threeVoters,
+} from '../../../../harness/in-process-ensemble.ts'
 import { until } from '../../../../harness/wait.ts'
 
 const partitioned =

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { digestId } from '@quorate/protocol'
 import { checkSecurity, resolveConfig } from '../../src/index.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 import { ca, own, storeOf } from '../../../security/test/tls/credentials-fixture.ts'
 

@@ -17,8 +17,8 @@ import { resolveConfig } from '@quorate/config'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
 import { checkDataPlace, missingDataWarnings } from '../../src/storage/missing-data.ts'
-import { TestEnsemble } from '../ensemble/test-ensemble.ts'
-import { LineLog } from '../line-log.ts'
+import { InProcessEnsemble } from '../../../../harness/in-process-ensemble.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
@@ -248,7 +248,7 @@ describe('a standalone server', () => {
 describe('an ensemble member', () => {
   it('repairs a lost log, warns when all its data is gone, and then stops warning', async (context) => {
     const roles = ['participant', 'participant', 'observer']
-    const ensemble = await TestEnsemble.create(home, roles)
+    const ensemble = await InProcessEnsemble.create(home, roles)
     context.after(() => ensemble.stopAll())
     const restart = async (damage: () => void): Promise<readonly string[]> => {
       await ensemble.stop(3)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resolveConfig } from '@quorate/config'
 import { traceSettingsOf, type Variables } from '../../src/tracing/trace-settings.ts'
-import { LineLog } from '../line-log.ts'
+import { LineLog } from '../../../../harness/line-log.ts'
 
 const on = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a/p/' }
 const grpc = { ...on, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }

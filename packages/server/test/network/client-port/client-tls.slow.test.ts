@@ -24,7 +24,7 @@ import {
 } from '@quorate/protocol'
 import { DevelopmentCa } from '@quorate/security'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
-import { LineLog } from '../../line-log.ts'
+import { LineLog } from '../../../../../harness/line-log.ts'
 import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
 import { dial, RawClient } from '../../../../../harness/raw-client.ts'

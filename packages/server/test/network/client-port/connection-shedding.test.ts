@@ -10,7 +10,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import { agentClient } from '../../../src/autopilot/host-agent.ts'
-import { startEnsemble } from '../../ensemble/test-ensemble.ts'
+import { startEnsemble } from '../../../../../harness/in-process-ensemble.ts'
 import { startStandalone, untilClosed } from '../../server-fixture.ts'
 import { newSession, RawClient } from '../../../../../harness/raw-client.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'

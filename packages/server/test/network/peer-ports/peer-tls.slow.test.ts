@@ -14,7 +14,7 @@ import { CertificateHosts, HostAliases, PeerVerifier } from '@quorate/security/t
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { handshakesMax, PeerTls } from '../../../src/network/peer-ports/peer-tls.ts'
-import { LineLog } from '../../line-log.ts'
+import { LineLog } from '../../../../../harness/line-log.ts'
 import { freePort } from '../../../../../harness/ports.ts'
 import { until } from '../../../../../harness/wait.ts'
 import { idleListener, testPeerPort } from './test-peer-port.ts'

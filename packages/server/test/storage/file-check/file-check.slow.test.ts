@@ -24,8 +24,8 @@ import type { RunningServer } from '../../../src/lifecycle/running-server.ts'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { type Machine, thisMachine } from '../../../src/machine.ts'
 import { roundIntervalMs } from '../../../src/storage/file-check/check-pacer.ts'
-import { createEnsemble } from '../../ensemble/test-ensemble.ts'
-import { LineLog } from '../../line-log.ts'
+import { createEnsemble } from '../../../../../harness/in-process-ensemble.ts'
+import { LineLog } from '../../../../../harness/line-log.ts'
 import { placed } from '../../partitions/placed-units.ts'
 import { standaloneConfig, temporaryDirectory } from '../../server-fixture.ts'
 
@@ -56,7 +56,8 @@ class Rounds {
 
 function flip(path: string): void {
   const bytes = readFileSync(path)
-  const [at, file] = [bytes.findLastIndex((byte) => byte !== 0) >> 1, openSync(path, 'r+')]
+  const at = bytes.findLastIndex((byte) => byte !== 0) >> 1
+  const file = openSync(path, 'r+')
   writeSync(file, Uint8Array.of(bytes[at] ^ 1), 0, 1, at)
   closeSync(file)
 }
@@ -95,7 +96,9 @@ async function untilPlaced(server: RunningServer, count: number): Promise<void> 
 }
 
 async function standalone(t: TestContext, lines: string, dataDir = temporaryDirectory()) {
-  const [rounds, log, config] = [new Rounds(), new LineLog(), standaloneConfig(dataDir, lines)]
+  const rounds = new Rounds()
+  const log = new LineLog()
+  const config = standaloneConfig(dataDir, lines)
   const server = await startServer({ config, log, machine: rounds.machine })
   t.after(() => server.stop())
   return { server, port: server.port, rounds, log, dataDir }
@@ -174,7 +177,8 @@ for (const [name, lines, removed] of [
   })
 
 test('data stays unsaved while the log cannot leave its deleted file', limits, async (t) => {
-  const [dataDir, dataLogDir] = [temporaryDirectory(), temporaryDirectory()]
+  const dataDir = temporaryDirectory()
+  const dataLogDir = temporaryDirectory()
   const rounds = new Rounds()
   const log = new LineLog()
   let isReadOnly = false
@@ -303,7 +307,8 @@ for (const [name, lines, directory] of [
   })
 
 async function ensembleWith(t: TestContext, lines: string) {
-  const [ensemble, rounds] = [await createEnsemble(t, lines), new Rounds()]
+  const ensemble = await createEnsemble(t, lines)
+  const rounds = new Rounds()
   for (const id of ensemble.ids) await ensemble.start(id, rounds.machine)
   const leader = await ensemble.leader()
   await fill(ensemble.port(leader), 10)
@@ -312,7 +317,8 @@ async function ensembleWith(t: TestContext, lines: string) {
 
 test('a member that has lost its directory is unsaved until myid is back', limits, async (t) => {
   const { ensemble, rounds, leader } = await ensembleWith(t, '')
-  const [directory, port] = [ensemble.directory(leader), ensemble.port(leader)]
+  const directory = ensemble.directory(leader)
+  const port = ensemble.port(leader)
   remove(directory)
   for (const fix of [
     () => mkdirSync(directory),
@@ -354,7 +360,8 @@ test(
   async (t) => {
     const { ensemble, rounds, leader } = await ensembleWith(t, rocksdb)
     const id = ensemble.ids.find((each) => each !== leader)!
-    const [log, cwd] = [ensemble.log(id), `${ensemble.directory(id)}/store`]
+    const log = ensemble.log(id)
+    const cwd = `${ensemble.directory(id)}/store`
     for (const repair of [1, 2]) {
       const from = log.lines.length
       damage(`${cwd}/tree.*/*/*.sst`, remove)

@@ -9,7 +9,7 @@ import { RawSession } from '../../../../../harness/raw-session.ts'
 import { until } from '../../../../../harness/wait.ts'
 import { thisMachine } from '../../../src/machine.ts'
 import { makeRoomFor } from '../../../src/storage/space/stopped-replicas.ts'
-import { LineLog } from '../../line-log.ts'
+import { LineLog } from '../../../../../harness/line-log.ts'
 import {
   exposeMocks,
   standaloneConfig,

@@ -41,7 +41,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   readonly reports: ReplicaReport[] = []
   readonly sessionIds: SessionIds
   readonly stats = new ReplicaStats()
-  readonly world: TestEnsemble
+  readonly world: EnginelessEnsemble
   appliedBytes = 0
   service!: ClientService
   leader: LeaderAuthority | undefined
@@ -58,7 +58,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   isSuspended = false
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
 
-  constructor(world: TestEnsemble, serverId: number) {
+  constructor(world: EnginelessEnsemble, serverId: number) {
     this.world = world
     this.serverId = serverId
     this.sessionIds = new SessionIds({ serverId, wallMs: world.wallMs })
@@ -186,9 +186,9 @@ class TestLeaderTerm implements LeaderTerm {
   /** Submitted and not yet delivered. */
   readonly outstanding: Proposal[] = []
   readonly confirmations: { readonly after: Zxid; readonly confirmed: () => void }[] = []
-  readonly #world: TestEnsemble
+  readonly #world: EnginelessEnsemble
 
-  constructor(world: TestEnsemble, epoch: number) {
+  constructor(world: EnginelessEnsemble, epoch: number) {
     this.#world = world
     this.epoch = epoch
     this.lastZxid = makeZxid(epoch, 0)
@@ -277,7 +277,7 @@ function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): Lea
   }
 }
 
-export class TestEnsemble {
+export class EnginelessEnsemble {
   nowMs = 1_000_000
   wallMs = 1_700_000_000_000
   /** If false, submitted transactions are not committed. */
