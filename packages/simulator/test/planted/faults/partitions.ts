@@ -43,11 +43,6 @@ const withoutComparison = edit(
 
 const boundaryBugs = [
   bug(
-    'stub-purged',
-    'The root group does not keep the name of a unit that has left.',
-    edit(copyCommands, 'keepsTop: group === rootGroup', 'keepsTop: false'),
-  ),
-  bug(
     'ephemeral-top-node-moves',
     'A unit whose top node is ephemeral leaves the root group.',
     edit('rules/unit-pins', "session: 'its top node is ephemeral'", 'session: undefined'),

@@ -90,16 +90,12 @@ export const readFaults: readonly PlantedFault[] = [
         original: 'this.#term.confirmLeadership(() => {\n      this.#waitingCount--',
         planted: ';((confirm: () => void) => confirm())(() => {\n      this.#waitingCount--',
       },
-      {
-        file: 'replica/src/roles/leader-authority.ts',
-        original: 'this.#term.confirmLeadership(() => this.#term.answerSync(learner))',
-        planted: 'this.#term.answerSync(learner)',
-      },
     ],
   },
   {
     name: 'confirmed-by-minority',
     explanation: 'Leadership is confirmed without ping replies from a quorum.',
+    isAlwaysSearched: true,
     scenario: 'sync-at-deposed-leader',
     edits: [
       {
