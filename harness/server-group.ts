@@ -1,9 +1,19 @@
-/** What static ensembles and joined clusters have in common: finding the leader, waiting for agreement and cleaning up. */
+/** What static ensembles and joined clusters have in common: finding the leader, killing members, waiting for agreement and cleaning up. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ServerProcess } from './server-process.ts'
 import { eventually } from './wait.ts'
+
+export interface KillPlan<Member> {
+  readonly killCount: number
+  /** The roles of the victims, repeated as often as needed. The follower is the member after the leader. */
+  readonly roles: readonly ('leader' | 'follower')[]
+  readonly beforeKill?: (victim: Member, round: number) => Promise<unknown>
+  /** Default: waits until the other members have a leader. */
+  readonly whileDown?: (victim: Member) => Promise<unknown>
+  readonly afterRestart?: (victim: Member) => Promise<unknown>
+}
 
 export abstract class ServerGroup<Member extends ServerProcess> implements AsyncDisposable {
   abstract readonly members: readonly Member[]
@@ -39,13 +49,35 @@ export abstract class ServerGroup<Member extends ServerProcess> implements Async
     await Promise.all(this.running.map((member) => member.awaitServing()))
   }
 
-  /** Kills the member, by default the leader, and restarts it once the others have a leader. Returns when all serve. */
-  async killAndRestart(member?: Member): Promise<void> {
+  /**
+   * Kills the member, by default the leader, and restarts it after `whileDown`, by default once the others have a leader. Returns when all
+   * serve.
+   * @throws Error if a member is not running before the kill or after the restart
+   */
+  async killAndRestart(
+    member?: Member,
+    whileDown: (victim: Member) => Promise<unknown> = () => this.awaitLeader(),
+  ): Promise<void> {
     const victim = member ?? (await this.awaitLeader())
+    this.#assertAllRunning()
     await victim.kill()
-    await this.awaitLeader()
+    await whileDown(victim)
     await victim.start()
     await this.awaitServing()
+    this.#assertAllRunning()
+  }
+
+  /** Kills and restarts one member at a time, as {@link killAndRestart} does. */
+  async killInTurn(plan: KillPlan<Member>): Promise<void> {
+    const { members } = this
+    for (let round = 0; round < plan.killCount; round++) {
+      const leader = await this.awaitLeader()
+      const follower = members[(members.indexOf(leader) + 1) % members.length]!
+      const victim = plan.roles[round % plan.roles.length] === 'leader' ? leader : follower
+      await plan.beforeKill?.(victim, round)
+      await this.killAndRestart(victim, plan.whileDown)
+      await plan.afterRestart?.(victim)
+    }
   }
 
   /** Waits until all running members have the same last applied zxid, and returns it. */
@@ -72,5 +104,10 @@ export abstract class ServerGroup<Member extends ServerProcess> implements Async
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.dispose()
+  }
+
+  #assertAllRunning(): void {
+    const exited = this.members.find(({ isRunning }) => !isRunning)
+    if (exited !== undefined) throw new Error(`${exited.name} has exited:\n${exited.log()}`)
   }
 }

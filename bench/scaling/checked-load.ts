@@ -1,8 +1,8 @@
-/** Sessions that read and write at a fixed pace, and remember every acknowledged write. */
+/** Sessions that read and write at a fixed pace, and measure the pauses between their writes. */
 import { setTimeout as elapsed } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import type { ServerProcess } from '../../harness/server-process.ts'
-import { ignoreConnectionLoss } from '../load/writes.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 
 const sessionCount = 140
 const roundMs = 200
@@ -21,8 +21,16 @@ export type Pauses = {
 
 export class CheckedLoad {
   readonly #sessions: readonly ZooKeeper[]
-  readonly #acknowledged: string[] = []
-  #attemptCount = 0
+  /** One for each session. */
+  readonly #loads = Array.from(
+    { length: sessionCount },
+    (_, index) =>
+      new WriteLoad(`${root}/${index}`, {
+        valueBytes: value.length,
+        isPlain: true,
+        isRetried: ({ code }) => code === 'ConnectionLoss',
+      }),
+  )
 
   constructor(addresses: string) {
     const options = { followConfig: true, timeout: sessionTimeoutMs, deadlineMs: 60_000 }
@@ -30,12 +38,13 @@ export class CheckedLoad {
   }
 
   get acknowledgedCount(): number {
-    return this.#acknowledged.length
+    return this.#loads.reduce((sum, load) => sum + load.acknowledgedCount, 0)
   }
 
   async open(): Promise<void> {
     await this.#sessions[0]!.create(root, '')
-    await Promise.all(this.#sessions.map((zk) => zk.sync()))
+    // A load's first write also creates its parent nodes, which must not count as a pause.
+    await Promise.all(this.#sessions.map((zk, index) => this.#loads[index]!.write(zk, 1)))
   }
 
   /** Applies the load from one round before `action` until two rounds after it. */
@@ -48,7 +57,7 @@ export class CheckedLoad {
       while (!done.signal.aborted) {
         await elapsed(Math.max(0, dueMs - performance.now()))
         const startMs = performance.now()
-        await this.#write(zk)
+        await this.#loads[index]!.write(zk, 1)
         const nowMs = performance.now()
         pauses.ensembleMs = Math.max(pauses.ensembleMs, nowMs - lastAckMs)
         pauses.sessionMs = Math.max(pauses.sessionMs, nowMs - startMs)
@@ -74,26 +83,11 @@ export class CheckedLoad {
     await Promise.all(this.#sessions.map((zk) => zk.sync()))
     for (const { address } of servers) {
       await using zk = new ZooKeeper(address, { deadlineMs: 60_000 })
-      const found = new Set(await zk.children(root, { read: 'linearizable' }))
-      const lostCount = this.#acknowledged.filter((name) => !found.has(name)).length
-      if (lostCount > 0) throw new Error(`${address} lacks ${lostCount} acknowledged writes.`)
+      for (const load of this.#loads) await load.verify(zk)
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.#sessions.map((zk) => zk.close({ deadlineMs: 2_000 })))
-  }
-
-  async #write(zk: ZooKeeper): Promise<void> {
-    for (;;) {
-      const name = String(this.#attemptCount++)
-      try {
-        await zk.create(`${root}/${name}`, value)
-        this.#acknowledged.push(name)
-        return
-      } catch (error) {
-        ignoreConnectionLoss(error)
-      }
-    }
   }
 }

@@ -154,16 +154,14 @@ class MirrorRun implements AsyncDisposable {
     const [index, unit] = [this.#random.below(2), this.#random.pick(candidates)]
     const leader = await this.#ensemble.awaitLeader()
     const victim = isLeader ? leader : this.#ensemble.members.filter((it) => it !== leader)[index]!
-    await victim.kill()
     const goal = isLong ? longOutageWrites : shortOutageWrites
     let missed = 0
-    await this.#until(`writes without ${victim.name}`, async () => {
-      missed += await this.writers.burst(unit, Math.ceil(goal / 2))
-      return missed >= goal
-    })
-    await victim.start()
-    await victim.awaitServing()
-    assert.equal(this.#ensemble.running.length, 3, 'a server has exited')
+    await this.#ensemble.killAndRestart(victim, () =>
+      this.#until(`writes without ${victim.name}`, async () => {
+        missed += await this.writers.burst(unit, Math.ceil(goal / 2))
+        return missed >= goal
+      }),
+    )
   }
 
   /** The kill may abandon the move. */

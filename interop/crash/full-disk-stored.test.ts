@@ -1,6 +1,4 @@
 /** RocksDB storage on a small disk. The log is on another disk, so it is the store whose write fails. */
-import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -8,6 +6,7 @@ import { ZooKeeper } from '@quorate/client'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 
 test(
   'a store on a full disk reports it, resumes and loses nothing',
@@ -26,18 +25,13 @@ test(
 
     disk.occupy(disk.freeMb - 3)
     await using writer = new ZooKeeper(server.address)
-    const acknowledged = new Map<string, string>()
-    const writing = (async () => {
-      for (let index = 0; index < 200; index++) {
-        const value = randomBytes(50_000).toString('hex')
-        await writer.create(`/n${index}`, value)
-        acknowledged.set(`/n${index}`, value)
-      }
-    })().catch((error: unknown) => t.diagnostic(`The last write failed: ${String(error)}`))
+    const load = new WriteLoad('/load', { valueBytes: 100_000, isPlain: true })
+    const writing = load
+      .write(writer, 200)
+      .catch((error: unknown) => t.diagnostic(`The last write failed: ${String(error)}`))
     await server.program.awaitOutput(/STORAGE_FAILED.*No space left[^]*DISK_FULL/)
     await writer.close({ deadlineMs: 0 })
     await writing
-    assert.ok(acknowledged.size > 0)
 
     disk.free()
     await server.program.awaitOutput(/DISK_HAS_ROOM/)
@@ -45,7 +39,7 @@ test(
       if (isKilled) await server.kill().then(() => server.restart())
       await using zk = new ZooKeeper(server.address)
       await zk.create(`/after-${isKilled}`, '')
-      for (const [path, value] of acknowledged) assert.ok((await zk.get(path)) === value, path)
+      await load.verify(zk)
     }
   },
 )

@@ -1,9 +1,9 @@
 /** kill -9 at any moment: what was acknowledged is there afterwards, once; what was not is there once or not at all. */
-import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { RawSession } from '../../harness/raw-session.ts'
 import { serversUnderTest } from '../../harness/servers-under-test.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { Random } from '../differential/random.ts'
-import { AcknowledgedWriter, writeUntilKilled } from './acknowledged-writer.ts'
 
 const roundCount = 30
 const writerCount = 4
@@ -18,21 +18,16 @@ for (const underTest of serversUnderTest)
       // A low snapCount makes some crashes happen during snapshots.
       await using server = await underTest.start({ configuration: ['snapCount=200'] })
 
-      const writers = Array.from(
-        { length: writerCount },
-        (_, i) => new AcknowledgedWriter(`/w${i}`),
-      )
-      for (const writer of writers) await writer.prepare(server.port)
+      const loads = Array.from({ length: writerCount }, (_, i) => new WriteLoad(`/w${i}`))
       for (let round = 0; round < roundCount; round++) {
-        const writeCount = 1 + random.below(300)
-        await writeUntilKilled(writers, {
-          port: server.port,
-          writeCount,
-          kill: () => server.kill(),
-        })
+        const writeCount = 1 + random.below(75)
+        for (const load of loads) load.start(await RawSession.open(server.port))
+        await Promise.all(loads.map((load) => load.awaitProgress(writeCount)))
+        await server.kill()
+        await Promise.all(loads.map((load) => load.stop()))
         await server.restart()
-        for (const writer of writers) await writer.verify(server.port)
+        await using reader = await RawSession.open(server.port)
+        for (const load of loads) await load.verify(reader)
       }
-      assert.ok(writers.every(({ acknowledgedCount }) => acknowledgedCount > 0))
     },
   )

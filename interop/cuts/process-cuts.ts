@@ -26,12 +26,8 @@ export async function runProcessCuts(
   return await runLostWritesOn(
     {
       ports: ensemble.members.map(({ port }) => port),
-      async killLeader() {
-        const leader = await ensemble.awaitLeader()
-        await leader.kill()
-        await leader.start()
-        await ensemble.awaitServing()
-      },
+      // The leader restarts at once, so it can take part in the election.
+      killLeader: async () => ensemble.killAndRestart(await ensemble.awaitLeader(), async () => {}),
     },
     options,
   )

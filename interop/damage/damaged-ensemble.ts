@@ -6,7 +6,6 @@ import assert from 'node:assert/strict'
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { decode, getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
 import type { EnsembleMember, KindName } from '../../harness/ensemble-member.ts'
@@ -14,6 +13,7 @@ import { Ensemble, startAll } from '../../harness/ensemble.ts'
 import { tryCreate } from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { until } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { storedMode } from '../storage/ballast.ts'
 import { type Fault, inject, type Places } from './faults.ts'
 
@@ -43,7 +43,7 @@ export class DamagedEnsemble implements AsyncDisposable {
   ensemble!: Ensemble
   readonly #mode: Mode
   readonly #root: string
-  readonly #paths: string[] = []
+  readonly #load: WriteLoad
   #memberByRole!: Record<Role | 'lagging', EnsembleMember>
   /** The server beside which the other two are running as a healthy quorum. */
   #outsider: EnsembleMember | undefined
@@ -52,6 +52,7 @@ export class DamagedEnsemble implements AsyncDisposable {
   constructor(mode: Mode) {
     this.#mode = mode
     this.#root = mode.group === 1 ? '/units/a' : '/data'
+    this.#load = new WriteLoad(`${this.#root}/load`, { valueBytes: 300, isPlain: true })
   }
 
   /** Writes the history, and leaves all servers stopped. */
@@ -143,14 +144,11 @@ export class DamagedEnsemble implements AsyncDisposable {
   async #read({ port }: EnsembleMember): Promise<Answer> {
     const session = await RawSession.open(port)
     try {
-      if ((await session.sync(this.#root)).err !== 0) return 'none'
-      for (const path of this.#paths)
-        session.send(OpCode.getData, pathWatchRequest, { path, watch: false })
-      for (const path of this.#paths) {
-        const { err, body } = await session.reply()
-        if (err !== 0 || !valueOf(path).equals(decode(getDataResponse, body).data!)) return 'wrong'
-      }
+      await this.#load.verify(session)
       return 'right'
+    } catch (error) {
+      if (error instanceof assert.AssertionError) return 'wrong'
+      throw error
     } finally {
       session.abandon()
     }
@@ -208,15 +206,7 @@ export class DamagedEnsemble implements AsyncDisposable {
     const leader = await this.ensemble.awaitLeader()
     await this.awaitWritable(leader)
     const session = await RawSession.open(leader.port)
-    for (let left = count; left > 0; left -= batchCount) {
-      const paths = Array.from(
-        { length: batchCount },
-        (_, i) => `${this.#root}/${this.#paths.length + i}`,
-      )
-      for (const path of paths) session.sendCreate(path, valueOf(path))
-      for (const path of paths) assert.equal((await session.reply()).err, 0, path)
-      this.#paths.push(...paths)
-    }
+    for (let left = count; left > 0; left -= batchCount) await this.#load.write(session, batchCount)
     session.abandon()
   }
 }
@@ -233,10 +223,6 @@ function configurationOf({ consensus = 'zab', isStored, group }: Mode): readonly
     ...(isStored === true ? storedMode : []),
     ...(group === undefined ? [] : partitions.map((rest) => `quorate.partitions${rest}`)),
   ]
-}
-
-function valueOf(path: string): Buffer {
-  return Buffer.alloc(300, path)
 }
 
 function copyData({ from, to }: { readonly from: string; readonly to: string }): void {

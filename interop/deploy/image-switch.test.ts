@@ -6,13 +6,13 @@ import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client'
 import { apache } from '../../harness/apache-server.ts'
 import { CertificateAuthority } from '../../harness/certificates.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { runChecked, runProgram } from '../../harness/run-program.ts'
-import { eventually, until } from '../../harness/wait.ts'
+import { eventually } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import type { Container } from './image/container.ts'
 import { targetOf } from './image/containerfile.ts'
 import {
@@ -164,43 +164,14 @@ function untilMember({ name }: Vendor, host: number): Promise<true> {
   })
 }
 
-/** One session that creates numbered nodes. Apache ZooKeeper cannot report the outcome of an interrupted write, so that one is not counted. */
-function startLedger(zk: ZooKeeper, path: string) {
-  const acknowledged: string[] = []
-  const stopped = new AbortController()
-  const loop = (async () => {
-    await zk.create(`${path}/owner`, '', { ephemeral: true, createParents: true })
-    for (let number = 0; !stopped.signal.aborted; await delay(5)) {
-      try {
-        await zk.create(`${path}/${++number}`, '')
-        acknowledged.push(`${number}`)
-      } catch (error) {
-        if (!(error instanceof ZooKeeperError) || error.code !== 'ConnectionLoss') throw error
-      }
-    }
-  })()
-  loop.catch(() => stopped.abort())
-  return {
-    acknowledged,
-    async awaitProgress(): Promise<void> {
-      const goal = acknowledged.length + 20
-      await until(() => stopped.signal.aborted || acknowledged.length >= goal)
-      if (stopped.signal.aborted) await loop
-    },
-    finish(): Promise<void> {
-      stopped.abort()
-      return loop
-    },
-    async assertComplete(reader: ZooKeeper): Promise<void> {
-      await reader.sync(path)
-      const present = new Set(await reader.children(path))
-      assert.deepEqual(
-        acknowledged.filter((name) => !present.has(name)),
-        [],
-      )
-      assert.equal((await reader.exists(`${path}/owner`))?.ephemeralOwner, zk.sessionId)
-    },
-  }
+/** Apache ZooKeeper cannot report the outcome of an interrupted write, so the load repeats it. */
+function startLoad(zk: ZooKeeper, path: string): WriteLoad {
+  const load = new WriteLoad(path, {
+    pauseMs: 5,
+    isRetried: ({ code }) => code === 'ConnectionLoss',
+  })
+  load.start(zk)
+  return load
 }
 
 for (const vendor of [bitnami, confluent]) {
@@ -221,8 +192,8 @@ for (const vendor of [bitnami, confluent]) {
       servers.set(host, await startApache(vendor, host))
     }
     for (const host of hosts) await untilMember(vendor, host)
-    const ledgers = ['/a', '/b', '/c', '/d'].map((path) => startLedger(connect(...hosts), path))
-    const awaitProgress = () => Promise.all(ledgers.map((ledger) => ledger.awaitProgress()))
+    const loads = ['/a', '/b', '/c', '/d'].map((path) => startLoad(connect(...hosts), path))
+    const awaitProgress = () => Promise.all(loads.map((load) => load.awaitProgress(20)))
     await awaitProgress()
 
     for (const host of hosts) {
@@ -248,9 +219,9 @@ for (const vendor of [bitnami, confluent]) {
       await awaitProgress()
     }
 
-    await Promise.all(ledgers.map((ledger) => ledger.finish()))
+    await Promise.all(loads.map((load) => load.stop()))
     for (const reader of hosts.map((host) => connect(host)))
-      for (const ledger of ledgers) await ledger.assertComplete(reader)
-    t.diagnostic(`${ledgers.flatMap((it) => it.acknowledged).length} acknowledged writes`)
+      for (const load of loads) await load.verify(reader)
+    t.diagnostic(`${loads.reduce((sum, it) => sum + it.acknowledgedCount, 0)} acknowledged writes`)
   })
 }

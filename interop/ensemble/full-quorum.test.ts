@@ -5,14 +5,17 @@ import { ZooKeeper } from '@quorate/client'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { tryCreate } from '../../harness/node-calls.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
 import { eventually } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 
 const timeout = 120_000
 const diskMb = 32
 
 /** Large values soon use up the space that the log has preallocated. */
-const valueOf = (path: string): string => path.padEnd(100_000, '.')
+const valueBytes = 100_000
+const firstValue = '.'.repeat(valueBytes)
 
 describe('an ensemble of three whose leader and a follower have full disks', () => {
   let ensemble: Ensemble
@@ -20,8 +23,13 @@ describe('an ensemble of three whose leader and a follower have full disks', () 
   let disks: readonly SmallDisk[] = []
   /** One client for each of those members, which connects only to it. */
   let clients: readonly ZooKeeper[] = []
-  const acknowledged: string[] = []
+  const load = new WriteLoad('/load', { valueBytes, isPlain: true })
   const explain = (): string => ensemble.logTails()
+
+  async function writeInNewSession(): Promise<void> {
+    const session = await RawSession.open(ensemble.member(1).port)
+    await load.write(session, 1).finally(() => session.abandon())
+  }
 
   before(async () => {
     ensemble = await Ensemble.create({
@@ -32,8 +40,8 @@ describe('an ensemble of three whose leader and a follower have full disks', () 
     disks = small.map((member) => SmallDisk.of(member, diskMb))
     await ensemble.startInOrder([2, 3])
     await ensemble.member(1).awaitServing('follower')
-    assert.ok(await tryCreate(ensemble.member(1), '/before', valueOf('/before')))
-    acknowledged.push('/before')
+    assert.ok(await tryCreate(ensemble.member(1), '/before', firstValue))
+    await writeInNewSession()
     await ensemble.awaitEqualZxids()
   })
   after(async () => {
@@ -45,16 +53,15 @@ describe('an ensemble of three whose leader and a follower have full disks', () 
 
   test('serves reads and refuses writes at both', { timeout }, async () => {
     for (const disk of disks) assert.throws(() => disk.occupy(diskMb), { code: 'ENOSPC' })
-    let triedCount = 0
     await eventually({ what: 'two full disks', timeoutMs: 60_000, explain }, async () => {
-      const path = `/n${triedCount++}`
-      if (await tryCreate(ensemble.member(1), path, valueOf(path))) acknowledged.push(path)
+      // Sessions and writes fail once the disks are full.
+      await writeInNewSession().catch(() => {})
       return small.every((member) => member.log().includes('DISK_FULL')) || undefined
     })
     await Promise.all(small.map((member) => member.awaitServing('read-only')))
     clients = small.map(({ address }) => new ZooKeeper(address, { readOnly: true }))
     for (const zk of clients) {
-      assert.equal(await zk.get('/before'), valueOf('/before'))
+      assert.equal(await zk.get('/before'), firstValue)
       assert.equal(zk.isReadOnly, true)
       await assert.rejects(zk.set('/before', 'refused'), { code: 'NotReadOnly', applied: 'no' })
     }
@@ -69,13 +76,13 @@ describe('an ensemble of three whose leader and a follower have full disks', () 
       return modes.join() === 'follower,follower,leader' || undefined
     })
     for (const member of small) await member.program.awaitOutput(/DISK_HAS_ROOM/)
-    for (const [i, zk] of clients.entries()) {
+    for (const zk of clients) {
       const wait = { what: 'a connection that takes writes', timeoutMs: 30_000, explain }
       await eventually(wait, () => (zk.state === 'connected' && !zk.isReadOnly) || undefined)
-      const added = `/after-${i}`
-      await zk.create(added, valueOf(added))
-      acknowledged.push(added)
-      for (const path of acknowledged) assert.equal(await zk.get(path), valueOf(path), path)
+      // The first write may only repeat one that was already applied.
+      await load.write(zk, 2)
+      await load.verify(zk)
+      assert.equal(await zk.get('/before'), firstValue)
     }
   })
 })

@@ -18,16 +18,7 @@ import type { WriterMessage } from './addon-writer.ts'
 
 const timeout = 180_000
 const kills = 4
-
-/** Kills and restarts the leader and a follower in turn, and awaits `recovered` after each restart. */
-async function killInTurn(ensemble: Ensemble, recovered: () => Promise<unknown>): Promise<void> {
-  for (let i = 0; i < kills; i++) {
-    const leader = await ensemble.awaitLeader()
-    const follower = ensemble.members.find((member) => member !== leader)
-    await ensemble.killAndRestart(i % 2 === 0 ? leader : follower)
-    await recovered()
-  }
-}
+const killPlan = { killCount: kills, roles: ['leader', 'follower'] } as const
 
 /** Calls `create` with new names during the kills, and once more afterwards. @returns the acknowledged names */
 async function createDuringKills(
@@ -44,7 +35,9 @@ async function createDuringKills(
     )
   }
   const state = { isOver: false }
-  const over = killInTurn(ensemble, wroteAgain).finally(() => (state.isOver = true))
+  const over = ensemble
+    .killInTurn({ ...killPlan, afterRestart: wroteAgain })
+    .finally(() => (state.isOver = true))
   const createNext = async (i: number): Promise<void> => {
     if (await create(`${prefix}${i}`)) acknowledged.push(`${prefix}${i}`)
   }
@@ -151,7 +144,10 @@ describe('while servers are killed', () => {
       })
     await wrote(0)
     // It may pause for seconds when it has tried all servers in vain. The write under way may have been acknowledged before.
-    await killInTurn(ensemble, () => wrote((writer.latest() as number) + 2))
+    await ensemble.killInTurn({
+      ...killPlan,
+      afterRestart: () => wrote((writer.latest() as number) + 2),
+    })
     writer.end()
     const { acknowledged, sessions } = await eventually(
       { what: `the report of ${name}`, timeoutMs: 60_000 },

@@ -15,12 +15,12 @@ import {
 } from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { eventually } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { assertEveryMemberAnswers } from './pinned-load.ts'
 import {
   assertCloseThroughApacheSucceeds,
   assertOnlySilentSessionsExpire,
 } from './shared-checks.ts'
-import { AcknowledgedWriter } from '../crash/acknowledged-writer.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { type Mix, mixedOptions } from './mixed-options.ts'
@@ -182,39 +182,31 @@ for (const { voters, observers } of mixes)
     )
 
     test('kill -9 of the leader loses no write or Quorate connection', { timeout }, async () => {
-      const writers = ensemble.members.map(({ id }) => new AcknowledgedWriter(`/writer-${id}`))
-      for (const writer of writers) await writer.prepare(ensemble.member(1).port)
-      for (let round = 0; round < 2; round++) {
-        const leader = await ensemble.awaitLeader()
-        // So the mixes together kill leaders of either kind; who leads next is up to the election.
-        if (round === 0) assert.equal(leader.kind, voters.at(-1))
-        let left = 200
-        const silent = new Set(writers)
-        const enough = Promise.withResolvers<void>()
-        const stop = new AbortController()
-        const writing = writers.map((writer, i) => {
-          const acknowledged = (): void => {
-            silent.delete(writer)
-            if (--left <= 0 && silent.size === 0) enough.resolve()
-          }
-          return writer.writeUntilClosed(ensemble.members[i]!.port, acknowledged, stop.signal)
-        })
-        await Promise.race([enough.promise, ...writing])
-        await leader.kill()
-        const next = await ensemble.awaitLeader()
-        await ensemble.awaitServing()
-        stop.abort()
-        assert.deepEqual(
-          await Promise.all(writing),
-          ensemble.members.map((member) => member === leader || member.kind === 'apache'),
-          'which members closed their connections',
-        )
-        for (const writer of writers) await writer.verify(next.port)
-        await leader.start()
-        await ensemble.awaitServing()
-        await assertEqualTrees(ensemble)
-      }
-      assert.ok(writers.every(({ acknowledgedCount }) => acknowledgedCount > 0))
+      const { members } = ensemble
+      const loads = members.map(({ id }) => new WriteLoad(`/writer-${id}`))
+      await ensemble.killInTurn({
+        killCount: 2,
+        roles: ['leader'],
+        async beforeKill(leader, round) {
+          // The mixes together kill leaders of either kind. The election decides which kind leads next.
+          if (round === 0) assert.equal(leader.kind, voters.at(-1))
+          for (const [i, load] of loads.entries())
+            load.start(await RawSession.open(members[i]!.port))
+          await Promise.all(loads.map((load) => load.awaitProgress(50)))
+        },
+        async whileDown(leader) {
+          const next = await ensemble.awaitLeader()
+          await ensemble.awaitServing()
+          assert.deepEqual(
+            await Promise.all(loads.map((load) => load.stop())),
+            members.map((it) => (it === leader || it.kind === 'apache' ? 'closed' : 'stopped')),
+            'which members closed their connections',
+          )
+          await using reader = await RawSession.open(next.port)
+          for (const load of loads) await load.verify(reader)
+        },
+        afterRestart: () => assertEqualTrees(ensemble),
+      })
       await assertNoDigestDiffers(ensemble)
     })
   })

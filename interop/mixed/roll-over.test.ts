@@ -5,11 +5,12 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { assertEqualTrees } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
 
@@ -18,24 +19,8 @@ const timeout = 120_000
 const leftCount = 150
 const writeCount = 300
 
-/** Creates one node after the other; of one in doubt it finds out. @returns the transactions that made them */
-async function createNodes(zk: ZooKeeper, prefix: string): Promise<readonly Zxid[]> {
-  const zxids: Zxid[] = []
-  for (let i = 0; i < writeCount; i++) {
-    const path = `${prefix}${i}`
-    for (;;) {
-      try {
-        await zk.create(path, '')
-        break
-      } catch (error) {
-        if (!(error instanceof ZooKeeperError)) throw error
-        if (error.code === 'NodeExists') break
-        assert.ok(error.retryable, String(error))
-      }
-    }
-    zxids.push((await zk.exists(path))!.czxid)
-  }
-  return zxids
+function createLoad(): WriteLoad {
+  return new WriteLoad('/load', { isPlain: true, isRetried: ({ retryable }) => retryable })
 }
 
 function assertRolledOver(zxids: readonly Zxid[], counterMax: number): void {
@@ -45,9 +30,10 @@ function assertRolledOver(zxids: readonly Zxid[], counterMax: number): void {
   assert.ok(last <= counterMax && last > counterMax - leftCount / 2, `the epoch ended at ${last}`)
 }
 
-async function assertAllThere(ensemble: Ensemble, prefix: string): Promise<void> {
-  const tree = new Set((await assertEqualTrees(ensemble)).map(({ path }) => path))
-  for (let i = 0; i < writeCount; i++) assert.ok(tree.has(`${prefix}${i}`), `${prefix}${i} is lost`)
+async function assertAllThere(ensemble: Ensemble, load: WriteLoad): Promise<void> {
+  await assertEqualTrees(ensemble)
+  await using reader = new ZooKeeper(ensemble.connectString)
+  await load.verify(reader)
 }
 
 test('a server of ours follows an Apache leader whose epoch ends', { timeout }, async () => {
@@ -65,8 +51,10 @@ test('a server of ours follows an Apache leader whose epoch ends', { timeout }, 
   await ensemble.startInOrder([2, 3])
   const ours = ensemble.member(1)
   await using zk = new ZooKeeper(ours.address, { timeout: 30_000 })
-  assertRolledOver(await createNodes(zk, '/after-apache-'), 0xffff_ffff)
-  await assertAllThere(ensemble, '/after-apache-')
+  const load = createLoad()
+  await load.write(zk, writeCount)
+  assertRolledOver(await load.verify(zk), 0xffff_ffff)
+  await assertAllThere(ensemble, load)
 })
 
 /** Runs the member in this process, where its epochs can be made short. */
@@ -99,10 +87,12 @@ test('Apache’s servers follow a leader of ours whose epoch ends', { timeout },
   await ensemble.startInOrder([1, 2])
   assert.equal((await ours.state())?.mode, 'leader')
   const zk = disposables.use(new ZooKeeper(ensemble.connectString, { timeout: 30_000 }))
-  assertRolledOver(await createNodes(zk, '/after-ours-'), leftCount)
+  const load = createLoad()
+  await load.write(zk, writeCount)
+  assertRolledOver(await load.verify(zk), leftCount)
   await server.stop()
   isOurs = false
   await ours.start()
   await ours.awaitServing()
-  await assertAllThere(ensemble, '/after-ours-')
+  await assertAllThere(ensemble, load)
 })

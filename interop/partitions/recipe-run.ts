@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import type { Consensus } from '../../harness/consensus.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
 import { countOf, progressOf, recipes } from './journal.ts'
@@ -71,7 +72,15 @@ class RecipeRun {
     const movers = new Movers(this.#operator, connectString, tenantUnits)
     this.#movers = movers
     await this.#untilProgress('before the first kill')
-    while (this.#killCount < killCount) await this.#killAndRestart()
+    await this.#ensemble.killInTurn({
+      killCount,
+      roles: ['leader', 'follower'],
+      whileDown: (victim) => {
+        this.#killCount++
+        return this.#untilProgress(`while ${victim.name} is down`)
+      },
+      afterRestart: (victim) => this.#untilRecovered(victim),
+    })
     await Promise.all(this.#tenants.map((tenant) => tenant.finish()))
     await movers.stop()
     movers.assertRunning()
@@ -101,17 +110,7 @@ class RecipeRun {
     await Promise.all(this.#ensemble.members.map((member) => member.kill()))
   }
 
-  async #killAndRestart(): Promise<void> {
-    const ensemble = this.#ensemble
-    const leader = await ensemble.awaitLeader()
-    const crashed = ensemble.members.find(({ isRunning }) => !isRunning)
-    if (crashed !== undefined) throw new Error(`${crashed.name} has exited:\n${crashed.log()}`)
-    const next = ensemble.member((leader.id % ensemble.members.length) + 1)
-    const victim = this.#killCount++ % 2 === 0 ? leader : next
-    await victim.kill()
-    await this.#untilProgress(`while ${victim.name} is down`)
-    await victim.start()
-    await victim.awaitServing()
+  async #untilRecovered(victim: EnsembleMember): Promise<void> {
     await this.#untilProgress(`after the return of ${victim.name}`)
     const wait = { what: `the replicas of ${victim.name} to catch up`, timeoutMs: phaseTimeoutMs }
     await eventually(wait, async () => {

@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { ZooKeeper } from '@quorate/client'
 import { DevelopmentCa } from '@quorate/server'
@@ -14,6 +13,7 @@ import { Ensemble } from '../../harness/ensemble.ts'
 import { freePorts } from '../../harness/ports.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import { eventually } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 
 const host = '127.0.0.1'
 const sessionsPerServer = 4
@@ -47,9 +47,7 @@ test(
       configuration: ['sslQuorum=true', 'quorate.ssl.reloadIntervalMs=200'],
     })
     const clients: ZooKeeper[] = []
-    const stop = new AbortController()
     t.after(async () => {
-      stop.abort()
       await Promise.allSettled(clients.map((zk) => zk.close()))
       await ensemble.dispose()
     })
@@ -70,30 +68,19 @@ test(
     for (let i = 0; i < 3 * sessionsPerServer; i++) {
       const zk = new ZooKeeper(`${host}:${ports[i % 3]}`, { tls, timeout: 60_000 })
       clients.push(zk)
-      await zk.create(`/session${i}`, '0', { ephemeral: true })
+      await zk.sync()
       zk.on('state', ({ state }) => stateChanges.push(state))
     }
     const sessionIds = clients.map(({ sessionId }) => sessionId)
-    const acknowledged = clients.map(() => 0)
-    const failures: unknown[] = []
-    const load = clients.map(async (zk, i) => {
-      while (!stop.signal.aborted) {
-        try {
-          await zk.set(`/session${i}`, String(acknowledged[i]! + 1))
-          acknowledged[i]!++
-        } catch (error) {
-          failures.push(error)
-          await delay(50)
-        }
-      }
+    let isLeaderKilled = false
+    const loads = clients.map((zk, i) => {
+      const load = new WriteLoad(`/session${i}`, {
+        isRetried: ({ retryable }) => isLeaderKilled && retryable,
+      })
+      load.start(zk)
+      return load
     })
-    const awaitProgress = (): Promise<true> => {
-      const before = [...acknowledged]
-      return eventually(
-        wait('writes in every session'),
-        () => acknowledged.every((count, i) => count > before[i]! + 20) || undefined,
-      )
-    }
+    const awaitProgress = () => Promise.all(loads.map((load) => load.awaitProgress(21)))
     const reloads = (): number[] =>
       ensemble.members.map((one) => countOf(one, 'TLS_CERTIFICATE_RELOADED'))
     const step = async (change: () => void | Promise<void>): Promise<void> => {
@@ -114,7 +101,7 @@ test(
     await step(() => issueAll(newCa))
     await step(() => publish('trust', newCa.cert))
 
-    assert.deepEqual({ stateChanges, failures }, { stateChanges: [], failures: [] })
+    assert.deepEqual(stateChanges, [])
     assert.deepEqual(terms(), termsBefore)
     for (const [i, member] of ensemble.members.entries()) {
       const socket = connect({
@@ -132,15 +119,16 @@ test(
     }
 
     // The other two servers, which have never restarted, must now connect to each other with the new certificates.
+    isLeaderKilled = true
     await ensemble.killAndRestart()
     await awaitProgress()
-    stop.abort()
-    await Promise.all(load)
+    await Promise.all(loads.map((load) => load.stop()))
 
     for (const [i, zk] of clients.entries()) {
       assert.equal(zk.sessionId, sessionIds[i])
-      assert.ok(Number(await zk.get(`/session${i}`)) >= acknowledged[i]!)
+      await loads[i]!.verify(zk)
     }
-    t.diagnostic(`${acknowledged.reduce((sum, count) => sum + count)} writes were acknowledged`)
+    const writeCount = loads.reduce((sum, load) => sum + load.acknowledgedCount, 0)
+    t.diagnostic(`${writeCount} writes were acknowledged`)
   },
 )

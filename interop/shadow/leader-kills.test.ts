@@ -56,17 +56,20 @@ test(
       return leader
     }
 
-    for (let round = 0; round < 10; round++) {
-      const leader = await followedLeader()
-      await zk.sync()
-      await writeMore(zk, round)
-      await leader.kill()
-      await ensemble.awaitLeader()
-      // Its log may have a gap from an earlier election (ZOOKEEPER-4712), which would be a true difference.
-      rmSync(join(leader.dataDirectory, 'version-2'), { recursive: true })
-      await leader.start()
-      await ensemble.awaitServing()
-    }
+    await ensemble.killInTurn({
+      killCount: 10,
+      roles: ['leader'],
+      async beforeKill(_leader, round) {
+        await followedLeader()
+        await zk.sync()
+        await writeMore(zk, round)
+      },
+      async whileDown(leader) {
+        await ensemble.awaitLeader()
+        // Its log may have a gap from an earlier election (ZOOKEEPER-4712), which would be a true difference.
+        rmSync(join(leader.dataDirectory, 'version-2'), { recursive: true })
+      },
+    })
     assert.deepEqual((await load.end()).violations, [])
     const removed = await followedLeader()
     // The reply may be lost together with the leadership.

@@ -17,8 +17,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import { Mutex } from '@quorate/recipes'
 import { ChildProgram } from '../../harness/child-program.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { clientCommand } from '../recipes/contenders.ts'
-import { Ledger } from '../upgrade/ledger.ts'
 import type { Servers } from './servers.ts'
 
 const stallMsMax = 60_000
@@ -85,14 +85,15 @@ export class Load {
   }
 
   /** Creates nodes during `work`. Then it reads each from every member, and deletes them. */
-  async withLedger(work: () => Promise<void>): Promise<void> {
+  async withWriteLoad(work: () => Promise<void>): Promise<void> {
     await using zk = this.#connect()
-    const ledger = new Ledger(zk, '/soak/ledger')
-    await ledger.awaitProgress()
+    const writes = new WriteLoad('/soak/writes', { pauseMs: 20 })
+    writes.start(zk)
+    await writes.awaitProgress()
     await work()
-    await ledger.finish()
-    await this.#onEachMember((reader) => ledger.assertComplete(reader))
-    await zk.delete('/soak/ledger', { recursive: true })
+    await writes.stop()
+    await this.#onEachMember((reader) => writes.verify(reader))
+    await zk.delete('/soak/writes', { recursive: true })
   }
 
   async finish(): Promise<void> {
@@ -114,7 +115,7 @@ export class Load {
     return new ZooKeeper(hosts, { tls: this.#servers.tls })
   }
 
-  async #onEachMember(check: (reader: ZooKeeper) => Promise<void>): Promise<void> {
+  async #onEachMember(check: (reader: ZooKeeper) => Promise<unknown>): Promise<void> {
     for (const { address } of this.#servers.members) {
       await using reader = this.#connect(address)
       await reader.sync('/soak')

@@ -55,7 +55,7 @@ async function soak(minutes: number): Promise<void> {
   for (let at = 0; at < faultCount; at++) {
     const kind = cycle[at % cycle.length]!
     await reach((at + 0.5) / faultCount)
-    await load.withLedger(() => recordFault(kind, () => servers.inflict(kind)))
+    await load.withWriteLoad(() => recordFault(kind, () => servers.inflict(kind)))
   }
   await reach(1)
   clearInterval(sampler)

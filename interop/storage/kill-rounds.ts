@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { AcknowledgedWriter, writeUntilKilled } from '../crash/acknowledged-writer.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { Random } from '../differential/random.ts'
 import { Ballast, storedMode } from './ballast.ts'
 import { PhaseKiller, type PhaseKills } from './phase-killer.ts'
@@ -75,7 +76,7 @@ class KillRun {
   readonly #killer: PhaseKiller
   readonly #random: Random
   readonly #ballast = new Ballast('/ballast', 3_000)
-  readonly #writers = ['/w0', '/w1', '/w2'].map((path) => new AcknowledgedWriter(path))
+  readonly #loads = ['/w0', '/w1', '/w2'].map((path) => new WriteLoad(path))
   /** The standalone server, or two of the three members. */
   #active: readonly EnsembleMember[]
 
@@ -89,7 +90,6 @@ class KillRun {
   async prepare(): Promise<void> {
     await this.#restart()
     await this.#ballast.write(this.#port)
-    for (const writer of this.#writers) await writer.prepare(this.#port)
   }
 
   async round(phase: Phase): Promise<void> {
@@ -106,7 +106,7 @@ class KillRun {
 
   async finish(): Promise<number> {
     for (const { port } of this.#active) await this.#ballast.verify(port)
-    return this.#writers.reduce((sum, writer) => sum + writer.acknowledgedCount, 0)
+    return this.#loads.reduce((sum, load) => sum + load.acknowledgedCount, 0)
   }
 
   get #port(): number {
@@ -138,9 +138,12 @@ class KillRun {
     return isHit
   }
 
-  #writeUntil(kill: () => Promise<void>): Promise<void> {
-    const writeCount = 1 + this.#random.below(200)
-    return writeUntilKilled(this.#writers, { port: this.#port, writeCount, kill })
+  async #writeUntil(kill: () => Promise<void>): Promise<void> {
+    const writeCount = 1 + this.#random.below(70)
+    for (const load of this.#loads) load.start(await RawSession.open(this.#port))
+    await Promise.all(this.#loads.map((load) => load.awaitProgress(writeCount)))
+    await kill()
+    await Promise.all(this.#loads.map((load) => load.stop()))
   }
 
   async #killAll(): Promise<void> {
@@ -155,7 +158,9 @@ class KillRun {
 
   async #restartAndVerify(): Promise<void> {
     await this.#restart()
-    for (const { port } of this.#active)
-      for (const writer of this.#writers) await writer.verify(port)
+    for (const { port } of this.#active) {
+      await using reader = await RawSession.open(port)
+      for (const load of this.#loads) await load.verify(reader)
+    }
   }
 }

@@ -9,8 +9,8 @@ import type { Ensemble } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { until } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { ModeServers } from '../mode-servers.ts'
-import { Ledger } from './ledger.ts'
 
 const modes = process.env['INTEROP_SLICED_END'] ?? 'zab raft paxos,rocksdb zab,partitions'
 const parent = '/tenants/routes'
@@ -66,7 +66,8 @@ for (const mode of modes.split(' '))
     await using servers = new ModeServers(`${mode},slow-disk,no-backups`)
     const { members } = (await servers.start(settings, [earlier, earlier, earlier])) as Ensemble
     const leader = await createParent(servers)
-    const ledger = new Ledger(servers.connect(), '/tenants/ledger')
+    const load = new WriteLoad('/tenants/load', { pauseMs: 20 })
+    load.start(servers.connect())
     const owner = await beginEnd(leader)
     await awaitSlice(servers, leader)
 
@@ -75,7 +76,7 @@ for (const mode of modes.split(' '))
       await upgrade(servers, follower)
       await awaitSlice(servers, follower)
       await assert.rejects(owner.moveTo(follower.port))
-      await ledger.awaitProgress()
+      await load.awaitProgress()
     }
     const watcher = servers.connect({}, followers[0]!.address)
     const before = (await watcher.exists(parent))!
@@ -88,11 +89,11 @@ for (const mode of modes.split(' '))
       'a later epoch has deleted the rest',
     )
 
-    await ledger.awaitProgress()
-    await ledger.finish()
+    await load.awaitProgress()
+    await load.stop()
     for (const member of members) {
       assert.equal(await remainingAt(servers, member), 0)
-      await ledger.assertComplete(servers.connect({}, member.address))
+      await load.verify(servers.connect({}, member.address))
       await assert.rejects(owner.moveTo(member.port), /refused/)
       assert.equal((await serverMetrics(member.port)).get('digest_mismatches_count'), '0')
     }

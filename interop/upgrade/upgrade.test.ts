@@ -15,12 +15,12 @@ import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { quorate, QuorateProgram } from '../../harness/quorate-server.ts'
 import type { ServerOptions } from '../../harness/server-process.ts'
 import { until } from '../../harness/wait.ts'
+import { WriteLoad } from '../../harness/write-load.ts'
 import { untilArchived } from '../../packages/cli/test/restore/archive.ts'
 import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
 import { StockClients } from '../continuity/stock-clients.ts'
 import { ModeServers } from '../mode-servers.ts'
 import { commitsByRelease } from '../releases/differences.ts'
-import { Ledger } from './ledger.ts'
 
 const modes =
   process.env['INTEROP_UPGRADE'] ??
@@ -51,7 +51,7 @@ class Installation extends QuorateProgram {
 }
 
 class UpgradeRun {
-  readonly ledgers: readonly Ledger[]
+  readonly loads: readonly WriteLoad[]
   /** They know only the first member, and must not notice the restarts of the others. */
   readonly stock: StockClients
   readonly #servers: ModeServers
@@ -64,9 +64,10 @@ class UpgradeRun {
       servers.group,
       servers.has('stock') ? [servers.group.members[0]!.address] : [],
     )
-    this.ledgers = ['a', 'b', 'c', 'd'].map(
-      (name) => new Ledger(servers.connect(), `/tenants/${name}`),
+    this.loads = ['a', 'b', 'c', 'd'].map(
+      (name) => new WriteLoad(`/tenants/${name}`, { pauseMs: 20 }),
     )
+    for (const load of this.loads) load.start(servers.connect())
   }
 
   /** Replaces the command of each member in turn. */
@@ -90,7 +91,7 @@ class UpgradeRun {
           program === quorate,
         )
       })
-      await Promise.all(this.ledgers.map((ledger) => ledger.awaitProgress()))
+      await Promise.all(this.loads.map((load) => load.awaitProgress()))
     }
   }
 
@@ -204,13 +205,13 @@ for (const name of modes.split(' '))
       assert.equal(await valueAfter(zk, rolledBack), last.value)
 
       const stockCount = await stock.finish()
-      await Promise.all(run.ledgers.map((ledger) => ledger.finish()))
+      await Promise.all(run.loads.map((load) => load.stop()))
       for (const { address } of group.members) {
         const reader = servers.connect({}, address)
-        for (const ledger of run.ledgers) await ledger.assertComplete(reader)
+        for (const load of run.loads) await load.verify(reader)
       }
       t.diagnostic(
-        `${run.ledgers.reduce((sum, { count }) => sum + count, stockCount)} acknowledged writes`,
+        `${run.loads.reduce((sum, load) => sum + load.acknowledgedCount, stockCount)} acknowledged writes`,
       )
 
       await untilArchived(servers.backups)

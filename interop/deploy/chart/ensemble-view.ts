@@ -1,15 +1,15 @@
 /** What clients see of the ensemble of a release. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
-import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { WriteLoad } from '../../../harness/write-load.ts'
 import type { LocalPod } from './local-pod.ts'
 import type { LocalRelease } from './local-release.ts'
 
 export class EnsembleView {
   readonly #release: LocalRelease
   readonly #options: ZooKeeperOptions<'utf8'>
-  readonly #written: string[] = []
+  readonly #load = new WriteLoad('/written')
 
   constructor(release: LocalRelease, options: ZooKeeperOptions<'utf8'> = {}) {
     this.#release = release
@@ -19,7 +19,7 @@ export class EnsembleView {
   /** Creates a znode that `settles` expects on every pod from then on. */
   async write(): Promise<void> {
     await using zk = this.#connect(this.#release.pod('0'))
-    this.#written.push(await zk.create(`/written-${this.#written.length}`, ''))
+    await this.#load.write(zk, 1)
   }
 
   /** @returns the `server.N` lines */
@@ -45,8 +45,7 @@ export class EnsembleView {
     for (const pod of pods) {
       await using zk = this.#connect(pod)
       await zk.sync()
-      for (const path of this.#written)
-        assert.ok(await zk.exists(path), `${pod.name} lacks ${path}`)
+      if (this.#load.acknowledgedCount > 0) await this.#load.verify(zk)
     }
   }
 
@@ -65,26 +64,20 @@ export function serverIdOf(pod: LocalPod): number | undefined {
 /** Runs `change` while four sessions write through a Service. None may expire or lose an acknowledged write. */
 export async function underLoad(service: string, change: () => Promise<void>): Promise<void> {
   await using stack = new AsyncDisposableStack()
-  const writers = await Promise.all(
-    Array.from({ length: 4 }, async () => {
-      const zk = stack.use(new ZooKeeper(`${service}.svc.cluster.local:2181`, { timeout: 30_000 }))
-      const root = await zk.create(`/load-${crypto.randomUUID()}`, '')
-      await zk.create(`${root}/session`, '', { ephemeral: true })
-      return { zk, root, written: ['session'] }
-    }),
-  )
-  const done = new AbortController()
-  const writing = writers.map(async ({ zk, root, written }) => {
-    for (let count = 0; !done.signal.aborted; count++, await delay(50))
-      if (await zk.create(`${root}/${count}`, '').catch(() => false)) written.push(String(count))
+  const writers = Array.from({ length: 4 }, () => {
+    const zk = stack.use(new ZooKeeper(`${service}.svc.cluster.local:2181`, { timeout: 30_000 }))
+    const load = new WriteLoad(`/load-${crypto.randomUUID()}`, {
+      pauseMs: 50,
+      isRetried: ({ retryable }) => retryable,
+    })
+    load.start(zk)
+    return { zk, load }
   })
-  await change().finally(() => done.abort())
-  await Promise.all(writing)
-  for (const { zk, root, written } of writers) {
-    await zk.sync()
-    const found = new Set(await zk.children(root))
-    const lost = written.filter((name) => !found.has(name))
-    assert.deepEqual(lost, [])
-    assert.ok(written.length > 10, `only ${written.length} writes succeeded`)
+  await Promise.all(writers.map(({ load }) => load.awaitProgress(1)))
+  await change()
+  await Promise.all(writers.map(({ load }) => load.stop()))
+  for (const { zk, load } of writers) {
+    assert.ok(load.acknowledgedCount > 10, `only ${load.acknowledgedCount} writes succeeded`)
+    await load.verify(zk)
   }
 }
