@@ -30,7 +30,10 @@ export class BareMember implements Member, ConsensusHost {
   #leading: LeaderTerm | undefined
   #submitted = 0
 
-  constructor(driver: MemberDriver, { serverId, isDiskless }: EngineOptions) {
+  constructor(
+    driver: MemberDriver,
+    { serverId, isDiskless }: Pick<EngineOptions, 'serverId' | 'isDiskless'>,
+  ) {
     this.#driver = driver
     this.#serverId = serverId
     this.#history = new (isDiskless ? DisklessHistory : DiskHistory)({
