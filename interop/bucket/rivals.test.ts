@@ -5,7 +5,7 @@ import { ZooKeeper } from '@quorate/client'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
 import { until } from '../../harness/wait.ts'
 import { PeerQuestions } from '../../packages/server/src/ensemble/peer-questions.ts'
-import { startEnsemble } from '../../packages/server/test/ensemble/test-ensemble.ts'
+import { startEnsemble } from '../../harness/in-process-ensemble.ts'
 import { temporaryDirectory } from '../../packages/server/test/server-fixture.ts'
 import { faultyStore } from './faulty-store.ts'
 

@@ -2,8 +2,6 @@
 import type { Results } from './observe.ts'
 import { type Version, versions } from './release-table.ts'
 
-export { commitsByVersion as commitsByRelease } from './release-table.ts'
-
 /** The releases whose behaviour and types are compared: 0.5.0 and every later one. */
 export const comparedReleases: readonly ComparedRelease[] = versions.filter(isCompared)
 export type ComparedRelease = Exclude<Version, '0.1.0' | '0.2.0'>

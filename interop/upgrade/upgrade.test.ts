@@ -20,7 +20,7 @@ import { untilArchived } from '../../packages/cli/test/restore/archive.ts'
 import { mark } from '../../packages/cli/test/undo/undo-scene.ts'
 import { StockClients } from '../continuity/stock-clients.ts'
 import { ModeServers } from '../mode-servers.ts'
-import { commitsByRelease } from '../releases/differences.ts'
+import { commitsByVersion } from '../releases/release-table.ts'
 
 const modes =
   process.env['INTEROP_UPGRADE'] ??
@@ -165,7 +165,7 @@ for (const name of modes.split(' '))
     async (t) => {
       await using servers = new ModeServers(name, ['stock', '0.5.0', '0.6.0'])
       const older = (['0.5.0', '0.6.0'] as const).find((it) => servers.has(it)) ?? '0.7.0'
-      const released = await quorateAt(commitsByRelease[older])
+      const released = await quorateAt(commitsByVersion[older])
       const installations = [1, 2, 3].map(() => new Installation(released))
       const group = await servers.start(['tickTime=2000', 'snapCount=1000'], installations)
       const zk = servers.connect()

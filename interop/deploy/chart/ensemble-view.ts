@@ -74,8 +74,7 @@ export async function underLoad(service: string, change: () => Promise<void>): P
     return { zk, load }
   })
   await Promise.all(writers.map(({ load }) => load.awaitProgress(1)))
-  await change()
-  await Promise.all(writers.map(({ load }) => load.stop()))
+  await change().finally(() => Promise.all(writers.map(({ load }) => load.stop())))
   for (const { zk, load } of writers) {
     assert.ok(load.acknowledgedCount > 10, `only ${load.acknowledgedCount} writes succeeded`)
     await load.verify(zk)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, it } from 'node:test'
 import { readText } from '../../../scripts/repository.ts'
-import { commitsByRelease } from '../../releases/differences.ts'
+import { commitsByVersion } from '../../releases/release-table.ts'
 import { block } from '../../runbooks/pages.ts'
 import { machineRoot, Machines, servers } from './machines.ts'
 import { debianPackageAt, dist, shell, version } from './releases.ts'
@@ -12,7 +12,7 @@ const previous = '0.7.0'
 const previousFile = `release/quorate_${previous}_amd64.deb`
 const root = await machineRoot()
 await shell(
-  `${dist} --arch x64 --format deb; cp '${await debianPackageAt(commitsByRelease[previous])}' ${previousFile}`,
+  `${dist} --arch x64 --format deb; cp '${await debianPackageAt(commitsByVersion[previous])}' ${previousFile}`,
   join(root, 'root'),
 )
 const machines = new Machines()
