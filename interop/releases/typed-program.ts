@@ -77,3 +77,6 @@ export function resultOf<Name extends CallName>(
 ): Calls[Name]['result'] | undefined {
   return outcome.ok ? outcome.value : undefined
 }
+
+// With 0.8.0. The compiler infers parameters from the last overload only.
+export const inferredAdmit: ConstructorParameters<typeof SnapshotJob>[3] = () => undefined

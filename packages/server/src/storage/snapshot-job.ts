@@ -9,28 +9,15 @@ export class SnapshotJob {
   readonly #writer: SnapshotWriter
   readonly #ended: (error: Error | undefined) => void
   readonly #pacer: SnapshotPacer | undefined
-  readonly #admit: (() => StepAdmission | undefined) | undefined
+  readonly #admit: () => StepAdmission | undefined
   #isStopped = false
   #isStepping = false
 
   /**
    * @param ended called once, unless the job is stopped first
    * @param pacer without one, the snapshot is written at full speed
-   * @param admit each step waits for its result, and the job ends with its error
+   * @param admit each step waits for its result, and the job ends with its error. Passing the promise itself is deprecated.
    */
-  constructor(
-    writer: SnapshotWriter,
-    ended: (error: Error | undefined) => void,
-    pacer?: SnapshotPacer,
-    admit?: () => StepAdmission | undefined,
-  )
-  /** @deprecated Pass a function that returns the promise. */
-  constructor(
-    writer: SnapshotWriter,
-    ended: (error: Error | undefined) => void,
-    pacer?: SnapshotPacer,
-    admission?: StepAdmission,
-  )
   constructor(
     writer: SnapshotWriter,
     ended: (error: Error | undefined) => void,
@@ -40,7 +27,7 @@ export class SnapshotJob {
     this.#writer = writer
     this.#ended = ended
     this.#pacer = pacer
-    this.#admit = typeof admit === 'object' ? () => admit : admit
+    this.#admit = typeof admit === 'function' ? admit : () => admit ?? undefined
     this.#requestStep()
   }
 
@@ -57,7 +44,7 @@ export class SnapshotJob {
   }
 
   #requestStep(): void {
-    const admission = this.#admit?.()
+    const admission = this.#admit()
     if (admission === undefined) this.#scheduleStep()
     else void admission.then((error) => this.#admitted(error))
   }

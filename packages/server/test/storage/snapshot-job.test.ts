@@ -92,6 +92,14 @@ it('a job ends with the error of an admission that is given as a promise', async
   assert.deepEqual(disk.list(directory), [])
 })
 
+it('a job accepts null for no admission', async () => {
+  const writer = new SnapshotWriter(new MemoryDisk(), versionDirectory('/d'), newTree().openImage())
+  const ended = new Promise(
+    (resolve) => void new SnapshotJob(writer, resolve, undefined, null as never),
+  )
+  assert.ifError(await ended)
+})
+
 /** Writes 3 MB of znodes. @returns the file, and the most bytes that one write and one fsync covered */
 async function writeLargeSnapshot({ isBusy }: { readonly isBusy: boolean }) {
   const disk = new MemoryDisk()
