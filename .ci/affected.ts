@@ -1,7 +1,7 @@
 /**
  * Finds the suites that a change can affect. See ADR 48.
  *
- * 1. A suite is affected by every file that its tests import, and by the other files in their folders.
+ * 1. A suite is affected by every file that its tests import or name by its path, and by the other files in their folders.
  * 2. A suite in `paths.ts` starts real processes, whose code no import shows. For the packages' source, only its listed paths count.
  * 3. The fewer imports lie between a test and a changed file, the more relevant its suite is.
  */

@@ -32,10 +32,9 @@ export class ImportGraph {
   }
 
   #importsOf(file: string): readonly string[] {
-    if (!/\.tsx?$/.test(file)) return []
     let imports = this.#importsByFile.get(file)
     if (imports === undefined) {
-      const text = readText(file).replaceAll(typeImport, '')
+      const text = codeOf(file).replaceAll(typeImport, '')
       const entries = [...text.matchAll(packageImport)].flatMap(
         ([, specifier]) => this.#fileBySpecifier.get(specifier!) ?? [],
       )
@@ -46,11 +45,15 @@ export class ImportGraph {
   }
 }
 
-/** A path is relative to the file's folder, or else to the root. */
+function codeOf(file: string): string {
+  return /\.tsx?$/.test(file) && exists(file) ? readText(file) : ''
+}
+
+/** A path is relative to the file's folder, or else to the root. A missing file counts too, because the change may have deleted it. */
 function namedFiles(file: string, text: string): readonly string[] {
   return [...text.matchAll(quotedPath)].flatMap(([, path]) => {
     const candidates = [posix.join(posix.dirname(file), path!), posix.normalize(path!)]
-    return candidates.find((candidate) => exists(candidate)) ?? []
+    return candidates.find((candidate) => exists(candidate)) ?? candidates
   })
 }
 

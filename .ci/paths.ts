@@ -104,7 +104,7 @@ const table: Readonly<Record<string, Paths>> = {
   'slow/examples': [recipes, bundles, source('testkit'), 'docs', 'examples', inEachPackage('README.md')],
   'slow/tarballs': [recipes, tarballs, source('testkit'), inEachPackage('package.json')],
 
-  'third-party/kazoo': [requests, consensus, source('security', 'sasl')],
+  'third-party/kazoo': [requests, consensus, monitoring, startup, source('security', 'sasl')],
   'third-party/kazoo-partitioned': [source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')],
   'third-party/node-zookeeper': requests,
   'third-party/taskflow': requests,
@@ -176,7 +176,7 @@ const table: Readonly<Record<string, Paths>> = {
   'long/chart': [chart, source('cluster', 'join')],
   'long/chart-bitnami': chart,
   'long/chart-upgrade': chart,
-  'long/clickhouse': source('replica', 'keeper'),
+  'long/clickhouse': [source('replica', 'keeper'), 'harness/named-programs.ts', 'interop/main.ts'],
   'long/damage': [source('log', 'damage recovery'), source('replica', 'persistence/damage')],
   'long/debian': packaging,
   'long/disaster': [source('server', 'backup/bucket'), 'scripts/packaging'],

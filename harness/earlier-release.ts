@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { QuorateProgram } from './quorate-server.ts'
 import { repositoryRoot } from './repository.ts'
-import { runChecked } from './run-program.ts'
+import { runChecked, tryCommand } from './run-program.ts'
 import { scratchDirectory } from './scratch.ts'
 
 /** @throws Error if the clone does not have the commit */
@@ -34,6 +34,11 @@ export async function packagesAt(commit: string): Promise<string> {
 
 /** @returns a temporary copy of one of the commit's directories */
 export async function directoryAt(commit: string, path: string): Promise<string> {
+  const problem = tryCommand(['git', '-C', repositoryRoot, 'cat-file', '-t', commit])
+  if (problem !== undefined)
+    throw new Error(
+      `Cannot read commit ${commit} (${problem}). In a shallow clone, run "git fetch --unshallow".`,
+    )
   const root = scratchDirectory('release')
   const archive = join(root, 'source.tar')
   await runChecked(['git', '-C', repositoryRoot, 'archive', '-o', archive, commit, path])

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { globSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { test } from 'node:test'
 import { scratchDirectory } from '../../harness/scratch.ts'
-import { exists, readText } from '../../scripts/repository.ts'
+import { exists, readText, rootDirectory } from '../../scripts/repository.ts'
 import { affectedSuites, changedFiles } from '../affected.ts'
 import { Draw } from '../draw.ts'
 import { ImportGraph } from '../imports.ts'
@@ -37,6 +37,15 @@ test('a source file selects the slow suites that load it, and the suites that li
 test('a helper selects the suites that import it', () => {
   const names = affectedBy('harness/minio.ts')
   assert.ok(names.includes('interop/bucket') && !names.includes('interop/client'))
+})
+
+test('a deleted helper selects the suites that still import it', () => {
+  const folder = relative(rootDirectory, scratchDirectory('deleted'))
+  const file = join(folder, 'sample.test.ts')
+  writeFileSync(join(rootDirectory, file), "import { load } from './deleted.ts'")
+  const suite = { ...suites[0], name: 'sample', files: [file] }
+  assert.deepEqual(affectedSuites([suite], [join(folder, 'deleted.ts')], graph), [suite])
+  assert.deepEqual(affectedSuites([suite], [join(folder, 'unrelated.ts')], graph), [])
 })
 
 test('a program selects the suites whose tests start it', () => {

@@ -17,4 +17,5 @@ jobs:
   gate:
     uses: ./.github/workflows/suites.yml
     with:
-      arguments: --since ${{ github.event.pull_request.base.sha || github.event.before }}
+      # After a first or a forced push, the clone has no earlier commit to compare with, so only the fixed suites run.
+      arguments: --since ${{ (github.event.created || github.event.forced) && 'HEAD' || github.event.pull_request.base.sha || github.event.before }}
