@@ -42,7 +42,8 @@ export class PastClient extends JobProcess {
       'unreachable',
       this.guarded(zk, ({ code }: ZooKeeperError) => {
         if (code === 'ConnectionLoss') return
-        void zk.close()
+        // No pending call can finish without a login. Waiting for one would keep this client dialing beside its successor.
+        void zk.close({ deadlineMs: 0 })
         this.openAnother()
       }),
     )
