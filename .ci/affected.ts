@@ -9,6 +9,7 @@ import { spawnSync } from 'node:child_process'
 import { posix } from 'node:path'
 import { ImportGraph } from './imports.ts'
 import { pathsBySuite, pathsOfAllSuites } from './paths.ts'
+import { widestFirst } from './plan.ts'
 import type { Suite } from './suite.ts'
 
 /** These rank among the numbers of imports. */
@@ -26,7 +27,7 @@ export function changedFiles(commit: string, root = '.'): readonly string[] {
   return [...changed, ...git('ls-files', '-z', '--others', '--exclude-standard')]
 }
 
-/** The most relevant suite comes first, and among equals the shortest. */
+/** The most relevant suite comes first. */
 export function affectedSuites(
   suites: readonly Suite[],
   changed: readonly string[],
@@ -35,7 +36,7 @@ export function affectedSuites(
   return suites
     .map((suite) => ({ suite, distance: distanceOf(suite, changed, graph) }))
     .filter(({ distance }) => distance < Infinity)
-    .toSorted((a, b) => a.distance - b.distance || a.suite.seconds - b.suite.seconds)
+    .toSorted((a, b) => a.distance - b.distance || widestFirst(a.suite, b.suite))
     .map(({ suite }) => suite)
 }
 

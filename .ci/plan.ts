@@ -15,9 +15,14 @@ function width({ load }: Suite): number {
   return slotsByLoad[load]
 }
 
-/** A phase starts when the previous one has ended. Affected suites keep their order. Of the others, the widest and longest come first. */
+/** The order that leaves the machine idle least: the widest suites first, and among those the longest. */
+export function widestFirst(a: Suite, b: Suite): number {
+  return width(b) - width(a) || b.seconds - a.seconds
+}
+
+/** A phase starts when the previous one has ended. Affected suites keep their order. */
 export function phasesOf(suites: readonly Suite[]): Suite[][] {
-  const sorted = suites.toSorted((a, b) => width(b) - width(a) || b.seconds - a.seconds)
+  const sorted = suites.toSorted(widestFirst)
   return [
     inStage(sorted, 'static'),
     inStage(sorted, 'tests'),
@@ -34,11 +39,11 @@ export function fixedSuites(suites: readonly Suite[]): readonly Suite[] {
   return suites.filter(({ stage }) => stage !== 'affected')
 }
 
-/** Removes and returns the first waiting suite that fits beside the running ones. */
+/** Removes and returns the first waiting suite, if it fits beside the running ones. If later ones could pass it, a wide suite would run last. */
 export function takeNext(waiting: Suite[], running: readonly Suite[]): Suite | undefined {
   const free = running.reduce((slots, suite) => slots - width(suite), slotsByLoad.alone)
-  const index = waiting.findIndex((suite) => width(suite) <= free)
-  return index < 0 ? undefined : waiting.splice(index, 1)[0]
+  const [first] = waiting
+  return first !== undefined && width(first) <= free ? waiting.shift() : undefined
 }
 
 /** The duration of a run in which each suite takes its recorded seconds. */

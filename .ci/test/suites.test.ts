@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict'
 import { globSync } from 'node:fs'
 import { test } from 'node:test'
-import { fixedSuites, gateSecondsMax, phasesOf, plannedSeconds, suitesNamed } from '../plan.ts'
+import {
+  fixedSuites,
+  gateSecondsMax,
+  phasesOf,
+  plannedSeconds,
+  suitesNamed,
+  takeNext,
+} from '../plan.ts'
 import { Draw } from '../draw.ts'
 import { allSuites } from '../suites.ts'
 
@@ -25,6 +32,14 @@ test('affected suites start in their given order, before the fixed suites of the
     phasesOf(chosen).map((phase) => phase.map(({ name }) => name)),
     [['lint'], [], ['interop/terminal', 'interop/console', 'models']],
   )
+})
+
+test('a light suite does not pass an earlier one that waits for the whole machine', () => {
+  const running = suitesNamed(suites, ['models'])
+  const waiting = [...suitesNamed(suites, ['interop/console', 'interop/terminal'])]
+  assert.equal(takeNext(waiting, running), undefined)
+  assert.equal(takeNext(waiting, [])?.name, 'interop/console')
+  assert.equal(takeNext(waiting, running)?.name, 'interop/terminal')
 })
 
 test('a name selects one suite or a group, and an unknown name is refused', () => {
