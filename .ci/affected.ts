@@ -3,6 +3,7 @@
  *
  * 1. A suite is affected by every file that its tests import or name by its path, and by the other files in their folders.
  * 2. A suite in `paths.ts` starts real processes, whose code no import shows. For the packages' source, only its listed paths count.
+ *    With an empty list, no change selects it.
  * 3. The fewer imports lie between a test and a changed file, the more relevant its suite is.
  */
 import { spawnSync } from 'node:child_process'
@@ -44,6 +45,7 @@ export function affectedSuites(
 function distanceOf(suite: Suite, changed: readonly string[], graph: ImportGraph): number {
   const tests = suite.entries ?? suite.files ?? []
   const paths = pathsBySuite[suite.name]
+  if (paths?.length === 0) return Infinity
   const imported = graph.distancesFrom(tests, (file) => paths === undefined || !isSource(file))
   const folders = [...new Set(tests.map((test) => posix.dirname(test)))]
   const ownPackages = new Set(tests.map(packageOf))

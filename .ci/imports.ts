@@ -8,7 +8,8 @@ import { exists, type Manifest, manifestOf, packageNames, readText } from '../sc
 /** The build checks these, and they load no code. */
 const typeImport = /^(?:import|export) type [^']*'[^']*'/gm
 const packageImport = /(?:from |import\(|resolve\()'((?:@quorate\/|quorate\b)[^']*)'/g
-const quotedPath = /['"`]([\w.][\w./-]*\.[a-z]+)['"`]/g
+/** Many helpers read or write a manifest of their own, which is not the repository's. */
+const quotedPath = /['"`](?!package\.json)([\w.][\w./-]*\.[a-z]+)['"`]/g
 
 export class ImportGraph {
   readonly #importsByFile = new Map<string, readonly string[]>()

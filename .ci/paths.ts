@@ -14,16 +14,21 @@ function inEachPackage(file: string): readonly string[] {
   return packageNames().map((name) => `packages/${name}/${file}`)
 }
 
+/** What puts a server together. */
+const assembly = source('server', 'machine.ts network/addresses.ts replica-driver.ts server.ts')
 const consensus = [
+  assembly,
   source('consensus'),
   source('protocol', 'peer'),
   source('replica', 'composition hold member roles'),
   source('server', 'ensemble membership-store network/peer-ports'),
 ]
 const requests = [
+  assembly,
   source('protocol', 'client jute platform'),
   source('replica', 'collections connection front requests sessions watches'),
   source('server', 'network/client-port network/sockets'),
+  source('server', 'network/descriptor-reserve.ts network/descriptor-shares.ts'),
   source('tree', 'acl apply prepare quota sessions store watches'),
 ]
 const files = [
@@ -50,7 +55,7 @@ const grants = [
 ]
 const backups = [
   source('cli', 'backup restore'),
-  source('data-tools', 'commit files restore servers'),
+  source('data-tools', 'commit files reporting.ts restore servers'),
   source('log', 'backup'),
   source('server', 'backup'),
 ]
@@ -81,7 +86,7 @@ const bundles = [
   'packages/cli/bin',
   'scripts/assemble-libraries.ts',
   'scripts/bundle.ts',
-  source('cli', 'exports main.ts'),
+  source('cli', 'commands.ts exports main.ts'),
 ]
 const tarballs = [bundles, 'scripts/pack.ts', 'scripts/package-tarballs.ts', 'scripts/prepare']
 const packaging = [
@@ -104,7 +109,7 @@ const table: Readonly<Record<string, Paths>> = {
   'slow/examples': [recipes, bundles, source('testkit'), 'docs', 'examples', inEachPackage('README.md')],
   'slow/tarballs': [recipes, tarballs, source('testkit'), inEachPackage('package.json')],
 
-  'third-party/kazoo': [requests, consensus, monitoring, startup, source('security', 'sasl')],
+  'third-party/kazoo': [requests, consensus, monitoring, startup, source('protocol', 'sasl'), source('security', 'sasl')],
   'third-party/kazoo-partitioned': [source('partition'), source('replica', 'group'), source('server', 'partitions'), source('tree', 'partition')],
   'third-party/node-zookeeper': requests,
   'third-party/taskflow': requests,
@@ -151,7 +156,7 @@ const table: Readonly<Record<string, Paths>> = {
   'interop/releases': [recipes, source('cli', 'export import scripting shell')],
   'interop/scaling': joining,
   'interop/security': [security, source('cli', 'certificates connection'), source('client', 'auth'), source('config', 'security'), source('replica', 'audit'), source('server', 'audit')],
-  'interop/shadow': [source('cli', 'shadow'), source('consensus', 'zab')],
+  'interop/shadow': [source('cli', 'shadow'), source('consensus', 'zab'), source('server', 'shadow-replica.ts')],
   'interop/stalls': [source('log', 'disk'), source('replica', 'change-journal persistence'), source('server', 'disk storage')],
   'interop/storage': stores,
   'interop/terminal': source('cli', 'completion shell terminal'),

@@ -20,13 +20,13 @@ export function widestFirst(a: Suite, b: Suite): number {
   return width(b) - width(a) || b.seconds - a.seconds
 }
 
-/** A phase starts when the previous one has ended. Affected suites keep their order. */
+/** A phase starts when the previous one has ended. Affected suites come last, because they can take hours, and keep their order. */
 export function phasesOf(suites: readonly Suite[]): Suite[][] {
   const sorted = suites.toSorted(widestFirst)
   return [
     inStage(sorted, 'static'),
     inStage(sorted, 'tests'),
-    [...inStage(suites, 'affected'), ...inStage(sorted, 'always')],
+    [...inStage(sorted, 'always'), ...inStage(suites, 'affected')],
   ]
 }
 

@@ -65,6 +65,6 @@ if (wantsHelp && !isNamed) {
   process.exitCode = 2
 } else {
   if (!wantsHelp) runOrExit('npm', ['run', '-s', 'build'])
-  runNamed(benchmarks[name]!, import.meta.dirname, args)
+  await runNamed(benchmarks[name]!, import.meta.dirname, args)
   if (!wantsHelp) runOrExit('npm', ['run', '-s', 'generate'])
 }

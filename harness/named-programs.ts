@@ -1,5 +1,6 @@
 /** The command line that `npm run bench` and `npm run interop` share: a name selects a program, which gets the other arguments. */
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { repositoryRoot } from './repository.ts'
 
 export interface NamedProgram {
@@ -19,10 +20,21 @@ export function summariesOf(table: ProgramTable): string {
     .join('\n')
 }
 
-/** Runs the program from source, in a process of its own. */
-export function runNamed(program: NamedProgram, folder: string, args: readonly string[]): void {
+/** Runs the program from source, in a process of its own that gets this one's signals. Exits with its status if it fails. */
+export async function runNamed(
+  program: NamedProgram,
+  folder: string,
+  args: readonly string[],
+): Promise<void> {
   const { script, nodeFlags = [] } = program
-  runOrExit(process.execPath, [...nodeFlags, '--conditions=source', `${folder}/${script}`, ...args])
+  const words = [...nodeFlags, '--conditions=source', `${folder}/${script}`, ...args]
+  const child = spawn(process.execPath, words, { cwd: repositoryRoot, stdio: 'inherit' })
+  // A terminal sends SIGINT to both processes.
+  const forward = (): void => void child.kill('SIGTERM')
+  process.on('SIGTERM', forward)
+  await once(child, 'exit')
+  process.off('SIGTERM', forward)
+  if (child.exitCode !== 0) process.exit(child.exitCode ?? 1)
 }
 
 /** Exits with the command's status if it fails. */

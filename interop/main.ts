@@ -36,7 +36,7 @@ To run test files, use "npm run test:interop -- FILE".
 
 const [name = '--help', ...args] = process.argv.slice(2)
 if (name === '--help' || name === '-h') process.stdout.write(usage)
-else if (Object.hasOwn(runs, name)) runNamed(runs[name]!, import.meta.dirname, args)
+else if (Object.hasOwn(runs, name)) await runNamed(runs[name]!, import.meta.dirname, args)
 else {
   process.stderr.write(`Unknown run "${name}".\n\n${usage}`)
   process.exitCode = 2

@@ -71,8 +71,12 @@ test('a page selects only the suites that run its examples or commands', () => {
   assert.ok(affectedBy('docs/guides/migrate-from-apache.md').includes('long/migration'))
 })
 
-test('the lock file selects every suite', () => {
-  assert.equal(affectedBy('package-lock.json').length, suites.length)
+test('the lock file selects every suite but the soak', () => {
+  const names = affectedBy('package-lock.json')
+  assert.deepEqual(
+    suites.map(({ name }) => name).filter((name) => !names.includes(name)),
+    ['long/soak'],
+  )
 })
 
 test('every suite that is not a slow one lists its paths, and all of them exist', () => {
@@ -84,15 +88,15 @@ test('every suite that is not a slow one lists its paths, and all of them exist'
   assert.deepEqual([...new Set(paths.filter((path) => !exists(path)))], [])
 })
 
-test('every folder of the source is listed for some suite', () => {
-  // These wrap other code under its earlier names, or only measure.
-  const unlisted = /\/(?:compat|bench)$/
+test('every file of the source is listed for some suite', () => {
+  // These list exports, wrap other code under its earlier names, or only measure.
+  const unlisted = /\/(?:compat\/|bench\/|src\/(?:index|internal[\w-]*)\.ts$)/
   const paths = Object.values(pathsBySuite).flat()
-  const isListed = (folder: string) =>
-    paths.some((path) => `${folder}/`.startsWith(`${path}/`) || path.startsWith(`${folder}/`))
-  const folders = globSync('packages/*/src/*/').filter((folder) => !unlisted.test(folder))
+  const isListed = (file: string) => paths.some((path) => `${file}/`.startsWith(`${path}/`))
   assert.deepEqual(
-    folders.filter((folder) => !isListed(folder)),
+    globSync('packages/*/src/**/*.{ts,tsx}').filter(
+      (file) => !unlisted.test(file) && !isListed(file),
+    ),
     [],
   )
 })

@@ -26,11 +26,11 @@ test('the recorded seconds of the fixed suites are within the budget of the gate
   assert.ok(plannedSeconds(fixedSuites(suites)) <= gateSecondsMax)
 })
 
-test('affected suites start in their given order, before the fixed suites of their phase', () => {
+test('affected suites start in their given order, after the fixed suites', () => {
   const chosen = suitesNamed(suites, ['models', 'interop/terminal', 'interop/console', 'lint'])
   assert.deepEqual(
     phasesOf(chosen).map((phase) => phase.map(({ name }) => name)),
-    [['lint'], [], ['interop/terminal', 'interop/console', 'models']],
+    [['lint'], [], ['models', 'interop/terminal', 'interop/console']],
   )
 })
 
