@@ -246,6 +246,11 @@ class TypeComparison {
     if (counts.after > counts.before) this.changes.add(`${name} needs more arguments`)
     const countsMax = both(signatures, ({ parameters }) => parameters.length)
     if (countsMax.after < countsMax.before) this.changes.add(`${name} takes fewer arguments`)
+    for (const each of zip(both(signatures, ({ typeParameters = [] }) => typeParameters))) {
+      const constraints = both(each, (it) => it.getConstraint() ?? this.#checker.getUnknownType())
+      if (!this.#fits(constraints, opposite(maker)))
+        this.changes.add(`${name}<${each.before.symbol.name}> has another constraint`)
+    }
     for (const each of zip(both(signatures, ({ parameters }) => parameters)))
       this.#values(each, `${name}(${each.before.name})`, opposite(maker))
     this.#types(

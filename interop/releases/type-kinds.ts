@@ -43,6 +43,7 @@ export class TypeKinds {
   #alternativeFits({ given, expected, comparesLiterals }: Assignment): boolean {
     if (given === expected || hasFlag(given, undecided | TypeFlags.Never)) return true
     if (hasFlag(expected, undecided | TypeFlags.Unknown | TypeFlags.Void)) return true
+    if (hasFlag(given, TypeFlags.Unknown)) return false
     if (!isObject(given) && this.#checker.isTypeAssignableTo(given, expected)) return true
     if (primitiveKindOf(given) !== primitiveKindOf(expected)) return false
     if (primitiveKindOf(given) !== undefined) return !(comparesLiterals && expected.isLiteral())
